@@ -1,5 +1,6 @@
 /**
- * Uses of the SDK's types that compiled with release 0.8.0, and that a wider type would break. The
+ * Uses of the SDK's types that compiled with earlier releases, and that a wider type or another
+ * overload would break. The
  * file is never run: `npm run check:types` compiles it.
  */
 import type {
@@ -9,6 +10,7 @@ import type {
   OfflineSession,
   OneShot,
   RingKvClient,
+  Transaction,
   Value,
   ValueInput,
   ValueType,
@@ -17,6 +19,7 @@ import type {
 } from '../src/client/index.ts'
 
 declare const kv: RingKvClient
+declare const tx: Transaction
 declare const session: OfflineSession
 declare const batch: BatchEntry[]
 declare const compare: Compare
@@ -58,4 +61,20 @@ export const fake: Pick<RingKvClient, 'get' | 'put' | 'watch'> = {
     return Promise.resolve({ outcome: 'APPLIED', timestamp: 1, value: undefined })
   },
   watch: (): AsyncGenerator<WatchEvent, void, undefined> => kv.watch(),
+}
+
+export const wrapper: Pick<RingKvClient, 'get' | 'getMany' | 'put' | 'scan' | 'history' | 'watch'> =
+  {
+    get: (key, options) => kv.get(key, options),
+    getMany: (keys, options) => kv.getMany(keys, options),
+    put: (key, value, options) => kv.put(key, value, options),
+    scan: (options) => kv.scan(options),
+    history: (key, options) => kv.history(key, options),
+    watch: (options) => kv.watch(options),
+  }
+export const stepWrapper: Pick<Transaction, 'get' | 'getMany' | 'scan' | 'put'> = {
+  get: (key, options) => tx.get(key, options),
+  getMany: (keys, options) => tx.getMany(keys, options),
+  scan: (options) => tx.scan(options),
+  put: (key, value, options) => tx.put(key, value, options),
 }

@@ -94,16 +94,14 @@ describe('locks', () => {
     }
   })
 
-  it('report a guard that is not awaited, and prevent the commit after a release', async () => {
+  it('prevent the commit after a release, even if the guard is not awaited', async () => {
     const held = await waitFor(lockOf(first).acquire())
-    let rejected: Promise<void> | undefined
     const write = (value: string) =>
       first.client.transact((tx) => {
-        rejected = assert.rejects(held.guard(tx), /this transaction has ended/)
+        void held.guard(tx)
         tx.put('report', value)
       })
     await waitFor(write('held'))
-    await waitFor(rejected!)
     await waitFor(held.release())
     await assert.rejects(waitFor(write('released')), isLeaseLost)
     assert.equal(await waitFor(second.client.getString('report')), 'held')

@@ -5,10 +5,12 @@
 import { RingKvError } from '../../base/errors.ts'
 import { requireFeature } from '../../base/features.ts'
 import type { Key } from '../../base/ids.ts'
+import type { Policy } from '../../versions/version.ts'
 import type { CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
 import { onAbort, reasonOf } from './abort.ts'
+import { failedCall } from './caller-stack.ts'
 import { gatedOption } from './gated-options.ts'
 import { keyspaceOr } from './operations.ts'
 import {
@@ -41,6 +43,9 @@ export interface Invocation {
   readonly completes?: boolean
 }
 
+/** Looks up the conflict policy of a keyspace, for nodes that do not report it in sessions. */
+export type PolicyLookup = (keyspace: string) => Promise<Policy | undefined>
+
 const NO_KEY = '' as Key
 
 export class ClientCore {
@@ -50,8 +55,10 @@ export class ClientCore {
   noReservationsUntilMs = -Infinity
   /** A node has reported a cluster version in which no node ignores the gated options. */
   private hasGatedOptions = false
+  private readonly lookUpPolicy: PolicyLookup | undefined
 
-  constructor(dispatcher: Dispatcher, defaults: ClientDefaults) {
+  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, lookUpPolicy?: PolicyLookup) {
+    this.lookUpPolicy = lookUpPolicy
     this.dispatcher = dispatcher
     this.defaults = defaults
   }
@@ -84,6 +91,17 @@ export class ClientCore {
     throw new RingKvError(
       'WRONG_CLUSTER',
       `${what} belongs to cluster ${clusterId}, and this client is connected to ${own}`,
+    )
+  }
+
+  /** The conflict policy of a keyspace, from a node before release 0.10.0. */
+  async policyOf(keyspace: string): Promise<Policy> {
+    const policy = await this.lookUpPolicy?.(keyspace)
+    if (policy !== undefined) return policy
+    throw new RingKvError(
+      'UNIMPLEMENTED',
+      "reading back a write with an outdated context needs the keyspace's conflict policy: pass " +
+        'onConflict with the write, or upgrade the nodes to RingKV 0.10.0',
     )
   }
 
@@ -130,7 +148,8 @@ export class ClientCore {
         deadlineMs,
         done: (error, response) => {
           unsubscribe?.()
-          if (error !== undefined) reject(signal?.aborted === true ? aborted(error, signal) : error)
+          if (error !== undefined)
+            resolve(failedCall(signal?.aborted === true ? aborted(error, signal) : error))
           else resolveDecoded(response!, decode, resolve, reject)
         },
       })

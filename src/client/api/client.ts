@@ -10,7 +10,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { batchPut, getMany, type BatchEntry } from './batch.ts'
-import { ClientCore } from './client-core.ts'
+import { ClientCore, type PolicyLookup } from './client-core.ts'
 import { readConflicts, type ConflictHistory, type ConflictsOptions } from './conflict-history.ts'
 import { deletePrefix, type DeletePrefixOptions, type DeletePrefixResult } from './delete-prefix.ts'
 import { deleteRange, type DeleteRangeOptions, type DeleteRangeResult } from './delete-range.ts'
@@ -113,8 +113,8 @@ export class Client implements AsyncDisposable {
   readonly core: ClientCore
 
   /** @internal */
-  constructor(dispatcher: Dispatcher, defaults: ClientDefaults) {
-    this.core = new ClientCore(dispatcher, defaults)
+  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, lookUpPolicy?: PolicyLookup) {
+    this.core = new ClientCore(dispatcher, defaults, lookUpPolicy)
   }
 
   /**
@@ -130,8 +130,9 @@ export class Client implements AsyncDisposable {
     return this.core.dispatcher.openAddresses()
   }
 
-  // Each generic method ends with an overload that has no type parameter. `ReturnType` and
-  // `Parameters` use the last overload, and would otherwise make every value `unknown`.
+  // Each generic method ends with an overload that ignores its type parameter. `ReturnType` and
+  // `Parameters` use the last overload, and would otherwise make every value `unknown`. It still
+  // declares the parameter, or TypeScript would not infer the parameter types of a wrapper.
 
   // ---- reads ------------------------------------------------------------------------------------
 
@@ -142,7 +143,7 @@ export class Client implements AsyncDisposable {
    * @throws `CLOCK_AHEAD` if `at` is further in the future than the tolerated clock offset.
    */
   get<V = Value>(key: KeyInput, options?: ReadOptions): Promise<Entry<V> | undefined>
-  get(key: KeyInput, options?: ReadOptions): Promise<Entry | undefined>
+  get<_V = Value>(key: KeyInput, options?: ReadOptions): Promise<Entry | undefined>
   get(key: KeyInput, options: ReadOptions = {}): Promise<Entry | undefined> {
     return guard(() => {
       OPTIONS.read.warn(options)
@@ -250,10 +251,13 @@ export class Client implements AsyncDisposable {
     keys: readonly KeyInput[],
     options?: ReadOptions,
   ): Promise<(Entry<V> | undefined)[]>
-  getMany(keys: readonly KeyInput[], options?: ReadOptions): Promise<(Entry | undefined)[]>
+  getMany<_V = Value>(
+    keys: readonly KeyInput[],
+    options?: ReadOptions,
+  ): Promise<(Entry | undefined)[]>
   getMany(keys: readonly KeyInput[], options: ReadOptions = {}): Promise<(Entry | undefined)[]> {
     OPTIONS.read.warn(options)
-    return getMany(this.core, keys, options)
+    return getMany(this.core, keys, OPTIONS.read.copy(options))
   }
 
   /**
@@ -263,10 +267,10 @@ export class Client implements AsyncDisposable {
    * @throws `SNAPSHOT_TOO_OLD` if the snapshot falls out of the keyspace's retention.
    */
   scan<V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry<V>, void, undefined>
-  scan(options?: ScanOptions): AsyncGenerator<KeyedEntry, void, undefined>
+  scan<_V = Value>(options?: ScanOptions): AsyncGenerator<KeyedEntry, void, undefined>
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
     if (!hasMisplacedCursor(options)) OPTIONS.scan.warn(options)
-    return scan(this.core, options)
+    return scan(this.core, OPTIONS.scan.copy(options))
   }
 
   /**
@@ -278,10 +282,10 @@ export class Client implements AsyncDisposable {
    *   `after` instead.
    */
   scanPage<V = Value>(options?: ScanPageOptions): Promise<ScanPageResult<V>>
-  scanPage(options?: ScanPageOptions): Promise<ScanPageResult>
+  scanPage<_V = Value>(options?: ScanPageOptions): Promise<ScanPageResult>
   async scanPage(options: ScanPageOptions = {}): Promise<ScanPageResult> {
     OPTIONS.scanPage.require(options)
-    const { rows, cursor, readAt } = await scanPage(this.core, options)
+    const { rows, cursor, readAt } = await scanPage(this.core, OPTIONS.scanPage.copy(options))
     return { rows, cursor, readAt }
   }
 
@@ -292,15 +296,15 @@ export class Client implements AsyncDisposable {
    */
   conflicts(key: KeyInput, options: ConflictsOptions = {}): Promise<ConflictHistory> {
     OPTIONS.past.warn(options)
-    return readConflicts(this.core, key, options)
+    return readConflicts(this.core, key, OPTIONS.past.copy(options))
   }
 
   /** Returns the versions of a key that are within the keyspace's retention, newest first. */
   history<V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory<V>>
-  history(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory>
+  history<_V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory>
   history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
     OPTIONS.past.warn(options)
-    return readHistory(this.core, key, options)
+    return readHistory(this.core, key, OPTIONS.past.copy(options))
   }
 
   /**
@@ -315,10 +319,10 @@ export class Client implements AsyncDisposable {
    * @throws `OVERLOADED` if the nodes stay at their limit of watches.
    */
   watch<V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent<V>, void, undefined>
-  watch(options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined>
+  watch<_V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined>
   watch(options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
     OPTIONS.watch.warn(options)
-    return watch(this.core, options)
+    return watch(this.core, OPTIONS.watch.copy(options))
   }
 
   // ---- writes -----------------------------------------------------------------------------------
@@ -339,7 +343,11 @@ export class Client implements AsyncDisposable {
     value: V,
     options?: PutOptions,
   ): Promise<WriteResult<Stored<V>>>
-  put(key: KeyInput, value: ValueInput, options?: PutOptions): Promise<WriteResult>
+  put<_V extends AnyValueInput>(
+    key: KeyInput,
+    value: ValueInput,
+    options?: PutOptions,
+  ): Promise<WriteResult>
   put(key: KeyInput, value: AnyValueInput, options: PutOptions = {}): Promise<WriteResult> {
     return guard(() => {
       OPTIONS.put.warn(options)
@@ -421,7 +429,7 @@ export class Client implements AsyncDisposable {
       const isUnbounded = (options.prefix ?? options.start ?? options.end) === undefined
       if (isUnbounded) OPTIONS.deleteRange.require(options)
       else OPTIONS.deleteRange.warn(options)
-      return deleteRange(this.core, options)
+      return deleteRange(this.core, OPTIONS.deleteRange.copy(options))
     })
   }
 
@@ -531,7 +539,7 @@ export class Client implements AsyncDisposable {
     options: WriteOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
     OPTIONS.edit.warn(options)
-    return batchPut(this.core, entries, options)
+    return batchPut(this.core, entries, OPTIONS.edit.copy(options))
   }
 
   // ---- transactions -----------------------------------------------------------------------------
@@ -541,7 +549,8 @@ export class Client implements AsyncDisposable {
    * result. Concurrency control is optimistic: the writes commit atomically, and only if nothing
    * that `body` read has changed. Otherwise `body` runs again, with its keys reserved, until the
    * deadline, so it must have no side effects outside the transaction. If `body` throws, nothing is
-   * written and the error is rethrown.
+   * written and the error is rethrown. The commit waits for the calls on the transaction that are
+   * in flight, and fails if one fails that `body` has not awaited.
    * @throws `RETRY` if no attempt committed before the deadline. Nothing was written.
    * @throws `OUTCOME_UNKNOWN` if the outcome of the commit could not be determined before the
    *   deadline.

@@ -3,7 +3,7 @@ import { keyBytes } from '../../base/ids.ts'
 import { decodeLogged, type LoggedConflict } from '../wire/conflicts.ts'
 import type { ClientCore } from './client-core.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
-import { checkUnsigned, invalid, type KeyspaceOptions } from './options.ts'
+import { checkTimestamp, invalid, type KeyspaceOptions } from './options.ts'
 
 /** The result of `conflicts`. */
 export interface ConflictHistory {
@@ -41,7 +41,7 @@ export async function readConflicts(
   if (!Number.isSafeInteger(limit) || limit < 0 || limit > LIMIT_MAX) {
     throw invalid(`limit must be an integer from 0 to ${LIMIT_MAX}, not ${limit}`)
   }
-  const conflicts = { keyspace, key: keyBytes(key), limit, at: checkUnsigned('at', at) }
+  const conflicts = { keyspace, key: keyBytes(key), limit, at: checkTimestamp('at', at) }
   return core.invoke(
     { kind: 'read', request: { conflicts }, keyspace, key },
     core.deadline(options),

@@ -1,9 +1,11 @@
 /** `connect` and `connectAdmin`: the composition root of the client. */
 import { uptime } from 'node:os'
 import { addressProblem } from '../../base/address.ts'
-import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
+import { realClock, realScheduler } from '../../base/real-time.ts'
 import { sessionDialer } from '../../net/session/session-client.ts'
+import type { Policy } from '../../versions/version.ts'
+import { shownKeyspace } from '../wire/keys.ts'
 import { onAbort } from './abort.ts'
 import { Admin } from './admin-api.ts'
 import { AdminClient } from './admin-client.ts'
@@ -17,6 +19,7 @@ import { ClusterPin } from '../dispatch/cluster-pin.ts'
 import { Dispatcher } from '../dispatch/dispatcher.ts'
 import { ElapsedClock } from '../dispatch/elapsed-clock.ts'
 import {
+  decodePolicy,
   invalid,
   resolveConnectOptions,
   type AdminConnectOptions,
@@ -48,18 +51,18 @@ export async function connect(
   signal?.throwIfAborted()
   const getCredentials = credentialsProvider(options.tls)
   const seeds = [...new Set(addresses)]
-  const cluster = new ClusterPin(options.clusterId, systemScheduler)
+  const cluster = new ClusterPin(options.clusterId, realScheduler)
   const { connectTimeoutMs } = defaults
   const context = { cluster, signal }
   const login = await SessionToken.begin(seeds, options.tls, options, connectTimeoutMs, context)
   cluster.beginVote(seeds.length)
   const dispatcher = new Dispatcher({
-    clock: systemClock,
-    elapsed: new ElapsedClock(systemClock, () => uptime() * 1000),
-    scheduler: systemScheduler,
+    clock: realClock,
+    elapsed: new ElapsedClock(realClock, () => uptime() * 1000),
+    scheduler: realScheduler,
     random: randomJitter(),
     openSession: sessionDialer({
-      scheduler: systemScheduler,
+      scheduler: realScheduler,
       get credentials() {
         return getCredentials()
       },
@@ -86,7 +89,25 @@ export async function connect(
     if (!(error instanceof RingKvError) || error.code !== 'NO_QUORUM') throw error
     throw await diagnoseTlsError(error, addresses, options.tls)
   }
-  return new Client(dispatcher, defaults)
+  const { user, password, token, tls } = options
+  const { timeoutMs } = defaults
+  const admin = { user, password, token, tls, timeoutMs, clusterId: dispatcher.clusterId }
+  return new Client(dispatcher, defaults, (keyspace) =>
+    lookUpPolicy(new AdminClient(dispatcher.openAddresses(), admin), keyspace),
+  )
+}
+
+/** Undefined if the user may not list keyspaces. */
+async function lookUpPolicy(admin: AdminClient, keyspace: string): Promise<Policy | undefined> {
+  try {
+    const found = (await admin.listKeyspaces()).find(({ name }) => name === shownKeyspace(keyspace))
+    return decodePolicy(found?.policy)
+  } catch (error) {
+    if (error instanceof RingKvError && error.code === 'PERMISSION_DENIED') return undefined
+    throw error
+  } finally {
+    admin.close()
+  }
 }
 
 /** Creates an admin client, which connects at its first call. */
@@ -131,7 +152,7 @@ function firstSession(
       stop()
       reject(error)
     }
-    const timer = systemScheduler.after(timeoutMs, () => {
+    const timer = realScheduler.after(timeoutMs, () => {
       fail(dispatcher.clusterMismatch('any') ?? unreachable(dispatcher, addresses, timeoutMs))
     })
     const unsubscribe = signal && onAbort(signal, () => fail(signal.reason as Error))

@@ -4,7 +4,7 @@
  * than the keyspace's retention.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { keyOfBytes } from '../../base/ids.ts'
+import { keyBytes, keyOfBytes } from '../../base/ids.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import type { ClientCore } from './client-core.ts'
@@ -32,10 +32,10 @@ export interface DeletePrefixResult {
 /** See `RingKvClient.deletePrefix`. */
 export async function deletePrefix(
   core: ClientCore,
-  prefix: KeyInput,
+  given: KeyInput,
   { onProgress, ...options }: DeletePrefixOptions,
 ): Promise<DeletePrefixResult> {
-  toKey(prefix, 'the prefix')
+  const prefix = keyBytes(toKey(given, 'the prefix'))
   actorOf(options)
   if (onProgress !== undefined && typeof onProgress !== 'function')
     throw invalid('onProgress must be a function')
@@ -87,14 +87,14 @@ function batchesOf(
 ): Uint8Array[][] {
   const batches: Uint8Array[][] = []
   const open = new Map<number | undefined, Uint8Array[]>()
-  for (const { keyBytes } of rows) {
-    const shard = core.dispatcher.routes.shardOf(keyspace, keyOfBytes(keyBytes))
+  for (const { keyBytes: key } of rows) {
+    const shard = core.dispatcher.routes.shardOf(keyspace, keyOfBytes(key))
     let batch = open.get(shard)
     if (batch === undefined || batch.length === BATCH_KEYS) {
       open.set(shard, (batch = []))
       batches.push(batch)
     }
-    batch.push(keyBytes)
+    batch.push(key)
   }
   return batches
 }

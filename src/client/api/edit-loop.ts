@@ -55,11 +55,12 @@ export function readWithContext(
  */
 export function update<V>(
   core: ClientCore,
-  key: KeyInput,
+  keyInput: KeyInput,
   change: (value: V | undefined) => V | Promise<V>,
   { ttlMs, ...options }: UpdateOptions,
 ): Promise<V> {
   const keyspace = core.keyspaceOf(options)
+  const key = keyBytes(toKey(keyInput))
   return transact(
     core,
     async (transaction) => {

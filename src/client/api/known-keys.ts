@@ -4,6 +4,7 @@
  * error. Elsewhere it is a warning, once per process, to stay compatible with programs that pass
  * extra keys.
  */
+import { types } from 'node:util'
 import { closestMatch } from 'leven'
 import { RingKvError } from '../../base/errors.ts'
 import { quoted } from '../../base/printable.ts'
@@ -60,6 +61,15 @@ export class KnownKeys<Shape> {
     }
   }
 
+  /** A copy for a call that reads its options later, when the program may have reused them. */
+  copy<Given extends object>(object: Given): Given {
+    const copy: Record<string, unknown> = { ...(object as object) }
+    for (const key of this.keys) {
+      if (key in object) copy[key] = copyOption((object as Record<string, unknown>)[key])
+    }
+    return copy as Given
+  }
+
   private isUnknown(object: object, key: string): boolean {
     return !this.keys.has(key) && (object as Record<string, unknown>)[key] !== undefined
   }
@@ -74,4 +84,10 @@ export class KnownKeys<Shape> {
     const advice = likely === undefined ? `use ${known.join(', ')}` : `did you mean "${likely}"?`
     return `${quoted(describeValue(key))} is not a key of ${this.what}; ${advice}`
   }
+}
+
+function copyOption(value: unknown): unknown {
+  if (typeof value !== 'object') return value
+  if (types.isUint8Array(value)) return new Uint8Array(value)
+  return types.isDate(value) ? structuredClone(value) : value
 }

@@ -57,10 +57,11 @@ export async function popElements(
   core: ClientCore,
   key: KeyInput,
   count: number,
-  options: ListPopOptions,
+  given: ListPopOptions,
 ): Promise<Scalar[]> {
   // An ignored option could take from the wrong end.
-  LIST_OPTIONS.pop.require(options)
+  LIST_OPTIONS.pop.require(given)
+  const options = LIST_OPTIONS.pop.copy(given)
   const target = { keyspace: core.keyspaceOf(options), key: toKey(key) }
   const pop = popOf(options, count)
   const endMs = core.dispatcher.nowMs() + checkWait(options.waitMs ?? 0)
@@ -106,7 +107,7 @@ export async function waitForElement(
   LIST_OPTIONS.wait.require(options)
   const target = { keyspace: core.keyspaceOf(options), key: toKey(key) }
   const endMs = core.dispatcher.nowMs() + checkWait(options.waitMs ?? Infinity)
-  return waitUntil(core, target, endMs, options)
+  return waitUntil(core, target, endMs, LIST_OPTIONS.wait.copy(options))
 }
 
 async function waitUntil(

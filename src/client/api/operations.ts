@@ -28,6 +28,7 @@ import {
 } from './list-options.ts'
 import { keyspaceName, toKey, type KeyInput } from '../wire/keys.ts'
 import {
+  checkTimestamp,
   checkUnsigned,
   invalid,
   encodePolicy,
@@ -206,7 +207,8 @@ function addOverwrite(
     if (length === undefined) {
       throw invalid('the context must be the Uint8Array of a read; in JSON, store it as base64')
     }
-    request.context = options.context
+    const { context } = options
+    request.context = types.isUint8Array(context) ? Buffer.from(context) : context
   }
   if (options.ownDots !== undefined) {
     request.ownDots = options.ownDots.map((dot) => checkUnsigned('an own dot', dot))
@@ -308,7 +310,7 @@ export function encodeCompare(
   const relation = RELATIONS[is!]
   return value !== undefined
     ? { ...target, relation, value: encodeValue(value, key) }
-    : { ...target, relation, timestamp: checkUnsigned('the timestamp', timestamp!) }
+    : { ...target, relation, timestamp: checkTimestamp('the timestamp', timestamp!) }
 }
 
 /** The canonical name of the keyspace. */

@@ -4,6 +4,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { describeTyped, describeValue } from '../../base/describe-value.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { actorProblem } from '../../versions/actor.ts'
+import { timeUnitProblem } from '../../versions/expiry.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
 import { keyspaceName } from '../wire/keys.ts'
 import type { LoginOptions } from './login-options.ts'
@@ -86,7 +87,8 @@ export interface ReadOptions extends KeyspaceOptions {
    * outside the keyspace's retention, and with `CLOCK_AHEAD` if it is further in the future than
    * the tolerated clock offset. Default: now.
    *
-   * A `Date` has only millisecond precision, so use a timestamp to address one version exactly.
+   * A `Date` has only millisecond precision, so use a timestamp to address one version exactly. A
+   * number that is evidently in seconds or milliseconds is rejected.
    */
   readonly at?: number | Date
   /** The consistency level. Default: `strict`. */
@@ -227,7 +229,7 @@ export function checkTimeout(timeoutMs: number): number {
 export function readTime(at: ReadOptions['at']): number {
   if (at === undefined) return 0
   const micros = types.isDate(at) ? at.getTime() * 1000 : at
-  if (Number.isSafeInteger(micros) && micros > 0) return micros
+  if (Number.isSafeInteger(micros) && micros > 0) return checkUnit('at', micros)
   throw invalid(
     `at must be a Date after 1970, or a number of whole microseconds, not ${inspect(at)}`,
   )
@@ -270,7 +272,7 @@ export function encodeConsistency(
   return {
     consistency: CONSISTENCIES[consistency],
     maxStalenessMs: Math.ceil(maxStalenessMs),
-    floor: Math.max(floor, ownWrites),
+    floor: Math.max(checkUnit('floor', floor), ownWrites),
   }
 }
 
@@ -289,6 +291,11 @@ export function encodePolicy(policy: Policy): wire.ConflictPolicy {
   return WIRE_POLICIES[policy]
 }
 
+/** Undefined if the field is not set. */
+export function decodePolicy(encoded: wire.ConflictPolicy | null | undefined): Policy | undefined {
+  return POLICIES.find((policy) => WIRE_POLICIES[policy] === encoded)
+}
+
 export function invalid(message: string): RingKvError {
   return new RingKvError('INVALID_ARGUMENT', message)
 }
@@ -297,6 +304,17 @@ export function invalid(message: string): RingKvError {
 export function checkUnsigned(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw invalid(`${what} must be an integer from 0 to ${Number.MAX_SAFE_INTEGER}, not ${value}`)
+}
+
+/** Validates a timestamp in microseconds. */
+export function checkTimestamp(what: string, micros: number): number {
+  return checkUnit(what, checkUnsigned(what, micros))
+}
+
+function checkUnit(what: string, micros: number): number {
+  const problem = timeUnitProblem(what, micros)
+  if (problem === undefined) return micros
+  throw invalid(problem)
 }
 
 /** @throws RingKvError INVALID_ARGUMENT unless the option is a boolean or absent */

@@ -39,6 +39,8 @@ export interface FetchedRow {
   /** When the version was written, or when it expired. */
   readonly changedAt: number
   readonly entry: Entry | undefined
+  /** Also of a version without a value; empty if the key has none. */
+  readonly context: Uint8Array
   readonly keyspaceId: number
 }
 
@@ -52,7 +54,8 @@ export function fetchedRow({ row, keyspaceId }: wire.GetResponse.$Properties): F
   const entry = decodeRow(row)
   const timestamp = row?.timestamp ?? 0
   const changedAt = entry === undefined ? Math.max(timestamp, row?.expiry ?? 0) : timestamp
-  return { timestamp, changedAt, entry, keyspaceId: keyspaceId ?? 0 }
+  const context = entry?.context ?? new Uint8Array(row?.context ?? [])
+  return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0 }
 }
 
 export function canReserve(core: ClientCore): boolean {

@@ -5,6 +5,7 @@
  */
 import { describeTyped } from '../../base/describe-value.ts'
 import type { Key } from '../../base/ids.ts'
+import { withCallerStack } from './caller-stack.ts'
 import type { ClientCore } from './client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../wire/entries.ts'
 import { toKey } from '../wire/keys.ts'
@@ -110,7 +111,7 @@ async function* rowsOf(
     }
     interruption.check()
   } catch (error) {
-    if (!interruption.isClosedByConsumer(error)) throw error
+    if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
   } finally {
     interruption.end()
   }

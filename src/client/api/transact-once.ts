@@ -81,6 +81,7 @@ export async function transactOnce(
   options: OneShotOptions,
   keyspaceId?: number,
 ): Promise<OneShotResult> {
+  const { signal } = options
   const deadlineMs = core.deadline(options)
   ONE_SHOT_KEYS.require(oneShot)
   const { keyspace } = core.defaults
@@ -100,7 +101,7 @@ export async function transactOnce(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     try {
-      return await attemptOnce(core, request, deadlineMs, options.signal, keyspaceId)
+      return await attemptOnce(core, request, deadlineMs, signal, keyspaceId)
     } catch (error) {
       if (!(error instanceof RingKvError) || error.retry !== 'new-id') {
         throw starvedOr(error, lost, attempt)
@@ -108,7 +109,7 @@ export async function transactOnce(
       lost = error
       request.reserve = true
     }
-    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
+    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal)
   }
 }
 

@@ -6,10 +6,12 @@ import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { isOutcomeUnknown, type OperationKey } from '../wire/errors.ts'
+import { withCallerStack } from './caller-stack.ts'
 import type { ClientCore } from './client-core.ts'
 import { operationKeys } from './operations.ts'
 import { actorOf, type ActorOption, type CallOptions } from './options.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
+import { TransactionCalls, type Failure } from './transaction-calls.ts'
 import { TransactionReads } from './transaction-reads.ts'
 import {
   abortedInDoubt,
@@ -59,12 +61,12 @@ export async function transact<Result>(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     const reads = new TransactionReads(context)
-    const transaction = new Transaction(core, reads, actor)
+    const calls = new TransactionCalls(core.dispatcher.scheduler)
+    const transaction = new Transaction(core, reads, calls, actor)
     let bodyResult: BodyResult<Result>
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
-      bodyResult = refusal ?? (await runBody(transaction, body))
-      transaction.end()
+      bodyResult = refusal ?? (await runBody(transaction, calls, body))
       lost = await finishAttempt(context, transaction, reads.reservation, bodyResult)
     } catch (error) {
       throw starvedOr(error, lost, attempt)
@@ -110,16 +112,21 @@ async function reserveFirst(
 
 interface BodyResult<Result> {
   readonly result: Result | undefined
-  readonly error: { readonly thrown: unknown } | undefined
+  readonly error: Failure | undefined
 }
 
 async function runBody<Result>(
   transaction: Transaction,
+  calls: TransactionCalls,
   body: Body<Result>,
 ): Promise<BodyResult<Result>> {
   try {
-    return { result: await body(transaction), error: undefined }
+    const result = await body(transaction)
+    const error = await calls.drain()
+    withCallerStack(error?.thrown)
+    return { result, error }
   } catch (thrown) {
+    calls.end()
     return { result: undefined, error: { thrown } }
   }
 }

@@ -37,7 +37,6 @@ const POP_KEYS = new KnownKeys<InKeyspace & PopEnd>('a pop in a transaction', {
 
 /** What the list operations need from their transaction. */
 export interface ListHost {
-  /** Throws if the transaction has ended. */
   keyspaceOf(options: InKeyspace): string
   /** The number of buffered writes of the key. */
   writesOf(keyspace: string, key: Key): number

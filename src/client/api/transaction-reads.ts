@@ -7,7 +7,6 @@ import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
-import type { Entry } from '../wire/entries.ts'
 import { shownKeyspace } from '../wire/keys.ts'
 import { decodeListPart, type ListPart } from './lists.ts'
 import {
@@ -33,14 +32,14 @@ export class TransactionReads {
   readonly ranges: wire.ReadRange.$Properties[] = []
   /** Created by the first request for a reservation. */
   reservation: Reservation | undefined
-  private readonly context: TransactionContext
+  readonly context: TransactionContext
   /** The read timestamp. A locking read replaces the promise, so later reads wait for it. */
   private readAt: Promise<number> | undefined
   /** A read has succeeded, so this attempt has passed admission control. */
   private hasRead = false
   /** Number of reads that have their timestamp, but are not in the read set yet. */
   private inFlight = 0
-  private readonly points = new Map<string, Promise<Entry | undefined>>()
+  private readonly points = new Map<string, Promise<FetchedRow>>()
   /** The id of each keyspace name that was read so far. */
   private readonly keyspaceIds = new Map<string, number>()
   /** Rows that came with a reservation, as of the read timestamp. */
@@ -70,7 +69,8 @@ export class TransactionReads {
     await this.lockBatch.done
   }
 
-  point(name: KeyName): Promise<Entry | undefined> {
+  /** The row is shared by all reads of the key, and must not reach the program. */
+  point(name: KeyName): Promise<FetchedRow> {
     const id = pointId(name)
     let read = this.points.get(id)
     if (read === undefined) this.points.set(id, (read = this.fetchPoint(name, id)))
@@ -226,11 +226,12 @@ export class TransactionReads {
     )
   }
 
-  private async fetchPoint(name: KeyName, id: string): Promise<Entry | undefined> {
+  private async fetchPoint(name: KeyName, id: string): Promise<FetchedRow> {
     const at = await this.begin()
-    const record = ({ timestamp, keyspaceId, entry }: FetchedRow): Entry | undefined => {
+    const record = (row: FetchedRow): FetchedRow => {
+      const { timestamp, keyspaceId } = row
       this.keys.push(readKeyOf(name, timestamp, at, this.sameKeyspace(name.keyspace, keyspaceId)))
-      return entry
+      return row
     }
     const granted = this.granted?.get(id)
     return granted === undefined ? this.fetchRow(name, at, record) : record(granted)

@@ -62,11 +62,12 @@ export async function scanInTransaction(
   const limit = limitOf(options)
   // Each own write may hide one stored row.
   const pageRows = Math.min(limit + keysInside(source, range).length, ROWS_MAX)
+  const hasPrefix = options.prefix !== undefined
   const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
   const first = await source.readPage(request)
   const stored = new StoredRows(source, request, first)
   const rows = await merge(stored, ownKeys(source, range, first), source, range, limit)
-  if (rows.length === 0 && options.prefix !== undefined && first.partition)
+  if (rows.length === 0 && hasPrefix && first.partition)
     warnIfDisjoint(range.start, partitionKey, decodePartitionRule(first.partition))
   const covered = rows.length < limit ? range : upTo(range, keyOfBytes(rows.at(-1)!.keyBytes))
   const { readAt = 0, keyspaceId = 0 } = first
@@ -106,7 +107,7 @@ class StoredRows {
       )
     }
     const row = this.rows.pop()!
-    this.taken.push({ key: row.keyBytes, timestamp: row.timestamp })
+    this.taken.push({ key: row.keyBytes.slice(), timestamp: row.timestamp })
     return row
   }
 

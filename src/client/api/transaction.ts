@@ -5,10 +5,11 @@
  * request. Before that the server keeps only reservations, which expire, so an abandoned
  * transaction needs no cleanup.
  */
-import { keyBytes, keyText, type Key } from '../../base/ids.ts'
+import { keyText } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
 import {
+  copyEntry,
   expectInt,
   expectJson,
   expectList,
@@ -17,8 +18,8 @@ import {
   type KeyedEntry,
 } from '../wire/entries.ts'
 import { toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
-import { dataOf, documentOf, isDocument, type JsonData } from '../wire/documents.ts'
-import { patchText, type PatchOperation } from './document-options.ts'
+import type { JsonData } from '../wire/documents.ts'
+import type { PatchOperation } from './document-options.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import { checkListOptions, checkPopMany, type ListPositions, type PopEnd } from './list-options.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
@@ -31,18 +32,12 @@ import {
   type OverwriteOptions,
   type PutOptions,
 } from './options.ts'
-import { isBlind, valueAfter } from './overlay.ts'
+import { Overlay, type BufferedWrite } from './overlay.ts'
+import type { TransactionCalls } from './transaction-calls.ts'
 import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
 import type { TransactionReads } from './transaction-reads.ts'
-import { pointId, type KeyUse } from './wanted-keys.ts'
-import {
-  typedValue,
-  untypedValue,
-  type AnyValueInput,
-  type Scalar,
-  type ScalarInput,
-  type Value,
-} from '../wire/values.ts'
+import { pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
+import type { AnyValueInput, Scalar, ScalarInput, Value } from '../wire/values.ts'
 
 const READ_KEYS = new KnownKeys<TransactionRead>('a read in a transaction', {
   keyspace: 1,
@@ -56,7 +51,6 @@ const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
   reverse: 1,
 })
 const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
-const NO_BYTES = new Uint8Array(0)
 
 /** Selects a keyspace. In an `OfflineSession`, the default is the session's keyspace. */
 interface KeyspaceOption {
@@ -89,31 +83,28 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
   readonly reverse?: boolean
 }
 
-interface BufferedWrites {
-  readonly keyspace: string
-  readonly key: Key
-  readonly operations: AnyWriteOperation[]
-}
-
 /**
  * The handle that `transact` passes to its `body`. Reads see one snapshot plus the transaction's
  * own writes. Writes are buffered and sent at commit, so the write methods are synchronous, and
- * errors that depend on stored values are thrown by `transact`. Using the handle after `body` has
- * finished throws `INVALID_ARGUMENT`.
+ * errors that depend on stored values are thrown by `transact`.
+ *
+ * The commit waits for calls in flight, and fails if one fails that `body` has not awaited. Using
+ * the handle after that throws `INVALID_ARGUMENT`.
  */
 export class Transaction {
   private readonly core: ClientCore
   private readonly reads: TransactionReads
+  private readonly calls: TransactionCalls
   private readonly actor: string
-  private ended = false
-  private readonly buffered = new Map<string, BufferedWrites>()
-  private readonly operations: AnyWriteOperation[] = []
+  private readonly overlays = new Map<string, Overlay>()
+  private readonly writes: BufferedWrite[] = []
 
   /** @internal Created by `RingKvClient.transact`. */
-  constructor(core: ClientCore, reads: TransactionReads, actor = '') {
+  constructor(core: ClientCore, reads: TransactionReads, calls: TransactionCalls, actor: string) {
     this.actor = actor
     this.core = core
     this.reads = reads
+    this.calls = calls
   }
 
   // ---- reads ------------------------------------------------------------------------------------
@@ -121,101 +112,89 @@ export class Transaction {
   /**
    * Reads a key from the transaction's snapshot, including its own writes. Returns `undefined` if
    * the key has no value. An entry written by this transaction has timestamp 0 and an empty
-   * context.
+   * context, and the value that will be committed, including the result of a merge.
    */
   get<V = Value>(keyInput: KeyInput, options?: TransactionRead): Promise<Entry<V> | undefined>
-  get(keyInput: KeyInput, options?: TransactionRead): Promise<Entry | undefined>
-  async get(keyInput: KeyInput, options: TransactionRead = {}): Promise<Entry | undefined> {
-    this.assertOpen()
-    READ_KEYS.require(withoutCallOptions(options))
-    const key = toKey(keyInput)
-    const keyspace = this.core.keyspaceOf(options)
-    const name = { keyspace, key }
-    if (flagOf('forUpdate', options.forUpdate)) await this.reads.lock(name)
-    const id = pointId(name)
-    const own = this.buffered.get(id)
-    const from = own === undefined ? -1 : own.operations.findLastIndex(isBlind)
-    if (own !== undefined && from >= 0) return overlay(key, undefined, own.operations.slice(from))
-    const entry = await this.reads.point(name)
-    // Look up again: the program may have written the key while the read was in flight.
-    const now = this.buffered.get(id)
-    return now === undefined ? entry : overlay(key, entry, now.operations)
+  get<_V = Value>(keyInput: KeyInput, options?: TransactionRead): Promise<Entry | undefined>
+  get(keyInput: KeyInput, options: TransactionRead = {}): Promise<Entry | undefined> {
+    return this.call(() => this.entry(keyInput, options))
   }
 
   /**
    * Like `get`, but returns only the value, which must be an integer.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  async getInt(key: KeyInput, options: TransactionRead = {}): Promise<bigint | undefined> {
-    const entry = await this.get(key, options)
-    return entry && expectInt(keyText(toKey(key)), entry.value)
+  getInt(key: KeyInput, options: TransactionRead = {}): Promise<bigint | undefined> {
+    return this.call(() => this.value(key, options, expectInt))
   }
 
   /**
    * Like `get`, but returns only the value, which must be a string.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  async getString(key: KeyInput, options: TransactionRead = {}): Promise<string | undefined> {
-    const entry = await this.get(key, options)
-    return entry && expectString(keyText(toKey(key)), entry.value)
+  getString(key: KeyInput, options: TransactionRead = {}): Promise<string | undefined> {
+    return this.call(() => this.value(key, options, expectString))
   }
 
   /**
    * Like `get`, but returns only the value, which must be a list.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  async getList(
-    key: KeyInput,
-    options: TransactionRead = {},
-  ): Promise<readonly Scalar[] | undefined> {
-    const entry = await this.get(key, options)
-    return entry && expectList(keyText(toKey(key)), entry.value)
+  getList(key: KeyInput, options: TransactionRead = {}): Promise<readonly Scalar[] | undefined> {
+    return this.call(() => this.value(key, options, expectList))
   }
 
   /**
    * Like `get`, but returns only the root of the value, which must be a document.
    * @throws `TYPE_MISMATCH` if the value has another type.
    */
-  async getJson<Root = JsonData>(
+  getJson<Root = JsonData>(
     key: KeyInput,
     options: TransactionRead = {},
   ): Promise<Root | undefined> {
-    const entry = await this.get(key, options)
-    return entry && (expectJson(keyText(toKey(key)), entry.value) as Root)
+    return this.call(() => this.value(key, options, expectJson)) as Promise<Root | undefined>
   }
 
   /** See `RingKvClient.listLength`. The commit verifies that the list has not changed. */
-  async listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
-    checkListOptions('listLength', options)
-    return lengthIn(this.listHost(), key, withoutCallOptions(options))
+  listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
+    return this.call(async () => {
+      checkListOptions('listLength', options)
+      return lengthIn(this.listHost(), key, withoutCallOptions(options))
+    })
   }
 
   /** See `RingKvClient.listRange`. The commit verifies that the list has not changed. */
-  async listRange(
+  listRange(
     key: KeyInput,
     options: KeyspaceOption & ListPositions = {},
   ): Promise<readonly Scalar[]> {
-    checkListOptions('listRange', options)
-    return rangeIn(this.listHost(), key, withoutCallOptions(options))
+    return this.call(async () => {
+      checkListOptions('listRange', options)
+      return rangeIn(this.listHost(), key, withoutCallOptions(options))
+    })
   }
 
   /**
    * Returns the first or last element of a list, and buffers its removal; see
    * `RingKvClient.listPop`. It does not wait. The commit verifies that the list has not changed.
    */
-  async listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
-    checkListOptions('listPop', options)
-    return (await this.listPopMany(key, 1, options))[0]
+  listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
+    return this.call(async () => {
+      checkListOptions('listPop', options)
+      return (await popIn(this.listHost(), key, 1, withoutCallOptions(options)))[0]
+    })
   }
 
   /** Like `listPop`, but takes up to `count` elements. */
-  async listPopMany(
+  listPopMany(
     key: KeyInput,
     count: number,
     options: KeyspaceOption & PopEnd = {},
   ): Promise<Scalar[]> {
-    checkPopMany(count, options)
-    return popIn(this.listHost(), key, count, withoutCallOptions(options))
+    return this.call(async () => {
+      checkPopMany(count, options)
+      return popIn(this.listHost(), key, count, withoutCallOptions(options))
+    })
   }
 
   /** Like `get` for several keys; returns one result per key in the given order. */
@@ -223,12 +202,15 @@ export class Transaction {
     keys: readonly KeyInput[],
     options?: TransactionRead,
   ): Promise<(Entry<V> | undefined)[]>
-  getMany(keys: readonly KeyInput[], options?: TransactionRead): Promise<(Entry | undefined)[]>
+  getMany<_V = Value>(
+    keys: readonly KeyInput[],
+    options?: TransactionRead,
+  ): Promise<(Entry | undefined)[]>
   getMany(
     keys: readonly KeyInput[],
     options: TransactionRead = {},
   ): Promise<(Entry | undefined)[]> {
-    return Promise.all(keys.map((key) => this.get(key, options)))
+    return this.call(() => Promise.all(keys.map((key) => this.entry(key, options))))
   }
 
   /**
@@ -237,24 +219,25 @@ export class Transaction {
    * @throws `TXN_TOO_LARGE` if the scan has to read more than 1,000 rows.
    */
   scan<V = Value>(options: TransactionScan): Promise<KeyedEntry<V>[]>
-  scan(options: TransactionScan): Promise<KeyedEntry[]>
-  async scan(options: TransactionScan): Promise<KeyedEntry[]> {
-    this.assertOpen()
-    // The copy is an object even if a JavaScript caller passes no options.
-    SCAN_KEYS.require(withoutCallOptions({ ...options }))
-    const key = partitionKeyOf(options)
-    const keyspace = this.core.keyspaceOf(options)
-    const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
-      scanInTransaction(key, options, {
-        readPage,
-        writtenKeys: () =>
-          [...this.buffered.values()].flatMap((own) =>
-            own.keyspace === keyspace ? [own.key] : [],
-          ),
-        get: (written) => this.get(keyBytes(written), { keyspace }),
-      }),
-    )
-    return rows
+  scan<_V = Value>(options: TransactionScan): Promise<KeyedEntry[]>
+  scan(options: TransactionScan): Promise<KeyedEntry[]> {
+    return this.call(async () => {
+      // The copy is an object even if a JavaScript caller passes no options.
+      SCAN_KEYS.require(withoutCallOptions({ ...options }))
+      const key = partitionKeyOf(options)
+      const keyspace = this.core.keyspaceOf(options)
+      const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
+        scanInTransaction(key, options, {
+          readPage,
+          writtenKeys: () =>
+            [...this.overlays.values()].flatMap(({ name }) =>
+              name.keyspace === keyspace ? [name.key] : [],
+            ),
+          get: (written) => this.read({ keyspace, key: written }),
+        }),
+      )
+      return rows
+    })
   }
 
   // ---- writes: buffered until commit ------------------------------------------------------------
@@ -268,9 +251,7 @@ export class Transaction {
     value: AnyValueInput,
     options: Omit<PutOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
   ): void {
-    // Copy a document, since the program may go on changing it before the commit.
-    const copy = isDocument(value) ? untypedValue(typedValue(value)) : value
-    this.write({ ...options, op: 'put', key, value: copy })
+    this.write({ ...options, op: 'put', key, value })
   }
 
   /** Buffers a delete; see `RingKvClient.delete`. */
@@ -307,86 +288,110 @@ export class Transaction {
 
   /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
   patch(key: KeyInput, operations: readonly PatchOperation[], options: KeyspaceOption = {}): void {
-    const text = patchText({ op: 'patch', patch: operations }, keyText(toKey(key)))
-    const patch = dataOf(text) as unknown as PatchOperation[]
-    this.write({ ...options, op: 'patch', key, patch, omitValue: true })
+    this.write({ ...options, op: 'patch', key, patch: operations, omitValue: true })
   }
 
   /** Buffers a JSON Merge Patch of the key's document; see `RingKvClient.mergePatch`. */
   mergePatch(key: KeyInput, changes: object, options: KeyspaceOption = {}): void {
-    const patch = documentOf(patchText({ op: 'mergePatch', patch: changes }, keyText(toKey(key))))
-    this.write({ ...options, op: 'mergePatch', key, patch, omitValue: true })
+    this.write({ ...options, op: 'mergePatch', key, patch: changes, omitValue: true })
   }
 
-  // ---- for the runner ---------------------------------------------------------------------------
+  // ---- for the runner and the recipes -----------------------------------------------------------
 
-  /** @internal Makes any further use of the transaction an error. */
-  end(): void {
-    this.ended = true
+  /**
+   * @internal Runs a step that consists of calls on this transaction. The commit waits for it, as
+   * for those calls.
+   */
+  track<Result>(step: () => Promise<Result>): Promise<Result> {
+    return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('step', step())
   }
 
   /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
-    const { defaults, dispatcher } = this.core
-    const writes = withWrites
-      ? this.operations.map((op) => encodeOperation(op, defaults.keyspace, dispatcher.clusterClock))
-      : []
+    const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []
     const request = { reads: [...this.reads.keys], ranges: [...this.reads.ranges], writes }
     return this.actor === '' ? request : { ...request, actor: this.actor }
   }
 
   /** @internal The keys that this attempt has used, for the next one to reserve. */
   uses(): KeyUse[] {
-    const written = [...this.buffered.values()].map(({ keyspace, key }) => {
-      return { keyspace, key, reads: false, writes: true, isExplicit: false }
+    const written = [...this.overlays.values()].map(({ name }) => {
+      return { ...name, reads: false, writes: true, isExplicit: false }
     })
     return [...written, ...this.reads.uses()]
   }
 
   // ---- details ----------------------------------------------------------------------------------
 
-  private write(input: AnyWriteOperation): void {
-    this.assertOpen()
-    const operation = withoutCallOptions(input)
-    const { defaults, dispatcher } = this.core
-    // Encoding validates the arguments; the commit encodes them again.
-    encodeOperation(operation, defaults.keyspace, dispatcher.clusterClock)
-    const key = toKey(operation.key)
-    const keyspace = this.core.keyspaceOf(operation)
-    this.operations.push(operation)
-    const id = pointId({ keyspace, key })
-    const own = this.buffered.get(id)
-    if (own === undefined) this.buffered.set(id, { keyspace, key, operations: [operation] })
-    else own.operations.push(operation)
+  private call<Result>(read: () => Promise<Result>): Promise<Result> {
+    return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
   }
 
-  private assertOpen(): void {
-    if (this.ended) throw invalid('this transaction has ended; use it only inside its closure')
+  private async entry(key: KeyInput, options: TransactionRead): Promise<Entry | undefined> {
+    READ_KEYS.require(withoutCallOptions(options))
+    const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
+    if (flagOf('forUpdate', options.forUpdate)) await this.reads.lock(name)
+    return this.read(name)
+  }
+
+  private async value<Typed>(
+    key: KeyInput,
+    options: TransactionRead,
+    expect: (keyName: string, value: Value) => Typed,
+  ): Promise<Typed | undefined> {
+    const entry = await this.entry(key, options)
+    return entry && expect(keyText(toKey(key)), entry.value)
+  }
+
+  /** Each read returns its own copy, which the program may change. */
+  private async read(name: KeyName): Promise<Entry | undefined> {
+    const id = pointId(name)
+    if (!this.overlays.has(id)) {
+      const { entry } = await this.reads.point(name)
+      // The program may have written the key while the read was in flight.
+      if (!this.overlays.has(id)) return entry && copyEntry(entry)
+    }
+    return this.overlays.get(id)!.read()
+  }
+
+  private write(input: AnyWriteOperation): void {
+    if (this.calls.hasEnded) throw ended()
+    const given = withoutCallOptions(input)
+    const { defaults, dispatcher } = this.core
+    const write = { operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock) }
+    this.writes.push(write)
+    this.overlayOf({ keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }).writes.push(
+      write,
+    )
+  }
+
+  private overlayOf(name: KeyName): Overlay {
+    const id = pointId(name)
+    let overlay = this.overlays.get(id)
+    if (overlay === undefined) {
+      overlay = new Overlay(name, this.reads, this.actor || this.core.defaults.actor)
+      this.overlays.set(id, overlay)
+    }
+    return overlay
   }
 
   private listHost(): ListHost {
     return {
-      keyspaceOf: (options) => {
-        this.assertOpen()
-        return this.core.keyspaceOf(options)
-      },
+      keyspaceOf: (options) => this.core.keyspaceOf(options),
       writesOf: (keyspace, key) =>
-        this.buffered.get(pointId({ keyspace, key }))?.operations.length ?? 0,
+        this.overlays.get(pointId({ keyspace, key }))?.writes.length ?? 0,
       readRange: (keyspace, key, range) => this.reads.listRange({ keyspace, key }, range),
-      getList: (key, options) => this.getList(key, options),
+      getList: (key, options) => this.value(key, options, expectList),
       write: (operation) => this.write(operation),
     }
   }
 }
 
-function overlay(
-  key: Key,
-  base: Entry | undefined,
-  operations: readonly AnyWriteOperation[],
-): Entry | undefined {
-  const value = valueAfter(keyText(key), base?.value, operations)
-  if (value === undefined) return undefined
-  return { value, context: NO_BYTES, timestamp: 0, author: '', expiry: 0 }
+function ended(): Error {
+  return invalid(
+    'this transaction has ended, so the call is not part of it: use it only inside the function ' +
+      'of transact, and await everything that uses it',
+  )
 }
 
 /**

@@ -6,18 +6,19 @@
  * reachable, the client records the time of its first attempt. Retries start from that time, not
  * from their own "now".
  */
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
 import { backoffMs } from '../../base/backoff.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { CANCEL_TOKEN } from '../../net/wire/watch-cancel.ts'
 import { onAbort } from './abort.ts'
+import { withCallerStack } from './caller-stack.ts'
 import type { ClientCore } from './client-core.ts'
 import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../wire/entries.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
-import { invalid } from './options.ts'
+import { checkTimestamp, invalid } from './options.ts'
 import { boundBytes } from './scan-request.ts'
 
 /**
@@ -42,7 +43,8 @@ export interface WatchOptions {
   readonly partitionOf?: KeyInput
   /**
    * Where to start: the resume `token` of an event, or a timestamp in microseconds, such as that of
-   * a write, after which changes are delivered. Default: now.
+   * a write, after which changes are delivered. A number that is evidently in seconds or
+   * milliseconds is rejected. Default: now.
    */
   readonly from?: Uint8Array | number
   /**
@@ -165,19 +167,19 @@ async function* eventsOf(
       const { changes, token, resolved, uncovered } = await response
       for (const change of changes) {
         interruption.check()
-        yield { ...change, token: before }
+        yield { ...change, token: before.slice() }
       }
       interruption.check()
       if (!(options.progress ?? options.progressIntervalMs !== undefined)) continue
       const gaps = uncovered.length > 0 ? { uncovered } : {}
-      const event: WatchEvent = { type: 'progress', resolved, token, ...gaps }
+      const event: WatchEvent = { type: 'progress', resolved, token: token.slice(), ...gaps }
       deferred = dispatcher.nowMs() < progressDueMs ? event : undefined
       if (deferred !== undefined) continue
       progressDueMs = dispatcher.nowMs() + PROGRESS_INTERVAL_MS_MIN
       yield event
     }
   } catch (error) {
-    if (!interruption.isClosedByConsumer(error)) throw error
+    if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
   } finally {
     interruption.end()
   }
@@ -301,17 +303,18 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
   if (key !== undefined && partitionOf !== undefined) {
     throw invalid('a watch takes a key or partitionOf, not both')
   }
+  const isToken = types.isUint8Array(from)
   const isTimestamp = typeof from === 'number' && Number.isSafeInteger(from) && from > 0
-  if (from !== undefined && !isTimestamp && !(from instanceof Uint8Array)) {
+  if (from !== undefined && !isTimestamp && !isToken) {
     throw invalid(
       `from must be a token (bytes), or a number of whole microseconds, not ${inspect(from)}`,
     )
   }
   // On the wire an empty token means no token, so the watch would start now.
-  if (from instanceof Uint8Array && from.length === 0) {
+  if (isToken && from.length === 0) {
     throw invalid('the token is empty: omit it to start now, or pass the token of an event')
   }
-  if (from instanceof Uint8Array && Buffer.compare(from, CANCEL_TOKEN) === 0) {
+  if (isToken && Buffer.compare(from, CANCEL_TOKEN) === 0) {
     throw invalid('the token was not issued by a watch')
   }
   return {
@@ -320,8 +323,8 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
     prefix: boundBytes(prefix, 'the prefix'),
     start: boundBytes(start, 'start'),
     end: boundBytes(end, 'end'),
-    token: from instanceof Uint8Array ? from : NO_BYTES,
-    from: typeof from === 'number' ? from : 0,
+    token: isToken ? from : NO_BYTES,
+    from: typeof from === 'number' ? checkTimestamp('from', from) : 0,
     watch: core.dispatcher.nextWatch(),
     ...(partitionOf === undefined
       ? {}

@@ -2,6 +2,7 @@
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { KnownKeys } from '../api/known-keys.ts'
+import type { Transaction } from '../api/transaction.ts'
 
 /** The longest lease, in milliseconds: one day. */
 export const LEASE_MS_MAX = 86_400_000
@@ -69,6 +70,11 @@ export function isTransaction(value: unknown): boolean {
 export function checkTransaction(tx: unknown): void {
   if (isTransaction(tx)) return
   throw invalid(`expected the transaction that transact passes, not ${describeTyped(tx)}`)
+}
+
+/** Runs `step`. If `tx` is a transaction, its commit waits for the step and fails with it. */
+export function stepOf<Result>(tx: unknown, step: () => Promise<Result>): Promise<Result> {
+  return isTransaction(tx) ? (tx as Transaction).track(step) : step()
 }
 
 /** An option that is left out when it is undefined. */

@@ -75,11 +75,10 @@ export class HeldLock implements AsyncDisposable {
 
   /**
    * Makes a transaction depend on the lock: it commits only if this acquisition still has the lock
-   * at the commit timestamp. It reads the lock, so it must be awaited. Call it last, because a
+   * at the commit timestamp. The commit waits for it. Call it last, because a
    * renewal after that read makes the transaction run again.
    * @throws `CONFLICT`, for which `isLeaseLost` is true, if the lock was lost or released. If the
-   * signal is already aborted, it throws synchronously, which ends the transaction even without
-   * `await`.
+   * signal is already aborted, it throws synchronously.
    */
   guard(tx: Transaction): Promise<void> {
     checkTransaction(tx)
@@ -116,13 +115,11 @@ export class HeldLock implements AsyncDisposable {
     return Math.min(sentMs + ttlMs * TRUSTED_SHARE - runtime.nowMs(), untilExpiryMs)
   }
 
-  private async checkHolderIn(tx: Transaction): Promise<void> {
-    if ((await this.key.holderIn(tx)) !== this.holder.holder) {
+  private checkHolderIn(tx: Transaction): Promise<void> {
+    return tx.track(async () => {
+      if ((await this.key.holderIn(tx)) === this.holder.holder) return
       throw new LeaseLost(`the lock "${this.key.name}" is lost: it has expired or was deleted`)
-    }
-    // A commit omits reads that are still in flight. This read sends no request, and throws if the
-    // transaction has ended, so that a missing `await` does not go unnoticed.
-    await this.key.holderIn(tx)
+    })
   }
 
   private watchExpiry(): void {

@@ -8,7 +8,14 @@ import type { AnyOperation } from '../api/operations.ts'
 import type { Transaction } from '../api/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
-import { checkFlag, checkOptions, checkRange, checkTransaction, invalid } from './arguments.ts'
+import {
+  checkFlag,
+  checkOptions,
+  checkRange,
+  checkTransaction,
+  invalid,
+  stepOf,
+} from './arguments.ts'
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
@@ -74,17 +81,19 @@ export class Job<Payload = JsonData> {
 
   /**
    * Acknowledges the job, which deletes it. With `tx`, that commits together with the transaction's
-   * other writes, so they take effect for exactly one delivery. It reads the job, so it must be
-   * awaited. Call it last, because an extension after that read makes the transaction run again.
+   * other writes, so they take effect for exactly one delivery. It reads the job, so call it last: an
+   * extension after that read makes the transaction run again.
    */
-  async ack(tx?: Transaction): Promise<void> {
-    if (tx === undefined) {
-      await this.write({ op: 'delete', ...this.context.keys.scope, key: this.key })
-    } else {
-      checkTransaction(tx)
-      await this.deleteIn(tx)
-    }
-    this.settle()
+  ack(tx?: Transaction): Promise<void> {
+    return stepOf(tx, async () => {
+      if (tx === undefined) {
+        await this.write({ op: 'delete', ...this.context.keys.scope, key: this.key })
+      } else {
+        checkTransaction(tx)
+        await this.deleteIn(tx)
+      }
+      this.settle()
+    })
   }
 
   /** Restarts the visibility timeout. */

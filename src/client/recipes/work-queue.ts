@@ -15,6 +15,7 @@ import {
   LEASE_MS_MAX,
   WAIT_KEYS,
   type WaitOptions,
+  stepOf,
 } from './arguments.ts'
 import { DELAY_MS_MAX, type Job } from './job.ts'
 import { Consumer } from './queue-consumer.ts'
@@ -106,20 +107,13 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /**
-   * Adds a job, and returns its id. It must be awaited in a transaction too.
+   * Adds a job, and returns its id.
    * @throws `VALUE_TOO_LARGE` if the payload has more than 512 KiB as JSON.
    * @throws `OUTCOME_UNKNOWN` if the job may have been added.
    */
-  async enqueue(payload: Payload, options: EnqueueOptions = {}): Promise<string> {
-    if (isTransaction(options)) throw invalid('pass the transaction as an option: { tx }')
-    checkOptions(ENQUEUE_KEYS, options)
-    const { tx } = options
-    if (tx !== undefined) checkTransaction(tx)
-    const delayMs = checkRange('delayMs', options.delayMs ?? 0, 0, DELAY_MS_MAX)
-    const record = { id: this.context.runtime.uniqueId(), attempts: 0, payload: copyOf(payload) }
-    if (tx === undefined) await this.producer.add(record, delayMs)
-    else await this.producer.addIn(tx, record, delayMs)
-    return record.id
+  enqueue(payload: Payload, options: EnqueueOptions = {}): Promise<string> {
+    const tx = isTransaction(options) ? options : (options as EnqueueOptions | null)?.tx
+    return stepOf(tx, () => this.add(payload, options))
   }
 
   /**
@@ -179,6 +173,18 @@ export class WorkQueue<Payload = JsonData> {
   /** Deletes a dead letter. Returns false if there is no such letter. */
   discard(id: string): Promise<boolean> {
     return this.removeDead(id, () => undefined)
+  }
+
+  private async add(payload: Payload, options: EnqueueOptions): Promise<string> {
+    if (isTransaction(options)) throw invalid('pass the transaction as an option: { tx }')
+    checkOptions(ENQUEUE_KEYS, options)
+    const { tx } = options
+    if (tx !== undefined) checkTransaction(tx)
+    const delayMs = checkRange('delayMs', options.delayMs ?? 0, 0, DELAY_MS_MAX)
+    const record = { id: this.context.runtime.uniqueId(), attempts: 0, payload: copyOf(payload) }
+    if (tx === undefined) await this.producer.add(record, delayMs)
+    else await this.producer.addIn(tx, record, delayMs)
+    return record.id
   }
 
   private async removeDead(

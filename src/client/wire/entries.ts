@@ -8,6 +8,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { isDocument, rootOf, type JsonData } from './documents.ts'
 import {
+  copyValue,
   decodeValue,
   isList,
   typedValue,
@@ -89,6 +90,10 @@ export function decodeRow(row: WireRow | null | undefined): Entry | undefined {
     author: row.author ?? '',
     expiry: row.expiry ?? 0,
   }
+}
+
+export function copyEntry(entry: Entry): Entry {
+  return { ...entry, value: copyValue(entry.value), context: entry.context.slice() }
 }
 
 /** Decodes a scan row. A row without a value (keys only) gets an empty string. */

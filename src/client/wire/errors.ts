@@ -54,7 +54,9 @@ export interface RetryAfterDetails {
 }
 
 /** Whether `error` is a `CONFLICT` error with the explanations in `error.details.conflicts`. */
-export function isConflict(error: unknown): error is RingKvError<ConflictDetails> {
+export function isConflict(
+  error: unknown,
+): error is RingKvError<ConflictDetails> & { readonly details: ConflictDetails } {
   return error instanceof RingKvError && error.code === 'CONFLICT' && error.details !== undefined
 }
 
@@ -62,7 +64,9 @@ export function isConflict(error: unknown): error is RingKvError<ConflictDetails
  * Whether `error` is `OUTCOME_UNKNOWN`, so that the write may have taken effect. `error.details`
  * can then be passed to `resolve`.
  */
-export function isOutcomeUnknown(error: unknown): error is RingKvError<UnresolvedOperation> {
+export function isOutcomeUnknown(
+  error: unknown,
+): error is RingKvError<UnresolvedOperation> & { readonly details: UnresolvedOperation } {
   return (
     error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN' && error.details !== undefined
   )

@@ -6,12 +6,20 @@
  * are also accepted as input. A bare fraction is rejected, since it would make the type of a key
  * depend on the value of a number; `json(19.99)` stores it as a document (documents.ts).
  */
+import { types } from 'node:util'
 import { RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { parseJson } from '../../versions/json/canonicalize.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
-import { documentOf, documentText, isDocument, tagOf, type JsonDocument } from './documents.ts'
+import {
+  documentOf,
+  documentText,
+  isDocument,
+  Json,
+  tagOf,
+  type JsonDocument,
+} from './documents.ts'
 import { checkText } from './texts.ts'
 import {
   INT_MAX,
@@ -90,7 +98,7 @@ export function checkElements(elements: readonly ScalarInput[], key: Key): void 
 function encodeScalar(input: ScalarInput): WireScalar {
   if (typeof input === 'string') return { string: input }
   // Copied, because the request may be sent or resent after the caller has reused the array.
-  if (input instanceof Uint8Array) return { bytes: Buffer.from(input) }
+  if (types.isUint8Array(input)) return { bytes: Buffer.from(input) }
   return { int: toInt(input) }
 }
 
@@ -112,6 +120,18 @@ export function decodeValue(encoded: WireValue | null | undefined): Value | unde
   )
 }
 
+/** A deep copy of a decoded value. */
+export function copyValue<Decoded>(value: Decoded): Decoded {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(copyValue) as Decoded
+  if (value instanceof Json) return new Json(copyValue(value.value)) as Decoded
+  if (types.isUint8Array(value)) return new Uint8Array(value) as Decoded
+  // Unlike an assignment, spreading makes a member named `__proto__` an own property.
+  const copy: Record<string, unknown> = { ...(value as object) }
+  for (const name of Object.keys(copy)) copy[name] = copyValue(copy[name])
+  return copy as Decoded
+}
+
 // ---- to typed values and back -------------------------------------------------------------------
 
 /** Converts to the typed form used by src/versions. Bytes are not copied. Throws like `toInt`. */
@@ -126,7 +146,7 @@ export function typedValue(input: AnyValueInput | undefined): TypedValue | undef
 
 export function typedScalar(input: ScalarInput): TypedScalar {
   if (typeof input === 'string') return { type: 'string', value: input }
-  if (input instanceof Uint8Array) return { type: 'bytes', value: input }
+  if (types.isUint8Array(input)) return { type: 'bytes', value: input }
   return { type: 'int', value: toInt(input) }
 }
 
