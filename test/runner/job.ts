@@ -15,4 +15,6 @@ export interface Result {
   readonly skipped: string[]
   /** The title and error of each failure. */
   readonly failures: string[]
+  /** Including the processes that the file has started. */
+  cpuSeconds: number
 }

@@ -5,14 +5,19 @@ import { parseArgs } from 'node:util'
 import { kvdProgram } from '../e2e/harness/program.ts'
 import { runJobs } from './pool.ts'
 import { Report } from './report.ts'
-import { jobOf, PROJECT, selectFiles } from './suites.ts'
+import { jobOf, PROJECT, SAMPLES, selectFiles } from './suites.ts'
 
 const USAGE = `npm test -- [SUITE | DIRECTORY | FILE]...
 
-The suites are unit, smoke, e2e and operations. The default is "unit smoke".
+Each line divides all test files into suites:
+
+  quick, slow                    quick is the default
+  unit, smoke, e2e, operations   by kind; all but unit run real processes
+  all, outside                   outside needs the npm registry or another product's server
 
   --workers N             parallel processes (default: one per core, from 2 to 6)
-  --expected-skips FILE   fail on a skipped test unless its title starts with a line of FILE
+  --expected-skips FILE   fail on a skipped test unless its title starts with a line of a FILE
+  --reject-slow-files     fail on a file that is far slower than the rest of the suite quick
   --properties            only the files with property tests, without timeouts
 `
 /** After this much silence, the running files are named. */
@@ -25,7 +30,8 @@ const { values, positionals } = parseArgs({
   options: {
     help: { type: 'boolean', default: false },
     workers: { type: 'string' },
-    'expected-skips': { type: 'string' },
+    'expected-skips': { type: 'string', multiple: true },
+    'reject-slow-files': { type: 'boolean', default: false },
     properties: { type: 'boolean', default: false },
   },
 })
@@ -36,14 +42,16 @@ if (values.help) {
 const workers = Number(values.workers ?? Math.min(6, Math.max(2, availableParallelism())))
 if (!Number.isInteger(workers) || workers < 1) throw new Error('--workers needs a positive integer')
 
-function skipRule(path: string | undefined): (title: string) => boolean {
-  if (path === undefined) return () => true
-  const lines = readFileSync(path, 'utf8').match(/^[^#\n].*/gm) ?? []
+function skipRule(paths: readonly string[] | undefined): (title: string) => boolean {
+  if (paths === undefined) return () => true
+  const lines = paths.flatMap((path) => readFileSync(path, 'utf8').match(/^[^#\n].*/gm) ?? [])
   return (title) => lines.some((line) => title.startsWith(line))
 }
 
 process.chdir(PROJECT)
-let jobs = selectFiles(positionals.length > 0 ? positionals : ['unit', 'smoke']).map(jobOf)
+// Slow files have property tests too.
+const defaults = values.properties ? ['unit', 'smoke'] : ['quick']
+let jobs = selectFiles(positionals.length > 0 ? positionals : defaults).map(jobOf)
 if (values.properties) {
   jobs = jobs
     .filter(({ file }) => HAS_PROPERTIES.test(readFileSync(file, 'utf8')))
@@ -65,5 +73,6 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   })
 }
 await runJobs(jobs, workers, report)
+if (values['reject-slow-files']) report.rejectSlowFiles(SAMPLES)
 process.exitCode = report.end() ? 0 : 1
 clearInterval(silence)

@@ -13,7 +13,12 @@ const EXEC_ARGV = [
   '--max-semi-space-size=64',
 ]
 
-const failure = (text: string): Result => ({ passed: 0, skipped: [], failures: [text] })
+const failure = (text: string): Result => ({
+  passed: 0,
+  skipped: [],
+  failures: [text],
+  cpuSeconds: 0,
+})
 
 class Worker {
   private readonly child = fork(join(import.meta.dirname, 'worker.ts'), {

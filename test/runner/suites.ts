@@ -1,31 +1,52 @@
-/** Assigns every test file to exactly one suite, and orders the files of a run. */
+/** Assigns the test files to suites, and orders the files of a run. */
 import { readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import type { Job } from './job.ts'
+import { SLOW_FILES } from './slow-files.ts'
 
 export const PROJECT = join(import.meta.dirname, '..', '..')
 
-/** The tests with real processes that `npm test` includes. */
-const SMOKE = ['first-use', 'readme', 'crashes', 'leader-kills'].map(
+/** One sample of each slow kind of test, which `npm test` includes. */
+export const SAMPLES = [
+  'test/e2e/readme.test.ts',
+  'test/e2e/kill-and-restore.test.ts',
+  'test/sim/first-seeds.test.ts',
+]
+
+const SMOKE = ['first-use', 'readme', 'kill-and-restore', 'crashes', 'leader-kills'].map(
   (name) => `test/e2e/${name}.test.ts`,
 )
 
-/** Slow files and directories. They start first, so that the workers finish together. */
-const SLOW = [
+/** These need the npm registry, or another product: systemd, Chromium, Prometheus, nginx or S3. */
+export const OUTSIDE = [
+  ...['installation', 'newest-node', 'package'],
+  ...['hosts', 'console', 'monitoring', 'nginx', 's3-store'],
+].map((name) => `test/operations/${name}.test.ts`)
+
+/** These files and directories start first, so that the workers finish together. */
+const FIRST = [
   'test/operations/hosts.test.ts',
   'test/operations/installation.test.ts',
   'test/operations/',
   'test/e2e/',
   'test/sim/',
-  'test/backup/',
+  ...SLOW_FILES,
   'test/cluster/',
-  'test/placement/',
 ]
 
-function suiteOf(file: string): 'unit' | 'smoke' | 'e2e' | 'operations' {
+function kindOf(file: string): 'unit' | 'smoke' | 'e2e' | 'operations' {
   if (SMOKE.includes(file)) return 'smoke'
   if (file.startsWith('test/e2e/')) return 'e2e'
   return file.startsWith('test/operations/') ? 'operations' : 'unit'
+}
+
+function speedOf(file: string): 'quick' | 'slow' {
+  if (SAMPLES.includes(file)) return 'quick'
+  return kindOf(file) === 'unit' && !SLOW_FILES.includes(file) ? 'quick' : 'slow'
+}
+
+function suitesOf(file: string): string[] {
+  return [kindOf(file), speedOf(file), OUTSIDE.includes(file) ? 'outside' : 'all']
 }
 
 /** The files that the selectors name. A selector is a suite, a directory or a file. */
@@ -35,15 +56,17 @@ export function selectFiles(selectors: readonly string[]): string[] {
     .map((name) => `test/${name}`)
   const selected = selectors.flatMap((selector) => {
     const path = `${relative(PROJECT, resolve(PROJECT, selector))}/`
-    const files = all.filter((file) => suiteOf(file) === selector || `${file}/`.startsWith(path))
+    const files = all.filter(
+      (file) => suitesOf(file).includes(selector) || `${file}/`.startsWith(path),
+    )
     if (files.length === 0) throw new Error(`"${selector}" is no suite and has no test files`)
     return files
   })
-  const rank = (file: string) => [...SLOW, ''].findIndex((prefix) => file.startsWith(prefix))
+  const rank = (file: string) => [...FIRST, ''].findIndex((prefix) => file.startsWith(prefix))
   return [...new Set(selected)].sort().sort((a, b) => rank(a) - rank(b))
 }
 
 /** Timeouts only end a test that hangs, so they leave room for a busy machine. */
 export function jobOf(file: string): Job {
-  return { file, testTimeoutMs: 180_000, isolated: suiteOf(file) !== 'unit' }
+  return { file, testTimeoutMs: 180_000, isolated: kindOf(file) !== 'unit' }
 }

@@ -3,12 +3,14 @@ import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import Mocha from 'mocha'
 import '../properties.ts'
+import { cpuSeconds } from './cpu-time.ts'
 import type { Job, Result } from './job.ts'
 
 const { EVENT_TEST_PASS, EVENT_TEST_PENDING, EVENT_TEST_FAIL } = Mocha.Runner.constants
 
 async function run({ file, testTimeoutMs }: Job): Promise<Result> {
-  const result: Result = { passed: 0, skipped: [], failures: [] }
+  const cpuBefore = cpuSeconds()
+  const result: Result = { passed: 0, skipped: [], failures: [], cpuSeconds: 0 }
   const fail = (title: string, error: unknown) =>
     result.failures.push(`${title}\n${inspect(error)}`)
   const onWarning = (warning: Error) => fail('an unexpected process warning', warning)
@@ -34,6 +36,7 @@ async function run({ file, testTimeoutMs }: Job): Promise<Result> {
     fail('the file cannot be run', error)
   }
   process.off('warning', onWarning)
+  result.cpuSeconds = cpuSeconds() - cpuBefore
   return result
 }
 

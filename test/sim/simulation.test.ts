@@ -2,34 +2,14 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
 import { checkText } from '../checkers/report.ts'
-import { describeFault, FAULT_KINDS, makePlan, type Fault } from './faults.ts'
+import { FAULT_KINDS, makePlan, type Fault } from './faults.ts'
 import { REGRESSIONS } from './regressions/seeds.ts'
-import { simulate, type SimulationOptions, type SimulationResult } from './simulation.ts'
-
-/** Simulated time under faults for each seed. */
-const DURATION_MS = 6_000
-const SEEDS = 16
-
-async function simulateAndAssert(options: SimulationOptions): Promise<SimulationResult> {
-  const result = await simulate(options)
-  const { violation, seed, plan, lastEvents, description } = result
-  if (violation === undefined) return result
-  const lines = [
-    `${violation.message}\nseed ${seed}: ${description}`,
-    ...plan.map(describeFault),
-    ...lastEvents,
-    `replay: npm run sim -- --seed ${seed} --seconds ${(options.durationMs ?? 0) / 1000}`,
-  ]
-  throw new Error(lines.join('\n'), { cause: violation })
-}
+import { simulate } from './simulation.ts'
+import { simulateAndAssert, testSeeds } from './support.ts'
 
 describe('a simulated cluster', () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`keeps its guarantees under the faults of seed ${seed}`, async () => {
-      const { requestsCompleted } = await simulateAndAssert({ seed, durationMs: DURATION_MS })
-      assert(requestsCompleted > 0, 'no request completed')
-    })
-  }
+  // first-seeds.test.ts has the first two.
+  testSeeds(3, 16)
 
   it('runs identically, event by event, for the same seed', async () => {
     const options = { seed: 4_711, durationMs: 4_000, kinds: FAULT_KINDS }
