@@ -4,6 +4,7 @@
  *
  *   --only a,b   run only these mutants
  *   --slice KEY  run only a few mutants, chosen by KEY, such as a commit's hash
+ *   --workers N  run N mutants at a time (default 1)
  *   --list       print each mutant, its rule and what should catch it, without running any
  */
 import { join } from 'node:path'
@@ -22,8 +23,11 @@ const { values } = parseArgs({
     only: { type: 'string' },
     list: { type: 'boolean', default: false },
     slice: { type: 'string' },
+    workers: { type: 'string', default: '1' },
   },
 })
+const workers = Number(values.workers)
+if (!Number.isInteger(workers) || workers < 1) throw new Error('--workers needs a positive integer')
 
 const ALL = GROUPS.flatMap(({ mutants }) => mutants)
 
@@ -43,24 +47,28 @@ async function main(): Promise<number> {
     list(mutants)
     return 0
   }
-  const workspace = new Workspace(PROJECT)
+  const workspaces = Array.from({ length: workers }, () => new Workspace(PROJECT))
   process.on('exit', () => {
     killAll()
-    workspace.remove()
+    for (const workspace of workspaces) workspace.remove()
   })
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => process.exit(INTERRUPTED))
   }
-  const trials = new Trials(workspace)
   const verdicts = new Map<string, Verdict>()
-  for (const [position, mutant] of mutants.entries()) {
-    const startedMs = performance.now()
-    const verdict = await trials.of(mutant)
-    verdicts.set(mutant.name, verdict)
-    const seconds = ((performance.now() - startedMs) / 1000).toFixed(0)
-    const place = `${position + 1}/${mutants.length}`
-    console.log(`${place} ${verdict.kind.padEnd(8)} ${mutant.name} (${seconds} s): ${verdict.how}`)
+  // The workers share the iterator, so each takes the next mutant when it is free.
+  const queue = mutants.values()
+  const work = async (trials: Trials): Promise<void> => {
+    for (const mutant of queue) {
+      const startedMs = performance.now()
+      const { kind, how } = await trials.of(mutant)
+      verdicts.set(mutant.name, { kind, how })
+      const seconds = ((performance.now() - startedMs) / 1000).toFixed(0)
+      const place = `${verdicts.size}/${mutants.length}`
+      console.log(`${place} ${kind.padEnd(8)} ${mutant.name} (${seconds} s): ${how}`)
+    }
   }
+  await Promise.all(workspaces.map((workspace) => work(new Trials(workspace))))
   const missed = [...verdicts.values()].filter(({ kind }) => kind !== 'caught').length
   console.log(`${verdicts.size} mutants, ${missed} not caught`)
   return missed === 0 ? 0 : 1

@@ -5,12 +5,12 @@
  */
 import { createHash } from 'node:crypto'
 
-/** The number of mutants in a slice. */
-const SLICE = 8
+/** The number of mutants in a slice that need the simulator, and of those that need only tests. */
+const SLICE = { simulated: 2, tested: 8 }
 
 /** Options for `test/sim/main.ts`. Seeds are tried in order until one fails. */
 export interface SimOptions {
-  /** The maximum number of seeds; default 20. */
+  /** The maximum number of seeds; default 100. */
   readonly seeds?: number
   /** The first seed; default 1. */
   readonly from?: number
@@ -55,11 +55,15 @@ export function mutated({ find, put }: Mutant, source: string): string | undefin
   return source.slice(0, at) + put + source.slice(at + find.length)
 }
 
-/** A sample that depends only on `key`. It omits simulator mutants, which can take minutes each. */
+/** A sample that depends only on `key`. The simulator's mutants take longest, and come first. */
 export function sliceOf(mutants: readonly Mutant[], key: string): Mutant[] {
   const rank = ({ name }: Mutant) => createHash('sha256').update(`${key} ${name}`).digest()
-  return mutants
-    .filter(({ caughtBy }) => caughtBy.sim === undefined)
-    .sort((a, b) => rank(a).compare(rank(b)))
-    .slice(0, SLICE)
+  const ranked = mutants
+    .map((mutant) => ({ mutant, rank: rank(mutant) }))
+    .sort((a, b) => a.rank.compare(b.rank))
+    .map(({ mutant }) => mutant)
+  return [
+    ...ranked.filter(({ caughtBy }) => caughtBy.sim !== undefined).slice(0, SLICE.simulated),
+    ...ranked.filter(({ caughtBy }) => caughtBy.sim === undefined).slice(0, SLICE.tested),
+  ]
 }

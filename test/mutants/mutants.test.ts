@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import typescript from 'typescript'
-import { mutated, sliceOf } from './mutant.ts'
+import type TypeScript from 'typescript'
+import { mutated, sliceOf, type Mutant } from './mutant.ts'
 import { GROUPS } from './rules/index.ts'
 
+// `import` would first scan all of the compiler's source for the names of its exports.
+const typescript = createRequire(import.meta.url)('typescript') as typeof TypeScript
 const PROJECT = join(import.meta.dirname, '..', '..')
 const MUTANTS = GROUPS.flatMap(({ mutants }) => mutants)
 
@@ -22,19 +25,36 @@ describe('mutants', () => {
     assert.notDeepEqual(sliceOf(MUTANTS, 'a'), sliceOf(MUTANTS, 'b'))
   })
 
-  for (const mutant of MUTANTS) {
-    it(`${mutant.name} applies exactly once and produces valid syntax`, () => {
-      const source = readFileSync(join(PROJECT, mutant.where), 'utf8')
-      const text = mutated(mutant, source)
-      assert.ok(text !== undefined, `not exactly once in ${mutant.where}:\n${mutant.find}`)
-      assert.notEqual(text, source)
-      assert.deepEqual(syntaxErrors(text), [])
-      const { sim, tests } = mutant.caughtBy
-      assert.ok(sim !== undefined || tests !== undefined, 'caughtBy is empty')
-      for (const file of tests ?? []) assert.ok(existsSync(join(PROJECT, file)), file)
-    })
-  }
+  it('that need the simulator have two places in each slice, and all get their turn', () => {
+    const withSimulator = MUTANTS.filter(({ caughtBy }) => caughtBy.sim !== undefined)
+    const unseen = new Set(withSimulator)
+    for (let key = 0; key < 1000 && unseen.size > 0; key++) {
+      for (const mutant of sliceOf(withSimulator, String(key))) unseen.delete(mutant)
+    }
+    assert.deepEqual([...unseen], [])
+    const simulated = sliceOf(MUTANTS, 'a').map(({ caughtBy }) => caughtBy.sim !== undefined)
+    assert.deepEqual(simulated, [true, true, ...Array<boolean>(8).fill(false)])
+  })
+
+  it('each apply exactly once, produce valid syntax and name their checks', () => {
+    const stale = MUTANTS.flatMap((mutant) =>
+      problemsOf(mutant).map((problem) => `${mutant.name}: ${problem}`),
+    )
+    assert(stale.length === 0, `stale mutants:\n${stale.join('\n')}`)
+  })
 })
+
+function problemsOf(mutant: Mutant): string[] {
+  const { where, find, caughtBy } = mutant
+  const files = [where, ...(caughtBy.tests ?? [])]
+  const missing = files.filter((file) => !existsSync(join(PROJECT, file)))
+  if (missing.length > 0) return missing.map((file) => `${file} does not exist`)
+  if (caughtBy.sim === undefined && caughtBy.tests === undefined) return ['caughtBy is empty']
+  const source = readFileSync(join(PROJECT, where), 'utf8')
+  const text = mutated(mutant, source)
+  if (text === undefined) return [`not exactly once in ${where}:\n${find}`]
+  return text === source ? ['changes nothing'] : syntaxErrors(text)
+}
 
 function syntaxErrors(text: string): string[] {
   const { ES2022 } = typescript.ScriptTarget

@@ -22,7 +22,12 @@ const SIM_MINUTES = 8
 const SIM_HANGS_AFTER_MS = (SIM_MINUTES + 4) * 60_000
 const TESTS_HANG_AFTER_MS = 5 * 60_000
 const TEST_TIMEOUT_MS = 120_000
-const DEFAULT_SEEDS = 20
+/**
+ * Any change of the code changes what each seed does, so a mutant needs enough seeds to be caught
+ * by chance. If one seed in ten catches it, a hundred miss it once in 37,000 runs. Only a mutant
+ * that survives uses them all.
+ */
+const DEFAULT_SEEDS = 100
 const DEFAULT_SECONDS = 10
 
 /** Matches errors that show that the mutated code is not a valid program. */
