@@ -7,6 +7,7 @@ import { SeededRandom } from '../src/base/random.ts'
 import { cartOf, patchShared } from '../src/cli/kvbench/document-workloads.ts'
 import type { RingKvClient } from '../src/client/index.ts'
 import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { runBlock } from './compare/measure.ts'
 import { costsOf, historyBytesPerPatch } from './documents/core.ts'
@@ -23,6 +24,7 @@ const { rounds, seconds, coreOnly } = parseFlags('documents', {
   seconds: [3, 'duration of each run'],
   coreOnly: [false, 'start no cluster'],
 })
+if (!coreOnly && installedEtcd() === undefined) console.error('etcd is not installed: skipped')
 
 const KIB = 1024
 const CALLERS = 64

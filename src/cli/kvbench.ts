@@ -1,5 +1,6 @@
 /** kvbench: generates load on a cluster and reports throughput and latency. */
 import { fileURLToPath } from 'node:url'
+import { clusterFactsOf, type ClusterFacts } from './kvbench/cluster-facts.ts'
 import { planOf, workersOf, type Flags } from './kvbench/flags.ts'
 import { IntervalLog } from './kvbench/interval-log.ts'
 import type { BenchPlan, Workload } from './kvbench/plan.ts'
@@ -22,6 +23,7 @@ import {
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
+import { AdminClient } from '../client/api/admin-client.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
 import { handleOutputErrors } from './kvctl/output/output-errors.ts'
@@ -42,6 +44,11 @@ async function fill(plan: BenchPlan): Promise<void> {
   } finally {
     line.end()
   }
+}
+
+function inspect({ endpoints, timeoutMs, tls, login }: BenchPlan): Promise<ClusterFacts> {
+  const admin = new AdminClient(endpoints, { timeoutMs, tls, ...login })
+  return clusterFactsOf(admin).finally(() => admin.close())
 }
 
 async function measure(plan: BenchPlan, workers: number, flags: Flags, log?: IntervalLog) {
@@ -71,15 +78,16 @@ async function main(): Promise<void> {
   const reads =
     ['get', 'mixed', 'scan', 'scan-deleted', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
+  const setup = { plan, workers, cluster: await inspect(plan) }
   const log = flags.out === undefined ? undefined : new IntervalLog(`${flags.out}.hlog`)
   const { results, timeline } = await measure(plan, workers, flags, log)
   const report = summarize(results)
   const describe = flags.output === 'json' ? summaryJson : describeSummary
-  process.stdout.write(`${describe(plan, workers, report.summary)}\n`)
-  if (flags.out !== undefined) writeReport(flags.out, plan, workers, { ...report, timeline })
+  process.stdout.write(`${describe(setup, report.summary)}\n`)
+  if (flags.out !== undefined) writeReport(flags.out, setup, { ...report, timeline })
   log?.check()
-  const failure = results.find(({ firstError }) => firstError !== undefined)?.firstError
-  if (failure !== undefined) throw new CliError(EXIT_FAILED, `first error: ${failure}`)
+  const { firstError } = report
+  if (firstError !== undefined) throw new CliError(EXIT_FAILED, `first error: ${firstError}`)
   if (report.summary.operations === 0)
     throw new CliError(EXIT_FAILED, 'no operation completed within the measured time')
 }

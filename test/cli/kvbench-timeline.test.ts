@@ -11,6 +11,7 @@ import { IntervalMerger, IntervalRecorder, type Interval } from '../../src/cli/k
 import { cellsOf, condense, pointOf, type TimelinePoint } from '../../src/cli/kvbench/timeline.ts'
 
 const DATE_MS = 1_800_000_000_000
+const BLANK = { summary: '', json: '', failure: [], offeredRate: 0, histogram: newHistogram() }
 
 /** Records operations that complete at the given times; one without a latency fails. */
 function record(warmUpMs: number, durationMs: number, ends: [atMs: number, micros?: number][]) {
@@ -93,7 +94,7 @@ describe('the timeline of kvbench', () => {
       unusual.map(({ rate, latencyMs, errors }) => [rate, latencyMs?.max, errors]),
       [[0, 900, 3]],
     )
-    const html = htmlReport({ summary: '', json: '', histogram: newHistogram(), timeline: day })
+    const html = htmlReport({ ...BLANK, timeline: day })
     assert.ok(html.length < 300_000, `${html.length} characters`)
     assert.match(html, /<td>900\.00<\/td><td>3<\/td>/)
   })
@@ -101,9 +102,29 @@ describe('the timeline of kvbench', () => {
   it('escapes text in the report, and draws a run in which nothing succeeded', () => {
     const timeline = record(0, 1000, [[5]]).map((interval) => pointOf(interval, 1000))
     const text = '<script>"&\n</pre><script>'
-    const html = htmlReport({ summary: text, json: text, histogram: newHistogram(), timeline })
+    const html = htmlReport({
+      ...BLANK,
+      summary: text,
+      json: text,
+      failure: [text, text],
+      timeline,
+    })
     assert.doesNotMatch(html, /<script|NaN|Infinity|undefined/)
     assert.match(html, /aria-label="Errors"/)
+  })
+
+  it('puts failures before the results, in the text and among the charts', () => {
+    const timeline = stalled().map((interval) => pointOf(interval, 3000))
+    const html = htmlReport({ ...BLANK, summary: 'put\nresults', failure: ['1 failed'], timeline })
+    assert.match(html, /<title>FAILED[^]*<h2>1 failed<[^]*<pre>results[^]*"Errors"[^]*"Throughput"/)
+    assert.doesNotMatch(htmlReport({ ...BLANK, timeline }), /FAILED|<section/)
+  })
+
+  it('draws the offered rate of an open loop, on an axis that reaches it', () => {
+    const timeline = stalled().map((interval) => pointOf(interval, 3000))
+    const html = htmlReport({ ...BLANK, offeredRate: 800, timeline })
+    assert.match(html, />800<[^]*>offered<[^]*stroke-dasharray[^>]*><path d="M76 56L770 56"/)
+    assert.doesNotMatch(htmlReport({ ...BLANK, timeline }), /offered|stroke-dasharray/)
   })
 
   for (const count of [1, 10, 999, 100_000]) {

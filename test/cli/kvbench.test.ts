@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
+import sinon from 'sinon'
+import { clusterFactsOf, describeCluster } from '../../src/cli/kvbench/cluster-facts.ts'
 import { planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
 import { buildProgram } from '../../src/cli/kvbench/program.ts'
 import { encodeHistogram, newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
 import { keyPicker } from '../../src/cli/kvbench/keys.ts'
 import type { BenchPlan, BenchResult, Workload } from '../../src/cli/kvbench/plan.ts'
 import {
+  describeFailure,
   describeSummary,
   prepareOut,
   summarize,
@@ -31,6 +34,16 @@ const PLAN: BenchPlan = {
   timeoutMs: 1000,
   seed: 1,
 }
+
+const CLUSTER = {
+  releases: ['1.2.3'],
+  clusterVersion: 7,
+  nodes: 3,
+  nodesUp: 3,
+  shards: 12,
+  replicas: 3,
+}
+const setupOf = (plan: BenchPlan, workers: number) => ({ plan, workers, cluster: CLUSTER })
 
 function measured(
   latenciesMs: readonly number[],
@@ -67,16 +80,54 @@ describe('kvbench', () => {
 
   it('prints throughput, latencies and errors', () => {
     const { summary } = summarize([measured([2, 2, 2], { OVERLOADED: 4 })])
-    const lines = describeSummary(PLAN, 2, summary).split('\n')
+    const lines = describeSummary(setupOf(PLAN, 2), summary).split('\n')
     assert.equal(lines[0], 'put, 256 B values, 10,000 keys, 256 in flight, 2 workers, 10 s')
     assert.match(lines[2]!, /p50 2\.00 {2}p90 2\.00 {2}p99 2\.00 {2}p99\.9 2\.00 {2}max 2\.00/)
     assert.equal(lines[3], '  errors      OVERLOADED 4')
+    assert.equal(
+      lines[4],
+      '  cluster     RingKV 1.2.3, cluster version 7, 3 nodes, 12 shards with 3 replicas',
+    )
+  })
+
+  it('says how many of all operations failed, and why', () => {
+    const failing = { ...measured([1], { TIMEOUT: 1, OVERLOADED: 4 }), firstError: 'too many' }
+    assert.deepEqual(describeFailure(summarize([measured([1, 1]), failing])).slice(0, 3), [
+      '5 of 8 operations failed (62.5%)',
+      'OVERLOADED 4, TIMEOUT 1',
+      'First error: too many',
+    ])
+    assert.match(describeFailure(summarize([measured([])]))[0]!, /^No operation completed/)
+    assert.deepEqual(describeFailure(summarize([measured([1])])), [])
+  })
+
+  it('describes a cluster during an upgrade, and one that it may not inspect', async () => {
+    const admin = {
+      status: sinon
+        .stub()
+        .resolves({ version: '2.0', nodes: 3, nodesUp: 2, shards: 1, replicasWanted: 0 }),
+      listNodes: sinon
+        .stub()
+        .resolves([
+          { version: '1.0' },
+          { version: '2.0' },
+          { version: '' },
+          { version: '0.1', state: 'removed' },
+        ]),
+      showVersion: sinon.stub().resolves({ version: 1 }),
+    }
+    assert.equal(
+      describeCluster(await clusterFactsOf(admin)),
+      'RingKV 2.0 and 1.0, cluster version 1, 3 nodes (2 up), 1 shard',
+    )
+    admin.status.rejects(new Error('permission denied'))
+    assert.equal(describeCluster(await clusterFactsOf(admin)), 'unknown: permission denied')
   })
 
   it('reports the attempts per commit of all workers, for transactions', () => {
     const { summary } = summarize([{ ...measured([1, 1, 1]), attempts: 9 }, measured([5])])
     assert.equal(summary.attemptsPerCommit, 2.5)
-    const text = describeSummary({ ...PLAN, workload: 'rmw', lock: true }, 2, summary)
+    const text = describeSummary(setupOf({ ...PLAN, workload: 'rmw', lock: true }, 2), summary)
     assert.match(
       text,
       /^rmw with lock, integers, one hot key,.*mean 2\.00\n {2}attempts {4}2\.50 /s,
@@ -97,7 +148,7 @@ describe('kvbench', () => {
 
   it('keeps password and token out of its results', () => {
     const login = { user: 'me', password: 'secret-1', token: 'secret-2' }
-    const json = summaryJson({ ...PLAN, login }, 1, summarize([measured([1])]).summary)
+    const json = summaryJson(setupOf({ ...PLAN, login }, 1), summarize([measured([1])]).summary)
     assert.match(json, /"workload": "put"/)
     assert.doesNotMatch(json, /secret/)
   })
@@ -133,7 +184,7 @@ describe('kvbench', () => {
     const { summary } = summarize([measured([])])
     assert.equal(summary.operations, 0)
     assert.equal(summary.latencyMs['max'], 0)
-    assert.doesNotMatch(describeSummary(PLAN, 1, summary), /latency/)
+    assert.doesNotMatch(describeSummary(setupOf(PLAN, 1), summary), /latency/)
   })
 
   it('reports an unwritable output path before the run', () => {

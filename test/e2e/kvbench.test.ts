@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HistogramLogReader } from 'hdr-histogram-js'
+import { VERSION } from '../../src/base/version.ts'
 import type { Summary } from '../../src/cli/kvbench/report.ts'
 import { accountKey } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { Child } from './harness/child.ts'
@@ -138,6 +139,9 @@ describe('kvbench against a cluster', () => {
     assert.ok(counts.includes(0), counts.join())
     assert.ok(latencyMs['max']! > 900)
     const html = readFileSync(`${out}.html`, 'utf8')
+    assert.match(html, />offered</)
+    assert.ok(html.includes(`RingKV ${VERSION}, cluster version`))
+    assert.match(html, /3 nodes, 2 shards with 3 replicas/)
     assert.ok(html.includes('<td>0</td><td>-</td>'), 'the second without operations')
     assert.ok(html.includes(`<td>${latencyMs['max']!.toFixed(2)}</td>`), 'the slowest operation')
   })

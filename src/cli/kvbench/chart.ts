@@ -7,6 +7,10 @@ export interface Series {
   readonly name: string
   /** In order of x. Undefined interrupts the line. */
   readonly points: readonly (Point | undefined)[]
+  /** Default: by position, from a palette. */
+  readonly color?: string
+  /** A value to compare with, not a measurement. It is drawn dashed and without dots. */
+  readonly isReference?: boolean
 }
 
 export interface Axis {
@@ -63,9 +67,9 @@ export function drawChart({ title, x, y, series }: Chart): string {
     text((LEFT + RIGHT) / 2, HEIGHT - 10, x.title, 'text-anchor="middle"'),
     text(-(TOP + BOTTOM) / 2, 14, y.title, 'text-anchor="middle" transform="rotate(-90)"'),
     ...(series.length > 1 ? legendOf(series) : []),
-    ...series.map(({ points }, index) => {
-      const placed = points.map((point) => point && place(point))
-      return lineOf(placed, colorOf(index))
+    ...series.map((one, index) => {
+      const placed = one.points.map((point) => point && place(point))
+      return lineOf(placed, strokeOf(one, index), one.isReference !== true)
     }),
     '</svg>',
   ].join('\n')
@@ -122,26 +126,28 @@ export function roundTicks(values: readonly number[]): number[] {
   return Array.from({ length: Math.ceil(greatest / step) + 1 }, (_, at) => at * step)
 }
 
-function lineOf(points: readonly (Point | undefined)[], color: string): string {
+function lineOf(points: readonly (Point | undefined)[], stroke: string, hasDots: boolean): string {
   const line = points.map((point, at) => point && `${points[at - 1] ? 'L' : 'M'}${point.join(' ')}`)
   // A dot is a line of length 0 with round ends. It shows a point between two gaps.
-  const dots = points.map((point) => point && `M${point.join(' ')}h0`)
+  const dots = hasDots ? points.map((point) => point && `M${point.join(' ')}h0`) : []
   const dotWidth = points.length > FEW_POINTS ? 2.5 : 4
-  return `<g stroke="${color}" fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`
+  return `<g ${stroke} fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`
 }
 
 function legendOf(series: readonly Series[]): string[] {
   let next = LEFT
-  return series.flatMap(({ name }, index) => {
+  return series.flatMap((one, index) => {
+    const { name } = one
     const at = next
     next += 40 + name.length * CHARACTER_WIDTH
-    const sample = `<path d="M${at} 38h16" stroke="${colorOf(index)}" stroke-width="3"/>`
+    const sample = `<path d="M${at} 38h16" ${strokeOf(one, index)} stroke-width="3"/>`
     return [sample, text(at + 21, 42, name, '')]
   })
 }
 
-function colorOf(index: number): string {
-  return COLORS[index % COLORS.length]!
+function strokeOf({ color, isReference }: Series, index: number): string {
+  const dashes = isReference === true ? ' stroke-dasharray="6 4"' : ''
+  return `stroke="${color ?? COLORS[index % COLORS.length]!}"${dashes}`
 }
 
 function text(x: number, y: number, content: string, attributes: string): string {

@@ -1,15 +1,26 @@
 /** The report of a run as one HTML file, without scripts or references to other files. */
 import type { Histogram } from 'hdr-histogram-js'
-import { drawChart, escapeMarkup, percentileChart, roundTicks, type Chart } from './chart.ts'
+import {
+  drawChart,
+  escapeMarkup,
+  percentileChart,
+  roundTicks,
+  type Chart,
+  type Series,
+} from './chart.ts'
 import { cellsOf, condense, LATENCIES, TIMELINE_TITLES, type TimelinePoint } from './timeline.ts'
 
 /** Maximum number of points per line: about one per pixel. */
 const POINTS_MAX = 720
+const FAILURE_COLOR = '#b00020'
+const REFERENCE_COLOR = '#555'
 
 const STYLE = `
 body { font: 15px/1.4 sans-serif; color: #222; background: #fff; max-width: 56rem; margin: 2rem auto; padding: 0 1rem }
 h1 { font-size: 1.3rem } h2 { font-size: 1.15rem; margin-top: 2rem }
-pre { background: #f4f4f4; padding: 0.8rem; overflow-x: auto }
+pre { background: #f4f4f4; padding: 0.8rem; white-space: pre-wrap; overflow-wrap: anywhere }
+.failure { background: #fdecee; border-left: 0.4rem solid ${FAILURE_COLOR}; padding: 0.1rem 1rem; overflow-wrap: anywhere }
+.failure h2 { color: ${FAILURE_COLOR}; margin-top: 0.8rem }
 summary { cursor: pointer; margin: 0.5rem 0 }
 th, td { text-align: right; padding: 0.1rem 0.8rem; font-variant-numeric: tabular-nums }`
 
@@ -18,12 +29,17 @@ export interface HtmlReport {
   readonly summary: string
   /** The parameters and results as JSON. */
   readonly json: string
+  /** What went wrong: a heading and its paragraphs. Empty if nothing did. */
+  readonly failure: readonly string[]
+  /** Operations per second of an open loop; 0 for a closed loop. */
+  readonly offeredRate: number
   readonly histogram: Histogram
   /** The intervals after the warm-up. */
   readonly timeline: readonly TimelinePoint[]
 }
 
-export function htmlReport({ summary, json, histogram, timeline }: HtmlReport): string {
+export function htmlReport(report: HtmlReport): string {
+  const { summary, json, failure, offeredRate, histogram, timeline } = report
   const [shape = '', ...results] = escapeMarkup(summary).split('\n')
   const points = condense(timeline, POINTS_MAX)
   const note =
@@ -36,16 +52,16 @@ export function htmlReport({ summary, json, histogram, timeline }: HtmlReport): 
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>kvbench: ${shape}</title>
+<title>${failure.length > 0 ? 'FAILED: ' : ''}kvbench: ${shape}</title>
 <style>${STYLE}</style>
 </head>
 <body>
 <main>
 <h1>kvbench: ${shape}</h1>
-<pre>${results.join('\n')}</pre>
+${failureNotice(failure)}<pre>${results.join('\n')}</pre>
 <h2>Timeline</h2>
 <p>An operation counts in the second in which it completed, so a stall shows as a drop in throughput followed by a peak in latency.${note}</p>
-${timelineCharts(points).map(drawChart).join('\n')}
+${timelineCharts(points, offeredRate).map(drawChart).join('\n')}
 <details>
 <summary>Timeline as a table</summary>
 <table>
@@ -64,7 +80,14 @@ ${drawChart(percentileChart('Latency by percentile', [['latency', histogram]]))}
 `
 }
 
-function timelineCharts(points: readonly TimelinePoint[]): Chart[] {
+function failureNotice(failure: readonly string[]): string {
+  const [heading, ...details] = failure.map(escapeMarkup)
+  if (heading === undefined) return ''
+  const paragraphs = details.map((text) => `<p>${text}</p>`).join('')
+  return `<section class="failure"><h2>${heading}</h2>${paragraphs}</section>\n`
+}
+
+function timelineCharts(points: readonly TimelinePoint[], offeredRate: number): Chart[] {
   const seconds = points.map(({ second }) => second)
   const x = { title: 'seconds after the warm-up', ticks: roundTicks(seconds) }
   const series = (name: string, valueOf: (point: TimelinePoint) => number | undefined) => ({
@@ -74,15 +97,27 @@ function timelineCharts(points: readonly TimelinePoint[]): Chart[] {
       return value === undefined ? undefined : ([point.second, value] as const)
     }),
   })
-  const rate = series('ops/s', ({ phase, rate }) => (phase === 'measured' ? rate : undefined))
+  const rate = series('succeeded', ({ phase, rate }) => (phase === 'measured' ? rate : undefined))
+  const endSecond = points.findLast(({ phase }) => phase === 'measured')?.second ?? 0
+  const offered: Series = {
+    name: 'offered',
+    points: [0, endSecond].map((second) => [second, offeredRate]),
+    color: REFERENCE_COLOR,
+    isReference: true,
+  }
   const latencies = LATENCIES.map((name) => series(name, ({ latencyMs }) => latencyMs?.[name]))
   const charts: Chart[] = [
-    { title: 'Throughput', x, y: { title: 'ops/s' }, series: [rate] },
+    {
+      title: 'Throughput',
+      x,
+      y: { title: 'ops/s' },
+      series: offeredRate > 0 ? [rate, offered] : [rate],
+    },
     { title: 'Latency', x, y: { title: 'ms', isLogarithmic: true }, series: latencies },
   ]
   if (points.some(({ errors }) => errors > 0)) {
-    const errors = series('errors', ({ errors }) => errors)
-    charts.push({ title: 'Errors', x, y: { title: 'failed operations' }, series: [errors] })
+    const errors = { ...series('errors', ({ errors }) => errors), color: FAILURE_COLOR }
+    charts.unshift({ title: 'Errors', x, y: { title: 'failed operations' }, series: [errors] })
   }
   return charts
 }

@@ -45,7 +45,7 @@ start with "bench:" and are not deleted; use a separate --keyspace to remove the
 On a terminal, standard error shows the rate, latencies and errors of each second.
 --out writes four files, none of which includes the warm-up:
   PATH.html  a self-contained report with the timeline and the percentile plot
-  PATH.json  the parameters and the summary, as printed by -o json
+  PATH.json  the parameters, the cluster's version and size, and the summary, as in -o json
   PATH.hgrm  the percentile distribution in milliseconds, for HdrHistogram's plotters
   PATH.hlog  an HdrHistogram interval log in nanoseconds, which grows by a line per second
 

@@ -4,6 +4,7 @@ import { cpus } from 'node:os'
 import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../../base/exit.ts'
+import { describeCluster, type ClusterFacts } from './cluster-facts.ts'
 import { mergeHistograms } from './histogram.ts'
 import { htmlReport } from './html-report.ts'
 import { isTransactional, type BenchPlan, type BenchResult } from './plan.ts'
@@ -25,9 +26,19 @@ export interface Summary {
   readonly misses: number
 }
 
+/** The conditions of a run. */
+export interface Setup {
+  readonly plan: BenchPlan
+  readonly workers: number
+  /** As it was when the run started. */
+  readonly cluster: ClusterFacts
+}
+
 export interface Report {
   readonly summary: Summary
   readonly histogram: Histogram
+  /** The message of a worker's first error. */
+  readonly firstError: string | undefined
 }
 
 export function summarize(results: readonly BenchResult[]): Report {
@@ -62,11 +73,33 @@ export function summarize(results: readonly BenchResult[]): Report {
       misses,
     },
     histogram,
+    firstError: results.find(({ firstError }) => firstError !== undefined)?.firstError,
   }
 }
 
+/** What went wrong in a run, as a heading and its details. Empty if nothing did. */
+export function describeFailure({ summary, histogram, firstError }: Report): string[] {
+  const count = (value: number): string => value.toLocaleString('en-US')
+  const errors = Object.entries(summary.errors).sort(([, a], [, b]) => b - a)
+  const failed = errors.reduce((sum, [, times]) => sum + times, 0)
+  if (failed === 0) {
+    return summary.operations === 0 ? ['No operation completed within the measured time'] : []
+  }
+  const all = failed + histogram.totalCount
+  const share = (failed / all).toLocaleString('en-US', {
+    style: 'percent',
+    maximumSignificantDigits: 3,
+  })
+  return [
+    `${count(failed)} of ${count(all)} operations failed (${share})`,
+    errors.map(([code, times]) => `${code} ${count(times)}`).join(', '),
+    ...(firstError === undefined ? [] : [`First error: ${firstError}`]),
+    'The rates and latencies below cover only the operations that succeeded.',
+  ]
+}
+
 /** Formats the summary as text. */
-export function describeSummary(plan: BenchPlan, workers: number, summary: Summary): string {
+export function describeSummary({ plan, workers, cluster }: Setup, summary: Summary): string {
   const load =
     plan.rate > 0
       ? `${plan.rate.toLocaleString('en-US')} ops/s offered`
@@ -96,6 +129,7 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
       ? '  errors      none'
       : `  errors      ${errors.map(([code, count]) => `${code} ${count}`).join(', ')}`,
   )
+  lines.push(`  cluster     ${describeCluster(cluster)}`)
   return lines.join('\n')
 }
 
@@ -132,21 +166,22 @@ export function prepareOut(path: string): void {
 /** Writes `<path>.hgrm` for HdrHistogram's plotters, `<path>.json` and `<path>.html`. */
 export function writeReport(
   path: string,
-  plan: BenchPlan,
-  workers: number,
+  setup: Setup,
   report: Report & { readonly timeline: readonly TimelinePoint[] },
 ): void {
-  const json = summaryJson(plan, workers, report.summary)
-  const summary = describeSummary(plan, workers, report.summary)
+  const json = summaryJson(setup, report.summary)
+  const summary = describeSummary(setup, report.summary)
+  const failure = describeFailure(report)
+  const html = htmlReport({ ...report, summary, json, failure, offeredRate: setup.plan.rate })
   writeFileSync(`${path}.hgrm`, report.histogram.outputPercentileDistribution(HGRM_TICKS, 1000))
   writeFileSync(`${path}.json`, `${json}\n`)
-  writeFileSync(`${path}.html`, htmlReport({ ...report, summary, json }))
+  writeFileSync(`${path}.html`, html)
 }
 
 /** Formats the summary as JSON. Omits the password and token, because results get shared. */
-export function summaryJson(whole: BenchPlan, workers: number, summary: Summary): string {
+export function summaryJson({ plan: whole, workers, cluster }: Setup, summary: Summary): string {
   const plan = { ...whole, login: undefined }
   const machine = { cpus: cpus().length, cpu: cpus()[0]?.model ?? '', node: process.version }
-  const document = { date: new Date().toISOString(), machine, workers, plan, ...summary }
+  const document = { date: new Date().toISOString(), machine, cluster, workers, plan, ...summary }
   return JSON.stringify(document, undefined, 2)
 }
