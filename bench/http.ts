@@ -6,22 +6,25 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { ETCD_NEEDED } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
+import { inTurns } from './compare/measure.ts'
 import { startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { HttpPool, httpRequest } from './lib/http-pool.ts'
 import { Load } from './lib/load.ts'
 import { cpuSeconds } from './lib/process-usage.ts'
-import { shownSpread, table } from './lib/report.ts'
-import { median } from './lib/statistics.ts'
+import { shown, shownSpread, table } from './lib/report.ts'
+import { median, ratios, sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
 
 const values = parseFlags('http', {
   connections: [256, 'connections, each with one request in flight'],
   keys: [10_000, 'distinct keys'],
   seconds: [5, 'measured duration of each run'],
-  rounds: [3, 'runs of each workload on each system'],
-  warmUp: [3, 'seconds before each run'],
+  rounds: [5, 'runs of each workload on each system'],
+  warmUp: [10, 'seconds of each workload before the first round'],
 })
+/** The unmeasured start of each run, in milliseconds: the delay of RingKV's engine writes. */
+const UNCOUNTED_MS = 2000
 const VALUE = 'x'.repeat(256)
 const WORKLOADS = ['put', 'get'] as const
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
@@ -31,8 +34,19 @@ interface System extends Record<(typeof WORKLOADS)[number], (key: string) => str
   readonly pids: readonly number[]
 }
 
-/** @param count makes it run this many requests, instead of for a time */
-async function measure({ ports, pids }: System, request: (key: string) => string, count?: number) {
+interface Run {
+  readonly rate: number
+  /** CPU time per request, in microseconds. */
+  readonly serverMicros: number
+  readonly clientMicros: number
+}
+
+/** Runs a workload for a time, or for a number of requests. */
+async function measure(
+  { ports, pids }: System,
+  request: (key: string) => string,
+  { seconds, count = Infinity }: { readonly seconds?: number; readonly count?: number },
+): Promise<Run> {
   const requests = Array.from({ length: values.keys }, (_, index) => request(`key${index}`))
   const pool = await HttpPool.connect(ports, values.connections)
   const load = new Load(
@@ -41,15 +55,17 @@ async function measure({ ports, pids }: System, request: (key: string) => string
         done(status === 200 ? undefined : new Error(`status ${status}`))
       })
     },
-    { inFlight: values.connections, count: count ?? Infinity },
+    { inFlight: values.connections, count },
   )
-  const cpu = (): number => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
-  if (count === undefined) await pause(values.warmUp * 1000)
+  const cpu = () => ({ servers: sum(pids.map(cpuSeconds)), client: cpuSeconds(process.pid) })
+  if (seconds !== undefined) await pause(UNCOUNTED_MS)
   load.take()
   const before = cpu()
-  if (count === undefined) await pause(values.seconds * 1000).then(() => load.stop())
+  if (seconds !== undefined) await pause(seconds * 1000).then(() => load.stop())
   const { rate, latencies } = await load.finished().finally(() => pool.close())
-  return { rate, micros: ((cpu() - before) * 1e6) / latencies.totalCount }
+  const micros = (of: keyof typeof before) =>
+    ((cpu()[of] - before[of]) * 1e6) / latencies.totalCount
+  return { rate, serverMicros: micros('servers'), clientMicros: micros('client') }
 }
 
 const etcd = (await startEtcd()) ?? refuse(ETCD_NEEDED)
@@ -77,35 +93,35 @@ try {
       get: (key) => httpRequest('POST', '/v3/kv/range', JSON.stringify({ key: base64(key) })),
     },
   ]
-  for (const system of systems) await measure(system, system.put, values.keys)
+  for (const system of systems) await measure(system, system.put, { count: values.keys })
   const rows: string[][] = []
   const aims: Target[] = []
   for (const workload of WORKLOADS) {
-    const runs = systems.map(() => ({ rates: [] as number[], micros: [] as number[] }))
+    for (const system of systems)
+      await measure(system, system[workload], { seconds: values.warmUp })
+    const runs = new Map(systems.map((system): [System, Run[]] => [system, []]))
     for (let round = 0; round < values.rounds; round++) {
-      for (const [index, system] of systems.entries()) {
-        const { rate, micros } = await measure(system, system[workload])
-        runs[index]!.rates.push(rate)
-        runs[index]!.micros.push(micros)
+      for (const system of inTurns(systems, round)) {
+        runs.get(system)!.push(await measure(system, system[workload], { seconds: values.seconds }))
       }
     }
+    const [own = [], other = []] = runs.values()
+    const both = (figure: keyof Run): string =>
+      [own, other]
+        .map((all) => shown(Math.round(median(all.map((run) => run[figure])))))
+        .join(' / ')
+    const shares = ratios(own, other, ({ rate }) => rate)
     rows.push([
       workload,
-      ...runs.flatMap(({ rates, micros }) => [shownSpread(rates), shownSpread(micros)]),
+      both('rate'),
+      shownSpread(shares),
+      both('serverMicros'),
+      both('clientMicros'),
     ])
-    aims.push([
-      `${workload}: RingKV / etcd`,
-      median(runs[0]!.rates) / median(runs[1]!.rates),
-      '≥',
-      2,
-    ])
+    aims.push([`${workload}: RingKV / etcd`, median(shares), '≥', 2])
   }
-  console.log(
-    table(
-      ['', 'RingKV per second', 'CPU µs each', `etcd ${etcd.version} per second`, 'CPU µs each'],
-      rows,
-    ),
-  )
+  const costs = ['server CPU µs/op', 'client CPU µs/op']
+  console.log(table([`RingKV / etcd ${etcd.version}`, 'ops/s', 'ratio', ...costs], rows))
   checkTargets({ aims })
 } finally {
   await Promise.all([cluster.destroy(), etcd.stop()])

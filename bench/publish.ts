@@ -36,7 +36,7 @@ const { parts, into, ...flags } = parseFlags('publish', {
   rounds: [LEAST.rounds, 'runs per store and workload in the comparison'],
   roundSeconds: [LEAST.roundSeconds, 'measured duration of each of those'],
   shards: [[12, 48, 384], 'shard counts for the cost on three nodes'],
-  nodes: [[3, 6, 9], 'node counts for the cost with the default number of shards'],
+  nodes: [[3, 6], 'node counts for the cost with the default number of shards'],
   into: ['', 'write copies of the pages into this directory, and leave the repository unchanged'],
 })
 const settings: Settings = flags

@@ -11,6 +11,7 @@ import { resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { RingKvClient, ScanOptions } from '../src/client/index.ts'
 import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcdPages } from './compare/etcd-pages.ts'
 import { metricsAt, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
@@ -167,4 +168,6 @@ const PARTS: Record<string, () => Promise<void>> = {
   },
 }
 for (const part of flags.only) if (!(part in PARTS)) refuse(`there is no part "${part}"`)
+if (flags.only.includes('pages') && installedEtcd() === undefined)
+  console.error('etcd is not installed: skipped')
 for (const part of flags.only) await PARTS[part]!()

@@ -36,7 +36,7 @@ export function isContended({ workload }: Measure): boolean {
  * The order of the systems in a round. A system's results depend on its position and on its
  * predecessor, so both vary.
  */
-function inTurns<Item>(systems: readonly Item[], round: number): Item[] {
+export function inTurns<Item>(systems: readonly Item[], round: number): Item[] {
   const first = Math.floor(round / 2) % systems.length
   const turn = [...systems.slice(first), ...systems.slice(0, first)]
   return round % 2 === 1 ? turn.reverse() : turn

@@ -1,4 +1,5 @@
 /** The comparison with etcd: its table, the plot of latencies, and the README's table. */
+import { VERSION } from '../../src/base/version.ts'
 import { percentileChart } from '../../src/cli/kvbench/chart.ts'
 import {
   isContended,
@@ -83,8 +84,8 @@ async function write(
   )
   await pages.write(
     'headline',
-    `Operations per second with ${shown(settings.keys)} keys. The higher rate is bold.`,
-    table(['Workload', 'RingKV', `etcd ${etcd.version}`], results.map(headlineRow)),
+    `Operations per second with ${shown(settings.keys)} keys, in RingKV ${VERSION}. The ratio is the median of ${results[0]!.own.length} rounds, with their range.`,
+    table(['Workload', 'RingKV', `etcd ${etcd.version}`, 'Ratio'], results.map(headlineRow)),
   )
 }
 
@@ -96,7 +97,7 @@ function comparisonTable(results: readonly Result[]): string {
   const rows = results.map((result) => [
     result.title,
     both(result, rateOf),
-    shownSpread(ratios(result.own, result.etcd, ({ rate }) => rate)),
+    ratioOf(result),
     ...[50, 99].map((at) => both(result, (blocks) => percentileMs(latenciesOf(blocks), at))),
   ])
   return table(['RingKV / etcd', 'ops/s', 'ratio', 'p50 ms', 'p99 ms'], rows)
@@ -109,16 +110,20 @@ function costTable(results: readonly Result[]): string {
     ...(['serverMicros', 'clientMicros'] as const).map((cost) =>
       both(result, (blocks) => Math.round(median(blocks.map((block) => block[cost])))),
     ),
-    isContended(result.measure) ? both(result, attemptsPerCommit) : '',
+    isContended(result.measure)
+      ? [result.own, result.etcd].map((blocks) => attemptsPerCommit(blocks).toFixed(1)).join(' / ')
+      : '',
   ])
   const titles = ['server CPU µs/op', 'client CPU µs/op', 'attempts per commit']
   return table(['RingKV / etcd', ...titles], rows)
 }
 
-function headlineRow({ title, own, etcd }: Result): string[] {
-  const rates = [own, etcd].map(rateOf)
-  const isHigher = (rate: number): boolean => rate > Math.min(...rates)
-  return [title, ...rates.map((rate) => (isHigher(rate) ? `**${shown(rate)}**` : shown(rate)))]
+function headlineRow(result: Result): string[] {
+  return [result.title, shown(rateOf(result.own)), shown(rateOf(result.etcd)), ratioOf(result)]
+}
+
+function ratioOf({ own, etcd }: Result): string {
+  return shownSpread(ratios(own, etcd, ({ rate }) => rate))
 }
 
 function rateOf(blocks: readonly Block[]): number {
