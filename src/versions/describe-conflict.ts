@@ -9,15 +9,15 @@
 import { unreachable } from '../base/assert.ts'
 import { printable, quoted } from '../base/printable.ts'
 import { isStoreActor } from './actor.ts'
+import { adviceOf, SDK_WORDS, type ConflictWords } from './conflict-advice.ts'
 import { describeActor, describeChange, describeTime, describeValue } from './describe.ts'
-import { describePointer, integerOf } from './json/text.ts'
+import { describePointer } from './json/text.ts'
 import { typeOf } from './types/index.ts'
 import type { Parts } from './types/type.ts'
 import type { Value } from './value.ts'
 import { counterOf } from './vector-clock.ts'
 import type {
   ConflictExplanation,
-  ConflictingField,
   ConflictReason,
   ConflictRelation,
   ConflictSide,
@@ -34,45 +34,6 @@ const FIELD_BYTES_MAX = 80
 const OVERLAP_SHOWN_MAX = 5
 /** Maximum number of unseen writes listed per side. */
 const ACTORS_SHOWN_MAX = 4
-
-/**
- * The advice that a conflict explanation gives, phrased for one interface, such as the SDK or
- * `kvctl`. Every field except `rest` is a complete sentence.
- */
-export interface ConflictWords {
-  /** How to read the key again and reapply the change. */
-  readonly readAgain: string
-  /** How to overwrite the stored value unconditionally. */
-  readonly overwrite: string
-  /** How to overwrite a key after an `ifAbsent` precondition has failed. */
-  readonly overwriteExisting: string
-  /** How to select the last-write-wins policy. */
-  readonly lastWins: string
-  /** How to select the policy that merges text line by line. */
-  readonly byLines: string
-  /** How to select the policy that merges automatically where possible. */
-  readonly merge: string
-  /** How to give the rule `counter` to an integer field of a document. */
-  readonly byRule?: string
-  /** How to retrieve a truncated value. A command or phrase that follows "full value:". */
-  readonly rest: string
-}
-
-/** The advice for SDK users. */
-const SDK_WORDS: ConflictWords = {
-  readAgain:
-    'Read the key again, reapply your change to the current value, and write it with the new context.',
-  overwrite:
-    'To overwrite the current value, write without a context; the old value stays in history.',
-  overwriteExisting: 'To overwrite it, write without ifAbsent.',
-  lastWins: 'To let the later write replace the earlier one, write with onConflict "lww".',
-  byLines:
-    'If the value is text, write with onConflict "text" to merge changes to different lines.',
-  merge: 'To merge automatically where possible, write with onConflict "auto".',
-  byRule:
-    'To add up both changes of an integer, give it a rule, as in merge: { "/qty": "counter" }.',
-  rest: 'use conflicts() or history()',
-}
 
 /**
  * Renders the explanation as several lines, without a trailing newline.
@@ -304,79 +265,4 @@ function shownParts(base: ConflictSide | undefined, start: number, end: number):
 
 function partsOf(side: ConflictSide | undefined): Parts<Value> | undefined {
   return side?.value && typeOf(side.value).parts
-}
-
-// ---- advice -------------------------------------------------------------------------------------
-
-function adviceOf({ reason, mine, detail }: ConflictExplanation, words: ConflictWords): string[] {
-  const { readAgain, overwrite, lastWins } = words
-  switch (reason) {
-    case 'EXISTS':
-      return ['Read the key to see its value, who wrote it, and when.', words.overwriteExisting]
-    case 'INCOMPATIBLE': {
-      const text = mine.value?.type === 'string' ? [words.byLines] : []
-      return [readAgain, ...text, lastWins, overwrite]
-    }
-    case 'INCOMPATIBLE_TYPES':
-    case 'OVERLAPPING_EDITS': {
-      const { byRule } = words
-      const hasCounter = detail?.kind === 'fields' && detail.fields.some(mayBeCounter)
-      const rule = hasCounter && byRule !== undefined ? [byRule] : []
-      return [readAgain, ...rule, lastWins, overwrite]
-    }
-    case 'OVERFLOW':
-      return ['Reduce the change so that the sum fits.', readAgain, overwrite]
-    case 'BASE_GONE':
-      return [
-        readAgain,
-        "If edits often arrive late, increase the keyspace's retention. Send consecutive offline edits in order.",
-        lastWins,
-      ]
-    case 'UNKNOWN_CONTEXT':
-      return detail?.kind === 'unknown'
-        ? adviceOnUnknown(detail.cause, words)
-        : [readAgain, overwrite]
-    case 'POLICY_ABORT':
-      return [readAgain, words.merge, overwrite]
-    case 'WORK_BOUND':
-      return [
-        readAgain,
-        'Split large lists, texts and documents across several keys to keep each merge small.',
-      ]
-    case 'RESOLVED':
-      return []
-    default:
-      return unreachable(reason)
-  }
-}
-
-/** Whether the rule `counter` would merge the field. */
-function mayBeCounter({ base, theirs, mine }: ConflictingField): boolean {
-  const texts = [base?.value ?? '0', theirs?.value, mine?.value]
-  return texts.every((text) => text !== undefined && integerOf(text) !== undefined)
-}
-
-function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: ConflictWords): string[] {
-  switch (cause) {
-    case 'MALFORMED':
-      return ['Send the context bytes exactly as a read of this key returned them.', readAgain]
-    case 'PREVIOUS_DOT_MISSING':
-      return [
-        'Send the dots of all offline edits made since the context was read, not only the last one.',
-        'If two devices share an actor name, give each its own.',
-        readAgain,
-      ]
-    case 'OWN_DOT_OLD':
-      return [
-        'If you have already sent a later edit, no action is needed: that edit is stored.',
-        'If two devices share an actor name, give each its own.',
-      ]
-    case 'OTHER_INCARNATION':
-    case 'AHEAD':
-    case 'PRUNED':
-    case 'COLLECTED':
-      return [readAgain, overwrite]
-    default:
-      return unreachable(cause)
-  }
 }

@@ -205,6 +205,29 @@ describe('kvctl: error messages', () => {
     ])
   })
 
+  it('advise rules for the conflicting fields of a document, quoted for a shell', () => {
+    const field = (path: string, theirs: string | number | undefined, mine: string | number) => {
+      return { path, base: 0, theirs, mine, truncated: false }
+    }
+    const document = side({ items: [{ qty: 0 }, { qty: 0 }], 7: {} } as never, 'ada', 5)
+    const fields = [
+      ...[field('/items/0/qty', 1, 2), field('/items/1/qty', 1, 2)],
+      ...[field("/7/it's $(a)", 'x', 'y'), field('/gone', undefined, 1)],
+      { ...field(`/${'long'.repeat(127)}`, 1, 2), truncated: true },
+    ]
+    const sides = { base: document, theirs: document, mine: document }
+    const conflicts = [{ ...conflict, ...sides, detail: undefined, fields, fieldCount: 5 }]
+    const text = describeError(new RingKvError('CONFLICT', 'the write conflicts', { conflicts }))
+    assert.deepEqual(text.split('\n').slice(-6, -1), [
+      '  - To add up both changes of each integer, and keep the later edit of each other field, repeat the write with:',
+      "      --merge '/items/*/qty=counter' --merge '/7/it'\\''s $(a)=lww'",
+      '  - To keep the later edit of each conflicting field, repeat the write with:',
+      "      --merge '/items/*/qty=lww' --merge '/7/it'\\''s $(a)=lww'",
+      '  - No rule merges a field that one side removed.',
+    ])
+    assert.doesNotMatch(text, /--on-conflict/)
+  })
+
   it('name a non-default keyspace, and explain how to see truncated values', () => {
     const theirs = { ...side('y', 'bob', 9_000_000), truncated: true }
     const elsewhere = { ...conflict, keyspace: 'notes', theirs, newestContext: new Uint8Array() }

@@ -340,6 +340,20 @@ describe('the explanation of a conflict of documents', () => {
       assert.doesNotMatch(await explain(`other:${index}`, { n: 1 }, theirs, { n: 3 }), /counter/)
   })
 
+  it('advises rules that merge the write, and never the policy lww', async () => {
+    const cart = (qty: number, note: string) => ({ items: [item('a', qty)], 'é/"': note })
+    await run(kv.put('advised', cart(1, '')))
+    const { context } = await run(kv.read('advised'))
+    await run(kv.put('advised', { ...cart(2, 'theirs'), kept: true }))
+    const [conflict] = await sdk.conflictsOf(kv.put('advised', cart(3, 'mine'), { context }))
+    const advice = describeConflict(conflict!)
+    assert.doesNotMatch(advice, /onConflict/)
+    const merge = JSON.parse(/merge: (.*)/.exec(advice)![1]!)
+    assert.deepEqual(merge, { '/items/*/qty': 'counter', '/é~1"': 'lww' })
+    const { value } = await run(kv.put('advised', cart(3, 'mine'), { context, merge }))
+    assert.deepEqual(value, { ...cart(4, 'mine'), kept: true })
+  })
+
   it('shows the base of two creations as absent', async () => {
     assert.match(await explain('fields', undefined, { n: 2 }, { n: 3 }), /base {4}\(absent\)/)
     assert.match(await explain('types', undefined, { n: 2 }, ['a']), /base {4}\(absent\)/)

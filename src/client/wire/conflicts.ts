@@ -4,10 +4,8 @@
  */
 import { keyOfBytes, keyString, keyText, timestamp, type OperationId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import {
-  describeConflict as describe,
-  type ConflictWords,
-} from '../../versions/describe-conflict.ts'
+import type { ConflictWords } from '../../versions/conflict-advice.ts'
+import { describeConflict as describe } from '../../versions/describe-conflict.ts'
 import type { JsonValue } from '../../versions/value.ts'
 import {
   POLICIES,

@@ -3,7 +3,7 @@ import type { Hints } from '../../base/hints.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 import type { Conflict, RingKvClient } from '../../client/index.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { ConflictWords } from '../../versions/describe-conflict.ts'
+import type { ConflictWords } from '../../versions/conflict-advice.ts'
 import type { Finding } from '../api/cluster.ts'
 import type { Setup } from '../api/routes.ts'
 

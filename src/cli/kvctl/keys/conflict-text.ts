@@ -1,9 +1,9 @@
 /** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
-import type { HintOptions, Hints } from '../../../base/hints.ts'
+import { quotedWord, type HintOptions, type Hints } from '../../../base/hints.ts'
 import { describeConflict, type Conflict } from '../../../client/wire/conflicts.ts'
 import { isDocument } from '../../../client/wire/documents.ts'
 import type { Value } from '../../../client/wire/values.ts'
-import type { ConflictWords } from '../../../versions/describe-conflict.ts'
+import type { ConflictWords } from '../../../versions/conflict-advice.ts'
 import { keyspaceFlag } from '../common/hints.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 
@@ -40,7 +40,8 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
     lastWins: 'To let the last write win, add --on-conflict lww.',
     byLines: 'For text, add --on-conflict text to merge changes to different lines.',
     merge: 'To merge automatically where possible, add --on-conflict auto.',
-    byRule: 'To add up both changes of an integer, give it a rule, as in --merge /qty=counter.',
+    withRules: (rules) =>
+      rules.map(([path, rule]) => `--merge ${quotedWord(`${path}=${rule}`)}`).join(' '),
     rest: hints.command('why', [key], { keyspace, at }),
   }
 }

@@ -1,0 +1,56 @@
+/** Suggests the merge rules that would resolve the conflicting fields of a document. */
+import type { ConflictExplanation, ConflictingField } from '../version.ts'
+import { JsonNode } from './node.ts'
+import { fromUtf8, integerOf, pathOf, pointerOf, toUtf8 } from './text.ts'
+
+/** A path of this many bytes, as a JSON string, may have been truncated. */
+const PATH_TRUNCATED_BYTES = 500
+
+export interface SuggestedRule {
+  readonly pointer: string
+  /** Whether `counter` would merge the field. `lww` merges any. */
+  readonly isCounter: boolean
+}
+
+/** Leaves out the fields that no rule resolves, and the root, for which `lww` is an overwrite. */
+export function suggestRules(
+  { base, theirs, mine }: ConflictExplanation,
+  fields: readonly ConflictingField[],
+): SuggestedRule[] {
+  const roots = [base, theirs, mine].flatMap((side) =>
+    side?.value?.type === 'json' ? [new JsonNode(side.value.value)] : [],
+  )
+  const counters = new Map<string, boolean>()
+  for (const field of fields) {
+    const bytes = toUtf8(field.path)
+    const isCut = field.truncated && JSON.stringify(bytes).length >= PATH_TRUNCATED_BYTES
+    const path = isCut || isRemoved(field) ? undefined : pathOf(bytes)
+    if (path === undefined || path.length === 0) continue
+    const pointer = fromUtf8(pointerOf(withWildcards(path, roots)))
+    counters.set(pointer, mayBeCounter(field) && counters.get(pointer) !== false)
+  }
+  return [...counters].map(([pointer, isCounter]) => ({ pointer, isCounter }))
+}
+
+/** Whether one side removed the field. */
+export function isRemoved({ theirs, mine }: ConflictingField): boolean {
+  return theirs === undefined || mine === undefined
+}
+
+export function mayBeCounter({ base, theirs, mine }: ConflictingField): boolean {
+  const texts = [base?.value ?? '0', theirs?.value, mine?.value]
+  return texts.every((text) => text !== undefined && integerOf(text) !== undefined)
+}
+
+/** Replaces array indexes, as far as the documents, which may be truncated, show them. */
+function withWildcards(path: readonly string[], roots: readonly JsonNode[]): string[] {
+  let nodes = roots
+  return path.map((step) => {
+    const isIndex = /^\d+$/.test(step) && nodes.some((node) => node.isArray)
+    nodes = nodes.flatMap((node) => {
+      if (isIndex) return (node.isArray && node.elements()[Number(step)]) || []
+      return (node.isObject && node.members().get(step)) || []
+    })
+    return isIndex ? '*' : step
+  })
+}
