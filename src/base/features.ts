@@ -59,6 +59,7 @@ export const FEATURES = {
   copysets: gated(9, 'copysets'),
   // An older placement leader would take such a voter for damaged and remove it.
   noRoomAlarms: gated(9, 'alarms for voters without room for a snapshot'),
+  fieldMerges: applied(10, 'merge rules in every position, and `lww` by the time of each field'),
 }
 
 export type Feature = keyof typeof FEATURES

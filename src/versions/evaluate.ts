@@ -23,10 +23,12 @@ import {
 } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
+import { fieldOrderOf } from './json/field-order.ts'
 import { resolveConflict } from './resolve.ts'
 import type { MergeBase } from './merge.ts'
 import { nextStoreDot, storeVersion } from './store-version.ts'
 import type { Value } from './value.ts'
+import { withEditedSince } from './version-codec.ts'
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 import {
   advanceClock,
@@ -182,6 +184,8 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     checksMoves: input.legacyMerge !== true,
     mergesCreations,
     paths: incoming.mergeRules,
+    fieldOrder: fieldOrderOf(input, missed),
+    legacyDocuments: input.legacyDocuments,
   })
   switch (resolution.kind) {
     case 'rejected':
@@ -294,7 +298,8 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
   }
   const clock = clockWithOwnDot(input)
   const until = value === undefined ? NEVER : expiry
-  return { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
+  const version = { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
+  return withEditedSince(version, editedSinceOf(incoming))
 }
 
 /**
@@ -322,7 +327,13 @@ function mergedVersion(
   const { incoming, writeTimestamp, incarnation } = input
   const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
   const expiry = value === undefined ? NEVER : expiryOf(input, base)
-  return storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
+  const version = storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
+  return withEditedSince(version, editedSinceOf(incoming))
+}
+
+/** Undefined unless the write has several edits. */
+function editedSinceOf({ editTimes, ownDots }: IncomingWrite): number | undefined {
+  return editTimes !== undefined && editTimes.since < ownDots.at(-1)! ? editTimes.since : undefined
 }
 
 /**

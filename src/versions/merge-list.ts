@@ -37,6 +37,8 @@ interface SequenceRules<Element> {
   readonly mineIsHigher: boolean
   readonly checksMoves: boolean
   readonly budget: WorkBudget
+  /** Default: `diffSequences`. */
+  readonly diff?: typeof diffSequences | undefined
 }
 
 export function mergeLists(
@@ -58,12 +60,12 @@ export function mergeSequences<Element>(
   base: readonly Element[],
   theirs: readonly Element[],
   mine: readonly Element[],
-  { number, mineIsHigher, checksMoves, budget }: SequenceRules<Element>,
+  { number, mineIsHigher, checksMoves, budget, diff = diffSequences }: SequenceRules<Element>,
 ): readonly Element[] | MergeResult {
   const baseNumbers = base.map(number)
   const sideOf = (elements: readonly Element[]): Side<Element> | undefined => {
     const numbers = elements.map(number)
-    const hunks = diffSequences(baseNumbers, numbers, budget)
+    const hunks = diff(baseNumbers, numbers, budget)
     return hunks && { elements, numbers, hunks }
   }
   const [their, my] = [sideOf(theirs), sideOf(mine)]

@@ -20,16 +20,18 @@ const NEVER = timestamp(0)
  * Applies `edit` to `before`.
  * @param before `undefined` = absent or deleted
  * @param valueByteLimit maximum encoded size of the result of an edit that adds elements
+ * @param isLegacy patch a document as evaluation version 5 does
  */
 export function editValue(
   before: Value | undefined,
   edit: Edit,
   valueByteLimit: number,
+  isLegacy = false,
 ): EditResult {
   const initial = INITIAL_VALUES[edit.op]
   const value = before ?? initial
   const type = typeOf(value)
-  const result = type.edit(value, edit, valueByteLimit)
+  const result = type.edit(value, edit, valueByteLimit, isLegacy)
   if (result !== undefined) return result
   const message = `${edit.op} needs ${typeOf(initial).noun}, but the key holds ${type.noun}`
   return { kind: 'rejected', code: 'TYPE_MISMATCH', message }

@@ -17,6 +17,7 @@ import {
   flagsOf,
   readVersion,
   TIMESTAMP_END,
+  withEditedSince,
   writeVersion,
 } from './version-codec.ts'
 import type { Version } from './version.ts'
@@ -51,7 +52,10 @@ function isLarge({ value }: Version): boolean {
 /** A copy of the version that is safe to keep decoded in memory; see `withOwnBytes`. */
 export function ownVersion(version: Version): Version {
   const { timestamp: at, clock, dot, author, expiry, value, chainBytes } = version
-  const own = { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) }
+  const own = withEditedSince(
+    { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) },
+    version.editedSince,
+  )
   return chainBytes === undefined ? own : { ...own, chainBytes }
 }
 

@@ -11,6 +11,7 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type Timestamp } from '../base/ids.ts'
 import { TAG_JSON } from './types/json.ts'
 import {
+  FLAG_EDITED_SINCE,
   FLAG_EXPIRY,
   FLAG_TOMBSTONE,
   readVersion,
@@ -27,10 +28,20 @@ export const BLOCK_BYTES_MAX = (16 << 20) - 4096
 
 const scratch = new ByteWriter(4096)
 
-/** Appends a row. `incarnation` names the store's actor in the version's clock. */
+/**
+ * Appends a row. `incarnation` names the store's actor in the version's clock. Rows omit
+ * `editedSince`: it serves only contexts from before the version, which a restore invalidates.
+ */
 export function writeRow(writer: ByteWriter, key: Key, version: Version, incarnation = ''): void {
-  writeVersion(scratch.reset(), version, incarnation)
+  const { timestamp: at, clock, dot, author, expiry, value } = version
+  writeVersion(scratch.reset(), { timestamp: at, clock, dot, author, expiry, value }, incarnation)
   writer.latin1(key).bytes(scratch.view())
+}
+
+/** As `writeRow`, for an encoded version. */
+export function writeEncodedRow(writer: ByteWriter, key: Key, version: Buffer): void {
+  if ((version[0]! & FLAG_EDITED_SINCE) === 0) writer.latin1(key).bytes(version)
+  else writeRow(writer, key, readVersion(new ByteReader(version), ''))
 }
 
 /** The leading fields of an encoded version. */

@@ -4,10 +4,11 @@
  *
  * | part | when | form |
  * | --- | --- | --- |
- * | flags | always | 1 byte: 1 tombstone, 2 expiry, 4 author, 8 plain |
+ * | flags | always | 1 byte: 1 tombstone, 2 expiry, 4 author, 8 plain, 32 several edits |
  * | timestamp | always | 8 bytes, big-endian |
  * | expiry | flag 2 | varint |
  * | author | flag 4 | varint length, UTF-8 |
+ * | edited since | flag 32 | varint |
  * | clock | not flag 8 | see below |
  * | dot | not flag 8 | varint index in the clock + 1, or 0 and the actor; varint counter |
  * | value | not flag 1 | value-codec.ts |
@@ -34,7 +35,9 @@ export const FLAG_TOMBSTONE = 1
 export const FLAG_EXPIRY = 2
 const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
-const FLAGS_ALL = 15
+/** 16 is not a flag, because rows that are not versions start with the bytes 0x10 to 0x12. */
+export const FLAG_EDITED_SINCE = 32
+const FLAGS_ALL = 15 | FLAG_EDITED_SINCE
 
 /** Offset of the first byte after the flags and the timestamp. */
 export const TIMESTAMP_END = 9
@@ -52,6 +55,7 @@ export function flagsOf(version: Version, incarnation: string): number {
     (version.value === undefined ? FLAG_TOMBSTONE : 0) |
     (version.expiry === 0 ? 0 : FLAG_EXPIRY) |
     (version.author === '' ? 0 : FLAG_AUTHOR) |
+    (version.editedSince === undefined ? 0 : FLAG_EDITED_SINCE) |
     (isPlain(version, incarnation) ? FLAG_PLAIN : 0)
   )
 }
@@ -63,6 +67,7 @@ export function writeVersion(writer: ByteWriter, version: Version, incarnation: 
   writer.u8(flags).u64be(version.timestamp)
   if (expiry !== 0) writer.varint(expiry)
   if (author !== '') writer.utf8(author)
+  if (version.editedSince !== undefined) writer.varint(version.editedSince)
   if ((flags & FLAG_PLAIN) === 0) {
     writeClock(writer, clock, incarnation)
     writeDot(writer, dot, clock, incarnation)
@@ -76,16 +81,22 @@ export function writeVersion(writer: ByteWriter, version: Version, incarnation: 
  */
 export function readVersion(reader: ByteReader, incarnation: string): Version {
   const flags = reader.u8()
-  if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid version flags ${flags}`)
+  if ((flags & ~FLAGS_ALL) !== 0) throw new MalformedBytes(`invalid version flags ${flags}`)
   const at = timestamp(reader.u64be())
   const expiry = (flags & FLAG_EXPIRY) === 0 ? NEVER : timestamp(reader.varint())
   const author = (flags & FLAG_AUTHOR) === 0 ? '' : reader.utf8()
+  const editedSince = (flags & FLAG_EDITED_SINCE) === 0 ? undefined : reader.varint()
   const plain = (flags & FLAG_PLAIN) !== 0
   const event = plain ? plainClock(at, incarnation) : undefined
   const clock = event ?? readClock(reader, incarnation)
   const dot = event ?? readDot(reader, clock, incarnation)
   const value = (flags & FLAG_TOMBSTONE) === 0 ? readValue(reader) : undefined
-  return { timestamp: at, clock, dot, author, expiry, value }
+  return withEditedSince({ timestamp: at, clock, dot, author, expiry, value }, editedSince)
+}
+
+/** Adds the field only if it is set, so that all other versions keep one V8 hidden class. */
+export function withEditedSince(version: Version, editedSince: number | undefined): Version {
+  return editedSince === undefined ? version : { ...version, editedSince }
 }
 
 /**
@@ -97,6 +108,7 @@ export function skipToValue(reader: ByteReader): void {
   reader.skip(TIMESTAMP_END - 1)
   if ((flags & FLAG_EXPIRY) !== 0) reader.varint()
   if ((flags & FLAG_AUTHOR) !== 0) reader.skip(reader.varint())
+  if ((flags & FLAG_EDITED_SINCE) !== 0) reader.varint()
   if ((flags & FLAG_PLAIN) === 0) readDot(reader, readClock(reader, ''), '')
 }
 

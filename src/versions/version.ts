@@ -48,6 +48,11 @@ export interface Version {
   /** `undefined` = tombstone. */
   readonly value: Value | undefined
   /**
+   * Only on a document that an offline session edited several times: when the first edit was made.
+   * The writer's entry in the clock is the time of the last. Needs evaluation version 6.
+   */
+  readonly editedSince?: number
+  /**
    * Only on a head whose predecessor is stored as a delta: the cost of the chain of deltas
    * that ends here (shard/rows/delta-rows.ts). It is not part of the version's encoding.
    */

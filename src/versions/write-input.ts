@@ -1,5 +1,6 @@
 /** The input to the evaluation of a write (evaluate.ts). */
 import type { Timestamp } from '../base/ids.ts'
+import type { EditTimes } from './json/field-order.ts'
 import type { PathRule } from './json/rules.ts'
 import type { Value } from './value.ts'
 import type { Context, Policy, Version } from './version.ts'
@@ -25,6 +26,8 @@ export interface IncomingWrite {
   readonly author: string
   /** How the fields of a document merge. */
   readonly mergeRules?: readonly PathRule[] | undefined
+  /** For an offline edit of a document: when it was made. Default: at its last own dot. */
+  readonly editTimes?: EditTimes | undefined
 }
 
 export interface WriteInput {
@@ -40,6 +43,8 @@ export interface WriteInput {
    * incoming expiry even if the writer did not change it.
    */
   readonly legacyMerge?: boolean
+  /** Set below evaluation version 6. See `MergeRules.legacyDocuments`. */
+  readonly legacyDocuments?: boolean
   /** Timestamp of the new version. It must be above the head's. */
   readonly writeTimestamp: Timestamp
   /** The shard's incarnation. */
@@ -57,4 +62,6 @@ export interface WriteInput {
    * replicas must agree.
    */
   readonly base: Version | 'gone' | 'unfetched'
+  /** Whether the head is the next version after the base. Default: false. */
+  readonly headFollowsBase?: boolean
 }

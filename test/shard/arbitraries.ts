@@ -109,7 +109,20 @@ const aStep = plain({
 const patchFields = { op: fc.constant('patch'), ...keyed, steps: fc.array(aStep, { maxLength: 3 }) }
 const mergePatchFields = { op: fc.constant('mergePatch'), ...keyed, patch: arbitraryDocument }
 
+const someEditTimes = plain({
+  since: aTimestamp,
+  fields: fc.array(plain({ location: aKey, theirs: fc.nat(), mineIsLater: fc.boolean() }), {
+    maxLength: 2,
+  }),
+})
+
 const aWrite = fc.oneof(
+  plain({ ...putFields, editTimes: someEditTimes }),
+  plain({
+    ...putFields,
+    editTimes: someEditTimes,
+    mergeRules: fc.array(aRule, { minLength: 1, maxLength: 1 }),
+  }),
   plain({
     ...putFields,
     ttlMicros: aTimestamp,

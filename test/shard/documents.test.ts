@@ -9,6 +9,7 @@ import { rowBytes } from '../../src/storage/engine.ts'
 import { absentContext } from '../../src/versions/context.ts'
 import { blindVersion } from '../../src/versions/evaluate.ts'
 import { parsePatch } from '../../src/versions/json/patch-steps.ts'
+import { parseRules } from '../../src/versions/json/rules.ts'
 import { writeRow } from '../../src/versions/row-block.ts'
 import { dataIn, doc } from '../versions/json/support.ts'
 import { list } from '../versions/support.ts'
@@ -177,6 +178,69 @@ describe('documents in a shard', () => {
       [single(put('doc', '{}')), imported(text('\x05'))].map(evaluationNeededBy),
       [1, 2],
     )
+  })
+
+  describe('from evaluation version 6 on', () => {
+    /** The results under versions 5 and 6. */
+    const under = <Result>(scenario: () => Result) =>
+      [5, 6].map((evaluationVersion) => {
+        shard = new TestShard()
+        shard.batchFields = { evaluationVersion }
+        return scenario()
+      })
+    const stored = (data: unknown) => {
+      shard.pass(1_000)
+      shard.one(single(put('doc', doc(data))))
+      return shard.row('doc').context
+    }
+    const merged = (data: unknown, rule: string, parts: object) => {
+      const mergeRules = parseRules([['/a/n', rule]])
+      const operation = { ...put('doc', doc(data), parts), mergeRules }
+      const reply = shard.one({ ...single(operation), author: 'tablet' } as Command)
+      return reply.kind === 'written' ? dataIn(shard.row('doc').value).a.n : kindOf(reply)
+    }
+
+    it('a counter under null adds up', () => {
+      const results = under(() => {
+        const context = stored({ a: null })
+        stored({ a: { n: 1 } })
+        return merged({ a: { n: 1 } }, 'counter', { context })
+      })
+      assert.deepEqual(results, [1, 2])
+    })
+
+    it('an offline write without edit times loses under lww only to an edit that is later', () => {
+      const results = [0, 1, 2].map((later) =>
+        under(() => {
+          const context = stored({ a: { n: 0 } })
+          if (later !== 1) stored({ a: { n: 1 } })
+          shard.pass(1_000)
+          const ownDots = [shard.now]
+          if (later > 0) stored({ a: { n: 1 }, views: 1 })
+          return merged({ a: { n: 2 } }, 'lww', { context, ownDots })
+        }),
+      )
+      assert.deepEqual(results.flat(), [2, 2, 1, 1, 1, 'CONFLICT'])
+    })
+
+    it('a patch finds a large double equal to the same integer', () => {
+      const results = under(() =>
+        ['test', 'include', 'exclude'].map((op) => {
+          stored({ a: [{ n: 1e16, s: '1e+16' }] })
+          const value = '{"n":10000000000000000,"s":"1e+16"}'
+          const path = op === 'test' ? '/a/0' : '/a'
+          const steps = parsePatch(`[{"op":"${op}","path":"${path}","value":${value}}]`)
+          const reply = shard.one(single({ op: 'patch', ...PLACE, steps }))
+          return reply.kind === 'written' ? dataIn(shard.row('doc').value).a.length : kindOf(reply)
+        }),
+      )
+      assert.deepEqual(results.flat(), ['PATCH_FAILED', 2, 1, 1, 1, 0])
+    })
+
+    it('a put may have edit times', () => {
+      const timed = { ...put('doc', doc({})), editTimes: { since: 1, fields: [] } }
+      assert.deepEqual([single(timed), transact(timed)].map(evaluationNeededBy), [6, 6])
+    })
   })
 
   describe('below evaluation version 5', () => {

@@ -58,6 +58,7 @@ function checkRow(row: RowCursor, asOf: number): void {
     throw invalid(`${name()} is not live at the restored moment, ${asOf}`)
   }
   const version = row.version(INCARNATION)
+  if (version.editedSince !== undefined) throw new MalformedBytes('a row has no times of edits')
   const problem = versionProblem(version)
   if (problem !== undefined) throw new MalformedBytes(problem)
   // Replicas must agree on the bytes, whether they store a version as it came or encode it again.

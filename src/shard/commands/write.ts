@@ -10,7 +10,7 @@ import {
   STALE_EPOCH,
 } from '../evaluation/replies.ts'
 import { conflictRejection } from '../evaluation/conflict-rejection.ts'
-import { DEFERRED, isDeferred, needsDocuments } from '../evaluation/documents.ts'
+import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -29,7 +29,7 @@ type Write = CommandOf<'write'>
 
 export const write: CommandDefinition<Write> = {
   number: 0,
-  since: (command) => (needsDocuments(command.write) ? FEATURES.documents.evaluation : 1),
+  since: (command) => evaluationOf([command.write]),
   recorded: true,
   encode(writer, command) {
     writeIdentity(writer, command)

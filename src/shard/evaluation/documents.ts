@@ -32,6 +32,7 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
+  if (operations.some(hasEditTimes)) return FEATURES.fieldMerges.evaluation
   const comparesDocument = (compare: Compare): boolean =>
     compare.kind === 'value' && compare.value.type === 'json'
   return operations.some(needsDocuments) || compares.some(comparesDocument)
@@ -39,7 +40,11 @@ export function evaluationOf(
     : 1
 }
 
-export function needsDocuments(operation: TransactOperation): boolean {
+function hasEditTimes(operation: TransactOperation): boolean {
+  return operation.op === 'put' && operation.editTimes !== undefined
+}
+
+function needsDocuments(operation: TransactOperation): boolean {
   if (operation.op === 'put') return operation.value.type === 'json'
   if (operation.op === 'increment') return operation.ttlMicros !== undefined
   return operation.op === 'patch' || operation.op === 'mergePatch'

@@ -87,6 +87,13 @@ export class EntryContext {
     return found.version
   }
 
+  /** Whether the head is the next version after the one at `at`, which `pastVersion` has found. */
+  headFollows(entry: HeadEntry, at: Timestamp): boolean {
+    if (entry.timestamp === at) return false
+    const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
+    return found?.supersededAt === entry.timestamp
+  }
+
   private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion | undefined {
     const { keyspace, key, hasHead, changed } = entry
     const found = this.fetched === undefined ? 'missing' : this.fetched.found(keyspace, key, at)

@@ -77,7 +77,12 @@ export function evaluateEdit(
 ): Evaluated {
   const { writeTimestamp, state, batch } = context
   const current = tentative ?? context.head(entry)
-  const edited = editValue(current?.value, write, batch.limits.valueBytes)
+  const edited = editValue(
+    current?.value,
+    write,
+    batch.limits.valueBytes,
+    hasLegacyDocuments(context),
+  )
   context.parsedBytes += edited.parsedBytes ?? 0
   if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
   const expiry = firstExpiry(write, writeTimestamp)
@@ -162,6 +167,7 @@ export function evaluateCompared(
     ifAbsent,
     author,
     mergeRules: isPut ? write.mergeRules : undefined,
+    editTimes: isPut ? write.editTimes : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
   const input: WriteInput = {
@@ -169,6 +175,7 @@ export function evaluateCompared(
     incoming,
     policy,
     legacyMerge: batch.evaluationVersion < FEATURES.correctedMerges.evaluation,
+    legacyDocuments: hasLegacyDocuments(context),
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
@@ -186,7 +193,9 @@ export function evaluateCompared(
   if (evaluation.kind === 'need-base') {
     const base = context.pastVersion(entry, evaluation.timestamp)
     if (base !== 'gone' && base.expiry > writeTimestamp) builtOnExpiry = liveExpiry(base)
-    evaluation = evaluateWrite({ ...input, base })
+    const headFollowsBase =
+      base !== 'gone' && tentative === undefined && context.headFollows(entry, base.timestamp)
+    evaluation = evaluateWrite({ ...input, base, headFollowsBase })
   }
   switch (evaluation.kind) {
     case 'write': {
@@ -234,6 +243,10 @@ export function requestedExpiry(
 /** The expiry of a value that an edit creates at `at`. */
 export function firstExpiry(edit: WriteOperation & Edit, at: Timestamp): Timestamp {
   return edit.ttlMicros === undefined ? NEVER : endOfTtl(at, edit.ttlMicros)
+}
+
+function hasLegacyDocuments({ batch }: EntryContext): boolean {
+  return batch.evaluationVersion < FEATURES.fieldMerges.evaluation
 }
 
 /** An upper bound on the JSON that resolving a conflict has parsed. */

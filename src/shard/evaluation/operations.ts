@@ -4,6 +4,7 @@
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { type Edit, type ListEdit } from '../../versions/edit.ts'
+import { fieldsBytes } from '../../versions/json/field-order.ts'
 import { asList, popList } from '../../versions/list-access.ts'
 import { editValue } from '../../versions/operations.ts'
 import { readScalar, valueBytes, writeValue } from '../../versions/value-codec.ts'
@@ -12,9 +13,11 @@ import type { Version, WriteOutcome } from '../../versions/version.ts'
 import type { OperationOf, TransactOperation, WriteOperation } from '../messages/command.ts'
 import {
   patchBytes,
+  readEditTimes,
   readPatchStep,
   readRule,
   rulesBytes,
+  writeEditTimes,
   writePatchStep,
   writeRule,
 } from '../messages/document-codec.ts'
@@ -41,10 +44,13 @@ const TAGS = [
   ...(['patch', 'mergePatch', 'increment-with-ttl'] as const),
   // A prefix with the merge rules of the put that follows.
   'merge-rules',
+  // A prefix with the edit times of the put that follows, with or without merge rules.
+  'edit-times',
 ] as const
+const EDIT_TIMES = TAGS.indexOf('edit-times')
 const MERGE_RULES = TAGS.indexOf('merge-rules')
 const OMIT_VALUE = TAGS.indexOf('omit-value')
-type Prefix = 'omit-value' | 'merge-rules'
+type Prefix = 'omit-value' | 'merge-rules' | 'edit-times'
 type Tag = Exclude<(typeof TAGS)[number], Prefix>
 
 /** A key's value partway through the transaction; `lost` = it cannot be computed. */
@@ -90,8 +96,12 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
       if (put.ttlMicros !== undefined) writer.varint(put.ttlMicros)
     },
     decode: readPut,
-    bytes: ({ key, context, value, mergeRules }) =>
-      key.length + context.length + valueBytes(value) + (mergeRules ? rulesBytes(mergeRules) : 0),
+    bytes: ({ key, context, value, mergeRules, editTimes }) =>
+      key.length +
+      context.length +
+      valueBytes(value) +
+      (mergeRules ? rulesBytes(mergeRules) : 0) +
+      (editTimes ? fieldsBytes(editTimes.fields) : 0),
     evaluate: evaluatePut,
     rebuild: (put) => ({ value: isBlind(put) && !put.ifAbsent ? put.value : 'lost' }),
   },
@@ -201,6 +211,7 @@ export function writeOperation(writer: ByteWriter, operation: TransactOperation)
   if (operation.op === 'put') {
     if (operation.ttlMicros !== undefined) tag = 'put-with-ttl'
     else if (operation.keepExpiry === true) tag = 'put-keeping-expiry'
+    if (operation.editTimes) writeEditTimes(writer.u8(EDIT_TIMES), operation.editTimes)
     if (operation.mergeRules) writeList(writer.u8(MERGE_RULES), operation.mergeRules, writeRule)
   } else if ('omitValue' in operation) writer.u8(OMIT_VALUE)
   else if (operation.op === 'increment' && operation.ttlMicros !== undefined) {
@@ -215,6 +226,7 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
   const tag = readMember(reader, TAGS, 'operation')
   if (tag === 'omit-value') return readEditWithoutValue(reader)
   if (tag === 'merge-rules') return readPutWithRules(reader)
+  if (tag === 'edit-times') return readPutWithTimes(reader)
   return CODECS[tag].decode(reader, readKeyspace(reader), readKey(reader), tag)
 }
 
@@ -233,9 +245,19 @@ function readPutWithRules(reader: ByteReader): WriteOperation {
   throw new MalformedBytes(`only a put can have merge rules, not ${put.op}`)
 }
 
-function readAfterPrefix(reader: ByteReader): TransactOperation {
+function readPutWithTimes(reader: ByteReader): WriteOperation {
+  const editTimes = readEditTimes(reader)
   const tag = readMember(reader, TAGS, 'operation')
-  if (tag === 'omit-value' || tag === 'merge-rules') {
+  const put = tag === 'merge-rules' ? readPutWithRules(reader) : readAfterPrefix(reader, tag)
+  if (put.op === 'put') return { ...put, editTimes }
+  throw new MalformedBytes(`only a put can have edit times, not ${put.op}`)
+}
+
+function readAfterPrefix(
+  reader: ByteReader,
+  tag = readMember(reader, TAGS, 'operation'),
+): TransactOperation {
+  if (tag === 'omit-value' || tag === 'merge-rules' || tag === 'edit-times') {
     throw new MalformedBytes('an operation has two prefixes')
   }
   return CODECS[tag].decode(reader, readKeyspace(reader), readKey(reader), tag)

@@ -13,6 +13,7 @@ import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Pop } from '../../versions/list-access.ts'
 import type { Edit } from '../../versions/edit.ts'
+import type { EditTimes } from '../../versions/json/field-order.ts'
 import type { PathRule } from '../../versions/json/rules.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
@@ -42,6 +43,8 @@ export type WriteOperation =
       readonly ifAbsent: boolean
       /** How the fields of a document merge; never empty. Needs evaluation version 5. */
       readonly mergeRules?: readonly PathRule[]
+      /** Only with own dots and a document. Needs evaluation version 6. */
+      readonly editTimes?: EditTimes
     }
   | {
       readonly op: 'delete'

@@ -1,5 +1,6 @@
-/** The binary encoding of patches and merge rules in log entries. */
+/** The binary encoding of patches, merge rules and edit times in log entries. */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import type { EditTimes } from '../../versions/json/field-order.ts'
 import { PATCH_OPS, type PatchStep } from '../../versions/json/patch-steps.ts'
 import { RULE_KINDS, type PathRule } from '../../versions/json/rules.ts'
 import { readList, readMember, writeList } from '../rows/field-codecs.ts'
@@ -36,6 +37,20 @@ export function readRule(reader: ByteReader): PathRule {
 /** As `patchBytes`. */
 export function rulesBytes(rules: readonly PathRule[]): number {
   return rules.reduce((sum, { path, name }) => sum + pathBytes(path) + name.length, 0)
+}
+
+export function writeEditTimes(writer: ByteWriter, { since, fields }: EditTimes): void {
+  writeList(writer.varint(since), fields, (to, { location, theirs, mineIsLater }) =>
+    to.latin1(location).u32be(theirs).bool(mineIsLater),
+  )
+}
+
+export function readEditTimes(reader: ByteReader): EditTimes {
+  const since = reader.varint()
+  const fields = readList(reader, (from) => {
+    return { location: from.latin1(), theirs: from.u32be(), mineIsLater: from.bool() }
+  })
+  return { since, fields }
 }
 
 function writePath(writer: ByteWriter, path: readonly string[]): void {

@@ -29,6 +29,7 @@ import {
   writeParticipant,
   writeWriteResult,
 } from '../rows/field-codecs.ts'
+import { readValue } from '../../versions/value-codec.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { readExportPosition, writeExportPosition } from './export-codec.ts'
 import { readTokenRanges, writeTokenRanges } from './ordered-codec.ts'
@@ -239,8 +240,14 @@ function readConflict(reader: ByteReader): ConflictRecord {
   return { at, id: readOperationId(reader), ...readDetectedConflict(reader) }
 }
 
+/** Follows a row's context. In the last case, which needs cluster version 10, a varint is next. */
+const ROW_FORMS = ['no-value', 'value', 'edited-since'] as const
+
 function writeRow(to: ByteWriter, row: ReadRow): void {
   to.latin1(row.key).varint(row.timestamp).varint(row.expiry).utf8(row.author).bytes(row.context)
+  if (row.editedSince !== undefined) {
+    to.u8(ROW_FORMS.indexOf('edited-since')).varint(row.editedSince)
+  }
   writeOptionalValue(to, row.value)
 }
 
@@ -250,7 +257,13 @@ function readRow(reader: ByteReader): ReadRow {
   const expiry = readTimestamp(reader)
   const author = reader.utf8()
   const context = reader.bytes()
-  return { key, timestamp, value: readOptionalValue(reader), expiry, author, context }
+  const form = readMember(reader, ROW_FORMS, 'row')
+  if (form !== 'edited-since') {
+    const value = form === 'value' ? readValue(reader) : undefined
+    return { key, timestamp, value, expiry, author, context }
+  }
+  const editedSince = reader.varint()
+  return { key, timestamp, value: readOptionalValue(reader), expiry, author, context, editedSince }
 }
 
 const RESULT = 0

@@ -205,6 +205,8 @@ export interface ReadRow {
   readonly author: string
   /** The opaque causal context to send with a later write; empty if the key has no version. */
   readonly context: Uint8Array
+  /** See `Version.editedSince`. Scans omit it. */
+  readonly editedSince?: number
 }
 
 export type ReadReply =

@@ -7,7 +7,7 @@ import type { ByteWriter } from '../../base/bytes.ts'
 import type { Key, Segment } from '../../base/ids.ts'
 import type { Row, ScanRange } from '../../storage/engine.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
-import { isLiveAt, outlineOf, writeRow } from '../../versions/row-block.ts'
+import { isLiveAt, outlineOf, writeEncodedRow, writeRow } from '../../versions/row-block.ts'
 import type { TokenRange } from '../descriptor.ts'
 import type { ExportRead } from '../messages/request.ts'
 import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
@@ -94,7 +94,7 @@ export class SnapshotPlan {
     const { incarnation } = this
     const { at, liveAt } = this.read
     if (!isNewer && Buffer.isBuffer(head)) {
-      if (isLiveAt(outlineOf(head), liveAt)) writer.latin1(key).bytes(head)
+      if (isLiveAt(outlineOf(head), liveAt)) writeEncodedRow(writer, key, head)
       return
     }
     const version = isNewer

@@ -24,7 +24,8 @@ export function readRowOf(
       context: NO_CONTEXT,
     }
   }
-  const { timestamp: at, clock, value, expiry, author } = version
+  const { timestamp: at, clock, value, expiry, author, editedSince } = version
   const context = encodeContext(keyspace, key, { incarnation, timestamp: at, clock })
-  return { key, timestamp: at, value, expiry, author, context }
+  const row = { key, timestamp: at, value, expiry, author, context }
+  return editedSince === undefined ? row : { ...row, editedSince }
 }

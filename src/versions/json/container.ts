@@ -74,12 +74,20 @@ export class Container {
     return indexes
   }
 
-  hasElement(text: string): boolean {
-    return this.slots.some((slot) => this.textOf(slot) === text)
+  hasElement(matches: (text: string) => boolean): boolean {
+    return this.slots.some((slot) => matches(this.textOf(slot)))
   }
 
-  deleteElements(text: string): void {
-    this.slots = this.slots.filter((slot) => this.textOf(slot) !== text)
+  /** Returns the bytes of the deleted elements. */
+  deleteElements(matches: (text: string) => boolean): number {
+    let bytes = 0
+    this.slots = this.slots.filter((slot) => {
+      const text = this.textOf(slot)
+      const isKept = !matches(text)
+      if (!isKept) bytes += text.length
+      return isKept
+    })
+    return bytes
   }
 
   get text(): string {

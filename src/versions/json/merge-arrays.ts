@@ -1,12 +1,17 @@
 /**
  * Matches the elements of three versions of an array by identity, and merges their order. An
- * element's identity is its `id` if every element has one, and otherwise its text.
+ * element's identity is its `id`, or its text if it has none. Evaluation version 5 uses the
+ * texts of all elements if one has no id.
  */
+import { diffDistinct } from '../distinct-diff.ts'
 import { mergeSequences } from '../merge-list.ts'
 import { Interner, type WorkBudget } from '../sequence-diff.ts'
 import type { JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
 import { integerOf } from './text.ts'
+
+/** The member that identifies an element, unless a rule names another. */
+export const ID = 'id'
 
 /** The position of an identity in an array that does not have it. It is beyond every index. */
 export const ABSENT = 2 ** 30 - 1
@@ -14,24 +19,61 @@ export const ABSENT = 2 ** 30 - 1
 /** Identities are numbered from 0 as they first appear, so those of the base come first. */
 export interface Identities {
   readonly count: number
-  /** Whether they are the elements' texts, rather than their ids. */
-  readonly areTexts: boolean
+  /** The id of each identity; undefined if it is the element's text. */
+  readonly ids: readonly (string | undefined)[]
   /** The identities of each array, in its order. */
   readonly sequences: Sides<readonly number[]>
   /** The index of each identity in each array. */
   readonly positions: Sides<Int32Array>
 }
 
-/** Undefined unless the arrays hold only strings and objects, with distinct identities. */
+/**
+ * Undefined unless the arrays hold only strings and objects, with distinct identities.
+ * @param keyName the member that the rule `key` names, if the array has that rule
+ */
 export function identify(
   arrays: Sides<readonly JsonNode[]>,
-  idName: string,
+  keyName: string | undefined,
+  isLegacy: boolean,
   budget: WorkBudget,
 ): Identities | undefined {
   const all = arrays[0].concat(arrays[1], arrays[2])
   if (!all.every((element) => element.isObject || element.isString)) return undefined
-  const ids = idsOf(all, idName, budget)
-  const numbers = numbered(ids ?? all.map(({ text }) => text))
+  const name = keyName ?? ID
+  if (isLegacy) return distinct(arrays, all, legacyIdsOf(all, name, budget) ?? [])
+  const ids = all.map((element) => idOf(element, name, budget))
+  const hasKey = keyName !== undefined
+  if (hasKey && all.length > 0 && ids.every((id) => id === undefined)) return undefined
+  const identities = distinct(arrays, all, ids)
+  // A member that is called `id` by chance may have repeated values.
+  return identities ?? (hasKey || ids.every(isPlainId) ? undefined : distinct(arrays, all, []))
+}
+
+/** The text of the member that identifies an element. `null` identifies nothing. */
+export function idOf(element: JsonNode, name: string, budget: WorkBudget): string | undefined {
+  if (!element.isObject) return undefined
+  const members = element.children()
+  budget.steps -= members.count
+  for (let i = 0; i < members.count; i++) {
+    if (members.name(i) !== name) continue
+    const { text } = members.node(i)
+    return text === 'null' ? undefined : text
+  }
+  return undefined
+}
+
+function isPlainId(id: string | undefined): boolean {
+  return id !== undefined && (id.startsWith('"') || integerOf(id) !== undefined)
+}
+
+function distinct(
+  arrays: Sides<readonly JsonNode[]>,
+  all: readonly JsonNode[],
+  ids: readonly (string | undefined)[],
+): Identities | undefined {
+  // If only some have ids, the space keeps the text of an element from matching an id.
+  const prefix = ids.includes(undefined) && ids.some((id) => id !== undefined) ? ' ' : ''
+  const numbers = numbered(all.map(({ text }, index) => ids[index] ?? prefix + text))
   const count = numbers.reduce((most, number) => Math.max(most, number + 1), 0)
   let next = 0
   const sequences = eachSide(arrays, ({ length }) => numbers.slice(next, (next += length)))
@@ -43,7 +85,20 @@ export function identify(
   const areDistinct = sequences.every((sequence, side) =>
     sequence.every((id, index) => positions[side]![id] === index),
   )
-  return areDistinct ? { count, areTexts: ids === undefined, sequences, positions } : undefined
+  if (!areDistinct) return undefined
+  const idsByNumber = new Array<string | undefined>(count)
+  numbers.forEach((number, index) => (idsByNumber[number] = ids[index]))
+  return { count, ids: idsByNumber, sequences, positions }
+}
+
+/** The elements that are identified by their text. */
+export function withoutIds(
+  arrays: Sides<readonly JsonNode[]>,
+  { ids, sequences }: Identities,
+): Sides<readonly JsonNode[]> {
+  return eachSide([0, 1, 2] as const, (side) =>
+    arrays[side].filter((_, index) => ids[sequences[side][index]!] === undefined),
+  )
 }
 
 /** Gives equal texts the same number. */
@@ -61,7 +116,7 @@ function numbered(texts: readonly string[]): number[] {
 }
 
 /** The id of each element; undefined if one has no string or integer of that name. */
-function idsOf(
+function legacyIdsOf(
   elements: readonly JsonNode[],
   idName: string,
   budget: WorkBudget,
@@ -85,10 +140,15 @@ function idsOf(
 export function mergeOrder(
   { count, sequences: [base, theirs, mine], positions }: Identities,
   mineIsHigher: boolean,
+  isLegacy: boolean,
   budget: WorkBudget,
 ): readonly number[] | undefined {
-  if (theirs.length === mine.length && theirs.every((id, i) => id === mine[i])) return mine
-  const rules = { number: (id: number): number => id, mineIsHigher, checksMoves: false, budget }
+  if (areSame(theirs, mine)) return mine
+  if (!isLegacy && areSame(base, theirs)) return mine
+  if (!isLegacy && areSame(base, mine)) return theirs
+  const diff = isLegacy ? undefined : diffDistinct
+  const number = (id: number): number => id
+  const rules = { number, mineIsHigher, checksMoves: false, budget, diff }
   const order = mergeSequences(base, theirs, mine, rules)
   if ('kind' in order) return undefined
   // The list merge duplicates an element that both sides moved, and restores one that was moved by
@@ -100,6 +160,10 @@ export function mergeOrder(
     if (counts[id] !== (isKept ? 1 : 0)) return undefined
   }
   return firstCopies
+}
+
+function areSame(a: readonly number[], b: readonly number[]): boolean {
+  return a.length === b.length && a.every((id, i) => id === b[i])
 }
 
 /** The list merge; undefined = a conflict, or the budget ran out. */

@@ -9,13 +9,23 @@ import { WORK_STEPS_MAX, type WorkBudget } from '../sequence-diff.ts'
 import type { MergeRules } from '../types/type.ts'
 import type { JsonValue } from '../value.ts'
 import type { ConflictingField } from '../version.ts'
-import { ABSENT, identify, mergeOrder, mergeTextLists } from './merge-arrays.ts'
+import type { LocationStep } from './field-order.ts'
+import { InnerRules } from './inner-rules.ts'
+import { ABSENT, ID, identify, mergeOrder, mergeTextLists, withoutIds } from './merge-arrays.ts'
 import { firstName, MemberCursor, takeEqualMembers } from './member-cursor.ts'
 import { addCounters, greaterOf, mergeSets, OVERFLOW } from './merge-rules.ts'
 import { JsonNode, NO_CHILDREN, type Children } from './node.ts'
 import { rulesBelow, type PathRule } from './rules.ts'
 import { eachSide, type Sides } from './sides.ts'
-import { arrayText, fromUtf8, memberText, objectText, pointerOf, stringOf } from './text.ts'
+import {
+  arrayText,
+  fromUtf8,
+  memberText,
+  objectText,
+  pointerOf,
+  stringOf,
+  withoutExponents,
+} from './text.ts'
 import { truncateJson } from './truncate.ts'
 
 /** The step budget of a whole document. Parsing three versions of 1 MiB takes a tenth of it. */
@@ -23,6 +33,9 @@ const STEPS_MAX = 2 * WORK_STEPS_MAX
 const BYTES_PER_STEP = 8
 /** The cost of one member or element of an object or array that is opened. */
 const CHILD_STEPS = 4
+/** The cost of looking up the order of a field, for each step of its location. */
+const LOCATION_STEPS = 16
+const SIDES = ['theirs', 'mine'] as const
 
 /** Limits of the fields that a conflict names: their number, and the bytes of a path or value. */
 const FIELDS_MAX = 16
@@ -60,46 +73,92 @@ class DocumentMerge {
   count = 0
   overflows = 0
   private readonly path: (string | number)[] = []
+  /** The same path, with the ids of elements in place of their indexes. */
+  private readonly location: LocationStep[] = []
   /** The rules whose pointers match the current path, or start with it. */
   private matching: readonly PathRule[]
   private readonly rules: MergeRules
+  private readonly isLegacy: boolean
   private readonly budget: WorkBudget
 
   constructor(rules: MergeRules, budget: WorkBudget) {
     this.rules = rules
     this.matching = rules.paths ?? []
+    this.isLegacy = rules.legacyDocuments === true
     this.budget = budget
   }
 
   /** The merged value at the current path; undefined = absent. */
   field(sides: Sides<Field>): string | undefined {
     const [base, theirs, mine] = sides
-    if (theirs?.text === base?.text) return mine?.text
-    if (mine?.text === base?.text) return theirs?.text
+    if (this.isUnchanged(base, mine) && mine?.text !== theirs?.text) {
+      return this.changedBack(sides) ?? theirs?.text
+    }
+    if (this.isUnchanged(base, theirs)) return this.changedBack(sides) ?? mine?.text
     if ((theirs === undefined && mine === undefined) || this.budget.steps < 0) return undefined
     const text = theirs && mine && this.changedByBoth([base, theirs, mine])
     if (text === undefined) this.conflict(sides)
     return text
   }
 
+  private isUnchanged(base: Field, side: Field): boolean {
+    if (side?.text === base?.text) return true
+    if (this.isLegacy || base?.isNumber !== true || side?.isNumber !== true) return false
+    return withoutExponents(base.text) === withoutExponents(side.text)
+  }
+
+  /**
+   * A side that equals the base may have changed a field and changed it back, and under `lww` that
+   * can be the later edit. Undefined = the other side is the result.
+   */
+  private changedBack([base, theirs, mine]: Sides<Field>): string | undefined {
+    const { fieldOrder } = this.rules
+    if (fieldOrder === undefined || theirs === undefined || mine === undefined) return undefined
+    if (theirs.text === mine.text || !this.matching.some(({ kind }) => kind === 'lww')) {
+      return undefined
+    }
+    this.budget.steps -= LOCATION_STEPS * this.location.length
+    if (this.budget.steps < 0 || !fieldOrder.covers(this.location)) return undefined
+    const sides = [base, theirs, mine] as const
+    const rule = this.rule()
+    if (rule?.kind === 'lww') return this.byRule(rule, sides)
+    if (rule === undefined && areObjects(sides)) return this.objects(sides)
+    const isByIdentity = rule === undefined || rule.kind === 'key'
+    return isByIdentity && areArrays(sides) ? this.arrays(sides, rule?.name) : undefined
+  }
+
   /** Undefined = the current path is a conflict. The same holds for the methods below. */
   private changedByBoth(sides: Changed): string | undefined {
     const [base, theirs, mine] = sides
-    const rule = this.matching.find(({ path }) => path.length === this.path.length)
+    const rule = this.rule()
     if (rule !== undefined) return this.byRule(rule, sides)
-    if (theirs.isObject && mine.isObject && (base?.isObject ?? true)) return this.objects(sides)
-    if (areArrays(sides)) return this.arrays(sides, 'id')
+    if (areObjects(sides)) return this.objects(sides)
+    if (areArrays(sides)) return this.arrays(sides, undefined)
     // Two sales from a stock of 10 must not leave 9.
     if (base?.isNumber === true && theirs.isNumber && mine.isNumber) return undefined
+    const created = [undefined, theirs, mine] as const
+    if (areObjects(created) || areArrays(created)) return this.replacements(base!, created)
     if (theirs.text === mine.text) return mine.text
     const areStrings = base?.isString === true && theirs.isString && mine.isString
     return areStrings && this.rules.text ? this.lines(base, theirs, mine) : undefined
   }
 
-  private byRule({ kind, name }: PathRule, sides: Changed): string | undefined {
+  /** Two objects or arrays that replace a value of another type. */
+  private replacements(base: JsonNode, created: Changed): string | undefined {
+    const [, theirs, mine] = created
+    const inner = this.innerRules()
+    const areEqual = theirs.text === mine.text
+    if (areEqual && !inner.addUp) return mine.text
+    if (inner.isEmpty) return undefined
+    if (base.text === 'null') return this.changedByBoth(created)
+    // Another value may have held the counts in another form, so they do not start from 0.
+    return areEqual && this.changedByBoth(created) === mine.text ? mine.text : undefined
+  }
+
+  private byRule(rule: PathRule, sides: Changed): string | undefined {
     const [base, theirs, mine] = sides
-    const { mineIsHigher } = this.rules
-    switch (kind) {
+    const inner = this.innerRules().above(rule, this.matching)
+    switch (rule.kind) {
       case 'counter': {
         const sum = addCounters(base, theirs, mine)
         if (sum !== OVERFLOW) return sum
@@ -108,20 +167,40 @@ class DocumentMerge {
       }
       case 'max':
         return greaterOf(theirs, mine)
-      case 'lww':
-        return mineIsHigher ? mine.text : theirs.text
-      case 'atomic':
-        return theirs.text === mine.text ? mine.text : undefined
-      case 'set':
-        return areArrays(sides) ? mergeSets(...this.elementTexts(sides)) : undefined
-      case 'list': {
-        if (!areArrays(sides)) return undefined
-        const list = mergeTextLists(this.elementTexts(sides), mineIsHigher, this.budget)
-        return list && arrayText(list)
+      case 'lww': {
+        const text = this.later(sides)
+        const loser = text === mine.text ? theirs : mine
+        return inner.areChanged(base, loser) ? undefined : text
       }
+      case 'atomic':
+        return theirs.text === mine.text && !inner.areChanged(base, mine) ? mine.text : undefined
+      case 'set':
+      case 'list':
+        return areArrays(sides) ? this.byContent(rule.kind, sides, inner) : undefined
       case 'key':
-        return areArrays(sides) ? this.arrays(sides, name) : undefined
+        return areArrays(sides) ? this.arrays(sides, rule.name) : undefined
     }
+  }
+
+  private later([base, theirs, mine]: Changed): string | undefined {
+    const { fieldOrder, mineIsHigher } = this.rules
+    if (fieldOrder === undefined || theirs.text === mine.text) {
+      return mineIsHigher ? mine.text : theirs.text
+    }
+    this.budget.steps -= LOCATION_STEPS * this.location.length
+    const values = { theirs, mine }
+    const unchanged = SIDES.find((side) => this.isUnchanged(base, values[side]))
+    const side = fieldOrder.laterSide(this.location, theirs.text, unchanged)
+    return side && values[side].text
+  }
+
+  private byContent(kind: 'set' | 'list', sides: Changed, inner: InnerRules): string | undefined {
+    const elements = this.elements(sides)
+    if (inner.areInReplaced(elements)) return undefined
+    const texts = eachSide(elements, (side) => side.map(({ text }) => text))
+    if (kind === 'set') return inner.areInAddedByBoth(elements) ? undefined : mergeSets(...texts)
+    const list = mergeTextLists(texts, this.rules.mineIsHigher, this.budget)
+    return list && arrayText(list)
   }
 
   /** Walks the three lists of members together, since they are sorted by name. */
@@ -143,28 +222,35 @@ class DocumentMerge {
     return objectText(members)
   }
 
-  private arrays(sides: Changed, idName: string): string | undefined {
+  /** @param keyName the member that the rule `key` names, if the array has that rule */
+  private arrays(sides: Changed, keyName: string | undefined): string | undefined {
+    const { isLegacy, budget } = this
     const elements = this.elements(sides)
-    const identities = this.budget.steps < 0 ? undefined : identify(elements, idName, this.budget)
+    const identities = budget.steps < 0 ? undefined : identify(elements, keyName, isLegacy, budget)
     // Without ids, an element that both sides changed alike has no base to apply a rule to.
     const hasInnerRule = this.matching.some(({ path }) => path.length > this.path.length)
     const baseCount = elements[0].length
     if (identities === undefined) {
-      const areEqual = sides[1].text === sides[2].text
-      return areEqual && !hasInnerRule ? sides[2].text : undefined
+      const hasRule = hasInnerRule || (keyName !== undefined && !isLegacy)
+      return sides[1].text === sides[2].text && !hasRule ? sides[2].text : undefined
     }
-    const order = mergeOrder(identities, this.rules.mineIsHigher, this.budget)
+    const { ids, sequences, positions } = identities
+    if (hasInnerRule && this.innerRules().areInReplaced(withoutIds(elements, identities))) {
+      return undefined
+    }
+    const order = mergeOrder(identities, this.rules.mineIsHigher, isLegacy, budget)
     if (order === undefined) return undefined
     const texts = new Array<string>(identities.count).fill('')
     // Removed elements are merged too, because the other side may have changed them.
-    for (const id of identities.sequences[0].concat(order.filter((id) => id >= baseCount))) {
-      const [base, theirs, mine] = eachSide(identities.positions, (indexes) => indexes[id]!)
+    for (const id of sequences[0].concat(order.filter((id) => id >= baseCount))) {
+      const [base, theirs, mine] = eachSide(positions, (indexes) => indexes[id]!)
       const isAddedByBoth = base === ABSENT && theirs !== ABSENT && mine !== ABSENT
-      const lacksId = isAddedByBoth && identities.areTexts && elements[2][mine]!.isObject
+      const lacksId = isAddedByBoth && ids[id] === undefined && elements[2][mine]!.isObject
       if (lacksId && hasInnerRule && baseCount > 0) return undefined
       const index = base === ABSENT ? Math.min(theirs, mine) : base
       const fields = [elements[0][base], elements[1][theirs], elements[2][mine]] as const
-      texts[id] = this.child(index, fields) ?? ''
+      const located = this.rules.fieldOrder && { name: keyName ?? ID, id: ids[id] ?? '' }
+      texts[id] = this.child(index, fields, located) ?? ''
     }
     return arrayText(order.map((id) => texts[id]!))
   }
@@ -175,11 +261,26 @@ class DocumentMerge {
     return result.kind === 'merged' ? JSON.stringify(result.value!.value) : undefined
   }
 
-  private child(step: string | number, sides: Sides<Field>): string | undefined {
+  /** The rule for the current path. */
+  private rule(): PathRule | undefined {
+    return this.matching.find(({ path }) => path.length === this.path.length)
+  }
+
+  private innerRules(): InnerRules {
+    return new InnerRules(this.isLegacy ? [] : this.matching, this.path.length, this.budget)
+  }
+
+  private child(
+    step: string | number,
+    sides: Sides<Field>,
+    located?: LocationStep,
+  ): string | undefined {
     const { matching } = this
     if (matching.length > 0) this.matching = rulesBelow(matching, this.path.length, step)
     this.path.push(step)
+    this.location.push(located ?? String(step))
     const text = this.field(sides)
+    this.location.pop()
     this.path.pop()
     this.matching = matching
     return text
@@ -199,10 +300,6 @@ class DocumentMerge {
     return eachSide(this.children(sides), (children) => children.nodes())
   }
 
-  private elementTexts(sides: Changed): Sides<readonly string[]> {
-    return eachSide(this.elements(sides), (elements) => elements.map(({ text }) => text))
-  }
-
   private conflict(sides: Sides<Field>): void {
     if (this.count++ >= FIELDS_MAX) return
     const [base, theirs, mine] = eachSide(sides, (side): JsonValue | undefined => {
@@ -215,6 +312,10 @@ class DocumentMerge {
       sides.some((side) => (side?.text.length ?? 0) > VALUE_BYTES_MAX)
     this.fields.push({ path, base, theirs, mine, truncated })
   }
+}
+
+function areObjects([base, theirs, mine]: Changed): boolean {
+  return theirs.isObject && mine.isObject && (base?.isObject ?? true)
 }
 
 function areArrays([base, theirs, mine]: Changed): boolean {

@@ -10,7 +10,14 @@ import type { EditRejection, EditResult } from '../edit.ts'
 import { Container, type Draft } from './container.ts'
 import { JsonNode } from './node.ts'
 import type { PatchStep } from './patch-steps.ts'
-import { DEPTH_MAX, describePath, fitsInt64, integerOf } from './text.ts'
+import {
+  DEPTH_MAX,
+  describePath,
+  fitsInt64,
+  integerOf,
+  mayHaveEquivalent,
+  withoutExponents,
+} from './text.ts'
 
 /**
  * The work that a patch may do, in bytes visited: this much, plus twice the document and the
@@ -31,14 +38,18 @@ class Failure extends Error {
   }
 }
 
-/** @param bytesMax the size to which the text may grow */
+/**
+ * @param bytesMax the size to which the text may grow
+ * @param isLegacy compare values by their text, as evaluation version 5 does
+ */
 export function applyPatch(
   text: string,
   steps: readonly PatchStep[],
   bytesMax: number,
+  isLegacy = false,
 ): EditResult {
   const given = steps.reduce((bytes, { value }) => bytes + value.length, text.length)
-  const editor = new Editor(text, SPARE_WORK_BYTES + 2 * given)
+  const editor = new Editor(text, SPARE_WORK_BYTES + 2 * given, isLegacy)
   // The document may already exceed a limit that was lowered, and must still be able to shrink.
   const limit = Math.max(bytesMax, text.length)
   for (const [index, step] of steps.entries()) {
@@ -71,12 +82,14 @@ class Editor {
   /** Bytes visited so far. */
   work = 0
   private readonly workMax: number
+  private readonly isLegacy: boolean
   /** Holds the document as its only member, so that the root is a place like any other. */
   private readonly holder = new Container(new JsonNode('{}'))
 
-  constructor(text: string, workMax: number) {
+  constructor(text: string, workMax: number, isLegacy: boolean) {
     this.bytes = text.length
     this.workMax = workMax
+    this.isLegacy = isLegacy
     this.holder.insert('', new JsonNode(text))
   }
 
@@ -99,7 +112,18 @@ class Editor {
     else if (op === 'increment') this.increment(place, BigInt(value))
     else if (op === 'include') this.include(place, checkDepth(new JsonNode(value), path.length + 1))
     else if (op === 'exclude') this.exclude(place, value)
-    else if (this.existing(place).text !== value) throw failed('the document has another value')
+    else if (!this.equalTo(value)(this.existing(place).text)) {
+      throw failed('the document has another value')
+    }
+  }
+
+  private equalTo(value: string): (text: string) => boolean {
+    if (this.isLegacy || !mayHaveEquivalent(value)) return (text) => text === value
+    const wanted = withoutExponents(value)
+    return (text) => {
+      this.charge(text.length)
+      return withoutExponents(text) === wanted
+    }
   }
 
   private locate(path: readonly string[], what = 'the path'): Place {
@@ -172,17 +196,17 @@ class Editor {
   private include(place: Place, node: JsonNode): void {
     if (isMissingMember(place)) this.add(place, EMPTY_ARRAY)
     const parent = this.closedElements(place)
-    if (!parent.hasElement(node.text)) this.add({ parent, name: '-' }, node)
+    if (!parent.hasElement(this.equalTo(node.text))) this.add({ parent, name: '-' }, node)
   }
 
   private exclude(place: Place, value: string): void {
     if (isMissingMember(place)) return
     const parent = this.closedElements(place)
     const before = parent.size
-    parent.deleteElements(value)
+    const bytes = parent.deleteElements(this.equalTo(value))
     const removed = before - parent.size
     const commas = parent.size === 0 ? Math.max(0, removed - 1) : removed
-    this.bytes -= removed * value.length + commas
+    this.bytes -= bytes + commas
   }
 
   /** The opened array at a place, with every element as text. */

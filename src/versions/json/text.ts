@@ -50,6 +50,27 @@ export function integerOf(text: string): bigint | undefined {
   return INTEGER.test(text) ? BigInt(text) : undefined
 }
 
+/** A string, which is skipped, or a double that may equal a 64-bit integer. */
+const STRING_OR_LARGE_DOUBLE = /"[^"\\]*(?:\\.[^"\\]*)*"|(\d)(?:\.(\d+))?e\+(1[5-8])(?!\d)/g
+
+/** False if no other text has the same `withoutExponents`. */
+export function mayHaveEquivalent(text: string): boolean {
+  return /\d{16}|e\+1[5-8]/.test(text)
+}
+
+/**
+ * The form in which to compare values. From 2^53 to 2^63 a number has two canonical texts, those of
+ * a double and of an integer, and a client's JSON library may turn one into the other.
+ */
+export function withoutExponents(text: string): string {
+  if (!text.includes('e+1')) return text
+  return text.replace(
+    STRING_OR_LARGE_DOUBLE,
+    (all, whole?: string, fraction?: string, exponent?: string) =>
+      whole === undefined ? all : whole + (fraction ?? '').padEnd(Number(exponent), '0'),
+  )
+}
+
 export function fitsInt64(integer: bigint): boolean {
   return integer >= INT_MIN && integer <= INT_MAX
 }

@@ -41,9 +41,9 @@ export const JSON_DOCUMENT: Type<JsonValue> = {
   },
   order: undefined,
 
-  edit({ value }, edit, valueByteLimit) {
+  edit({ value }, edit, valueByteLimit, isLegacy) {
     const bytesMax = textBytesWithin(valueByteLimit)
-    if (edit.op === 'patch') return applyPatch(value, edit.steps, bytesMax)
+    if (edit.op === 'patch') return applyPatch(value, edit.steps, bytesMax, isLegacy)
     return edit.op === 'mergePatch' ? applyMergePatch(value, edit.patch.value, bytesMax) : undefined
   },
   agreesWhenEqual: false,

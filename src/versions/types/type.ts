@@ -5,6 +5,7 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Edit, EditResult } from '../edit.ts'
+import type { FieldOrder } from '../json/field-order.ts'
 import type { PathRule } from '../json/rules.ts'
 import type { MergeResult } from '../merge-result.ts'
 import type { Value } from '../value.ts'
@@ -25,6 +26,10 @@ export interface MergeRules {
   readonly mergesCreations?: boolean
   /** The write's rules for the fields of a document. */
   readonly paths?: readonly PathRule[] | undefined
+  /** Which side edited a field later. Default: the side with the higher dot. */
+  readonly fieldOrder?: FieldOrder | undefined
+  /** Merge documents as evaluation version 5 does, which skips some rules. */
+  readonly legacyDocuments?: boolean | undefined
 }
 
 /** The operations of one value type. Every value passed to them has that type. */
@@ -62,7 +67,7 @@ export interface Type<V extends Value> {
   // ---- changing ---------------------------------------------------------------------------------
 
   /** Returns `undefined` if the type does not allow the edit. */
-  edit(value: V, edit: Edit, valueByteLimit: number): EditResult | undefined
+  edit(value: V, edit: Edit, valueByteLimit: number, isLegacy: boolean): EditResult | undefined
   /**
    * Whether two equal values merge without a base, because both sides made the same change. False
    * for types whose changes add up, where setting 5 twice cannot be distinguished from adding 5

@@ -2,6 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const MERGE = 'test/versions/json/merge.test.ts'
+const RULES = 'test/versions/json/merge-rules.test.ts'
 const PATCH = 'test/versions/json/patch.test.ts'
 const SHARD = 'test/shard/documents.test.ts'
 const PUMP = 'test/server/multiraft/apply-parse-budget.test.ts'
@@ -31,7 +32,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'removed-element-not-merged',
       rule: 'an element that one side removed is compared with the other side',
       where: 'src/versions/json/merge.ts',
-      find: 'identities.sequences[0].concat(order.filter((id) => id >= baseCount))',
+      find: 'sequences[0].concat(order.filter((id) => id >= baseCount))',
       put: 'order',
       caughtBy: { tests: [MERGE] },
     },
@@ -55,8 +56,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'merge-budget-per-array',
       rule: 'one step budget covers the whole document',
       where: 'src/versions/json/merge.ts',
-      find: 'mergeOrder(identities, this.rules.mineIsHigher, this.budget)',
-      put: 'mergeOrder(identities, this.rules.mineIsHigher, { steps: STEPS_MAX })',
+      find: 'mergeTextLists(texts, this.rules.mineIsHigher, this.budget)',
+      put: 'mergeTextLists(texts, this.rules.mineIsHigher, { steps: STEPS_MAX })',
       caughtBy: { tests: [MERGE] },
     },
     {
@@ -202,6 +203,46 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       find: 'their + my - start',
       put: 'their + my',
       caughtBy: { tests: [MERGE], sim: { workloads: ['documents'] } },
+    },
+    {
+      name: 'counter-under-null-counts-once',
+      rule: 'the rules inside two equal replacements of a value apply',
+      where: 'src/versions/json/merge.ts',
+      find: 'areEqual && !inner.addUp',
+      put: 'areEqual',
+      caughtBy: { tests: [RULES] },
+    },
+    {
+      name: 'lww-hides-a-counter',
+      rule: 'the rule lww does not discard a change of a counter inside its value',
+      where: 'src/versions/json/merge.ts',
+      find: 'inner.areChanged(base, loser)',
+      put: 'false',
+      caughtBy: { tests: [RULES] },
+    },
+    {
+      name: 'keyless-element-drops-the-key',
+      rule: 'elements are matched by their key even if another has none',
+      where: 'src/versions/json/merge-arrays.ts',
+      find: 'if (isLegacy) return distinct(',
+      put: 'if (true) return distinct(',
+      caughtBy: { tests: [RULES] },
+    },
+    {
+      name: 'field-merges-ungated',
+      rule: 'an entry of evaluation version 5 keeps the result of its merge',
+      where: 'src/shard/evaluation/evaluate-operation.ts',
+      find: 'batch.evaluationVersion < FEATURES.fieldMerges.evaluation',
+      put: 'false',
+      caughtBy: { tests: [SHARD] },
+    },
+    {
+      name: 'any-version-dates-a-field',
+      rule: 'the head dates a field only if it directly follows the base',
+      where: 'src/versions/json/field-order.ts',
+      find: 'input.headFollowsBase === true && ',
+      put: '',
+      caughtBy: { tests: [SHARD] },
     },
   ],
 }

@@ -77,14 +77,14 @@ function assertKept(base: Data, theirs: Data, mine: Data, result: Data): void {
 
 function assertElementsKept(arrays: Data[][]): void {
   assert(arrays.every(Array.isArray))
-  const hasId = (element: Data) => {
-    const id = memberOf(element, 'id')
-    return typeof id === 'string' || typeof id === 'bigint' || Number.isSafeInteger(id)
-  }
-  const byId = arrays.slice(0, 3).flat().every(hasId)
-  const orders = arrays.map((array) =>
-    array.map((element) => doc(byId ? element.id : element).value),
-  )
+  const identities = (of: (element: Data) => Data) =>
+    arrays.map((array) => array.map((element) => doc(of(element)).value))
+  const byId = identities((element) => {
+    const id = memberOf(element, 'id') ?? null
+    return id === null ? { element } : { id }
+  })
+  const areDistinct = byId.slice(0, 3).every((ids) => new Set(ids).size === ids.length)
+  const orders = areDistinct ? byId : identities((element) => element)
   assert.equal(new Set(orders[3]).size, orders[3]!.length)
   for (const id of new Set(orders.flat())) {
     assertKept(

@@ -232,7 +232,9 @@ describe('a merge of documents', () => {
     const mergeOf = (arrays: number) => {
       const side = (list: string[]) =>
         Object.fromEntries(words.slice(0, arrays).map((name) => [name, list]))
-      return merge(side(words), side(words.toReversed()), side(['new', ...words])) as {
+      return merge(side(words), side(words.toReversed()), side(['new', ...words]), {
+        rules: { '/*': 'list' },
+      }) as {
         reason?: string
       }
     }

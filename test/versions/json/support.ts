@@ -60,6 +60,7 @@ export interface MergeOptions {
   readonly rules?: Record<string, string>
   readonly mineIsHigher?: boolean
   readonly text?: boolean
+  readonly legacyDocuments?: boolean
 }
 
 /** An undefined base is that of a new key. */
@@ -67,6 +68,7 @@ export function merge(base: unknown, theirs: unknown, mine: unknown, options: Me
   const { rules = {}, mineIsHigher = true, text = false } = options
   return mergeValues(base === undefined ? base : doc(base), doc(theirs), doc(mine), {
     ...{ text, mineIsHigher, checksMoves: true, mergesCreations: true, valueByteLimit: 4 << 20 },
+    legacyDocuments: options.legacyDocuments,
     paths: parseRules(Object.entries(rules)),
   })
 }
