@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { Metadata } from '@grpc/grpc-js'
 import { BackupClient } from '../../src/client/api/backup-client.ts'
-import type { ADMIN_SERVICE, Handlers } from '../../src/net/grpc/services.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { changeRules } from '../../src/server/admin/access-rules.ts'
 import { Audit } from '../../src/server/admin/audit.ts'
@@ -75,17 +74,17 @@ describe('the audit log of backups and restores', () => {
     })
     type Handler = (call: object, callback: (failure: null) => void) => void
     const done: Handler = (_call, callback) => callback(null)
-    const handlers = {
-      ImportRows: done,
-      ImportAccess: done,
-      ExportMetadata: done,
-      ProtectBackup: done,
-      ShowProfile: done,
-    }
-    const guards = guarded(node, handlers as unknown as Handlers<typeof ADMIN_SERVICE>, audit)
-    const call = (name: keyof typeof handlers, request: object): void => {
+    const names = [
+      'ImportRows',
+      'ImportAccess',
+      'ExportMetadata',
+      'ProtectBackup',
+      'ShowProfile',
+    ] as const
+    const guards = new Map(names.map((name) => [name, guarded(node, name, done, audit)]))
+    const call = (name: (typeof names)[number], request: object): void => {
       const context = { getPeer: () => '10.0.0.1:1', getPath: () => `/ringkv.v1.Admin/${name}` }
-      const guard = guards[name] as unknown as Handler
+      const guard = guards.get(name) as Handler
       guard({ ...context, request, metadata: new Metadata() }, () => undefined)
     }
     const block = Buffer.from('confidential')

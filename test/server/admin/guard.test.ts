@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { Metadata } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { ADMIN_SERVICE, type Handlers } from '../../../src/net/grpc/services.ts'
+import { ADMIN_SERVICE } from '../../../src/net/grpc/services.ts'
 import { encodeError, statusOfError } from '../../../src/net/wire/error-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
@@ -44,8 +44,7 @@ describe('the guard of the Admin service', () => {
     await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const lines: string[] = []
     const done: Handler = (_call, callback) => callback(null)
-    const handlers = { SetPassword: done } as unknown as Handlers<typeof ADMIN_SERVICE>
-    const guard = guarded(node, handlers, auditInto(lines)).SetPassword as unknown as Handler
+    const guard = guarded(node, 'SetPassword', done, auditInto(lines)) as Handler
     const fields = { name: 'admin', password: 'the new one', oldPassword: 'the old one' }
     const call = {
       ...{ request: new wire.SetPasswordRequest(fields), metadata: new Metadata() },
@@ -69,13 +68,7 @@ describe('the guard of the Admin service', () => {
       const cluster = await RigCluster.started({ nodes: 1, settings })
       const { node } = cluster.node(1)
       const fails: Handler = (_call, callback) => callback({ code: 3, metadata: new Metadata() })
-      const names = Object.keys(ADMIN_SERVICE)
-      const handlers = Object.fromEntries(names.map((name) => [name, fails]))
-      const guard = guarded(
-        node,
-        handlers as unknown as Handlers<typeof ADMIN_SERVICE>,
-        auditInto([]),
-      )
+      const names = Object.keys(ADMIN_SERVICE) as (keyof typeof ADMIN_SERVICE)[]
       for (const name of names) {
         const call = {
           request: new UndecodableRequest(new RingKvError('INVALID_ARGUMENT', 'no message')),
@@ -83,7 +76,7 @@ describe('the guard of the Admin service', () => {
           getPath: () => `/ringkv.v1.Admin/${name}`,
         }
         let responses = 0
-        const handler = (guard as unknown as Record<string, Handler>)[name]!
+        const handler = guarded(node, name, fails, auditInto([])) as Handler
         handler(call, () => responses++)
         assert.equal(responses, 1, name)
       }
@@ -100,8 +93,7 @@ describe('the guard of the Admin service', () => {
     })
     const failure = { code: 16, metadata: new Metadata() }
     const fails: Handler = (_call, callback) => callback(failure)
-    const handlers = { Login: fails } as unknown as Handlers<typeof ADMIN_SERVICE>
-    const login = guarded(node, handlers, audit).Login as unknown as Handler
+    const login = guarded(node, 'Login', fails, audit) as Handler
     for (let port = 0; port < 100; port++) {
       const call = {
         ...{ request: new wire.LoginRequest({ user: 'ada', password: 'guess' }) },
@@ -123,8 +115,7 @@ describe('the guard of the Admin service', () => {
     })
     const limited = statusOfError(encodeError(new RingKvError('OVERLOADED', 'too many')))
     const fails: Handler = (_call, callback) => callback(limited)
-    const handlers = { Login: fails } as unknown as Handlers<typeof ADMIN_SERVICE>
-    const login = guarded(node, handlers, audit).Login as unknown as Handler
+    const login = guarded(node, 'Login', fails, audit) as Handler
     for (let i = 0; i < 100; i++) {
       const request = new wire.LoginRequest({ user: `user-${i}`, password: 'guess' })
       login({ request, metadata: new Metadata(), getPeer: () => `10.0.0.9:${i}` }, () => undefined)
@@ -152,8 +143,7 @@ describe('the guard of the Admin service', () => {
         (error: unknown) => callback(error as Error),
       )
     }
-    const handlers = { AddUser: add } as unknown as Handlers<typeof ADMIN_SERVICE>
-    const guard = guarded(node, handlers, undefined).AddUser as unknown as Handler
+    const guard = guarded(node, 'AddUser', add, undefined) as Handler
     const call = {
       ...{ request, metadata: new Metadata(), getPeer: () => '10.0.0.1:1' },
       call: AS_ADMIN,
