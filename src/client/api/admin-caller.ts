@@ -7,7 +7,8 @@
  */
 import { realClock } from '../../base/real-time.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { AdminResponse, AdminConnections, AdminMethod } from './admin-connections.ts'
+import { ADMIN_CALLS, type AdminMethod, type AdminResponse } from '../../net/wire/admin-calls.ts'
+import type { AdminConnections } from './admin-connections.ts'
 import type { LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
 
@@ -25,8 +26,6 @@ export interface AdminOptions extends LoginOptions {
   readonly discover?: boolean
 }
 
-/** Matches the read-only methods. */
-const READS = /^(List|Show|Export|Status$|WhoAmI$|CheckRemoval$)/
 /** The role that has every permission without listing any. */
 const ROOT = 'root'
 /** A call's timeout is divided among at most this many nodes, so that each gets enough time. */
@@ -78,7 +77,7 @@ export class AdminCaller {
     ))
     connections.contact(alternatingHosts(this.seeds))
     const addresses = alternatingHosts([...this.responder, ...this.seeds, ...this.discovered])
-    const isRead = READS.test(name)
+    const isRead = !ADMIN_CALLS[name].changes
     const failures: string[] = []
     let rejection: RingKvError | undefined
     let mayHaveApplied = false

@@ -11,6 +11,7 @@ import { clusterOfNode, expectCluster } from '../../net/grpc/cluster-id.ts'
 import type { Connection } from '../../net/grpc/connection.ts'
 import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../net/grpc/services.ts'
 import { withBearerToken } from '../../net/grpc/caller.ts'
+import type { AdminMethod, AdminResponse } from '../../net/wire/admin-calls.ts'
 import { ERROR_TRAILER } from '../../net/wire/error-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { ClusterPin, SEEDS_AT_ONCE } from '../dispatch/cluster-pin.ts'
@@ -21,12 +22,6 @@ import { credentialsProvider, type ClientFiles, type CredentialsProvider } from 
 
 const WINDOW_BYTES = 1 << 20
 const TIMEOUT_REASON = 'no response before the deadline'
-
-type AdminService = typeof ADMIN_SERVICE
-export type AdminMethod = keyof AdminService
-export type AdminResponse<Name extends AdminMethod> = ReturnType<
-  AdminService[Name]['responseDeserialize']
->
 
 /**
  * The call did not reach a usable node. `cause` is set if the node was too overloaded to log the
