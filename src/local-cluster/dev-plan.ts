@@ -11,7 +11,6 @@ import {
   renameSync,
   writeFileSync,
 } from 'node:fs'
-import { createServer, type AddressInfo, type Server } from 'node:net'
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
 import { messageOf } from '../base/message-of.ts'
@@ -19,6 +18,7 @@ import { defaultInitialShards } from '../config/initial-shards.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
 import { isSecure, nodeFiles, userFiles } from './dev-certificates.ts'
 import type { NodePlan } from './dev-node.ts'
+import { borrowPort, freePorts, HOST, PORT_MAX, portProblem, takePort, type Loan } from './ports.ts'
 import { CliError, EXIT_FAILED, usageError } from '../base/exit.ts'
 
 export interface DevSettings {
@@ -50,14 +50,14 @@ export interface DevPlan {
   readonly action: 'bootstrap' | 'start' | 'join'
   /** The TLS files of the first user; undefined if the cluster is insecure. */
   readonly tls: CredentialFiles | undefined
+  /** The borrowed ports of the HTTP API, by `NodePlan.id`. */
+  readonly loans?: ReadonlyMap<number, Loan>
 }
 
-export const HOST = '127.0.0.1'
 const HTTP_OFFSET = 100
 const API_OFFSET = 200
 const NODES = 3
 const NODES_MAX = 15
-const PORT_MAX = 65_535
 const REPLICAS = 3
 const SHARDS_MAX = 65_536
 const CLUSTER_ID_FILE = 'cluster-id'
@@ -220,38 +220,28 @@ export async function withoutRunning(plan: DevPlan): Promise<DevPlan> {
   return { ...plan, nodes }
 }
 
-/** Throws if a port is in use, appending `advice` to the message. */
+/** Takes the ports of the nodes. Throws if one is in use, appending `advice` to the message. */
 export async function checkPorts({ nodes }: Pick<DevPlan, 'nodes'>, advice: string): Promise<void> {
-  for (const address of nodes.flatMap(({ listen, http }) => [listen, http])) {
-    const problem = await portProblem(address)
+  const addresses = nodes.flatMap(({ listen, http }) => [listen, http])
+  await Promise.all(addresses.map((address) => takePort(portOf(address))))
+  for (const address of addresses) {
+    const problem = await portProblem(portOf(address))
     if (problem === undefined) continue
     throw new CliError(EXIT_FAILED, `cannot listen on ${address}: ${problem}; ${advice}`)
   }
 }
 
-/**
- * Gives each node an address for the HTTP API. If its usual port is taken, it gets a free one, so
- * that a cluster which has run without the API still starts.
- */
+/** Gives each node an address for the HTTP API: its usual port on loan, or else a free one. */
 export async function withApi(plan: DevPlan): Promise<DevPlan> {
-  const held: Server[] = []
-  const hold = (port: number): Promise<number> =>
-    new Promise((resolvePort, reject) => {
-      const server = createServer().once('error', reject)
-      held.push(server)
-      server.listen(port, HOST, () => resolvePort((server.address() as AddressInfo).port))
-    })
-  try {
-    const nodes = await Promise.all(
-      plan.nodes.map(async (node) => {
-        const port = await hold(portOf(node.listen) + API_OFFSET).catch(() => hold(0))
-        return { ...node, api: `${HOST}:${port}` }
-      }),
-    )
-    return { ...plan, nodes }
-  } finally {
-    await Promise.all(held.map((server) => new Promise((closed) => server.close(closed))))
-  }
+  const loans = new Map<number, Loan>()
+  const free = await freePorts(plan.nodes.length)
+  const nodes = plan.nodes.map(async (node, index) => {
+    const usual = portOf(node.listen) + API_OFFSET
+    const loan = await borrowPort(usual)
+    if (loan !== undefined) loans.set(node.id, loan)
+    return { ...node, api: `${HOST}:${loan === undefined ? free[index]! : usual}` }
+  })
+  return { ...plan, nodes: await Promise.all(nodes), loans }
 }
 
 /** Creates the data directory of a new cluster. */
@@ -313,17 +303,6 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
   })
   await Promise.all(probes)
   return new Map([...running].sort())
-}
-
-function portProblem(address: string): Promise<string | undefined> {
-  const port = portOf(address)
-  return new Promise((resolveProblem) => {
-    const server = createServer()
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      resolveProblem(error.code === 'EADDRINUSE' ? 'the port is in use' : error.message)
-    })
-    server.listen(port, HOST, () => server.close(() => resolveProblem(undefined)))
-  })
 }
 
 function portOf(address: string): number {

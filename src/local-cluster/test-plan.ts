@@ -1,9 +1,8 @@
 /** Plans a cluster for tests: new, insecure, and on ports that the operating system chooses. */
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer, type AddressInfo } from 'node:net'
 import { defaultInitialShards } from '../config/initial-shards.ts'
-import { bootstrapFlags, HOST, nodeIn, type DevPlan } from './dev-plan.ts'
+import { bootstrapFlags, nodeIn, type DevPlan } from './dev-plan.ts'
+import { freePorts, HOST } from './ports.ts'
 
 export async function planTestCluster(data: string, count: number): Promise<DevPlan> {
   const ports = await freePorts(2 * count)
@@ -18,15 +17,4 @@ export async function planTestCluster(data: string, count: number): Promise<DevP
     return { ...node, http: `${HOST}:${ports[count + index]!}` }
   })
   return { clusterId, data, bootstrap, nodes, endpoints, action: 'bootstrap', tls: undefined }
-}
-
-/** Distinct ports that were free a moment ago. Another process can still take one. */
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, HOST))
-  try {
-    await Promise.all(servers.map((server) => once(server, 'listening')))
-    return servers.map((server) => (server.address() as AddressInfo).port)
-  } finally {
-    await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))))
-  }
 }

@@ -26,9 +26,9 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-/** Returns a base port that is followed by enough free ports for `kvctl dev`. */
-export function freeBasePort(): Promise<number> {
-  return freeRange(LOCAL_CLUSTER)
+/** Returns a base port that is followed by enough free ports for `kvctl dev`, and `spare` more. */
+export function freeBasePort(spare = 0): Promise<number> {
+  return freeRange(LOCAL_CLUSTER + spare)
 }
 
 /** Returns the first of `length` consecutive free ports. */

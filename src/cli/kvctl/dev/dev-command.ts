@@ -5,12 +5,13 @@
  */
 import { dirname, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
 import { quotedWord } from '../../../base/hints.ts'
 import type { ConsoleServer } from '../../../console/server/http/console-server.ts'
 import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
 import { ensureCertificates } from '../../../local-cluster/dev-certificates.ts'
-import { describeExit, type DevNode, type NodeExit } from '../../../local-cluster/dev-node.ts'
+import { describeExit, DevNode, type NodeExit } from '../../../local-cluster/dev-node.ts'
 import {
   checkPorts,
   createDataDirectory,
@@ -21,6 +22,7 @@ import {
   writeEndpoints,
   type DevPlan,
 } from '../../../local-cluster/dev-plan.ts'
+import { freePorts, HOST } from '../../../local-cluster/ports.ts'
 import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import { parsePort } from '../console/port.ts'
 import { Output } from '../output/output.ts'
@@ -29,6 +31,9 @@ import { parseCount } from '../../../syntax/units.ts'
 import { LocalCluster } from '../../../local-cluster/local-cluster.ts'
 import { kvdCommand } from '../kvd-command.ts'
 import { counted } from '../../../syntax/counted.ts'
+
+/** Milliseconds that a node gets to stop, and to be ready again, when its HTTP API moves. */
+const RESTART_STEP_MS = 10_000
 
 interface DevFlags {
   readonly nodes?: string
@@ -91,6 +96,10 @@ function outputOf({ isTerminal, write, isColored }: Environment): Output {
   return new Output('table', isTerminal, write, isColored)
 }
 
+function apiUrlOf({ plan }: DevNode): string {
+  return `${plan.tls === undefined ? 'http' : 'https'}://${plan.api!}`
+}
+
 function curlCommands(api: string, tls: DevPlan['tls']): string[] {
   const curl =
     tls === undefined
@@ -106,6 +115,8 @@ class DevCluster {
   private readonly cluster: LocalCluster
   private console: ConsoleServer | undefined
   private ready = false
+  /** The node that is being restarted with another port for its HTTP API. */
+  private moving: DevNode | undefined
   /** Whether standard input has closed. */
   private isInputClosed = false
   private endRun: () => void = () => undefined
@@ -141,6 +152,7 @@ class DevCluster {
         this.ready = true
         writeEndpoints(this.plan)
         this.printSummary()
+        this.returnPortsOnRecall()
         const keyboard = this.listenToKeyboard()
         await ended
         keyboard.close()
@@ -189,9 +201,7 @@ class DevCluster {
     for (const { plan: node, id, pid } of this.cluster.nodes) {
       output.line(`  node ${id}  ${node.listen}  http://${node.http}  pid ${pid ?? 0}`)
     }
-    const apis = this.cluster.nodes.map(
-      ({ plan: node }) => `${plan.tls === undefined ? 'http' : 'https'}://${node.api!}`,
-    )
+    const apis = this.cluster.nodes.map(apiUrlOf)
     output.line(`  HTTP API at ${apis.join(', ')}`)
     output.line(`  data and logs in ${plan.data}`)
     if (plan.tls !== undefined) {
@@ -247,6 +257,35 @@ class DevCluster {
     }
   }
 
+  /** Moves one node at a time, so that the cluster keeps its quorum. */
+  private returnPortsOnRecall(): void {
+    let moves = Promise.resolve()
+    for (const [id, loan] of this.plan.loans ?? []) {
+      void loan.recalled.then(() => (moves = moves.then(() => this.moveApi(id)).then(loan.release)))
+    }
+  }
+
+  private async moveApi(id: number): Promise<void> {
+    const { cluster } = this
+    const old = cluster.nodes.find(({ plan }) => plan.id === id)
+    if (old === undefined) return
+    const wasRunning = old.running
+    const api = `${HOST}:${(await freePorts(1))[0]!}`
+    this.moving = old
+    await old.stop(RESTART_STEP_MS)
+    if (cluster.stopping) return
+    const moved = new DevNode({ ...old.plan, api }, (node, exit) => this.died(node, exit))
+    cluster.nodes = cluster.nodes.map((node) => (node === old ? moved : node))
+    if (wasRunning) moved.start(kvdCommand())
+    const restart = wasRunning ? `; it was restarted, pid ${moved.pid ?? 0}` : ''
+    this.output.line(
+      `another local cluster needs ${old.plan.api!}, so the HTTP API of node ${moved.id} is now at ${apiUrlOf(moved)}${restart}`,
+    )
+    // A cluster with a dead node never becomes ready.
+    const ready = cluster.waitUntilReady({ text: '' }).catch(() => undefined)
+    await Promise.race([ready, pause(RESTART_STEP_MS, undefined, { ref: false })])
+  }
+
   private restartDead(): void {
     const dead = this.cluster.nodes.filter((node) => !node.running)
     if (dead.length === 0) this.output.line('all nodes are running')
@@ -257,7 +296,7 @@ class DevCluster {
   }
 
   private died(node: DevNode, exit: NodeExit): void {
-    if (this.cluster.stopping) return
+    if (this.cluster.stopping || node === this.moving) return
     if (exit.code === FATAL_EXIT_CODES['node-removed']) {
       this.removed(node)
       return
