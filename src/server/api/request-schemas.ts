@@ -9,6 +9,7 @@ import { truncated } from '../../base/text.ts'
 import { OPERATION_NAMES, OPERATIONS, RELATION_NAMES } from '../../net/wire/operation-table.ts'
 import { SCAN_ROWS_MAX } from '../../net/wire/read-codec.ts'
 import { invalid } from '../../net/wire/request-context.ts'
+import { timeUnitProblem } from '../../versions/expiry.ts'
 import type { RawJson } from './json-writer.ts'
 
 /** A hundred years, so that an expiry in microseconds stays an exact number. */
@@ -38,6 +39,12 @@ export const context = z
 export const operationId = z.string().describe('An operation id: CLIENT.SEQUENCE.EXPIRY.')
 export const policy = z.enum(['auto', 'lww', 'abort', 'text'])
 
+/** A time in seconds or milliseconds would silently stand for one in the early 1970s. */
+const inMicros = (schema: z.ZodNumber) =>
+  schema.superRefine((time, parsing) => {
+    const problem = timeUnitProblem('the time', time)
+    if (problem !== undefined) parsing.addIssue(problem)
+  })
 const ttlMs = z.int().min(1).max(TTL_MS_MAX).describe('The time to live, in milliseconds.')
 const actor = z.string().min(1).describe('The name that is recorded as the author.')
 const keyspace = z.string().min(1).describe('Default: the keyspace of the URL.')
@@ -71,6 +78,7 @@ const flag = (description: string) =>
     .optional()
 const text = (description: string, lengthMin = 0) =>
   z.string().min(lengthMin).describe(description).optional()
+const time = (description: string) => digits(inMicros(z.int().min(1)).describe(description))
 const limit = (most: number, description: string) =>
   digits(z.int().min(1).max(most).describe(description))
 
@@ -86,14 +94,14 @@ export const keyQuery = plainQuery.extend({
 })
 
 const readParameters = {
-  at: digits(z.int().min(1).describe('Read as of this timestamp.')),
+  at: time('Read as of this timestamp.'),
   consistency: z.enum(['strict', 'snapshot', 'stale']).describe('Default: strict.').optional(),
   maxStalenessMs: limit(
     UINT32_MAX,
     'For a stale read: the maximum age of the data. Default: 10000.',
   ),
   minTimestamp: digits(
-    timestamp.describe('Read a snapshot that includes the write with this timestamp.'),
+    inMicros(timestamp).describe('Read a snapshot that includes the write with this timestamp.'),
   ),
 }
 
@@ -120,18 +128,18 @@ export const scanQuery = plainQuery.extend({
 
 export const historyQuery = keyQuery.extend({
   limit: limit(100, 'The maximum number of versions. Default: 20.'),
-  at: digits(z.int().min(1).describe('Only versions at or below this timestamp.')),
+  at: time('Only versions at or below this timestamp.'),
 })
 
 export const conflictsQuery = keyQuery.extend({
   limit: limit(1000, 'The maximum number of conflicts. Default: 20.'),
-  at: digits(z.int().min(1).describe('Only the conflict with this timestamp, with whole values.')),
+  at: time('Only the conflict with this timestamp, with whole values.'),
 })
 
 export const watchQuery = plainQuery.extend({
   key: text('Only this key.', 1),
   ...rangeParameters,
-  from: digits(z.int().min(1).describe('Start after this timestamp. Default: now.')),
+  from: time('Start after this timestamp. Default: now.'),
   token: text('Resume after the event with this id.', 1),
   progressIntervalMs: digits(
     z
@@ -197,7 +205,7 @@ export const condition = z
     ...target,
     exists: z.boolean().optional(),
     value: value.optional(),
-    timestamp: timestamp.optional(),
+    timestamp: inMicros(timestamp).optional(),
     is: z.enum(RELATION_NAMES).describe('For a value or timestamp. Default: =.').optional(),
   })
   .refine(

@@ -43,6 +43,27 @@ describe('the routes of the HTTP API', () => {
     assert.deepEqual([...formats], ['int64'])
   })
 
+  it('refuse a time in seconds or milliseconds', async () => {
+    for (const time of [1_798_430_400, 1_798_430_400_000]) {
+      const lines = [
+        'keys/a?at',
+        'scan?minTimestamp',
+        'history/a?at',
+        'conflicts/a?at',
+        'watch?from',
+      ]
+      for (const line of lines)
+        assertProblem(
+          await api.send(`GET /${line}=${time}`),
+          400,
+          'INVALID_ARGUMENT',
+          /microseconds/,
+        )
+      const body = { if: [{ key: 'a', is: '<', timestamp: time }], then: [] }
+      assertProblem(await api.send('POST /txn', body), 400, 'INVALID_ARGUMENT', /microseconds/)
+    }
+  })
+
   it('store each type of value by its media type, and return it as itself', async () => {
     const cases = [
       [{}, 'plain é', 'text/plain; charset=utf-8', 'plain é'],
