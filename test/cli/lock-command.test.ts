@@ -1,14 +1,56 @@
 import assert from 'node:assert/strict'
 import { Command } from 'commander'
+import type { Environment } from '../../src/cli/kvctl/common/session.ts'
+import { checkLockArguments } from '../../src/cli/kvctl/keys/lock-arguments.ts'
 import { addLockCommand } from '../../src/cli/kvctl/keys/lock-command.ts'
+
+function programOf(line: string) {
+  const args = line.split(' ')
+  const output = { text: '' }
+  const write = (text: string) => void (output.text += text)
+  const program = new Command().exitOverride().version('1.2.3', '-V, --version')
+  program.option('--keyspace <name>').option('-o, --output <format>')
+  program.configureOutput({ writeErr: write, writeOut: write })
+  addLockCommand(program, () => Promise.resolve(), {} as Environment, args)
+  const options = [...program.options, ...program.commands[0]!.options]
+  return {
+    output,
+    parse: () => program.parse(args, { from: 'user' }),
+    warning: () => checkLockArguments(args, options),
+  }
+}
 
 describe('the arguments of kvctl lock', () => {
   it('get a hint to add -- if the command has an option of its own', () => {
-    let printed = ''
-    const program = new Command().exitOverride()
-    program.configureOutput({ writeErr: (text) => (printed += text) })
-    addLockCommand(program, () => Promise.resolve())
-    assert.throws(() => program.parse(['lock', 'name', 'ls', '-l'], { from: 'user' }))
-    assert.match(printed, /unknown option '-l'\n.*put -- before the command/)
+    const { parse, output } = programOf('lock name ls -l')
+    assert.throws(parse)
+    assert.match(output.text, /unknown option '-l'\n.*put -- before the command/)
+  })
+
+  it('are a usage error if --help or --version follows the command', () => {
+    for (const flag of ['--help', '-h', '--version', '-V', '-Vv', 'up --ttl 1s --help']) {
+      const { parse, output } = programOf(`--keyspace lock lock name migrate ${flag}`)
+      assert.throws(parse, { exitCode: 2, message: /was not run: put -- before the command/ })
+      assert.equal(output.text, '')
+    }
+    assert.throws(programOf('lock --help').parse, { exitCode: 0 })
+    programOf('lock name -- migrate --help --version').parse()
+  })
+
+  it('cause a warning for everything that kvctl takes from the command', () => {
+    for (const [rest, taken] of [
+      ['purge --keyspace staging', '--keyspace'],
+      ['curl -ofile --wait=1s url', '-o, --wait'],
+      ['git log -- --ttl', '--'],
+    ]) {
+      assert(programOf(`lock name ${rest}`).warning()?.startsWith(`kvctl takes ${taken} for`))
+    }
+    for (const line of [
+      '-o json lock --ttl 1s name --keyspace a make report',
+      'lock name -- purge --keyspace staging',
+      'put key value --keyspace a --help',
+    ]) {
+      assert.equal(programOf(line).warning(), undefined)
+    }
   })
 })

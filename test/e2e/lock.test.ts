@@ -1,6 +1,6 @@
 /** `kvctl lock` with real processes. */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,6 +22,22 @@ const REPORTER = `trap '' TERM; trap 'echo continued' CONT; sleep 600 & echo $PP
 function isSuspended(pid: number): boolean {
   const state = execFileSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' })
   return state.trim().startsWith('T')
+}
+
+/** Gives kvctl a terminal. The input of the child is its keyboard. */
+const ON_TERMINAL = {
+  wrapper: ['bash', '-c', 'SHELL=$BASH exec script -qec "exec ${*@Q}" /dev/null', 'bash'],
+}
+
+function isRunning(pid: number): boolean {
+  const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' })
+  return /^\s*[^Z\s]/.test(stdout)
+}
+
+/** The process ids that a script prints before the word "started". */
+async function idsOf(holder: Child): Promise<number[]> {
+  await holder.waitForOutput('started')
+  return /([\d ]+) started/.exec(holder.stdout)![1]!.split(' ').map(Number)
 }
 
 /** Suspends the kvctl that runs `REPORTER`, and returns the ids that it has printed. */
@@ -118,6 +134,76 @@ describe('kvctl lock', () => {
     await holder.waitForOutput('forwarded')
     holder.signal('SIGKILL')
     assert.equal((await holder.exit()).signal, 'SIGKILL')
+  })
+
+  for (const [where, options] of [
+    ['without a terminal', {}],
+    ['on a terminal', ON_TERMINAL],
+  ] as const) {
+    const name = `lock:${where}`
+    const isHeld = async () => (await (await cluster.current.connect()).get(name)) !== undefined
+    const notice = (holder: Child) =>
+      eventually('the notice', () => /lock is held until/.test(holder.stdout + holder.stderr))
+
+    it(`holds the lock for background jobs but not for daemons, ${where}`, async () => {
+      const script = `trap '' HUP; setsid sleep 600 >&- 2>&- <&- & a=$!; env -i sleep 600 & b=$!
+        timeout 600 sleep 600 & echo $a $b $! started`
+      const holder = lock(name, LONG, ['sh', '-c', script], options)
+      const [daemon, ...jobs] = await idsOf(holder)
+      try {
+        await notice(holder)
+        const listed = /of it do: ([\d, ]+)/.exec(holder.stdout + holder.stderr)![1]!.split(', ')
+        assert(jobs.every((pid) => listed.includes(`${pid}`)) && (await isHeld()))
+        for (const pid of jobs) process.kill(pid, 'SIGTERM')
+        assert.equal((await holder.exit()).code, 0)
+        assert.deepEqual([isRunning(daemon!), await isHeld()], [true, false])
+      } finally {
+        process.kill(daemon!, 'SIGKILL')
+      }
+    })
+
+    it(`holds the lock until a signaled grandchild has exited, ${where}`, async () => {
+      const inner = `trap 'echo stopping' TERM; echo $0 $$ started; while :; do sleep 1; done`
+      const holder = lock(name, LONG, ['sh', '-c', 'setsid sh -c "$0" $PPID; :', inner], options)
+      const [kvctl, grandchild] = await idsOf(holder)
+      process.kill(kvctl!, 'SIGTERM')
+      await holder.waitForOutput('stopping')
+      await notice(holder)
+      assert(await isHeld())
+      process.kill(grandchild!, 'SIGKILL')
+      assert.equal((await holder.exit()).code, 143)
+    })
+
+    it(`kills the jobs of a command that has exited when the lock is lost, ${where}`, async () => {
+      const script = `trap '' TERM HUP; sleep 600 & a=$!; timeout 600 sleep 600 & echo $a $! started`
+      const holder = lock(name, ['--ttl', '6s'], ['sh', '-c', script], options)
+      const jobs = await idsOf(holder)
+      await (await cluster.current.connect()).delete(name)
+      assert.equal((await holder.exit()).code, 4)
+      assert.deepEqual(jobs.filter(isRunning), [])
+    })
+
+    it(`leaves no job of another process group behind when it is killed, ${where}`, async () => {
+      const script = `trap '' HUP; nohup timeout 600 sleep 600 >/dev/null & echo $PPID $! started`
+      const holder = lock(`${name} killed`, LONG, ['sh', '-c', script], options)
+      const [kvctl, job] = await idsOf(holder)
+      await notice(holder)
+      process.kill(kvctl!, 'SIGKILL')
+      await eventually('the job has ended', () => !isRunning(job!))
+    })
+  }
+
+  it('lets a command read its terminal, and ends its background jobs on Ctrl-C', async () => {
+    const script = 'read -r line < /dev/tty; echo "got $line"; sleep 600 & echo $! started; wait'
+    const holder = lock('lock:keyboard', LONG, ['sh', '-c', script], ON_TERMINAL)
+    holder.type('yes\n')
+    await holder.waitForOutput('got yes')
+    const [job] = await idsOf(holder)
+    await eventually('the job sleeps', () =>
+      readFileSync(`/proc/${job}/cmdline`, 'utf8').startsWith('sleep'),
+    )
+    holder.type('\x03')
+    assert.deepEqual([(await holder.exit()).code, isRunning(job!)], [130, false])
   })
 
   it('reports a missing program and an invalid TTL, and holds no lock afterwards', async () => {

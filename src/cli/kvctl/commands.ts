@@ -5,8 +5,13 @@
 import type { Command } from 'commander'
 import type { Environment, RunCommand } from './common/session.ts'
 
-/** Registers a command or a command group. */
-export type AddCommand = (program: Command, run: RunCommand, environment: Environment) => void
+/** Registers a command or a command group. `args` are those of the whole program. */
+export type AddCommand = (
+  program: Command,
+  run: RunCommand,
+  environment: Environment,
+  args: readonly string[],
+) => void
 
 /** Loaders by command name, in help order. */
 export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {

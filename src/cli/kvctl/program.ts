@@ -56,7 +56,7 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 conflict, 5 unav
   }
   const called = args === undefined ? Object.keys(COMMANDS) : commandsCalled(args)
   const additions = await Promise.all(called.map((name) => COMMANDS[name]!()))
-  for (const add of additions) add(program, run, environment)
+  for (const add of additions) add(program, run, environment, args ?? [])
   return program
 }
 

@@ -1,4 +1,5 @@
 /** `kvctl lock`: runs a command while it holds a lock. */
+import type { EventEmitter } from 'node:events'
 import type { Command } from 'commander'
 import { CliError, EXIT_CONFLICT, EXIT_OK, usageError } from '../../../base/exit.ts'
 import { messageOf } from '../../../base/message-of.ts'
@@ -7,7 +8,8 @@ import { LEASE_MS_MAX } from '../../../client/recipes/arguments.ts'
 import { Lock, TTL_MS_MIN } from '../../../client/recipes/lock.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parseDuration } from '../../../syntax/units.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession, Environment, RunCommand } from '../common/session.ts'
+import { checkLockArguments } from './lock-arguments.ts'
 import { runUntilAborted } from './locked-process.ts'
 
 interface LockFlags {
@@ -15,8 +17,13 @@ interface LockFlags {
   readonly wait?: string
 }
 
-export function addLockCommand(program: Command, run: RunCommand): void {
-  program
+export function addLockCommand(
+  program: Command,
+  run: RunCommand,
+  _environment: Environment,
+  args: readonly string[],
+): void {
+  const lock = program
     .command('lock <name> <command...>')
     .description('run a command while holding a distributed lock')
     .option(
@@ -33,8 +40,9 @@ export function addLockCommand(program: Command, run: RunCommand): void {
       'after',
       `
 The name is the key that stores the lock. Put -- before the command, which runs without a shell and
-finds the fencing token in $RINGKV_LOCK_TOKEN. If the lock is lost, the command gets SIGTERM, and
-SIGKILL one second later.
+finds the fencing token in $RINGKV_LOCK_TOKEN. The lock is held until the command and all
+processes that it has started have exited, except daemons that have their own session (setsid). If
+the lock is lost, they get SIGTERM, and SIGKILL one second later.
 
 The exit code is that of the command; 4 if the lock was not acquired within --wait, or was lost; and
 126 or 127 if the command could not be started.
@@ -46,6 +54,13 @@ Examples:
     .action((name: string, command: string[], flags: LockFlags, self: Command) =>
       run(self, (session) => runLocked(session, name, command, flags)),
     )
+  const check = (): void => {
+    const warning = checkLockArguments(args, [...program.options, ...lock.options])
+    if (warning !== undefined) process.stderr.write(`warning: ${warning}\n`)
+  }
+  // The program acts on --version before it selects a command.
+  program.hook('preSubcommand', check)
+  ;(program as Command & EventEmitter).prependListener('option:version', check)
 }
 
 async function runLocked(
@@ -64,7 +79,7 @@ async function runLocked(
     throw new CliError(EXIT_CONFLICT, `the lock ${quoted(name)} is held by another client`)
   }
   try {
-    const code = await runUntilAborted(command, { RINGKV_LOCK_TOKEN: `${held.token}` }, held)
+    const code = await runUntilAborted(command, held)
     if (held.signal.aborted) {
       throw new CliError(EXIT_CONFLICT, `${messageOf(held.signal.reason)}; the command was stopped`)
     }
