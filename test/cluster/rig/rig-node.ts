@@ -66,6 +66,8 @@ export class RigNode {
   log: NodeLog = () => undefined
   /** Size of the disk. */
   capacityBytes = Infinity
+  /** Makes the node reject writes as if its disk were nearly full, although none can fail. */
+  reportedFreeBytesMax = Infinity
   /** Called for every failure that ends the process. */
   died: (error: unknown) => void = () => undefined
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
@@ -164,7 +166,7 @@ export class RigNode {
         if (level === 'error') this.failures.push(new Error(message, { cause: fields }))
       },
       resources: () => ({
-        diskFreeBytes: Math.min(this.disk.freeBytes(), DISK_BYTES),
+        diskFreeBytes: Math.min(this.disk.freeBytes(), DISK_BYTES, this.reportedFreeBytesMax),
         diskTotalBytes: Math.min(this.capacityBytes, DISK_BYTES),
         memoryBytes: 2 ** 30,
       }),
