@@ -144,6 +144,8 @@ function pathOf(folder, layer) {
 }
 
 /** @type {import('dependency-cruiser').IConfiguration} */
+const OFFLINE_SESSION = '^src/client/offline/offline-session[.]ts$'
+
 module.exports = {
   forbidden: [
     ...Object.entries(TABLE).map(([folder, allowed]) => ({
@@ -179,7 +181,14 @@ module.exports = {
       name: 'no-cycles',
       severity: 'error',
       from: {},
-      to: { circular: true },
+      to: { circular: true, viaOnly: { pathNot: OFFLINE_SESSION } },
+    },
+    {
+      // The client creates offline sessions, whose public methods take a client.
+      name: 'only-a-cycle-of-types-through-the-offline-session',
+      severity: 'error',
+      from: { path: OFFLINE_SESSION },
+      to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
     },
   ],
   options: {

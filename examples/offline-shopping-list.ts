@@ -31,9 +31,9 @@ export async function runDemo(connect: Connect, print: (line: string) => void): 
   print('at home      list: milk, eggs, bread      stock of oats: 10')
 
   // Both tablets fetch the keys. After that, they can edit without a connection.
-  const kitchen = new OfflineSession({ actor: 'tablet-kitchen' })
-  const hall = new OfflineSession({ actor: 'tablet-hall' })
-  const [kitchenClient, hallClient] = [await connect(kitchen.actor), await connect(hall.actor)]
+  const kitchenClient = await connect('tablet-kitchen')
+  const hallClient = await connect('tablet-hall')
+  const [kitchen, hall] = [kitchenClient.offlineSession(), hallClient.offlineSession()]
   await kitchen.fetch(kitchenClient, [LIST, STOCK])
   await hall.fetch(hallClient, [LIST, STOCK])
 

@@ -1,6 +1,6 @@
 /** Offline sessions: edits made without a connection and committed to a cluster later. */
 import assert from 'node:assert/strict'
-import type { Client } from '../../src/client/api/client.ts'
+import { Client } from '../../src/client/api/client.ts'
 import { OfflineSession } from '../../src/client/offline/offline-session.ts'
 import type { Value } from '../../src/client/wire/values.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -306,6 +306,54 @@ describe('an offline session', () => {
     edits.delete('k')
     assert.equal((await waitFor(edits.commit(line)))[0]?.outcome, 'APPLIED')
     assert.equal(await stored('k'), undefined)
+  })
+
+  it("takes the keyspace of the client that creates it, and warns if it ignores a client's", async () => {
+    await start(1)
+    const { node } = cluster.node(1)
+    const clientIn = async (keyspace: string): Promise<Client> => {
+      await waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: keyspace })))
+      return new Client(line.core.dispatcher, { ...line.core.defaults, keyspace })
+    }
+    const [shop, depot] = [await clientIn('shop'), await clientIn('depot')]
+    const warnings: string[] = []
+    const { emitWarning } = process
+    process.emitWarning = (warning) => void warnings.push(String(warning))
+    try {
+      const commit = async (edits: OfflineSession, kv: Client): Promise<string> => {
+        edits.put(`key-${cluster.time.nowMs}`, 1n)
+        const restored = OfflineSession.import(edits.export(), { wallMicros })
+        return (await waitFor(restored.commit(kv)))[0]!.keyspace
+      }
+      const unnamed = () => new OfflineSession({ actor: 'tablet', wallMicros })
+      const named = new OfflineSession({ actor: 'tablet', keyspace: 'default', wallMicros })
+      assert.equal(await commit(shop.offlineSession({ wallMicros }), shop), 'shop')
+      assert.equal(await commit(named, shop), 'default')
+      assert.equal(await commit(unnamed(), line), 'default')
+      await waitFor(unnamed().fetch(shop, ['a'], { keyspace: 'shop' }))
+      assert.equal(warnings.length, 0)
+      await waitFor(unnamed().fetch(shop, ['a']))
+      assert.equal(await commit(unnamed(), shop), 'default')
+      assert.equal(await commit(unnamed(), depot), 'default')
+    } finally {
+      process.emitWarning = emitWarning
+    }
+    const named = warnings.map((text) => /client uses "(.*)".*kv\.offlineSession/.exec(text)?.[1])
+    assert.deepEqual(named, ['shop', 'depot'])
+  })
+
+  it('shares no object with the program', () => {
+    const edits = new OfflineSession({ actor: 'tablet', wallMicros: () => 1 })
+    const [bytes, merge] = [Buffer.of(1), { '/n': 'max' } as Record<string, 'max'>]
+    edits.put('bytes', bytes)
+    edits.put('list', [bytes])
+    edits.listAppend('list', [bytes])
+    edits.put('document', { n: 1 }, { merge })
+    const before = edits.export()
+    const read = [edits.get('bytes'), edits.get('list'), edits.pending[0]!.value]
+    for (const each of [bytes, ...read.flat()]) (each as Uint8Array).fill(9)
+    delete merge['/n']
+    assert.equal(edits.export(), before)
   })
 
   it('works in a given keyspace, also across restarts', async () => {

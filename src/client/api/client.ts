@@ -74,6 +74,7 @@ import {
   type OneShotResult,
 } from './transact-once.ts'
 import type { Transaction } from './transaction.ts'
+import { OfflineSession, type OfflineOptions } from '../offline/offline-session.ts'
 import type {
   AnyValueInput,
   Scalar,
@@ -540,6 +541,15 @@ export class Client implements AsyncDisposable {
   ): Promise<(WriteResult | RingKvError)[]> {
     OPTIONS.edit.warn(options)
     return batchPut(this.core, entries, OPTIONS.edit.copy(options))
+  }
+
+  /**
+   * Creates an empty offline session with this client's `actor` and `keyspace`.
+   * @throws `INVALID_ARGUMENT` if the client was connected without an `actor`.
+   */
+  offlineSession(options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
+    const { actor, keyspace } = this.core.defaults
+    return new OfflineSession({ actor, keyspace, ...options })
   }
 
   // ---- transactions -----------------------------------------------------------------------------

@@ -32,6 +32,13 @@ export interface PatchOptions extends WriteOptions {
   readonly omitValue?: boolean
 }
 
+/** The key of an option of a put that only `OfflineSession` sets. */
+export const EDIT_TIMES = Symbol('edit times')
+
+export interface EditTimesOption {
+  readonly [EDIT_TIMES]?: wire.EditTimes.$Properties
+}
+
 /** A patch of either kind, as a program gives it. */
 export interface GivenPatch {
   readonly op: DocumentEdit['op']

@@ -11,8 +11,10 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import {
+  EDIT_TIMES,
   encodeRules,
   patchRequest,
+  type EditTimesOption,
   type PatchOperation,
   type PatchOptions,
 } from './document-options.ts'
@@ -157,7 +159,7 @@ export function putRequest(
   keyspace: string,
   key: Key,
   value: AnyValueInput,
-  options: WithoutCall<PutOptions>,
+  options: WithoutCall<PutOptions> & EditTimesOption,
   clock: ClusterClock,
 ): wire.PutRequest.$Properties {
   const request: wire.PutRequest.$Properties = {
@@ -173,6 +175,8 @@ export function putRequest(
     request.ttlMicros = Math.ceil(ttlMs * 1000)
   } else if (expiry !== undefined) request.expiry = expiryMicros(expiry)
   if (options.keepExpiry === true) request.keepExpiry = true
+  const editTimes = options[EDIT_TIMES]
+  if (editTimes !== undefined) request.editTimes = editTimes
   if (options.ifAbsent === true) request.ifAbsent = true
   if (options.merge !== undefined) {
     if (typeof request.value?.json !== 'string')

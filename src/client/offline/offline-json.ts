@@ -26,7 +26,7 @@ const FORMAT = 1
 
 export interface OfflineState {
   readonly actor: string
-  /** The default keyspace. */
+  /** The default keyspace; empty if the session was given none. */
   readonly keyspace: string
   /** The cluster that the versions were read from; undefined = not known. */
   readonly clusterId?: string | undefined
@@ -84,6 +84,7 @@ function makeSchema() {
       (dots) => dots.every((dot, at) => at === 0 || dot > dots[at - 1]!),
       'dots must be increasing',
     )
+  const undo = z.strictObject({ date: count, start: count, end: count, text: z.string() })
   const edit = z.strictObject({
     operations: z.array(operation).min(1),
     onConflict: z
@@ -91,6 +92,7 @@ function makeSchema() {
       .nullable()
       .transform((policy) => POLICIES.find((known) => known === policy)),
     merge: z.custom<MergeRules>(areRules, 'invalid merge rules').optional(),
+    trail: z.strictObject({ since: count, steps: z.array(undo) }).optional(),
   })
   const key = z.strictObject({
     keyspace: z.string(),
@@ -172,6 +174,7 @@ function keyJson(state: OfflineKeyState): object {
             operations: pending.operations.map(operationJson),
             onConflict: pending.onConflict ?? null,
             merge: pending.merge,
+            trail: pending.trail,
           },
     sent,
   }

@@ -16,6 +16,7 @@ import type { Value } from '../../versions/value.ts'
 import type { Policy, VectorClock } from '../../versions/version.ts'
 import type { MergeRules } from '../api/options.ts'
 import { edited as editedValue } from '../api/overlay.ts'
+import { extended, textOf, type Trail } from './offline-trail.ts'
 
 /** The version of a key as it was read. */
 export interface OfflineVersion {
@@ -53,6 +54,8 @@ interface OfflineEdit {
   readonly operations: readonly DatedOperation[]
   readonly onConflict: Policy | undefined
   readonly merge?: MergeRules | undefined
+  /** For a document that was edited more than once. */
+  readonly trail?: Trail | undefined
 }
 
 export interface OfflineKeyState {
@@ -72,6 +75,11 @@ export interface OfflineKeyState {
   readonly maybeSentThrough?: number
 }
 
+/** Identifies a key within a session. */
+export function idOf({ keyspace, key }: Pick<OfflineKeyState, 'keyspace' | 'key'>): string {
+  return `${keyspace}\0${key}`
+}
+
 export function freshKey(keyspace: string, key: Key, read: OfflineVersion): OfflineKeyState {
   const { value, expiry } = read
   return { keyspace, key, read, value, expiry, edit: undefined, sent: [] }
@@ -84,8 +92,12 @@ export function greatestDot({ read, sent, edit }: OfflineKeyState): number {
 }
 
 /** The dot of an edit: the timestamp of its last operation. */
-function dotOf({ operations }: OfflineEdit): number {
+export function dotOf({ operations }: OfflineEdit): number {
   return operations.at(-1)!.date
+}
+
+export function trailOf({ trail, operations }: OfflineEdit): Trail {
+  return trail ?? { since: operations[0]!.date, steps: [] }
 }
 
 /** Applies one more edit. Throws as the server would for a type mismatch or an integer overflow. */
@@ -100,11 +112,22 @@ export function edited(
   const policy = onConflict ?? edit?.onConflict
   const next = valueAfter(keyText(key), value, operation)
   const expiry = expiryAfter(state, operation)
+  const hasTrail =
+    edit !== undefined &&
+    (next?.type === 'json' || value?.type === 'json' || edit.trail !== undefined)
+  const trail = hasTrail
+    ? extended(trailOf(edit), dotOf(edit), textOf(value), textOf(next))
+    : undefined
   return {
     ...state,
     value: next,
     expiry,
-    edit: { operations, onConflict: policy, merge: combinedRules(merge, edit?.merge) },
+    edit: {
+      operations,
+      onConflict: policy,
+      merge: combinedRules(merge, edit?.merge),
+      ...(trail && { trail }),
+    },
   }
 }
 

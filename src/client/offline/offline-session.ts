@@ -14,8 +14,10 @@
  */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { keyBytes, keyString, keyText, type Key } from '../../base/ids.ts'
+import { keyString, keyText } from '../../base/ids.ts'
+import { quoted } from '../../base/printable.ts'
 import { actorProblem } from '../../versions/actor.ts'
+import type { Value as TypedValue } from '../../versions/value.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
 import type { Client } from '../api/client.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
@@ -24,7 +26,7 @@ import { documentEdit, encodeRules, type PatchOperation } from '../api/document-
 import type { JsonData } from '../wire/documents.ts'
 import { expectJson } from '../wire/entries.ts'
 import { KnownKeys } from '../api/known-keys.ts'
-import { expiryAfter, type AnyOperation } from '../api/operations.ts'
+import { expiryAfter } from '../api/operations.ts'
 import { encodePolicy, invalid, type CallOptions, type MergeRules } from '../api/options.ts'
 import type { OneShotResult } from '../api/transact-once.ts'
 import {
@@ -37,6 +39,7 @@ import {
 } from '../wire/values.ts'
 import type { AnyValueInput, ScalarInput, Value } from '../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
+import { sendEdits } from './offline-commit.ts'
 import { readVersions } from './offline-fetch.ts'
 import { fromJson, toJson, type OfflineState } from './offline-json.ts'
 import {
@@ -44,8 +47,8 @@ import {
   edited,
   freshKey,
   isInDoubt,
+  idOf,
   imported,
-  keepsExpiry,
   missingAfter,
   withClampedDates,
   rebased,
@@ -117,7 +120,10 @@ export interface OfflineResult {
 export interface OfflineOptions {
   /** The name under which this device edits, at most 64 bytes. No other device may use it. */
   readonly actor: string
-  /** The keyspace of calls that do not specify one. Default: `default`. */
+  /**
+   * The keyspace of calls that do not specify one. Default: `default`, whichever keyspace the
+   * client uses; `RingKvClient.offlineSession` takes the client's.
+   */
   readonly keyspace?: string
   /** Returns the device's time, in microseconds since 1970. Default: the system clock. */
   readonly wallMicros?: () => number
@@ -134,6 +140,9 @@ export interface PendingEdit {
   /** Whether all or part of the edit was sent in a commit whose outcome is unknown. */
   readonly inDoubt: boolean
 }
+
+/** The keyspaces of the clients that a warning has named. */
+const warnedKeyspaces = new Set<string>()
 
 const CALL = { timeoutMs: 1, signal: 1 }
 const EDIT = { keyspace: 1, onConflict: 1, merge: 1 }
@@ -166,12 +175,15 @@ export class OfflineSession {
   /** The name under which this session edits. */
   readonly actor: string
   private readonly keyspace: string
+  /** False if the session uses `default` only because it was given no keyspace. */
+  private readonly hasKeyspace: boolean
   private readonly clock: OfflineClock
   private readonly keys: Map<string, OfflineKeyState>
   private clusterId: string | undefined
 
   /**
-   * Creates an empty session. `state` is for `import`; omit it.
+   * Creates an empty session without a connection; with one, use `RingKvClient.offlineSession`.
+   * `state` is for `import`; omit it.
    * @throws `INVALID_ARGUMENT` for an invalid `actor`.
    */
   constructor(options: OfflineOptions, state?: OfflineState) {
@@ -181,6 +193,7 @@ export class OfflineSession {
     if (problem !== undefined) throw invalid(problem)
     this.actor = actor
     this.keyspace = canonicalKeyspace(options.keyspace ?? '')
+    this.hasKeyspace = options.keyspace !== undefined
     this.clock = new OfflineClock(wallMicros, state?.clock)
     const keys = state?.keys ?? []
     this.keys = byIdentity(keys.map(imported))
@@ -194,7 +207,7 @@ export class OfflineSession {
   static import(text: string, options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
     const state = fromJson(text)
     const { actor, keyspace } = state
-    return new OfflineSession({ ...options, actor, keyspace }, state)
+    return new OfflineSession({ ...options, actor, ...(keyspace !== '' && { keyspace }) }, state)
   }
 
   /**
@@ -203,7 +216,8 @@ export class OfflineSession {
    */
   export(): string {
     const keys = [...this.keys.values()]
-    const { actor, keyspace, clusterId } = this
+    const { actor, clusterId } = this
+    const keyspace = this.hasKeyspace ? this.keyspace : ''
     return toJson({ actor, keyspace, clusterId, clock: this.clock.state, keys })
   }
 
@@ -259,7 +273,9 @@ export class OfflineSession {
    * not fetched.
    */
   get(key: KeyInput, options: KeyspaceOption = {}): Value | undefined {
-    return untypedValue(this.keys.get(idOf(this.keyspaceOf(options), toKey(key)))?.value)
+    return ownValue(
+      this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))?.value,
+    )
   }
 
   /**
@@ -277,7 +293,7 @@ export class OfflineSession {
     const { ttlMs } = options
     const expiry = ttlMs === undefined ? 0 : expiryAfter(ttlMs, this.clock.now())
     checkTexts(value, toKey(key))
-    this.edit(key, { op: 'put', value: typedValue(value), expiry }, options)
+    this.edit(key, { op: 'put', value: copyOf(typedValue(value)), expiry }, options)
   }
 
   /**
@@ -308,7 +324,11 @@ export class OfflineSession {
     options: OfflineEditOptions = {},
   ): void {
     checkElements(elements, toKey(key))
-    this.edit(key, { op: 'append', elements: elements.map(typedScalar) }, options)
+    this.edit(
+      key,
+      { op: 'append', elements: elements.map((each) => copyOf(typedScalar(each))) },
+      options,
+    )
   }
 
   /**
@@ -321,7 +341,11 @@ export class OfflineSession {
     options: OfflineEditOptions = {},
   ): void {
     checkElements(elements, toKey(key))
-    this.edit(key, { op: 'prepend', elements: elements.map(typedScalar) }, options)
+    this.edit(
+      key,
+      { op: 'prepend', elements: elements.map((each) => copyOf(typedScalar(each))) },
+      options,
+    )
   }
 
   /**
@@ -334,7 +358,11 @@ export class OfflineSession {
     options: OfflineEditOptions = {},
   ): void {
     checkElements(elements, toKey(key))
-    this.edit(key, { op: 'remove', elements: elements.map(typedScalar) }, options)
+    this.edit(
+      key,
+      { op: 'remove', elements: elements.map((each) => copyOf(typedScalar(each))) },
+      options,
+    )
   }
 
   /**
@@ -362,7 +390,7 @@ export class OfflineSession {
       const { keyspace, key, value, edit } = state
       if (edit === undefined) return []
       const inDoubt = isInDoubt(state)
-      return [{ keyspace, key: keyString(key), value: untypedValue(value), inDoubt }]
+      return [{ keyspace, key: keyString(key), value: ownValue(value), inDoubt }]
     })
   }
 
@@ -387,6 +415,9 @@ export class OfflineSession {
     this.bindTo(kv)
     const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
     if (before.size === 0) return []
+    if ([...before.values()].some(({ keyspace }) => keyspace === this.keyspace)) {
+      this.checkKeyspace(kv)
+    }
     this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
     const batch = [...before].map(([id, state]) => ({ id, state: markSent(state) }))
     for (const { id, state } of batch) this.keys.set(id, state)
@@ -406,7 +437,7 @@ export class OfflineSession {
         keyspace,
         key: keyString(key),
         outcome,
-        value: untypedValue(this.keys.get(id)!.value),
+        value: ownValue(this.keys.get(id)!.value),
       }
     })
   }
@@ -417,9 +448,9 @@ export class OfflineSession {
     before: ReadonlyMap<string, OfflineKeyState>,
     options: OfflineCommitOptions,
   ): Promise<OneShotResult> {
-    const then = batch.map(({ state }) => operationOf(state, options))
+    const states = batch.map(({ state }) => state)
     try {
-      return await kv.transactOnce({ then }, callOptions(options))
+      return await sendEdits(kv.core, states, options, callOptions(options))
     } catch (error) {
       // The commit certainly had no effect, so none of its dots has reached the store.
       if (error instanceof RingKvError && !isOutcomeUnknown(error)) {
@@ -452,7 +483,7 @@ export class OfflineSession {
     try {
       for (const version of await readVersions(kv.core, targets, callOptions(options))) {
         const { keyspace, key, read } = version
-        const id = idOf(keyspace, key)
+        const id = idOf({ keyspace, key })
         // Edits made during the read stay based on the previous version.
         if (this.keys.get(id)?.edit === undefined) this.keys.set(id, freshKey(keyspace, key, read))
       }
@@ -472,14 +503,14 @@ export class OfflineSession {
     if (onConflict !== undefined) encodePolicy(onConflict)
     const key = toKey(keyInput)
     const keyspace = this.keyspaceOf(options)
-    const id = idOf(keyspace, key)
+    const id = idOf({ keyspace, key })
     const known = this.keys.get(id)
     if (known === undefined && operation.op !== 'put') {
       throw invalid(`"${keyText(key)}" was not fetched: fetch it while connected`)
     }
     const state = known ?? freshKey(keyspace, key, NO_VERSION)
     const date = this.clock.nextTimestamp(greatestDot(state))
-    const next = edited(state, { ...operation, date }, { onConflict, merge })
+    const next = edited(state, { ...operation, date }, { onConflict, merge: merge && { ...merge } })
     // Together with those of earlier edits, the rules may exceed the limit of a write.
     if (merge !== undefined) encodeRules(next.edit!.merge!)
     this.keys.set(id, next)
@@ -492,12 +523,13 @@ export class OfflineSession {
   ): Promise<{ id: string; fresh: OfflineKeyState }[]> {
     FETCH_KEYS.warn(options)
     this.bindTo(kv)
+    if (options.keyspace === undefined) this.checkKeyspace(kv)
     const keyspace = this.keyspaceOf(options)
     const targets = keys.map((key) => ({ keyspace, key: toKey(key) }))
     const versions = await readVersions(kv.core, targets, callOptions(options))
     this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
     return versions.map(({ key, read }) => {
-      return { id: idOf(keyspace, key), fresh: freshKey(keyspace, key, read) }
+      return { id: idOf({ keyspace, key }), fresh: freshKey(keyspace, key, read) }
     })
   }
 
@@ -508,6 +540,18 @@ export class OfflineSession {
   private bindTo(kv: Client): void {
     kv.core.checkCluster('the offline session', this.clusterId)
     this.clusterId ??= kv.clusterId
+  }
+
+  /** Only warns, because programs may rely on the session's default. */
+  private checkKeyspace(kv: Client): void {
+    const other = canonicalKeyspace(kv.core.defaults.keyspace)
+    if (this.hasKeyspace || other === this.keyspace || warnedKeyspaces.has(other)) return
+    warnedKeyspaces.add(other)
+    process.emitWarning(
+      `an offline session without a keyspace uses "${this.keyspace}", but its client uses ` +
+        `${quoted(other)}: create it with kv.offlineSession(), or give it the option keyspace`,
+      { code: 'RINGKV_OFFLINE_KEYSPACE' },
+    )
   }
 
   private checkActor(kv: Client): void {
@@ -532,30 +576,16 @@ const NO_VERSION: OfflineVersion = {
   expiry: 0,
 }
 
-/**
- * Builds a write of the current local value with its dots, which the store checks for conflicts.
- */
-function operationOf(state: OfflineKeyState, defaults: OfflineCommitOptions): AnyOperation {
-  const { keyspace, key, read, value, expiry, sent, edit } = state
-  const onConflict = edit!.onConflict ?? defaults.onConflict
-  const merge = value?.type === 'json' ? (edit!.merge ?? defaults.merge) : undefined
-  const compared = {
-    keyspace,
-    key: keyBytes(key),
-    ownDots: sent,
-    ...(read.context.length === 0 ? {} : { context: read.context }),
-    ...(onConflict === undefined ? {} : { onConflict }),
-  }
-  return value === undefined
-    ? { op: 'delete', ...compared }
-    : {
-        op: 'put',
-        value: untypedValue(value),
-        expiry,
-        keepExpiry: keepsExpiry(edit!),
-        ...compared,
-        ...(merge && { merge }),
-      }
+/** A copy that the program may modify. */
+function ownValue(value: TypedValue | undefined): Value | undefined {
+  return untypedValue(value && copyOf(value))
+}
+
+/** Shares no bytes with `value`, which the program may hold and modify. */
+function copyOf<Typed extends TypedValue>(value: Typed): Typed {
+  if (value.type === 'list')
+    return { type: 'list', value: value.value.map(copyOf) } as unknown as Typed
+  return value.type === 'bytes' ? { ...value, value: new Uint8Array(value.value) } : value
 }
 
 function callOptions({ timeoutMs, signal }: CallOptions): CallOptions {
@@ -573,7 +603,7 @@ function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeySta
   const known = new Map<string, OfflineKeyState>()
   for (const each of keys) {
     const state = { ...each, keyspace: canonicalKeyspace(each.keyspace) }
-    const id = idOf(state.keyspace, state.key)
+    const id = idOf(state)
     const other = known.get(id)
     if (other?.edit !== undefined && state.edit !== undefined) {
       throw invalid(`this session holds two edits of "${keyText(state.key)}" in one keyspace`)
@@ -586,10 +616,6 @@ function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeySta
 /** The canonical name of a keyspace in a session and its exports. */
 function canonicalKeyspace(keyspace: string): string {
   return shownKeyspace(keyspaceName(keyspace))
-}
-
-function idOf(keyspace: string, key: Key): string {
-  return `${keyspace}\0${key}`
 }
 
 function systemWallMicros(): number {

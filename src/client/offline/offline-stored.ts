@@ -3,20 +3,13 @@
  * normally tells. If the actor's entry may have been pruned, the clocks in the key's history tell.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { keyBytes, keyText } from '../../base/ids.ts'
-import { peekContext } from '../../versions/context.ts'
+import { keyText } from '../../base/ids.ts'
 import { counterOf } from '../../versions/vector-clock.ts'
 import type { VectorClock } from '../../versions/version.ts'
 import type { ClientCore } from '../api/client-core.ts'
 import type { CallOptions } from '../api/options.ts'
+import { HistoryReader, type PastVersion } from './offline-history.ts'
 import { clockOf, doubtfulDates, type OfflineKeyState, type OfflineVersion } from './offline-key.ts'
-
-const VERSIONS_PER_PAGE = 100
-
-interface PastVersion {
-  readonly clock: VectorClock
-  readonly author: string
-}
 
 /**
  * Returns the dot up to which `read`, a later version of the key, contains the pending operations;
@@ -41,7 +34,9 @@ export async function storedDot(
     dropped > droppedAtBase && dates.some((date) => date <= dropped)
   if (!mayHideEdit(clockOf(read))) return 0
   let newer: PastVersion | undefined
-  for await (const version of versionsFrom(core, state, read.timestamp, options)) {
+  for await (const version of new HistoryReader(core, state, options).versionsFrom(
+    read.timestamp,
+  )) {
     const { clock } = version
     const counter = counterOf(clock, actor)
     if (counter > 0) return counter
@@ -57,38 +52,6 @@ export async function storedDot(
     newer = version
   }
   throw undetermined(state)
-}
-
-/** The key's retained versions at or below `newest`, newest first. */
-async function* versionsFrom(
-  core: ClientCore,
-  { keyspace, key }: OfflineKeyState,
-  newest: number,
-  options: CallOptions,
-): AsyncGenerator<PastVersion> {
-  const deadlineMs = core.deadline(options)
-  for (let at = newest; ;) {
-    const request = { history: { keyspace, key: keyBytes(key), limit: VERSIONS_PER_PAGE, at } }
-    const page = await core
-      .invoke(
-        { kind: 'read', request, keyspace, key },
-        deadlineMs,
-        options.signal,
-        (response) => response.history,
-      )
-      .catch((error: unknown) => {
-        if (error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD') return undefined
-        throw error
-      })
-    const rows = page?.rows ?? []
-    for (const row of rows) {
-      const context = peekContext(row.context ?? new Uint8Array(0))
-      if (context === undefined) return
-      yield { clock: context.clock, author: row.author ?? '' }
-      at = context.timestamp - 1
-    }
-    if (rows.length === 0 || page?.complete === true) return
-  }
 }
 
 function undetermined({ key }: OfflineKeyState): RingKvError {

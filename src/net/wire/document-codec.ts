@@ -1,12 +1,18 @@
-/** Decodes JSON documents, merge rules and patches. */
+/** Decodes JSON documents, merge rules, edit times and patches. */
 import { RingKvError } from '../../base/errors.ts'
 import { requireFeature } from '../../base/features.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../versions/edit.ts'
 import { parseJson } from '../../versions/json/canonicalize.ts'
+import {
+  EDIT_TIMES_BYTES_MAX,
+  fieldsBytes,
+  type EditTimes,
+} from '../../versions/json/field-order.ts'
 import { parsePatch } from '../../versions/json/patch-steps.ts'
 import { parseRules, type PathRule } from '../../versions/json/rules.ts'
+import { toUtf8 } from '../../versions/json/text.ts'
 import { textBytesWithin } from '../../versions/types/json.ts'
 import type { Value } from '../../versions/value.ts'
 import type { VersionedContext } from './list-codec.ts'
@@ -39,6 +45,26 @@ export function decodeRules(
 ): PathRule[] {
   if (value.type !== 'json') throw invalid('only a JSON document can have merge rules')
   return parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
+}
+
+/** @throws RingKvError INVALID_ARGUMENT */
+export function decodeEditTimes(
+  { value, ownDots }: { readonly value: Value; readonly ownDots: readonly number[] },
+  times: wire.EditTimes.$Properties,
+): EditTimes {
+  const since = times.since ?? 0
+  if (value.type !== 'json' || since === 0 || since > (ownDots.at(-1) ?? 0)) {
+    throw invalid('edit times need a document, and a `since` from 1 to the last own dot')
+  }
+  const fields = (times.fields ?? []).map(({ location, theirs, mineIsLater }) => ({
+    location: toUtf8(location ?? ''),
+    theirs: theirs ?? 0,
+    mineIsLater: mineIsLater === true,
+  }))
+  if (fieldsBytes(fields) > EDIT_TIMES_BYTES_MAX) {
+    throw invalid(`the fields of edit times have at most ${EDIT_TIMES_BYTES_MAX} bytes`)
+  }
+  return { since, fields }
 }
 
 /** @throws RingKvError */

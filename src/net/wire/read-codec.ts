@@ -229,5 +229,6 @@ export function encodeRow(row: ReadRow): wire.Row.$Properties {
     expiry: row.expiry,
     author: row.author,
     context: row.context,
+    editedSince: row.editedSince ?? null,
   }
 }

@@ -12,7 +12,7 @@ import type { ListEdit } from '../../versions/edit.ts'
 import { expiryProblem } from '../../versions/expiry.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Policy, WriteOutcome } from '../../versions/version.ts'
-import { decodeRules, decodeValueOf } from './document-codec.ts'
+import { decodeEditTimes, decodeRules, decodeValueOf } from './document-codec.ts'
 import type { VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { wire } from './protobuf.ts'
@@ -54,6 +54,9 @@ export function decodePut(
     ifAbsent: request.ifAbsent ?? false,
   }
   if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
+  if (request.editTimes && hasFeature(context.view, 'fieldMerges')) {
+    put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
+  }
   const problem = expiryProblem(put.expiry)
   if (problem !== undefined) throw invalid(problem)
   const ttlMicros = request.ttlMicros ?? 0

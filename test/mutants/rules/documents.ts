@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const MERGE = 'test/versions/json/merge.test.ts'
 const RULES = 'test/versions/json/merge-rules.test.ts'
+const LWW = 'test/cluster/offline-lww.test.ts'
 const PATCH = 'test/versions/json/patch.test.ts'
 const SHARD = 'test/shard/documents.test.ts'
 const PUMP = 'test/server/multiraft/apply-parse-budget.test.ts'
@@ -243,6 +244,30 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       find: 'input.headFollowsBase === true && ',
       put: '',
       caughtBy: { tests: [SHARD] },
+    },
+    {
+      name: 'outdated-order-applies',
+      rule: 'the order of a field holds only for the stored value that the writer found',
+      where: 'src/versions/json/field-order.ts',
+      find: 'field?.theirs !== checksumOfText(theirs)',
+      put: 'field === undefined',
+      caughtBy: { tests: [LWW] },
+    },
+    {
+      name: 'last-edit-dates-a-commit',
+      rule: 'an edit between two edits of another commit has no known order',
+      where: 'src/shard/state/committed-version.ts',
+      find: 'version.editedSince,',
+      put: 'undefined,',
+      caughtBy: { tests: [LWW] },
+    },
+    {
+      name: 'oldest-retained-version-dates-a-field',
+      rule: 'collected history leaves the order of a field unknown',
+      where: 'src/client/offline/offline-order.ts',
+      find: ' && (await history.startsWith(newer))',
+      put: '',
+      caughtBy: { tests: [LWW] },
     },
   ],
 }
