@@ -57,7 +57,7 @@ export const CLOCKS: MutantGroup = {
       put: 'limits.clockMaxAheadMicros',
       caughtBy: {
         tests: [SKEW],
-        sim: { from: 5, seeds: 6, seconds: 4, workloads: ['stale', 'bank'] },
+        sim: { from: 5, seconds: 4, workloads: ['stale', 'bank'] },
       },
     },
     {

@@ -110,7 +110,7 @@ export const STORAGE: MutantGroup = {
       find: '    if (first > this.next) return false\n',
       put: '',
       caughtBy: {
-        sim: { faults: ['crash-all'], seconds: 20, seeds: 30 },
+        sim: { faults: ['crash-all'], seconds: 20 },
         tests: ['test/storage/memory/memory-engine.test.ts'],
       },
     },
