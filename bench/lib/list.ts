@@ -13,6 +13,7 @@ export const BENCHMARKS = {
   http: "puts and gets over the HTTP API beside etcd's JSON gateway",
   keys: 'reads, CPU time and memory of a node with millions of small keys',
   'large-shard': 'memory and write latency while a large shard is moved, checked and split',
+  mixed: 'memory and elections under large puts, scans, watches and slow readers at once',
   'node-cost': 'CPU time per operation in a simulated cluster, without disk or network',
   overload: 'useful throughput when several times the peak rate is offered',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',

@@ -277,6 +277,12 @@ export class ShardMachine {
     return this.state.usage.keys()
   }
 
+  /** The mean size of a key and its value in a keyspace, in bytes. */
+  meanRowBytes(keyspace: KeyspaceId): number {
+    const { keys = 0, bytes = 0 } = this.state.usage.get(keyspace) ?? {}
+    return bytes / Math.max(keys, 1)
+  }
+
   /** The usage of each keyspace in this shard, in no particular order. */
   *usage(): Generator<KeyspaceUse> {
     for (const [keyspace, { keys, bytes, historyBytes }] of this.state.usage) {

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import type { sendUnaryData, ServerDuplexStream, ServerUnaryCall } from '@grpc/grpc-js'
-import { systemClock, systemScheduler } from '../../src/base/clock.ts'
+import { systemClock } from '../../src/base/clock.ts'
 import { RingKvError } from '../../src/base/errors.ts'
 import { credentialsOf, type CallerCredentials } from '../../src/net/grpc/caller.ts'
 import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
@@ -10,9 +10,10 @@ import { clusterIdInterceptor } from '../../src/net/grpc/cluster-id.ts'
 import { http2ServersOf } from '../../src/net/grpc/grpc-internals.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../src/net/grpc/services.ts'
 import type { SessionHandler } from '../../src/net/session/request-handler.ts'
-import { serveSession } from '../../src/net/session/session-server.ts'
+import { serveSession } from '../../src/server/intake/session-server.ts'
 import { encodeError, statusOfError } from '../../src/net/wire/error-codec.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import { serviceOptions, testIntake } from '../server/intake/support.ts'
 
 export interface GrpcNodeOptions {
   /** Default: a free one. */
@@ -49,12 +50,9 @@ export class GrpcNode {
     this.options = options
     const interceptors = options.isOld === true ? [] : [clusterIdInterceptor(clusterId)]
     this.server = new Server({ ...SERVER_OPTIONS, interceptors })
+    const service = serviceOptions(testIntake(), { clockReading: () => systemClock.wallMicros() })
     const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-      serveSession(call, this.sessionHandler(credentialsOf(call)), {
-        scheduler: systemScheduler,
-        clockReading: () => systemClock.wallMicros(),
-        log: () => undefined,
-      })
+      serveSession(call, this.sessionHandler(credentialsOf(call)), service)
     }
     this.server.addService({ Session: KV_SERVICE.Session }, { Session })
     this.server.addService(ADMIN_SERVICE, {

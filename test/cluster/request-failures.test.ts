@@ -7,13 +7,13 @@ import { AssertionError } from '../../src/base/assert.ts'
 import { FatalError } from '../../src/base/errors.ts'
 import type { ShardId } from '../../src/base/ids.ts'
 import { runInScope } from '../../src/base/request-scope.ts'
-import { ClientRequest } from '../../src/net/session/client-request.ts'
-import type { Requester } from '../../src/net/session/request-handler.ts'
+import { Ticket, type TicketOwner } from '../../src/server/intake/ticket.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { Coordinator } from '../../src/txn/coordinator.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
+import { testIntake } from '../server/intake/support.ts'
 
 const BUG = new AssertionError('a bug in the gateway')
 
@@ -38,18 +38,18 @@ describe('an exception while a request is served', () => {
   function send(node: RigNode, body: wire.Request.$Properties): Promise<wire.Error.$Properties> {
     const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
     const failure = new Promise<wire.Error.$Properties>((resolve) => {
-      const scope = new ClientRequest(
-        { requestFailed: (_request, error) => resolve(error) },
-        (event) => logged.push('error' in event && event.error),
-        request,
-      )
-      const from: Requester = {
-        ...{ client: '', actor: '', peer: 'test', connected: true },
+      const intake = testIntake({ log: (event) => logged.push('error' in event && event.error) })
+      const from: TicketOwner = {
+        client: '',
+        actor: '',
+        peer: 'test',
+        connected: true,
+        requestFailed: (_ticket, error) => resolve(error),
         respond: () => {
           throw BUG
         },
       }
-      runInScope(scope, () => node.node.requests.gateway.request(from, request))
+      new Ticket(intake, from, 0).submit(node.node.requests.gateway, request)
     })
     return cluster.waitFor(failure)
   }

@@ -2,8 +2,9 @@
 import { EventEmitter } from 'node:events'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../src/base/clock.ts'
-import { serveSession } from '../../src/net/session/session-server.ts'
+import { serveSession } from '../../src/server/intake/session-server.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import { serviceOptions, testIntake } from '../server/intake/support.ts'
 
 const HELLO = Buffer.from(
   wire.ClientFrame.encode({ hello: { client: Buffer.alloc(16, 7), actor: 'ada' } }).finish(),
@@ -26,7 +27,7 @@ export class FakeSession {
         closed: () => undefined,
         request: (from, { id }) => from.respond(id, { written: {} }),
       },
-      { scheduler, clockReading: () => 1, log: () => undefined },
+      serviceOptions(testIntake({ scheduler })),
     )
   }
 

@@ -5,6 +5,7 @@
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
+import { interceptLookups, isSecure, replaceTcpConnect } from './grpc-internals.ts'
 import { hostLookups } from './host-lookups.ts'
 import { dialedConnections } from './keepalive.ts'
 
@@ -16,11 +17,11 @@ export class Connection extends Client {
   /** `options` must select a local subchannel pool: the global one is shared with other clients. */
   constructor(address: string, credentials: ChannelCredentials, options: ChannelOptions) {
     super(address, credentials, options)
-    const needsRelay = (credentials._isSecure() ? 'deno' : 'bun') in process.versions
+    const needsRelay = (isSecure(credentials) ? 'deno' : 'bun') in process.versions
     replaceTcpConnect(this, (target) =>
       needsRelay ? this.openSocket(target).then(relayed) : this.openSocket(target),
     )
-    shareLookups(this)
+    interceptLookups(this, (name, find) => hostLookups.resolve(name, find))
   }
 
   /** Bytes received so far, including those of incomplete messages and of flow control. */
@@ -78,47 +79,4 @@ function relayed(socket: Socket): Duplex {
     ref: () => socket.ref(),
     unref: () => socket.unref(),
   })
-}
-
-type TcpConnect = (target: NetConnectOpts) => Promise<Duplex>
-
-/** Private parts of grpc-js. test/net/grpc/connection.test.ts fails when they change. */
-interface ChannelInternals {
-  readonly internalChannel?: {
-    readonly resolvingLoadBalancer?: {
-      readonly innerResolver?: {
-        readonly port: number
-        lookup?: (name: string) => Promise<{ host: string; port: number }[]>
-      }
-    }
-    readonly subchannelPool?: {
-      getOrCreateSubchannel(...all: readonly unknown[]): {
-        readonly connector?: { tcpConnect: TcpConnect }
-      }
-    }
-  }
-}
-
-/** With a grpc-js that lacks these parts, calls still work, without the socket features. */
-function replaceTcpConnect(client: Client, tcpConnect: TcpConnect): void {
-  const pool = (client.getChannel() as ChannelInternals).internalChannel?.subchannelPool
-  if (pool === undefined) return
-  const create = pool.getOrCreateSubchannel.bind(pool)
-  pool.getOrCreateSubchannel = (...all) => {
-    const subchannel = create(...all)
-    if (subchannel.connector !== undefined) subchannel.connector.tcpConnect = tcpConnect
-    return subchannel
-  }
-}
-
-/** Registering a resolver with grpc-js instead would change global state. */
-function shareLookups(client: Client): void {
-  const { internalChannel } = client.getChannel() as ChannelInternals
-  const resolver = internalChannel?.resolvingLoadBalancer?.innerResolver
-  if (resolver?.lookup === undefined) return
-  const lookup = resolver.lookup.bind(resolver)
-  resolver.lookup = async (name) => {
-    const find = async () => (await lookup(name)).map(({ host }) => host)
-    return (await hostLookups.resolve(name, find)).map((host) => ({ host, port: resolver.port }))
-  }
 }

@@ -1,53 +1,26 @@
 /**
- * Access to private parts of grpc-js: its HTTP/2 servers and streams, and the sockets of clients. A
- * server needs them to measure partially received messages and to drop a client that does not read.
- * A client needs them to close a connection whose peer is no longer trusted. The tests in
- * test/net/grpc and test/net/peer/node-certificates.test.ts fail if these private fields change.
+ * The only file that touches private parts of grpc-js, which is therefore pinned to one version.
+ * test/net/grpc/grpc-internals.test.ts fails if they change. An application may still resolve
+ * another version, so what the SDK uses does nothing if its fields are missing.
  */
 import {
   constants,
   type Http2Server,
   type Http2Session,
+  type Http2Stream,
   type IncomingHttpHeaders,
   type ServerHttp2Stream,
 } from 'node:http2'
-import type { Socket } from 'node:net'
+import type { NetConnectOpts, Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import type { ChannelCredentials, Server, ServerInterceptingCallInterface } from '@grpc/grpc-js'
+import type { ChannelCredentials, Client, Server } from '@grpc/grpc-js'
 import { assert } from '../../base/assert.ts'
-
-/** The receiving side of a server call. */
-export interface Receiving {
-  readonly stream: ServerHttp2Stream
-  /** Splits the incoming bytes into messages. */
-  readonly decoder: {
-    /** 0 = between two messages. */
-    readonly readState: number
-    readonly readMessageSize: number
-    readonly readMessageRemaining: number
-  }
-}
 
 /** The HTTP/2 servers of a listening gRPC server. */
 export function http2ServersOf(server: Server): readonly Http2Server[] {
   const { http2Servers } = server as unknown as { readonly http2Servers: Map<Http2Server, unknown> }
   return [...http2Servers.keys()]
-}
-
-const TIMEOUT = /^(\d{1,8})\s*([HMSmun])/
-const UNIT_MS: Readonly<Record<string, number>> = {
-  H: 3_600_000,
-  M: 60_000,
-  S: 1000,
-  m: 1,
-  u: 1e-3,
-  n: 1e-6,
-}
-
-/** The timeout of a call, in milliseconds; undefined if it has none, or an invalid one. */
-export function grpcTimeoutMs(headers: IncomingHttpHeaders): number | undefined {
-  const match = TIMEOUT.exec(String(headers['grpc-timeout']))
-  return match === null ? undefined : Number(match[1]) * UNIT_MS[match[2]!]!
 }
 
 /** Passes each new stream to `intercept`. grpc-js sees it only when `serve` is called. */
@@ -77,34 +50,6 @@ export function setReading(session: Http2Session, isReading: boolean): void {
   else handle?.readStop()
 }
 
-/**
- * grpc-js keeps 31 bits of a deadline's milliseconds, so one beyond 24 days wraps around and may
- * expire at once. Such a call is served as one without a deadline; its client still enforces it.
- */
-export function acceptLongDeadlines(server: Server): void {
-  for (const listener of http2ServersOf(server)) {
-    listener.prependListener('stream', (_stream, headers) => {
-      if ((grpcTimeoutMs(headers) ?? 0) >= 2 ** 31) delete headers['grpc-timeout']
-    })
-  }
-}
-
-/** @param call as passed to the first interceptor */
-export function receivingOf(call: ServerInterceptingCallInterface): Receiving {
-  return call as unknown as Receiving
-}
-
-/** Bytes received so far of an incomplete message. */
-export function unfinishedBytesOf({ decoder }: Receiving): number {
-  const { readMessageSize: size, readMessageRemaining: missing } = decoder
-  return missing === 0 ? 0 : size - missing
-}
-
-/** Whether at least one byte of an incomplete message has been received. */
-export function isWithinMessage({ decoder }: Receiving): boolean {
-  return decoder.readState !== 0
-}
-
 interface Connector {
   connect(socket: Socket): Promise<{ readonly socket: TLSSocket }>
 }
@@ -132,19 +77,141 @@ export function watchSecured(
 }
 
 /** Resets a call's stream immediately, dropping unsent data. The client sees RESOURCE_EXHAUSTED. */
-export function cutOff({ stream }: Pick<Receiving, 'stream'>): void {
-  stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)
-}
-
-/**
- * The connection of a call; undefined after its stream has closed.
- * @param call as passed to its handler
- */
-export function sessionOfCall(call: object): Http2Session | undefined {
-  return (call as { readonly call?: Partial<Receiving> }).call?.stream?.session
+export function cutOff(stream: ServerHttp2Stream | undefined): void {
+  stream?.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)
 }
 
 /** @param call as passed to its handler */
-export function cutOffCall(call: object): void {
-  cutOff((call as { readonly call: Receiving }).call)
+export function streamOf(call: object): ServerHttp2Stream | undefined {
+  return (call as { readonly call?: ServerCall }).call?.stream
+}
+
+export function isSecure(credentials: ChannelCredentials): boolean {
+  return credentials._isSecure()
+}
+
+interface Decoder {
+  /** 0 = between two messages. */
+  readonly readState: number
+  readonly maxReadMessageLength: number
+}
+
+/** `BaseServerInterceptingCall` of grpc-js. */
+interface ServerCall {
+  readonly stream?: ServerHttp2Stream
+  readonly decoder?: Decoder
+  readonly metadataSent?: boolean
+  readonly isReadPending?: boolean
+  readonly readQueue?: readonly unknown[]
+}
+
+/** `Http2SubchannelCall` of grpc-js. */
+interface SubchannelCall {
+  readonly http2Stream?: Http2Stream
+  readonly decoder?: Decoder
+  /** The reader has received all earlier messages and asked for the next. */
+  readonly canPush?: boolean
+  readonly finalStatus?: unknown
+}
+
+/** `RetryingCall` of grpc-js. It queues outgoing messages even though retries are disabled. */
+interface RetryingCall {
+  readonly underlyingCalls?: readonly {
+    readonly call?: { readonly child?: SubchannelCall | null }
+    readonly nextMessageToSend?: number
+  }[]
+  readonly getNextBufferIndex?: () => number
+}
+
+interface ClientCall {
+  readonly call?: { readonly call?: { readonly child?: RetryingCall } }
+}
+
+/** The layers of grpc-js between a streaming call and its HTTP/2 stream. */
+export interface CallLayers {
+  readonly stream: Http2Stream
+  /** The largest message that they accept, in bytes. */
+  readonly bytesMax: number
+  /** Whether they would write a message to the stream at once. */
+  isDrained(): boolean
+  /** Whether they hold no byte of any message, and would deliver the next at once. */
+  isWaiting(): boolean
+}
+
+/** @param call as passed to its handler */
+export function serverLayersOf(call: object): CallLayers | undefined {
+  const inner = (call as { readonly call?: ServerCall }).call
+  if (inner?.stream === undefined || inner.decoder === undefined) return undefined
+  const { stream, decoder } = inner
+  return {
+    stream,
+    bytesMax: decoder.maxReadMessageLength,
+    isDrained: () => inner.metadataSent === true,
+    isWaiting: () =>
+      decoder.readState === 0 && inner.isReadPending === true && inner.readQueue?.length === 0,
+  }
+}
+
+/** The HTTP/2 stream is certain to exist, and to be the call's last, once the server responds. */
+export function clientLayersOf(call: object): CallLayers | undefined {
+  const retrying = (call as ClientCall).call?.call?.child
+  const attempt = retrying?.underlyingCalls?.at(-1)
+  const inner = attempt?.call?.child
+  if (inner?.http2Stream === undefined || inner.decoder === undefined) return undefined
+  const { http2Stream: stream, decoder } = inner
+  return {
+    stream,
+    bytesMax: decoder.maxReadMessageLength,
+    isDrained: () => attempt!.nextMessageToSend === (retrying!.getNextBufferIndex?.() ?? NaN),
+    isWaiting: () =>
+      decoder.readState === 0 && inner.canPush === true && inner.finalStatus === null,
+  }
+}
+
+type TcpConnect = (target: NetConnectOpts) => Promise<Duplex>
+
+interface ChannelInternals {
+  readonly internalChannel?: {
+    readonly resolvingLoadBalancer?: {
+      readonly innerResolver?: {
+        readonly port: number
+        lookup?: (name: string) => Promise<{ host: string; port: number }[]>
+      }
+    }
+    readonly subchannelPool?: {
+      getOrCreateSubchannel(...all: readonly unknown[]): {
+        readonly connector?: { tcpConnect: TcpConnect }
+      }
+    }
+  }
+}
+
+/** With a grpc-js that lacks these parts, calls still work, without the socket features. */
+export function replaceTcpConnect(client: Client, tcpConnect: TcpConnect): void {
+  const pool = (client.getChannel() as ChannelInternals).internalChannel?.subchannelPool
+  if (pool === undefined) return
+  const create = pool.getOrCreateSubchannel.bind(pool)
+  pool.getOrCreateSubchannel = (...all) => {
+    const subchannel = create(...all)
+    if (subchannel.connector !== undefined) subchannel.connector.tcpConnect = tcpConnect
+    return subchannel
+  }
+}
+
+/**
+ * Passes the client's host lookups through `resolve`. Registering a resolver with grpc-js instead
+ * would change global state.
+ */
+export function interceptLookups(
+  client: Client,
+  resolve: (name: string, find: () => Promise<string[]>) => Promise<readonly string[]>,
+): void {
+  const { internalChannel } = client.getChannel() as ChannelInternals
+  const resolver = internalChannel?.resolvingLoadBalancer?.innerResolver
+  if (resolver?.lookup === undefined) return
+  const lookup = resolver.lookup.bind(resolver)
+  resolver.lookup = async (name) => {
+    const find = async () => (await lookup(name)).map(({ host }) => host)
+    return (await resolve(name, find)).map((host) => ({ host, port: resolver.port }))
+  }
 }

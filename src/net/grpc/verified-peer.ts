@@ -7,7 +7,7 @@
 import type { Http2Session } from 'node:http2'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { certificateIdOf, type CertificateId } from '../../security/certificate-id.ts'
-import { sessionOfCall } from './grpc-internals.ts'
+import { streamOf } from './grpc-internals.ts'
 
 export interface VerifiedPeer {
   readonly certificate: PeerCertificate
@@ -22,7 +22,7 @@ const PEERS = new WeakMap<Http2Session, VerifiedPeer | undefined>()
  * @param call as passed to its handler
  */
 export function verifiedPeerOf(call: object): VerifiedPeer | undefined {
-  const session = sessionOfCall(call)
+  const session = streamOf(call)?.session
   if (session === undefined || session.destroyed) return undefined
   if (!PEERS.has(session)) PEERS.set(session, verifiedPeerOn(session.socket as TLSSocket))
   return PEERS.get(session)

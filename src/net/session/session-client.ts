@@ -20,6 +20,7 @@ import { withBearerToken } from '../grpc/caller.ts'
 import { clusterOfNode } from '../grpc/cluster-id.ts'
 import type { Connection } from '../grpc/connection.ts'
 import { useDirectClientFrames } from '../grpc/direct-frames.ts'
+import { isSecure } from '../grpc/grpc-internals.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import { encodeError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
@@ -230,7 +231,7 @@ class GrpcSession implements ClientSession {
       this.opened()
       return
     }
-    clusterOfNode(this.client, headers, this.credentials._isSecure())
+    clusterOfNode(this.client, headers, isSecure(this.credentials))
       .then((id) => (this.ended ? undefined : cluster.admit(this.address, id)))
       .then(
         () => this.opened(),

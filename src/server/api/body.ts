@@ -1,7 +1,7 @@
 /** Reads the body of a request, within limits on its size, its memory and its pauses. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { RingKvError } from '../../base/errors.ts'
-import { tooManyOpen } from '../../net/session/open-requests.ts'
+import { tooManyOpen } from '../intake/intake.ts'
 import type { ApiOptions } from './options.ts'
 import { badRequest, httpError } from './replies.ts'
 
@@ -15,30 +15,22 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 }
 
 /**
- * Reserves memory as the body arrives, at most twice the bytes received. A declared length costs
- * its sender nothing, so reserving it would let a few slow uploads keep out all others.
+ * Is charged as the body arrives, at most twice the bytes received. A declared length costs its
+ * sender nothing, so charging it would let a few slow uploads keep out all others.
  * @throws RingKvError VALUE_TOO_LARGE, OVERLOADED, INVALID_ARGUMENT
  */
 export async function readBody(
   request: IncomingMessage,
   response: ServerResponse,
   bytesMax: number,
-  { uploads, scheduler, timeouts }: ApiOptions,
+  { intake, scheduler, timeouts }: ApiOptions,
 ): Promise<Buffer> {
   const declared = Number(request.headers['content-length'] ?? 0)
   if (declared > bytesMax) throw tooLarge(bytesMax)
-  let reserved = 0
-  const reserve = (bytes: number): boolean => {
-    if (bytes <= Math.max(reserved, UNRESERVED_BYTES)) return true
-    if (!uploads.take(bytes - reserved)) return false
-    reserved = bytes
-    return true
-  }
-  if (declared > UNRESERVED_BYTES) {
-    // A body that does not fit even now is refused before the client sends it.
-    if (!uploads.take(declared)) throw tooManyOpen()
-    uploads.release(declared)
-  }
+  const { requests, transfers } = intake.pools
+  // A body that would not be admitted now is refused before the client sends it.
+  if (declared > UNRESERVED_BYTES && requests.usedBytes > 0 && !requests.fits(declared))
+    throw tooManyOpen()
   // An HTTP/1.0 client would take an interim response for the final one.
   if (request.headers.expect !== undefined && request.httpVersion === '1.1')
     response.writeContinue()
@@ -46,27 +38,30 @@ export async function readBody(
   let body: Buffer = Buffer.allocUnsafe(Math.min(declared, UNRESERVED_BYTES))
   let size = 0
   let detach = (): void => undefined
+  const upload = { evict: detach }
   try {
     await new Promise<void>((resolve, reject) => {
       const message = `no part of the body has arrived for ${timeouts.bodySilenceMs / 1000} s`
       const awaitMore = () =>
         scheduler.after(timeouts.bodySilenceMs, () => reject(badRequest(408, message, CLOSE)))
       let silence = awaitMore()
+      const refuse = (error: RingKvError): void => {
+        detach()
+        reject(error)
+      }
+      upload.evict = () => refuse(tooManyOpen())
       const received = (chunk: Buffer): void => {
         const needed = size + chunk.length
+        if (needed > bytesMax) return refuse(tooLarge(bytesMax))
         if (needed > body.length) {
           const capacity = Math.min(declared || bytesMax, Math.max(needed, 2 * size))
-          if (needed > bytesMax || !reserve(capacity)) {
-            detach()
-            reject(needed > bytesMax ? tooLarge(bytesMax) : tooManyOpen())
-            return
-          }
           body = Buffer.concat([body.subarray(0, size)], capacity)
         }
         size += chunk.copy(body, size)
         if (size === declared) return
         silence.cancel()
         silence = awaitMore()
+        if (body.length > UNRESERVED_BYTES) transfers.hold(upload, body.length, chunk.length)
       }
       const closed = (): void => reject(badRequest(400, 'the connection ended within the body'))
       detach = () => {
@@ -79,7 +74,7 @@ export async function readBody(
     return body.subarray(0, size)
   } finally {
     detach()
-    uploads.release(reserved)
+    transfers.hold(upload, 0)
   }
 }
 

@@ -1,16 +1,12 @@
-/**
- * One HTTP request as the sender of requests to the gateway. It holds the request's share of the
- * node's memory, and its deadline.
- */
+/** One HTTP request as the sender of requests to the gateway, with its ticket and its deadline. */
 import type { Socket } from 'node:net'
-import { rejectionError } from '../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
-import { ClientRequest, type RequestOwner } from '../../net/session/client-request.ts'
-import { requestOf, type RequestBody } from '../../net/session/kv-service.ts'
-import type { Requester } from '../../net/session/request-handler.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { requestOf, TIMEOUT_MS_MIN, type RequestBody } from '../intake/kv-service.ts'
+import type { Ticket, TicketOwner } from '../intake/ticket.ts'
 import { SLICE_LENGTH } from '../../versions/json/reader.ts'
 import type { ApiOptions } from './options.ts'
 import type { Pacer } from './pacer.ts'
@@ -19,20 +15,12 @@ import { errorOfResponse } from './replies.ts'
 type Response = wire.Response.$Properties
 type Message<Body extends RequestBody> = NonNullable<wire.Request.$Properties[Body]>
 
-/** 0 would select the default timeout. In milliseconds. */
-const TIMEOUT_MS_MIN = 0.5
 /**
  * Admission control starts few enough requests in a turn that bodies of this size need no pacing.
  */
 const UNPACED_BYTES = 4096
 
-/** A request to the gateway that has no response yet. */
-interface Pending {
-  readonly scope: ClientRequest
-  readonly settle: (response: Response) => void
-}
-
-export class Exchange implements Requester, RequestOwner {
+export class Exchange implements TicketOwner {
   readonly client = ''
   readonly actor = ''
   readonly peer: string
@@ -42,9 +30,10 @@ export class Exchange implements Requester, RequestOwner {
   readonly options: ApiOptions
   private readonly pacer: Pacer
   private readonly socket: Socket
-  private pending: Pending | undefined = undefined
+  private ticket: Ticket | undefined = undefined
+  /** Set while a request to the gateway has no response. */
+  private settle: ((response: Response) => void) | undefined = undefined
   private deadlineMs = 0
-  private reservedBytes = 0
   private isEnded = false
 
   constructor(options: ApiOptions, pacer: Pacer, socket: Socket, peer: string) {
@@ -63,20 +52,29 @@ export class Exchange implements Requester, RequestOwner {
     return Math.max(TIMEOUT_MS_MIN, this.deadlineMs - this.options.clock.monotonicMs())
   }
 
-  setTimeout(timeoutMs: number): void {
-    this.deadlineMs = this.options.clock.monotonicMs() + timeoutMs
+  /** @throws RingKvError OVERLOADED */
+  admit(size: number, timeoutMs: number): void {
+    const { intake, clock } = this.options
+    intake.bytes.received += size
+    const ticket = intake.admit(this, size)
+    if (ticket instanceof RingKvError) throw ticket
+    this.ticket = ticket
+    this.deadlineMs = clock.monotonicMs() + timeoutMs
+    ticket.run()
   }
 
-  /** Charges bytes to the node's budget until `end`. Returns false if they do not fit. */
+  /** Charges bytes to the ticket. Returns false if they do not fit. */
   reserve(bytes: number): boolean {
-    const fits = this.options.budget.take(bytes)
-    if (fits) this.reservedBytes += bytes
-    return fits
+    return this.ticket!.charge(bytes)
+  }
+
+  detach(): void {
+    this.ticket?.detach()
   }
 
   end(): void {
     this.isEnded = true
-    this.options.budget.release(this.reservedBytes)
+    this.ticket?.release()
   }
 
   /** Waits for a turn in which this many bytes may be processed at once. */
@@ -108,26 +106,21 @@ export class Exchange implements Requester, RequestOwner {
     timeoutMs = this.leftMs,
   ): Promise<Result> {
     return new Promise((resolve, reject) => {
-      const request = requestOf(body, message, timeoutMs)
-      const scope = new ClientRequest(this, this.options.log, request)
-      const settle = (response: Response): void => {
+      this.settle = (response) => {
         if (response.error) reject(errorOfResponse(response.error))
         else resolve(use(response))
-        this.pending = undefined
+        this.settle = undefined
       }
-      this.pending = { scope, settle }
       this.hasAsked = true
-      runInScope(scope, () => this.options.gateway.request(this, request))
+      this.ticket!.submit(this.options.gateway, requestOf(body, message, timeoutMs))
     })
   }
 
   respond(_id: number, response: Response): void {
-    const { pending } = this
-    if (pending === undefined) return
-    runInScope(pending.scope, () => pending.settle(pending.scope.checked(response)))
+    runInScope(this.ticket, () => this.settle?.(this.ticket!.checked(response)))
   }
 
-  requestFailed(request: ClientRequest, error: wire.Error.$Properties): void {
-    if (this.pending?.scope === request) this.pending.settle({ error })
+  requestFailed(_ticket: Ticket, error: wire.Error.$Properties): void {
+    this.settle?.({ error })
   }
 }

@@ -1,23 +1,13 @@
 /** What the HTTP API needs from its node and process. */
-import type { Server, Socket } from 'node:net'
-import type { ByteBudget } from '../../base/byte-budget.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
-import type { EvictingBudget } from '../../base/evicting-budget.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
-import type { Admission } from '../../net/session/admission.ts'
-import type { ClientTraffic } from '../../net/session/client-traffic.ts'
-import type { OpenRequests, Reader } from '../../net/session/open-requests.ts'
 import type { RequestHandler } from '../../net/session/request-handler.ts'
 import type { TlsMaterial } from '../../security/tls-options.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
-
-/** A limit on connections that the API shares with gRPC. */
-interface ConnectionLimit {
-  watchSockets(server: Server): void
-  admitClient(socket: Socket): boolean
-}
+import type { Connections } from '../intake/connections.ts'
+import type { Intake } from '../intake/intake.ts'
 
 /** In milliseconds. */
 export interface ApiTimeouts {
@@ -55,13 +45,6 @@ export interface ApiOptions {
   readonly timeouts: ApiTimeouts
   readonly log: NetLog
   readonly meters: Meters
-  readonly traffic: ClientTraffic
-  readonly connectionLimits: readonly ConnectionLimit[]
-  readonly admission: Admission
-  readonly load: OpenRequests
-  /** For the requests of all clients. */
-  readonly budget: ByteBudget
-  /** For bodies that are still arriving, so that slow ones cannot exhaust `budget`. */
-  readonly uploads: ByteBudget
-  readonly unsentResponses: EvictingBudget<Reader>
+  readonly intake: Intake
+  readonly connections: Connections
 }

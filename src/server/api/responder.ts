@@ -4,7 +4,7 @@
  */
 import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
-import type { Reader } from '../../net/session/open-requests.ts'
+import type { Evictable } from '../intake/pool.ts'
 import { hasBody } from './body.ts'
 import { JSON_PATCH_TYPE, MERGE_PATCH_TYPE } from './media-types.ts'
 import type { ApiOptions } from './options.ts'
@@ -16,7 +16,7 @@ import { COMMON_HEADERS, type Headers, type Reply } from './replies.ts'
  */
 export const LINGER_MS = 2_000
 
-export class Responder implements Reader {
+export class Responder implements Evictable {
   private readonly options: ApiOptions
   private readonly reply: FastifyReply
   private readonly response: ServerResponse
@@ -40,10 +40,10 @@ export class Responder implements Reader {
 
   send({ status, headers: own, body }: Reply): void {
     const { response } = this
-    if (response.headersSent) this.cutOff()
+    if (response.headersSent) this.evict()
     if (this.isGone) return
     const headers = this.begin(status, own)
-    this.options.traffic.bytes.sent += body?.length ?? 0
+    this.options.intake.bytes.sent += body?.length ?? 0
     const closes = headers['connection'] === 'close' || !response.shouldKeepAlive
     if (body !== undefined && closes && !response.req.complete && hasBody(response.req)) {
       this.sendAndLinger(status, headers, body)
@@ -63,7 +63,7 @@ export class Responder implements Reader {
   async write(text: string): Promise<void> {
     if (this.isGone) return
     const bytes = Buffer.from(text)
-    this.options.traffic.bytes.sent += bytes.length
+    this.options.intake.bytes.sent += bytes.length
     if (!this.response.write(bytes)) await this.awaitReader('drain')
   }
 
@@ -78,7 +78,7 @@ export class Responder implements Reader {
     void this.awaitReader('finish')
   }
 
-  cutOff(): void {
+  evict(): void {
     this.response.req.socket.destroy()
   }
 
@@ -108,18 +108,18 @@ export class Responder implements Reader {
    */
   private awaitReader(event: 'drain' | 'finish'): Promise<void> {
     const { response } = this
-    const { unsentResponses, timeouts } = this.options
+    const { intake, timeouts } = this.options
     return new Promise((resolve) => {
-      const expired = (): void => this.cutOff()
+      const expired = (): void => this.evict()
       const done = (): void => {
         response.off(event, done).off('close', done).off('timeout', expired)
         // After `finish`, the server has set the timeout for an idle connection.
         if (event === 'drain') response.setTimeout(0)
-        unsentResponses.setUsage(this, 0)
+        intake.pools.transfers.hold(this, 0)
         resolve()
       }
       response.on(event, done).on('close', done).setTimeout(timeouts.slowReaderMs, expired)
-      unsentResponses.setUsage(this, response.writableLength)
+      intake.pools.transfers.hold(this, response.writableLength)
     })
   }
 }

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { z } from 'zod'
 import type { RingKvError } from '../../base/errors.ts'
-import type { RequestBody } from '../../net/session/kv-service.ts'
+import type { RequestBody } from '../intake/kv-service.ts'
 import type { Exchange } from './exchange.ts'
 import { readEnvelope } from './json-reader.ts'
 import type { Reply } from './replies.ts'

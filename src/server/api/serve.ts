@@ -6,13 +6,13 @@ import type { IncomingMessage } from 'node:http'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { FatalError, rejectionError, RingKvError } from '../../base/errors.ts'
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
-import { overloaded } from '../../net/session/admission.ts'
-import { REQUEST_BYTES, tooManyOpen } from '../../net/session/open-requests.ts'
+import { overloaded } from '../intake/call-queue.ts'
+import type { Connection } from '../intake/connections.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { invalid } from '../../net/wire/request-context.ts'
 import { hasBody, readBody } from './body.ts'
 import { authenticate, checkHeaders, checkNotFromPage } from './checks.ts'
-import type { Connection, Connections } from './connections.ts'
+import { awaitTurn } from './protocol.ts'
 import { Exchange } from './exchange.ts'
 import { mediaTypeOf } from './media-types.ts'
 import type { ApiOptions } from './options.ts'
@@ -25,12 +25,13 @@ import { bytesOfParameter, percentDecoded, queryOf, utf8Of } from './target.ts'
 
 /** The limit on the body of a request that needs no credentials, in bytes. */
 const ANONYMOUS_BYTES_MAX = 8 << 10
+/** About as much of a body arrives before Node.js stops reading its connection, in bytes. */
+const BUFFERED_BYTES_MAX = 64 << 10
 const NO_BYTES = Buffer.alloc(0)
 
 /** What all requests of a server share. */
 export interface Serving {
   readonly options: ApiOptions
-  readonly connections: Connections
   readonly pacer: Pacer
   readonly isStopping: () => boolean
 }
@@ -50,18 +51,15 @@ export class Call {
   private readonly connection: Connection
   private readonly exchange: Exchange
   private readonly responder: Responder
-  /** Set while the request counts as running. */
-  private finished: (() => void) | undefined = undefined
 
   constructor(serving: Serving, route: Route, request: FastifyRequest, reply: FastifyReply) {
-    const { options, connections, pacer, isStopping } = serving
-    const { socket } = request.raw
+    const { options, pacer, isStopping } = serving
     this.serving = serving
     this.route = route
     this.request = request
     this.reply = reply
-    this.connection = connections.of(socket)
-    this.exchange = new Exchange(options, pacer, socket, this.connection.peer)
+    this.connection = options.connections.of(request.raw.socket)
+    this.exchange = new Exchange(options, pacer, request.raw.socket, this.connection.peer)
     this.responder = new Responder(options, reply, isStopping)
   }
 
@@ -72,22 +70,21 @@ export class Call {
       if (reply !== undefined) this.responder.send(reply)
     } catch (error) {
       this.report(error)
-      this.responder.cutOff()
+      this.responder.evict()
     } finally {
-      this.detach()
       this.exchange.end()
     }
   }
 
   private async execute(): Promise<Reply | undefined> {
     const { route, exchange, responder } = this
-    const { options, connections } = this.serving
+    const { options } = this.serving
     const { raw, originalUrl } = this.request
     const { headers } = raw
-    await connections.awaitTurn(this.connection, this.reply.raw)
+    await awaitTurn(options, this.connection, this.reply.raw)
     const query = validated(route.query, queryOf(originalUrl), 'the query')
     const timeoutMs = query.timeoutMs ?? options.timeouts.requestMs
-    const waitedMs = await this.admit(raw, timeoutMs)
+    const waitedMs = await this.awaitStart(raw, timeoutMs)
     if (waitedMs === undefined) throw overloaded()
     if (!exchange.connected) return undefined
     this.checkCaller()
@@ -98,11 +95,7 @@ export class Call {
     const body = hasBody(raw)
       ? await readBody(raw, this.reply.raw, bodyBytesMax(route), options)
       : NO_BYTES
-    options.traffic.bytes.received += originalUrl.length + body.length
-    if (!exchange.reserve(REQUEST_BYTES + originalUrl.length + body.length)) throw tooManyOpen()
-    this.finished = options.admission.run()
-    options.load.begun()
-    exchange.setTimeout(timeoutMs - waitedMs)
+    exchange.admit(originalUrl.length + body.length, timeoutMs - waitedMs)
     await exchange.turnFor(body.length)
     return route.handle({
       exchange,
@@ -113,28 +106,22 @@ export class Call {
       headers,
       type,
       body,
-      detach: this.detach,
+      detach: () => exchange.detach(),
     })
   }
 
   /** Resolves with the milliseconds that the request has waited, or undefined if it is refused. */
-  private admit(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
-    const { admission } = this.serving.options
-    return new Promise((resolve) => {
-      admission.submit({
+  private awaitStart(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
+    const declared = Number(raw.headers['content-length'] ?? (hasBody(raw) ? Infinity : 0))
+    const bytes = Math.min(declared, BUFFERED_BYTES_MAX)
+    return new Promise((start) => {
+      this.serving.options.intake.queue.submit({
         timeoutMs,
-        bufferedBytes: () => raw.readableLength,
-        refuse: () => resolve(undefined),
-        start: resolve,
+        bytes,
+        start,
+        refuse: () => start(undefined),
       })
     })
-  }
-
-  private readonly detach = (): void => {
-    if (this.finished === undefined) return
-    this.finished()
-    this.finished = undefined
-    this.serving.options.load.done()
   }
 
   /** The gateway checks the permissions on keys, and reports its denials in the same way. */
@@ -166,7 +153,7 @@ export class Call {
     if (!(error instanceof RingKvError)) this.report(error)
     const known = asRingKvError(error)
     if (!exchange.hasAsked && route.kind !== undefined)
-      this.serving.options.traffic.rejected(route.kind, known.code)
+      this.serving.options.intake.rejected(route.kind, known.code)
     return (route.replyTo ?? problemReply)(known)
   }
 

@@ -4,14 +4,14 @@
  */
 import { createServer, type RequestListener, type Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { fastify, type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify'
 import { hostOfAddress } from '../../base/address.ts'
 import { FatalError, type RingKvError } from '../../base/errors.ts'
 import { SERVER_HANDSHAKE } from '../../net/grpc/tls.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { contextOptionsOf } from '../../security/tls-options.ts'
-import { Connections, HEADER_BYTES_MAX } from './connections.ts'
+import { HEADER_BYTES_MAX, protocolError } from './protocol.ts'
 import type { ApiOptions } from './options.ts'
 import { Pacer } from './pacer.ts'
 import { badRequest, problemReply } from './replies.ts'
@@ -39,11 +39,19 @@ export interface ApiServer {
 /** @throws FatalError `address-in-use` */
 export async function startApi(listen: string, options: ApiOptions): Promise<ApiServer> {
   let closed: Promise<void> | undefined
-  const connections = new Connections(options)
+  // Includes those within their TLS handshake, which the HTTP server does not know yet.
+  const sockets = new Set<Socket>()
   const pacer = new Pacer(options.scheduler)
-  const app = application({ options, connections, pacer, isStopping: () => closed !== undefined })
+  const app = application({ options, pacer, isStopping: () => closed !== undefined })
   await app.ready()
   const { server } = app
+  server.on('connection', (socket: Socket) => {
+    options.meters.httpConnections = sockets.add(socket).size
+    socket.once('close', () => {
+      sockets.delete(socket)
+      options.meters.httpConnections = sockets.size
+    })
+  })
   await new Promise<void>((resolve, reject) => {
     const failed = (error: Error): void => {
       const message = `cannot serve the HTTP API on ${listen}: ${error.message}`
@@ -51,7 +59,7 @@ export async function startApi(listen: string, options: ApiOptions): Promise<Api
     }
     const port = Number(listen.slice(listen.lastIndexOf(':') + 1))
     server.once('error', failed).listen(port, hostOfAddress(listen), () => {
-      connections.watch(server.off('error', failed))
+      options.connections.watch(server.off('error', failed))
       resolve()
     })
   })
@@ -62,14 +70,14 @@ export async function startApi(listen: string, options: ApiOptions): Promise<Api
     stopListening: () => void stopListening(),
     close: () => {
       const stopped = stopListening()
-      connections.destroyAll()
+      for (const socket of sockets) socket.destroy()
       return stopped
     },
   }
 }
 
 function application(serving: Serving): FastifyInstance {
-  const { options, connections, isStopping } = serving
+  const { options, isStopping } = serving
   const refuse = (reply: FastifyReply, error: RingKvError): void =>
     new Responder(options, reply, isStopping).send(problemReply(error))
   const failed = (error: FastifyError, _request: unknown, reply: FastifyReply): void => {
@@ -86,7 +94,7 @@ function application(serving: Serving): FastifyInstance {
     routerOptions: { maxParamLength: HEADER_BYTES_MAX },
     exposeHeadRoutes: false,
     frameworkErrors: failed,
-    clientErrorHandler: (error, socket) => connections.protocolError(error, socket),
+    clientErrorHandler: (error, socket) => protocolError(options, error, socket),
     schemaController: {
       compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler },
     },

@@ -58,6 +58,8 @@ export interface ReadCall {
   readonly read: Read
   readonly rangeEpoch: number
   readonly deadlineMs: number
+  /** Whether nobody waits for the outcome any more, so that the read may stop. */
+  readonly isAbandoned?: boolean
   /** The replica appends each stage that the call enters. */
   readonly marks?: StageMark[] | undefined
   onReadOutcome(outcome: ReadOutcome): void
@@ -80,6 +82,10 @@ export function internalCall(
     deadlineMs: Infinity,
     onOutcome: onDone,
   }
+}
+
+export function abandoned(): CallRejection {
+  return rejected('DEADLINE', 'the caller of the read is gone, or its deadline has passed')
 }
 
 export function rejected(

@@ -5,6 +5,8 @@ import { valueBytes } from '../../versions/value-codec.ts'
 
 /** Encoding overhead of one row in bytes, excluding key, value, context and author. */
 const ROW_OVERHEAD_BYTES = 64
+/** Estimated memory of the objects of a decoded row, in bytes. */
+export const ROW_OBJECT_BYTES = 512
 
 /** Estimated bytes of the rows of a multi-key read; 0 for a single row. */
 export function rowsBytes(rows: readonly ReadRow[]): number {

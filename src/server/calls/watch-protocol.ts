@@ -37,3 +37,6 @@ const PROGRESS_MS_MIN = 1_000
 export function progressIntervalMs(watchers: number): number {
   return Math.min(LONG_POLL_MS, Math.max(PROGRESS_MS_MIN, watchers))
 }
+
+/** A response that is not acknowledged in this many milliseconds stops counting in its pool. */
+export const ACKNOWLEDGE_MS = 1_000

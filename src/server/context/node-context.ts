@@ -9,6 +9,7 @@ import type { NodeConfig } from '../../config/config.ts'
 import type { Transport } from '../../net/peer/transport.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { Pools } from '../intake/pools.ts'
 import type { KeyIndex } from '../key-index/key-index.ts'
 import type { NodeEnvironment } from './environment.ts'
 import type { NodeLoad } from './node-load.ts'
@@ -29,4 +30,5 @@ export interface NodeContext {
   readonly meters: Meters
   readonly ticker: Ticker
   readonly load: NodeLoad
+  readonly pools: Pools
 }

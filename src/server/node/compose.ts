@@ -19,6 +19,7 @@ import type { NodeContext } from '../context/node-context.ts'
 import { NodeLoad } from '../context/node-load.ts'
 import { Ticker } from '../context/ticker.ts'
 import { Diagnostics } from '../diagnostics/diagnostics.ts'
+import { createPools, type Pools } from '../intake/pools.ts'
 import { KeyIndex } from '../key-index/key-index.ts'
 import { Maintenance } from '../maintenance/maintenance.ts'
 import { ClusterMembership } from '../membership/cluster-membership.ts'
@@ -45,6 +46,7 @@ export class ComposedNode implements Subsystems {
   readonly handlers: NodeHandlers = nodeHandlers(this)
   readonly transport: Transport
   readonly load: NodeLoad
+  readonly pools: Pools
   readonly peers: Peers
   readonly driver: RaftDriver
   readonly fitness: LeaderFitness
@@ -66,6 +68,7 @@ export class ComposedNode implements Subsystems {
     const meters = new Meters()
     const holdMs = OVERLOAD_ELECTIONS * config.raftElection
     this.load = new NodeLoad({ clock, meters, idleMs, holdMs })
+    this.pools = createPools(config)
     this.ticker = new Ticker({
       clock,
       scheduler: environment.scheduler,
@@ -79,6 +82,7 @@ export class ComposedNode implements Subsystems {
       ...{ self, config, environment, cluster, transport, ticker, load, keyIndex },
       engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
       meters,
+      pools: this.pools,
     }
 
     const peers = new Peers(context, {

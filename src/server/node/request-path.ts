@@ -5,7 +5,6 @@
  */
 import type { Meters } from '../../metrics/meters.ts'
 import { SlowRequests } from '../../metrics/slow-requests.ts'
-import type { ClientTraffic } from '../../net/session/client-traffic.ts'
 import { AccessControl } from '../access/access-control.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { Gateway } from '../gateway/gateway.ts'
@@ -17,7 +16,6 @@ import type { Peers } from '../peers/peers.ts'
 import { ForwardHandler } from '../routing/forward-handler.ts'
 import { ShardRouter } from '../routing/shard-router.ts'
 import type { Store } from '../store/store.ts'
-import { REQUESTS } from '../access/request-table.ts'
 
 /**
  * A leader reports the stages of a forwarded request from this share of the slow-request threshold.
@@ -35,8 +33,6 @@ export class RequestPath {
   readonly routes: RouteFeed
   readonly gateway: Gateway
   readonly slow: SlowRequests
-  /** Where the network layer counts what the gateway does not see. */
-  readonly traffic: ClientTraffic
   readonly meters: Meters
 
   constructor(context: NodeContext, peers: Peers, store: Store) {
@@ -46,11 +42,6 @@ export class RequestPath {
     const slowMs = config.slowRequest === 0 ? Infinity : config.slowRequest
     this.slow = new SlowRequests((fields) => log('warn', 'slow request', fields))
     this.meters = meters
-    this.traffic = {
-      bytes: meters.clientBytes,
-      rejected: (body, code) =>
-        meters.requests.countError(body ? REQUESTS[body].metric : 'unknown', code),
-    }
     const router = new ShardRouter({
       ...{ self, clock, scheduler, random, transport, cluster },
       local: store,
@@ -109,7 +100,7 @@ export class RequestPath {
         timeGuessed: () => time.guessed,
         monotonic: time,
         requestTimeoutMs: config.requestTimeout,
-        requestBytesMax: config.requestsMax,
+        pools: context.pools,
         clusterId: config.clusterId,
         clientId: environment.gatewayId,
         onBug: (error) => log('error', 'a request failed with an internal error', { error }),

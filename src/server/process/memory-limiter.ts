@@ -2,8 +2,8 @@
  * Keeps a node near its memory limit. Caches, tables and buffers each have a share of the limit
  * (config/memory.ts), but the process also uses memory that they do not count: garbage,
  * fragmentation and bursts of large requests. While the resident size exceeds the limit, each check
- * halves the caches. If that is not enough, it halves the admission budget, and excess requests
- * fail with `OVERLOADED`. The budget never reaches zero, because a node that rejects everything
+ * halves the caches. If that is not enough, it halves all pools of the intake, so that requests
+ * wait or fail with `OVERLOADED`. They never reach zero, because a node that rejects everything
  * could not recover.
  *
  * Both limits are restored step by step, more slowly than they were lowered.

@@ -14,6 +14,8 @@ import { SeededRandom } from '../../base/random.ts'
 import { RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { partsOf } from '../../config/memory.ts'
+import { SERVER_OPTIONS } from '../../net/grpc/channel.ts'
+import { clusterIdInterceptor } from '../../net/grpc/cluster-id.ts'
 import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
 import { monitorConnections } from '../../net/grpc/keepalive.ts'
 import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
@@ -35,7 +37,6 @@ import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { cpuProfile } from './cpu-profile.ts'
 import { DescriptorShortage, type FileDescriptors } from './descriptor-shortage.ts'
-import { clientLimitsOf } from './client-limits.ts'
 import { ClientServices } from './client-services.ts'
 import { startHttp, type HttpServer, type HttpSources } from './http.ts'
 import { acceptInvitation, needsInvitation } from './invitation.ts'
@@ -232,8 +233,12 @@ async function createAndStartNode(
     if (auditLog !== undefined) auditNetEvent(auditLog.audit, event)
     logNetEvent(log, event)
   }
-  const clientLimits = clientLimitsOf(config, netLog, security, descriptors)
-  const server = new IsolatingServer(clientLimits.serverOptions, netLog)
+  const serverOptions = {
+    ...SERVER_OPTIONS,
+    'grpc.max_concurrent_streams': config.connectionMaxStreams,
+    interceptors: [clusterIdInterceptor(config.clusterId)],
+  }
+  const server = new IsolatingServer(serverOptions, netLog)
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
     log('error', 'cannot store the list of revoked certificates', { reason: messageOf(error) })
   })
@@ -278,13 +283,14 @@ async function createAndStartNode(
     auditLog?.audit.denied({ subject, address, action, target })
   })
   const clients = new ClientServices(node, server, {
-    limits: clientLimits,
+    descriptors,
     security,
     audit: auditLog?.audit,
-    log: (event) => logNetEvent(log, event),
+    log: netLog,
   })
   const caches = { limitTo: (share: number) => node.limitCachesTo(share) }
-  resources.watch(new MemoryLimiter(config.memory, [caches], [clients.budget]), (isUnderPressure) =>
+  const limiter = new MemoryLimiter(config.memory, [caches], Object.values(node.pools))
+  resources.watch(limiter, (isUnderPressure) =>
     logMemory(log, isUnderPressure, config.memory, resources.latest.memoryBytes),
   )
   const health = addHealthAndReflection(server)
@@ -313,7 +319,7 @@ async function createAndStartNode(
     health.setServing(false)
     await node.prepareShutdown(
       config.stopGrace,
-      () => clients.openRequests,
+      () => clients.intake.openRequests,
       () => clients.stopListening(),
     )
     resources.close()

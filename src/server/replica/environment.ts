@@ -8,6 +8,7 @@ import type { Meters } from '../../metrics/meters.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
+import type { Pools } from '../intake/pools.ts'
 import type { KeyIndex } from '../key-index/key-index.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { HotKeys } from './hot-keys.ts'
@@ -48,6 +49,7 @@ export interface ReplicaEnvironment {
   readonly transferLog: { admits(bytes: number): boolean }
   readonly snapshots: OutgoingSnapshots
   readonly watched: WatchedShards
+  readonly pools: Pools
   readonly exportSearches: ExportSearches
   readonly commitBacklog: CommitBacklog
   readonly hotKeys: HotKeys

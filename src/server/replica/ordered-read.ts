@@ -14,10 +14,10 @@ import { currentScope, runInScope } from '../../base/request-scope.ts'
 import type { OrderedRead } from '../../shard/messages/request.ts'
 import { orderedPage } from '../../shard/reads/ordered-scan.ts'
 import { joinRanges, tokenCount } from '../../shard/token-ranges.ts'
-import type { CallRejection, ReadCall } from '../calls/calls.ts'
+import { abandoned, type CallRejection, type ReadCall } from '../calls/calls.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import type { KvReplica } from './kv-replica.ts'
-import { readInSnapshot } from './scan-page.ts'
+import { readBytes, readInSnapshot } from './scan-page.ts'
 
 interface LocalReplicas {
   replica(shard: ShardId): KvReplica | undefined
@@ -49,6 +49,8 @@ export function serveOrdered(
   }
 
   const readPage = (): void => {
+    if (call.isAbandoned === true) return call.onReadOutcome(abandoned())
+    if (!environment.pools.reads.admits(stable, () => isolated(readPage))) return
     const shards = stable.flatMap((replica) => {
       const isOpen = !replica.isClosed && !replica.raft.isRetired
       return (isOpen && replica.machine.freezeForOrderedScan(read)) || []
@@ -62,8 +64,13 @@ export function serveOrdered(
     }
     const stored = tokenCount([...local.replicas()].map(({ descriptor }) => descriptor.range))
     call.marks?.push({ stage: 'engine_read', atMs: environment.monotonic.monotonicMs() })
-    readInSnapshot(orderedPage(read, shards, stored / tokenCount(covered)), environment).then(
-      (page) => isolated(() => call.onReadOutcome({ kind: 'read', reply: { ...reply, ...page } })),
+    const reads = orderedPage(read, shards, stored / tokenCount(covered))
+    const bytes = readBytes(read, routed.machine.meanRowBytes(read.keyspace))
+    readInSnapshot(reads, call, bytes, environment).then(
+      (page) =>
+        isolated(() =>
+          call.onReadOutcome(page ? { kind: 'read', reply: { ...reply, ...page } } : abandoned()),
+        ),
       (error: unknown) => readFailed(environment, error),
     )
   }

@@ -1,26 +1,47 @@
 /** Reads one page of a scan (shard/reads/page-rows.ts) from an engine snapshot. */
 import type { EngineReads, EngineRequest } from '../../shard/reads/page-rows.ts'
 import type { EngineReader, Row } from '../../storage/engine.ts'
+import type { ReadCall } from '../calls/calls.ts'
+import { ROW_OBJECT_BYTES } from '../calls/row-bytes.ts'
 import type { ReplicaEnvironment } from './environment.ts'
 
-/** Takes the snapshot synchronously. */
+/** The least charge for an engine read, in bytes, because its rows may be larger than the mean. */
+const READ_BYTES_MIN = 128 << 10
+
+/** What a read of up to `limit` rows is charged in the `reads` pool, in bytes. */
+export function readBytes(
+  { limit, maxBytes }: { readonly limit: number; readonly maxBytes: number },
+  meanRowBytes: number,
+): number {
+  return READ_BYTES_MIN + Math.min(maxBytes, limit * meanRowBytes) + limit * ROW_OBJECT_BYTES
+}
+
+/**
+ * Takes the snapshot synchronously, and holds `bytes` of the `reads` pool, which must have admitted
+ * the call. Resolves with undefined if the call is abandoned before the page is complete.
+ */
 export async function readInSnapshot<Page>(
   reads: EngineReads<Page>,
-  { engine, meters }: Pick<ReplicaEnvironment, 'engine' | 'meters'>,
-): Promise<Page> {
+  call: ReadCall,
+  bytes: number,
+  { engine, meters, pools }: Pick<ReplicaEnvironment, 'engine' | 'meters' | 'pools'>,
+): Promise<Page | undefined> {
   // A failed engine throws here too. Inside this async function, that fails the scan rather than
   // its caller.
   const snapshot = engine.snapshot()
+  pools.reads.hold(snapshot, bytes)
   try {
     let step = reads.next()
     while (step.done !== true) {
       const found = await rowsOf(snapshot, step.value)
       for (const rows of found) meters.scanRowsRead += rows.length
+      if (call.isAbandoned === true) return undefined
       step = reads.next(found)
     }
     return step.value
   } finally {
     await snapshot.close()
+    pools.reads.release(snapshot)
   }
 }
 

@@ -1,17 +1,19 @@
 /** Keeps the listed keys of each watcher's catch-up search between two of its pages. */
-import { ByteBudget } from '../../base/byte-budget.ts'
+import type { Pool } from '../intake/pool.ts'
 import { ListedKeys } from '../../shard/reads/listed-keys.ts'
-
-/** Maximum bytes for all searches on a node. A search that does not fit scans the heads instead. */
-const BYTES_MAX = 2 ** 24
 
 interface Searcher {
   readonly searchGeneration: number
 }
 
 export class SearchMemory {
-  private readonly budget = new ByteBudget(BYTES_MAX)
+  private readonly pool: Pool
   private readonly kept = new Map<Searcher, { listed: ListedKeys; generation: number }>()
+
+  /** A search that does not fit in `pool` scans the heads instead. */
+  constructor(pool: Pool) {
+    this.pool = pool
+  }
 
   /** Removes and returns what the watcher's current search has listed so far. */
   take(watcher: Searcher): ListedKeys {
@@ -21,12 +23,12 @@ export class SearchMemory {
   }
 
   keep(watcher: Searcher, listed: ListedKeys): void {
-    if (!this.budget.take(listed.bytes)) listed.abandon()
+    if (!this.pool.take(listed.bytes)) listed.abandon()
     this.kept.set(watcher, { listed, generation: watcher.searchGeneration })
   }
 
   forget(watcher: Searcher): void {
-    this.budget.release(this.kept.get(watcher)?.listed.bytes ?? 0)
+    this.pool.release(this.kept.get(watcher)?.listed.bytes ?? 0)
     this.kept.delete(watcher)
   }
 }

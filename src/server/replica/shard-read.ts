@@ -35,14 +35,20 @@ import type {
 } from '../../shard/messages/request.ts'
 import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
-import { rejected, snapshotTooOld, type ReadCall, type ReadOutcome } from '../calls/calls.ts'
+import {
+  abandoned,
+  rejected,
+  snapshotTooOld,
+  type ReadCall,
+  type ReadOutcome,
+} from '../calls/calls.ts'
 import { rowsBytes } from '../calls/row-bytes.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
-import { readInSnapshot } from './scan-page.ts'
+import { readBytes, readInSnapshot } from './scan-page.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -289,7 +295,7 @@ export class ShardRead {
 
   private scan(read: ScanRead): void {
     const { machine, environment } = this.host.replica
-    if (this.rulesOf(read) === undefined) return
+    if (this.rulesOf(read) === undefined || this.endIfAbandoned()) return
     // The shard may have split while the read was waiting. The page would stop at the shard's new
     // end, which the gateway would mistake for the old one.
     if (this.call.rangeEpoch !== machine.descriptor.epoch.range) {
@@ -304,10 +310,14 @@ export class ShardRead {
       return
     }
     this.enter('engine_read')
-    readInSnapshot(planned.plan.page(), environment).then(
+    // Only now, when no lock is in its way, is the scan's timestamp final.
+    if (!environment.pools.reads.admits(this, () => this.step())) return
+    const bytes = readBytes(read, machine.meanRowBytes(read.keyspace))
+    readInSnapshot(planned.plan.page(), this.call, bytes, environment).then(
       (page) =>
         this.isolated(() => {
-          if (!this.host.canServe) this.redirect()
+          if (page === undefined) this.respond(abandoned())
+          else if (!this.host.canServe) this.redirect()
           else if (read.at !== 0) this.respond({ kind: 'read', reply: page })
           else this.respondIfLeader(page)
         }),
@@ -422,12 +432,26 @@ export class ShardRead {
     }
   }
 
+  private endIfAbandoned(): boolean {
+    if (this.call.isAbandoned !== true) return false
+    this.respond(abandoned())
+    return true
+  }
+
   private fetch(fetch: RowFetch): void {
     const { machine, environment } = this.host.replica
-    const bytesMax = this.call.read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
+    const { read } = this.call
+    const { reads } = environment.pools
+    const maxBytes = read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
     this.enter('engine_read')
-    loadRows(environment.engine, machine, fetch, bytesMax).then(
+    if (this.endIfAbandoned() || !reads.admits(this, () => this.isolated(() => this.fetch(fetch))))
+      return
+    const meanBytes = read.kind === 'get' ? machine.meanRowBytes(read.keyspace) : 0
+    const limit = fetch.keys.length + fetch.ranges.length
+    reads.hold(this, readBytes({ limit, maxBytes }, meanBytes))
+    loadRows(environment.engine, machine, fetch, maxBytes).then(
       (isLoaded) => {
+        reads.release(this)
         if (!isLoaded && this.host.canServe) {
           this.respond(rejected('ANSWER_TOO_LARGE', LOAD_LIMIT_MESSAGE))
           return

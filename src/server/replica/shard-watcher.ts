@@ -10,7 +10,7 @@
  * The buffer is bounded. On overflow it is dropped, and the watcher catches up from its resolved
  * timestamp: everything up to that timestamp was sent, and the rest is in history.
  */
-import type { ByteBudget } from '../../base/byte-budget.ts'
+import type { Pool } from '../intake/pool.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import {
   bytesOfChange,
@@ -48,7 +48,7 @@ export class ShardWatcher {
   /** The search has passed all keys before this position; undefined = none. */
   position: ChangesPosition | undefined
   private readonly bytesMax: number
-  private readonly budget: ByteBudget
+  private readonly budget: Pool
   private buffer: Change[] = []
   private bytes = 0
 
@@ -58,7 +58,7 @@ export class ShardWatcher {
     resolved: Timestamp,
     live: boolean,
     bytesMax: number,
-    budget: ByteBudget,
+    budget: Pool,
   ) {
     this.id = id
     this.filter = filter

@@ -23,8 +23,8 @@ import { rangeContains } from '../../shard/descriptor.ts'
 import { readRowOf } from '../../shard/reads/read-rows.ts'
 import type { Read } from '../../shard/messages/request.ts'
 import { rejected, type ReadCall, type CallRejection } from '../calls/calls.ts'
-import { ACKNOWLEDGE_MS } from '../calls/send-window.ts'
 import {
+  ACKNOWLEDGE_MS,
   CANCEL_BYTES,
   firstResponseNumber,
   LONG_POLL_MS,
@@ -97,7 +97,7 @@ export class ShardWatches {
 
   /** Handles a long poll. The caller must have checked that this replica is serving. */
   poll(call: ReadCall, read: ChangesRead): void {
-    const { conditions, monotonic, watched } = this.replica.environment
+    const { conditions, monotonic, pools } = this.replica.environment
     const { settings } = conditions
     if (read.maxBytes === CANCEL_BYTES) {
       this.cancel(call, read)
@@ -117,7 +117,7 @@ export class ShardWatches {
     watcher.call = call
     watcher.progressMs = read.progressMs
     watcher.requestedMs = monotonic.monotonicMs()
-    if (!watcher.reading) watched.searches.release(watcher)
+    if (!watcher.reading) pools.searches.release(watcher)
     // A new watcher receives its start timestamp immediately.
     if (watcher.live && watcher.lastResponseNumber === 0) this.respond(watcher, [], read.maxBytes)
     else this.serve(watcher)
@@ -234,7 +234,7 @@ export class ShardWatches {
     }
     const live = at === 0 || machine.nothingSince(at)
     const since = at === 0 ? machine.resolved : at
-    const { buffers } = watched
+    const buffers = environment.pools.changes
     const watcher = new ShardWatcher(read.watcher, filter, since, live, WATCHER_BYTES_MAX, buffers)
     this.index ??= this.subscribe()
     this.index.add(filter, watcher)
@@ -260,7 +260,7 @@ export class ShardWatches {
     const { call } = watcher
     if (call === undefined || watcher.reading) return
     if (!watcher.live) {
-      const { searches } = this.replica.environment.watched
+      const { searches } = this.replica.environment.pools
       if (!searches.admits(watcher, () => this.resume(watcher))) return
       this.search(watcher, call).catch((error: unknown) =>
         readFailed(this.replica.environment, error),
@@ -286,7 +286,7 @@ export class ShardWatches {
     const { engine, monotonic, watched } = environment
     const maxBytes = maxBytesOf(call)
     watcher.reading = true
-    watched.searches.reserve(watcher, SEARCH_BYTES, Infinity)
+    environment.pools.searches.hold(watcher, SEARCH_BYTES)
     const untilMs = monotonic.monotonicMs() + SEARCH_PROGRESS_MS
     for (;;) {
       // The search would find no rows, and report progress past the changes that were purged.
@@ -333,7 +333,7 @@ export class ShardWatches {
     watcher.call = undefined
     const nowMs = environment.monotonic.monotonicMs()
     watcher.expiresMs = nowMs + (changes.length === 0 ? IDLE_EXPIRY_MS : EXPIRY_MS)
-    environment.watched.searches.reserve(watcher, bytes, nowMs + ACKNOWLEDGE_MS)
+    environment.pools.searches.hold(watcher, bytes, nowMs + ACKNOWLEDGE_MS)
     const { filter, lastResponseNumber, resolved } = watcher
     const { incarnation } = machine.descriptor
     call.onReadOutcome({
@@ -367,7 +367,7 @@ export class ShardWatches {
     }
     const { call } = watcher
     watcher.call = undefined
-    watched.searches.forget(watcher)
+    environment.pools.searches.forget(watcher)
     watched.searchMemory.forget(watcher)
     if (rejection !== undefined) call?.onReadOutcome(rejection)
   }

@@ -156,6 +156,10 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     return this.request as Read
   }
 
+  get isAbandoned(): boolean {
+    return this.hasResponded
+  }
+
   onOutcome(outcome: CommandOutcome): void {
     if (outcome.kind === 'rejected') this.reject(outcome)
     else {

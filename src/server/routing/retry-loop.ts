@@ -37,12 +37,13 @@ import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../shard/messages/reply-codec.ts'
 import { encodeRead } from '../../shard/messages/request-codec.ts'
 import { allowsFollowerRead, type CommandReply, type Read } from '../../shard/messages/request.ts'
-import type {
-  CommandCall,
-  CommandOutcome,
-  ReadCall,
-  ReadOutcome,
-  CallRejection,
+import {
+  abandoned,
+  type CommandCall,
+  type CommandOutcome,
+  type ReadCall,
+  type ReadOutcome,
+  type CallRejection,
 } from '../calls/calls.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
@@ -164,6 +165,10 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     return this.request.options?.age
   }
 
+  get isAbandoned(): boolean {
+    return this.finished || this.request.options?.isAbandoned?.() === true
+  }
+
   private get isCommand(): boolean {
     return this.request.command !== undefined
   }
@@ -174,6 +179,10 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   dispatch(): void {
+    if (this.request.options?.isAbandoned?.() === true) {
+      this.finish(rejectionError('DEADLINE', abandoned().message))
+      return
+    }
     const { cluster, local, self } = this.routing.options
     const { shards } = cluster.view
     const slot = shards.slotOf(token(this.request.token))

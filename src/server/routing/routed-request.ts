@@ -18,6 +18,8 @@ export interface RouteOptions {
      */
     onSplit(maybeLogged: boolean): void
   }
+  /** For a read: whether its caller is gone. It then fails with `DEADLINE`. */
+  isAbandoned?(): boolean
   /** Called each time the request is sent to another node. Every copy may be executed. */
   onForward?(): void
 }

@@ -77,7 +77,7 @@ export class Store extends Replicas implements ReplicaOwner {
   private readonly transferLog: TransferLog
   private readonly deletedRanges: DeletedRanges
   private readonly receiver: SnapshotReceiver
-  private readonly watched = new WatchedShards()
+  private readonly watched: WatchedShards
   private closed = false
   private readonly removal: ReplicaRemoval
   private readonly lifecycle: ReplicaLifecycle
@@ -100,6 +100,7 @@ export class Store extends Replicas implements ReplicaOwner {
     }
     this.options = options
     this.keyIndex = keyIndex
+    this.watched = new WatchedShards(context.pools)
     this.caches = new HeadCacheBudget(config.cacheHeads)
     this.logTruncator = new LogTruncator(raftLog)
     const catchUps = new CatchUps(monotonic, (shard) => driver.replica(shard)?.raft)
@@ -138,6 +139,7 @@ export class Store extends Replicas implements ReplicaOwner {
         commitBacklog: this.commitBacklog,
         hotKeys: this.hotKeys,
       },
+      pools: context.pools,
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,

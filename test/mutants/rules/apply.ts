@@ -240,10 +240,10 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'expired-call-executed',
       rule: 'a unary call that arrives after its deadline is not executed',
-      where: 'src/net/session/kv-service.ts',
-      find: 'leftMs !== undefined && leftMs <= 0',
-      put: 'leftMs !== undefined && leftMs <= -Infinity',
-      caughtBy: { tests: ['test/net/session/kv-service.test.ts'] },
+      where: 'src/server/intake/kv-service.ts',
+      find: 'if (leftMs > 0) return undefined',
+      put: 'if (leftMs > -Infinity) return undefined',
+      caughtBy: { tests: ['test/server/intake/kv-service.test.ts'] },
     },
   ],
 }

@@ -2,7 +2,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const ROUTES = { tests: ['test/server/api/routes.test.ts'] }
 const BAD_INPUT = { tests: ['test/server/api/bad-input.test.ts'] }
-const ADMISSION = { tests: ['test/net/session/admission.test.ts'] }
+const ADMISSION = { tests: ['test/server/intake/call-queue.test.ts'] }
 
 export const HTTP_API: MutantGroup = {
   title: 'HTTP API and admission control',
@@ -42,7 +42,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'pipelined-requests-overtake',
       rule: 'pipelined HTTP requests run in order',
-      where: 'src/server/api/connections.ts',
+      where: 'src/server/api/protocol.ts',
       find: 'if (response.socket === null) {',
       put: 'if (connection.pipelined < 0) {',
       caughtBy: BAD_INPUT,
@@ -58,7 +58,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'all-calls-start-in-one-turn',
       rule: 'a burst of unary calls leaves Raft its turns',
-      where: 'src/net/session/admission.ts',
+      where: 'src/server/intake/call-queue.ts',
       find: 'return hasRoom && this.startedInTurn < STARTS_PER_TURN',
       put: 'return hasRoom',
       caughtBy: ADMISSION,
@@ -66,7 +66,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'stuck-calls-fill-admission',
       rule: 'calls that wait for a leader or a lock do not keep out the others',
-      where: 'src/net/session/admission.ts',
+      where: 'src/server/intake/call-queue.ts',
       find: 'const IDLE_GENERATION_MS = 50',
       put: 'const IDLE_GENERATION_MS = 1000',
       caughtBy: ADMISSION,
@@ -74,7 +74,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'slow-calls-leave-admission',
       rule: 'calls that wait for the processor keep out new ones',
-      where: 'src/net/session/admission.ts',
+      where: 'src/server/intake/call-queue.ts',
       find: 'const BUSY_GENERATION_MS = 1000',
       put: 'const BUSY_GENERATION_MS = 50',
       caughtBy: ADMISSION,
@@ -82,7 +82,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'all-refusals-in-one-turn',
       rule: 'the refusals of a long queue leave Raft its turns',
-      where: 'src/net/session/admission.ts',
+      where: 'src/server/intake/call-queue.ts',
       find: 'this.excess.splice(0, REFUSALS_PER_TURN)',
       put: 'this.excess.splice(0)',
       caughtBy: ADMISSION,
@@ -90,7 +90,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'overload-keeps-concurrency',
       rule: 'an overloaded node runs only as many calls as it can finish soon',
-      where: 'src/net/session/admission.ts',
+      where: 'src/server/intake/call-queue.ts',
       find: 'recent < this.limit.value',
       put: 'recent < CONCURRENCY_MAX',
       caughtBy: ADMISSION,
@@ -98,7 +98,7 @@ export const HTTP_API: MutantGroup = {
     {
       name: 'flood-read-in-one-turn',
       rule: 'a flood of refused calls leaves Raft its turns',
-      where: 'src/net/session/unary-gate.ts',
+      where: 'src/server/intake/grpc-streams.ts',
       find: 'setReading(session, false)',
       put: '',
       caughtBy: ADMISSION,

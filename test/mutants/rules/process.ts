@@ -7,10 +7,10 @@ export const PROCESS_GROUP: MutantGroup = {
     {
       name: 'failed-write-is-internal',
       rule: 'a write that fails with an exception after it was sent has an unknown outcome',
-      where: 'src/net/session/client-request.ts',
+      where: 'src/server/intake/ticket.ts',
       find: 'this.mayBeLogged = true',
       put: 'this.mayBeLogged = false',
-      caughtBy: { tests: ['test/net/session/request-failures.test.ts'] },
+      caughtBy: { tests: ['test/server/intake/request-failures.test.ts'] },
     },
     {
       name: 'replica-survives-failed-assertion',
@@ -23,7 +23,7 @@ export const PROCESS_GROUP: MutantGroup = {
     {
       name: 'clients-take-every-descriptor',
       rule: 'client connections stay within their share of the limit on open files',
-      where: 'src/net/grpc/connection-slots.ts',
+      where: 'src/server/intake/connection-slots.ts',
       find: 'if (this.freeClientSlots > 0 && this.pending.delete(connection))',
       put: 'if (this.pending.delete(connection))',
       caughtBy: { tests: ['test/server/process/open-files.test.ts'] },

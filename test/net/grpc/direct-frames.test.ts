@@ -1,4 +1,3 @@
-/** These tests also fail if grpc-js changes the private parts that direct-frames.ts relies on. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type Http2Stream, type ServerHttp2Stream } from 'node:http2'
@@ -117,7 +116,7 @@ describe('direct frames', () => {
     return [call, stream]
   }
 
-  it('skip the library for every small message but the first request', async () => {
+  it('skip the library for every small message', async () => {
     const { client, server } = await pair()
     server.on('data', (message: Buffer) => server.write(message))
     const echoes = collect(client)
@@ -127,7 +126,7 @@ describe('direct frames', () => {
       await until(() => echoes.length > index)
     }
     assert.deepEqual(echoes, sent)
-    assert.equal(libraryCalls, 1)
+    assert.equal(libraryCalls, 0)
   })
 
   for (const [from, to] of [

@@ -7,7 +7,7 @@ import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { credentialsOf } from '../../../src/net/grpc/caller.ts'
 import { dial } from '../../../src/net/grpc/channel.ts'
-import { receivingOf } from '../../../src/net/grpc/grpc-internals.ts'
+import { streamOf } from '../../../src/net/grpc/grpc-internals.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
 import { forNodesOnly } from '../../../src/net/peer/peer-identity.ts'
@@ -34,7 +34,7 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
     sinon.stub(BaseServerInterceptingCall.prototype, 'getAuthContext').callsFake(function (
       this: BaseServerInterceptingCall,
     ) {
-      const socket = receivingOf(this).stream.session!.socket as TLSSocket
+      const socket = streamOf({ call: this })!.session!.socket as TLSSocket
       return { transportSecurityType: 'ssl', sslPeerCertificate: socket.getPeerCertificate() }
     })
     trusted = await createAuthority('test', lifetime)

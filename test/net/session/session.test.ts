@@ -10,7 +10,7 @@ import {
 import { systemScheduler } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { ByteBudget } from '../../../src/base/byte-budget.ts'
+import { Pool } from '../../../src/server/intake/pool.ts'
 import type { SessionHandler, SessionRequester } from '../../../src/net/session/request-handler.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import {
@@ -18,12 +18,14 @@ import {
   type ClientSession,
   type SessionEvents,
 } from '../../../src/net/session/session-client.ts'
-import {
-  DEFAULT_SESSION_LIMITS,
-  serveSession,
-  type SessionLimits,
-} from '../../../src/net/session/session-server.ts'
+import { serveSession, type SessionLimits } from '../../../src/server/intake/session-server.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
+import {
+  serviceOptions,
+  SESSION_LIMITS,
+  testIntake,
+  testPools,
+} from '../../server/intake/support.ts'
 
 const HELLO = { client: Buffer.alloc(16, 0xab), actor: 'ada' }
 const CLOCK = 1_700_000_000_000_000
@@ -104,7 +106,7 @@ describe('session', () => {
   let address: string
   let handler: ScriptedHandler
   let limits: SessionLimits
-  let budget: ByteBudget
+  let budget: Pool
   let recorded: RecordingLog
   let serverCalls: ServerDuplexStream<Buffer, Buffer>[]
   const sessions: ClientSession[] = []
@@ -112,20 +114,15 @@ describe('session', () => {
 
   beforeEach(async () => {
     handler = new ScriptedHandler()
-    limits = DEFAULT_SESSION_LIMITS
-    budget = new ByteBudget(1 << 30)
+    limits = SESSION_LIMITS
+    budget = new Pool(1 << 30)
     recorded = new RecordingLog()
     serverCalls = []
     server = newServer()
     const Session = (call: ServerDuplexStream<Buffer, Buffer>) => {
       serverCalls.push(call)
-      serveSession(call, handler, {
-        scheduler: systemScheduler,
-        clockReading: () => CLOCK,
-        log: recorded.log,
-        limits,
-        budget,
-      })
+      const intake = testIntake({ log: recorded.log, pools: testPools({ requests: budget }) })
+      serveSession(call, handler, serviceOptions(intake, { limits, clockReading: () => CLOCK }))
     }
     server.addService({ Session: KV_SERVICE.Session }, { Session })
     address = await listen(server)
@@ -541,7 +538,7 @@ describe('session', () => {
   })
 
   it('rejects requests beyond the limit of open ones, and resumes when some complete', async () => {
-    limits = { ...DEFAULT_SESSION_LIMITS, openRequests: 4 }
+    limits = { ...SESSION_LIMITS, openRequests: 4 }
     handler.responder = () => undefined
     const session = await open()
     const responses = new Responses()
@@ -559,7 +556,7 @@ describe('session', () => {
   })
 
   it('rejects requests beyond the limit of open bytes', async () => {
-    limits = { ...DEFAULT_SESSION_LIMITS, openBytes: 1000 }
+    limits = { ...SESSION_LIMITS, openBytes: 1000 }
     handler.responder = () => undefined
     const session = await open()
     const responses = new Responses()
@@ -570,7 +567,7 @@ describe('session', () => {
   })
 
   it('rejects requests beyond the budget of all sessions, counting disconnected ones', async () => {
-    budget = new ByteBudget(10_000)
+    budget = new Pool(10_000)
     handler.responder = () => undefined
     const [first, second] = [await open(), await open()]
     const responses = new Responses()
@@ -591,7 +588,7 @@ describe('session', () => {
   })
 
   it('stops reading from a client that does not read its responses, and loses none of them', async () => {
-    limits = { ...DEFAULT_SESSION_LIMITS, unsentBytes: 1 << 18 }
+    limits = { ...SESSION_LIMITS, openBytes: 1 << 20 }
     const row = Buffer.alloc(1 << 16, 1)
     handler.responder = (from, request) => {
       from.respond(request.id, { get: { row: { key: row, timestamp: request.id } } })
@@ -623,11 +620,7 @@ describe('session', () => {
       { Session: KV_SERVICE.Session },
       {
         Session: (call: ServerDuplexStream<Buffer, Buffer>) =>
-          serveSession(call, handler, {
-            scheduler: systemScheduler,
-            clockReading: () => CLOCK,
-            log: recorded.log,
-          }),
+          serveSession(call, handler, serviceOptions(testIntake({ log: recorded.log }))),
       },
     )
     const target = await listen(tiny)

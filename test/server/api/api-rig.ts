@@ -7,19 +7,15 @@ import { once } from 'node:events'
 import { Agent, request, type IncomingHttpHeaders } from 'node:http'
 import { connect } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
-import { ByteBudget } from '../../../src/base/byte-budget.ts'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
-import { EvictingBudget } from '../../../src/base/evicting-budget.ts'
-import { Admission } from '../../../src/net/session/admission.ts'
-import { OpenRequests, type Reader } from '../../../src/net/session/open-requests.ts'
 import { FIXED_TIMEOUTS, type ApiOptions } from '../../../src/server/api/options.ts'
 import { problem } from '../../../src/server/api/response-schemas.ts'
 import { startApi, type ApiServer } from '../../../src/server/api/server.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 import { RecordingLog } from '../../net/support.ts'
+import { testConnections, testIntake } from '../intake/support.ts'
 
 export const BASE = '/v1/keyspaces/default'
-const MIB = 2 ** 20
 
 export interface Answer {
   readonly status: number
@@ -39,11 +35,14 @@ export class ApiRig {
 
   constructor(cluster: RigCluster, overrides: Partial<ApiOptions> = {}) {
     const { node } = cluster.node(1)
-    const { gateway, access, meters, traffic } = node.requests
+    const { gateway, access, meters } = node.requests
     const time = { clock: systemClock, scheduler: systemScheduler }
     this.cluster = cluster
     this.options = {
-      ...{ gateway, access, meters, traffic, ...time },
+      ...time,
+      gateway,
+      access,
+      meters,
       cluster: node.cluster,
       login: (user, password, peer) => access.login(user, password, peer),
       followTls: undefined,
@@ -51,12 +50,8 @@ export class ApiRig {
       clockReading: () => node.peers.clockReading,
       timeouts: { ...FIXED_TIMEOUTS, requestMs: 120_000, slowReaderMs: 120_000 },
       log: this.recorded.log,
-      connectionLimits: [],
-      admission: new Admission({ ...time, load: node.load, bytesMax: 32 * MIB }),
-      load: new OpenRequests(),
-      budget: new ByteBudget(64 * MIB),
-      uploads: new ByteBudget(32 * MIB),
-      unsentResponses: new EvictingBudget<Reader>(32 * MIB, (reader) => reader.cutOff()),
+      intake: testIntake({ meters, log: this.recorded.log }),
+      connections: testConnections(),
       ...overrides,
     }
   }
@@ -72,11 +67,12 @@ export class ApiRig {
 
   /** Checks that no request has failed internally, and that all memory has been returned. */
   async close(): Promise<void> {
-    const { budget, uploads, load, unsentResponses } = this.options
+    const { intake } = this.options
     this.agent.destroy()
     await this.server!.close()
     await this.until(
-      () => budget.usedBytes + uploads.usedBytes + load.count + unsentResponses.heldBytes === 0,
+      () =>
+        intake.openRequests === 0 && Object.values(intake.pools).every((it) => it.usedBytes === 0),
     )
     assert.deepEqual(this.recorded.events, [])
   }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { ByteBudget } from '../../../src/base/byte-budget.ts'
+import { Pool } from '../../../src/server/intake/pool.ts'
 import { ROUTES } from '../../../src/server/api/routes.ts'
 import { runs } from '../../properties.ts'
 import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'
+import { testConnections, testIntake, testPools } from '../intake/support.ts'
 
 const MIB = 2 ** 20
 const head = (line: string, ...headers: string[]) =>
@@ -157,7 +158,7 @@ describe('bad requests to the HTTP API', () => {
       raw.socket.write('part')
     }
     await api.ok('PUT /keys/large', 'a'.repeat(100_000))
-    const { uploads } = api.options
+    const uploads = api.options.intake.pools.transfers
     assert.equal(uploads.usedBytes, 0)
     for (const { socket } of slow) socket.write('a'.repeat(MIB))
     await api.until(() => uploads.usedBytes > 2 * MIB)
@@ -168,30 +169,39 @@ describe('bad requests to the HTTP API', () => {
     assertProblem(await api.send('GET /keys/abandoned'), 404, 'NOT_FOUND')
   })
 
-  it('get 429 before or within a large body while the memory for uploads is used up', async () => {
-    const { uploads } = api.options
+  it('get 429 before or within a large body while the memory for it is used up', async () => {
+    const { requests, transfers } = api.options.intake.pools
     const large = head('PUT /keys/refused', 'Content-Length: 100000', 'Expect: 100-continue')
     const raw = await api.connect()
     raw.socket.write(large)
     await api.until(() => raw.received.includes('100 Continue'))
-    assert.ok(uploads.take(32 * MIB))
+    const taken = requests.bytesMax - 50_000
+    requests.force(taken)
     assert.equal(await statusOfRaw(large), 429)
     await api.ok('PUT /keys/small', 'a')
-    raw.socket.write('a'.repeat(100_000) + head('GET /keys/refused'))
+    requests.release(taken)
+    raw.socket.write('a'.repeat(50_000))
+    await api.until(() => transfers.usedBytes >= 50_000)
+    // Smaller uploads fill the memory while this one stalls.
+    const others = Array.from({ length: Math.floor(transfers.limit / 20_000) }, () => ({
+      evict: () => assert.fail('the wrong upload was refused'),
+    }))
+    for (const bytes of [20_000, 0]) for (const other of others) transfers.hold(other, bytes)
+    raw.socket.write('a'.repeat(50_000) + head('GET /keys/refused'))
     await api.until(() => statusesOf(raw.received).length === 3)
     assert.deepEqual(statusesOf(raw.received), [100, 429, 404])
-    uploads.release(32 * MIB)
   })
 
   it('get 429 while the memory for requests or the connections are used up', async () => {
-    const budget = new ByteBudget(4096)
-    const tight = await rigs.another({ budget })
+    const budget = new Pool(4096)
+    const tight = await rigs.another({
+      intake: testIntake({ pools: testPools({ requests: budget }) }),
+    })
     budget.take(4000)
     assertProblem(await tight.send('GET /keys/a'), 429, 'OVERLOADED')
     budget.release(4000)
-    const full = await rigs.another({
-      connectionLimits: [{ watchSockets: () => undefined, admitClient: () => false }],
-    })
+    const slots = { clientConnections: 0, peerConnections: 0, pendingConnections: 8 }
+    const full = await rigs.another({ connections: testConnections({ slots }) })
     const answer = await full.send('GET /keys/a')
     assertProblem(answer, 429, 'OVERLOADED')
     assert.equal(answer.headers.connection, 'close')
@@ -215,7 +225,7 @@ describe('bad requests to the HTTP API', () => {
     const { meters } = impatient.options
     const raw = await impatient.connect()
     raw.socket.pause().write(head('GET /keys/big').repeat(40))
-    await impatient.until(() => impatient.options.unsentResponses.heldBytes > 0)
+    await impatient.until(() => impatient.options.intake.pools.transfers.usedBytes > 0)
     await impatient.until(() => meters.httpConnections === 0)
     raw.socket.destroy()
   })

@@ -26,6 +26,9 @@ import type { RoutedRequest } from '../../../src/server/routing/routed-request.t
 import type { Read, ReadReply } from '../../../src/shard/messages/request.ts'
 import { runs } from '../../properties.ts'
 import { fakeRouter } from './fake-router.ts'
+import { testPools } from '../intake/support.ts'
+import { PageReads } from '../../../src/server/gateway/read/page-reads.ts'
+import { FakeTime } from '../../client/fake-time.ts'
 
 type ScanRead = Extract<Read, { kind: 'scan' }>
 type Place = { readonly token: number; readonly key: Key }
@@ -75,8 +78,12 @@ class ScannedRing {
       cluster: this.cluster,
       options: {
         monotonic: { monotonicMs: () => this.nowMs },
+        pools: testPools(),
       },
-      router: fakeRouter((request: RoutedRequest) => this.send(request)),
+      router: {
+        ...fakeRouter((request: RoutedRequest) => this.send(request)),
+        options: { scheduler: new FakeTime() },
+      },
       deadlineOf: () => this.nowMs + 1_000,
       // The keyspace may be dropped while the scan is in progress.
       tokenOf: () => assert.fail('the cluster does not know the rule any more'),
@@ -91,7 +98,7 @@ class ScannedRing {
       ...(cursor === undefined ? {} : { cursor }),
     })
     const from = { respond: (_id: number, response: Response) => respond(response) } as Requester
-    new ScanCoordinator(context, from, wire.Request.decode(new Uint8Array()), page).start()
+    new ScanCoordinator(new PageReads(context, from, new wire.Request(), page)).start()
   }
 
   /** Responds to the request as the shard that currently owns its token. */

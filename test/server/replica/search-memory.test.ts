@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import type { Key } from '../../../src/base/ids.ts'
 import { SearchMemory } from '../../../src/server/replica/search-memory.ts'
 import { ListedKeys } from '../../../src/shard/reads/listed-keys.ts'
+import { Pool } from '../../../src/server/intake/pool.ts'
 
 function listedKeys(): ListedKeys {
   const listed = new ListedKeys()
@@ -11,7 +12,7 @@ function listedKeys(): ListedKeys {
 
 describe('the memory of catch-up searches', () => {
   it('returns the listed keys of a search, but not after it has restarted', () => {
-    const memory = new SearchMemory()
+    const memory = new SearchMemory(new Pool(2 ** 24))
     const watcher = { searchGeneration: 0 }
     const listed = listedKeys()
     memory.keep(watcher, listed)
@@ -22,7 +23,7 @@ describe('the memory of catch-up searches', () => {
   })
 
   it('makes searches scan while it is full', () => {
-    const memory = new SearchMemory()
+    const memory = new SearchMemory(new Pool(2 ** 24))
     const watchers = Array.from({ length: 20 }, () => ({ searchGeneration: 0 }))
     for (const watcher of watchers) memory.keep(watcher, listedKeys())
     assert.equal(watchers.filter((watcher) => memory.take(watcher).isAbandoned).length, 4)

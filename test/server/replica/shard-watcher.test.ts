@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, TOKEN_END } from '../../../src/base/ids.ts'
 import { ShardWatcher } from '../../../src/server/replica/shard-watcher.ts'
-import { ByteBudget } from '../../../src/base/byte-budget.ts'
+import { Pool } from '../../../src/server/intake/pool.ts'
 import type { HeadPlace } from '../../../src/shard/state/head-entry.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { KEYSPACE, text } from '../../shard/replica.ts'
@@ -13,10 +13,10 @@ const WATCHER_BYTES = 2_000
 const FROM = timestamp(100)
 
 describe('a watcher of a shard', () => {
-  let budget: ByteBudget
+  let budget: Pool
 
   beforeEach(() => {
-    budget = new ByteBudget(3_500)
+    budget = new Pool(3_500)
   })
 
   function watcher(live: boolean): ShardWatcher {

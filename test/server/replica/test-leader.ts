@@ -58,6 +58,7 @@ import {
   TestShard,
   write,
 } from '../../shard/replica.ts'
+import { testPools } from '../intake/support.ts'
 
 type Settings = NodeConditions['settings']
 
@@ -167,6 +168,7 @@ export class TestReplicaContext implements ReplicaContext {
       mayLead: () => false,
       ...conditions,
     }
+    const pools = testPools()
     this.environment = {
       self: nodeId(1),
       engine: this.engine,
@@ -180,7 +182,8 @@ export class TestReplicaContext implements ReplicaContext {
       logTruncator: { durablyApplied: () => undefined },
       transferLog: { admits: () => true },
       snapshots: { hasCatchUp: () => false, progressOf: () => undefined, refusalOf: () => '' },
-      watched: new WatchedShards(),
+      watched: new WatchedShards(pools),
+      pools,
       exportSearches: new ExportSearches(),
       commitBacklog: new CommitBacklog(),
       hotKeys: new HotKeys(),

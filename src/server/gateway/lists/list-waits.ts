@@ -2,7 +2,7 @@
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
-import { REQUEST_BYTES } from '../../../net/session/open-requests.ts'
+import { REQUEST_BYTES } from '../../intake/pools.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -19,23 +19,18 @@ import { shuttingDownError } from '../watch/watches.ts'
 
 /** Maximum duration of one wait, in milliseconds. It bounds the state kept for a silent client. */
 const WAIT_MS_MAX = 30_000
-/** The share of the node's memory for requests that waits may take, besides that of watches. */
-const REQUESTS_SHARE = 0.2
 const RETRY_AFTER_MS = 1_000
 
 export class ListWaits {
   private readonly context: GatewayContext
   private readonly pool: PollerPool
-  private readonly bytesMax: number
   private readonly queues = new Map<string, ListWaitQueue>()
   private readonly senders = new Map<ListWaiter, Requester>()
-  private bytes = 0
   private isDraining = false
 
   constructor(context: GatewayContext) {
     this.context = context
     this.pool = new PollerPool(context, 'lists/')
-    this.bytesMax = context.options.requestBytesMax * REQUESTS_SHARE
     context.cluster.onChange(({ keyspaces, droppedKeyspaces }) => {
       if (keyspaces.length + droppedKeyspaces.length > 0) this.checkNames()
     })
@@ -51,8 +46,8 @@ export class ListWaits {
     const keyspaceName = body.keyspace || DEFAULT_KEYSPACE_NAME
     const list = { keyspace, keyspaceName, key, token: context.tokenOf(keyspace, key) }
     const bytes = REQUEST_BYTES + key.length
-    if (this.bytes + bytes > this.bytesMax) throw this.overloaded()
-    this.bytes += bytes
+    const { listWaits } = context.options.pools
+    if (!listWaits.take(bytes)) throw this.overloaded()
     const name = qualifiedKey(keyspace, key)
     const queue = this.queues.get(name) ?? new ListWaitQueue(this.pool, list)
     this.queues.set(name, queue)
@@ -63,7 +58,7 @@ export class ListWaits {
       finish: (result) => {
         if (!this.senders.delete(waiter)) return
         timer.cancel()
-        this.bytes -= bytes
+        listWaits.release(bytes)
         queue.waiters.delete(waiter)
         if (queue.waiters.size === 0) {
           this.queues.delete(name)

@@ -9,14 +9,16 @@
  * ring order, and the merge keeps the first keys.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import type { Key, NodeId, ShardId, Timestamp, Token } from '../../../base/ids.ts'
+import type { Key, NodeId, ShardId, Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
-import { SCAN_ROWS_MAX, type ScanPage, type ScanPosition } from '../../../net/wire/read-codec.ts'
+import { SCAN_ROWS_MAX, type ScanPosition } from '../../../net/wire/read-codec.ts'
 import type { KeyRange } from '../../../net/wire/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import { joinRanges, subtractRanges, tokenCount } from '../../../shard/token-ranges.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { OrderedMerge } from './ordered-merge.ts'
+import type { PageReads } from './page-reads.ts'
 
 /** Maximum requests in flight. Each reply may have a value of the maximum size. */
 const REQUESTS_MAX = 64
@@ -27,13 +29,12 @@ const WALK_BYTES = 1 << 20
 const GROUPED_ATTEMPTS = 2
 
 export interface RoundPlan {
-  readonly page: ScanPage
-  readonly at: Timestamp
   readonly keys: KeyRange
   readonly tokens: readonly TokenRange[]
   /** Multiplies the number of rows that each node is asked for. */
   readonly growth: number
-  readonly deadlineMs: number
+  /** What the page holds from earlier rounds. */
+  readonly earlierRows: readonly ReadRow[]
   readonly merge: OrderedMerge
 }
 
@@ -44,17 +45,19 @@ interface Group {
 
 export class OrderedRound {
   private readonly context: GatewayContext
+  private readonly reads: PageReads
   private readonly plan: RoundPlan
-  private readonly done: (error?: RingKvError) => void
+  private readonly done: () => void
   /** Requests that are not sent yet. */
   private readonly queue: (() => void)[] = []
   private inFlight = 0
   private isWalking = false
   private isSending = false
-  private isFinished = false
 
-  constructor(context: GatewayContext, plan: RoundPlan, done: OrderedRound['done']) {
-    this.context = context
+  /** @param done is not called if the page fails */
+  constructor(reads: PageReads, plan: RoundPlan, done: () => void) {
+    this.reads = reads
+    this.context = reads.context
     this.plan = plan
     this.done = done
   }
@@ -95,24 +98,21 @@ export class OrderedRound {
   private nodeFor(shard: ShardId): NodeId | undefined {
     const { router } = this.context
     const { self, local } = router.options
-    const isClosed = this.plan.page.anyReplica && this.plan.at <= local.closedUpTo(shard)
+    const isClosed = this.reads.page.anyReplica && this.reads.page.at <= local.closedUpTo(shard)
     return isClosed ? self : router.leaderOf(shard)?.node
   }
 
   private readIndex(group: Group, attempt: number): void {
-    const { page, at, keys, tokens, growth, deadlineMs, merge } = this.plan
-    const { keyspace, keysOnly, reverse, anyReplica } = page
+    const { keys, tokens, growth, merge } = this.plan
+    const { keyspace, at, keysOnly, reverse, anyReplica } = this.reads.page
     const ranges = joinRanges(group.ranges)
     // Hashing spreads the rows binomially, so three standard deviations nearly always suffice.
     const share = (merge.limit * tokenCount(ranges)) / tokenCount(tokens)
     const limit = Math.min(Math.ceil((share + 3 * Math.sqrt(share) + 1) * growth), merge.limit)
     const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
-    const read = {
-      kind: 'ordered' as const,
-      ...{ keyspace, at, ...keys, limit, maxBytes, keysOnly, reverse, anyReplica },
-      ...{ ranges, shards: group.shards },
-    }
-    this.context.router.read(ranges[0]!.start, read, deadlineMs, (reply) => {
+    const scan = { keyspace, at, ...keys, limit, maxBytes, keysOnly, reverse, anyReplica }
+    const read = { kind: 'ordered' as const, ...scan, ranges, shards: group.shards }
+    this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.fail(reply)
       else if (reply.isIndexed) {
         merge.add(reply.covered, reply.rows, reply.completeTo)
@@ -130,16 +130,13 @@ export class OrderedRound {
   }
 
   private walk(range: TokenRange, after: ScanPosition): void {
-    const { page, at, keys, deadlineMs, merge } = this.plan
-    const { keyspace, rule, keysOnly, anyReplica } = page
+    const { keys, merge } = this.plan
+    const { keyspace, at, rule, keysOnly, reverse, anyReplica } = this.reads.page
     const { completeTo } = merge
-    const unmerged = completeTo === undefined ? keys : upTo(keys, completeTo, page.reverse)
-    const read = {
-      kind: 'scan' as const,
-      ...{ keyspace, at, ...unmerged, keysOnly, anyReplica, token: undefined, after },
-      ...{ until: range.end, limit: SCAN_ROWS_MAX, maxBytes: WALK_BYTES },
-    }
-    this.context.router.read(after.token, read, deadlineMs, (reply) => {
+    const unmerged = completeTo === undefined ? keys : upTo(keys, completeTo, reverse)
+    const scan = { keyspace, at, ...unmerged, keysOnly, anyReplica, token: undefined, after }
+    const bounds = { until: range.end, limit: SCAN_ROWS_MAX, maxBytes: WALK_BYTES }
+    this.reads.read(after.token, { kind: 'scan', ...scan, ...bounds }, (reply) => {
       if (reply instanceof RingKvError) this.fail(reply)
       else {
         // As in a ring-order scan, the reply covers at least the shard's range in the current map.
@@ -156,6 +153,7 @@ export class OrderedRound {
 
   private replied(): void {
     this.inFlight--
+    this.reads.hold(this.plan.earlierRows.concat(this.plan.merge.rows))
     this.send()
   }
 
@@ -163,22 +161,18 @@ export class OrderedRound {
   private send(): void {
     if (this.isSending) return
     this.isSending = true
-    while (this.queue.length > 0 && !this.isFinished) {
+    while (this.queue.length > 0 && !this.reads.isFinished) {
       if (this.inFlight >= (this.isWalking ? WALKS_MAX : REQUESTS_MAX)) break
       this.inFlight++
       this.queue.pop()!()
     }
     this.isSending = false
-    if (this.inFlight > 0 || this.isFinished) return
-    this.isFinished = true
-    this.done()
+    if (this.inFlight === 0 && !this.reads.isFinished) this.done()
   }
 
   private fail(error: RingKvError): void {
-    if (this.isFinished) return
-    this.isFinished = true
     const isSlow = this.isWalking && (error.code === 'DEADLINE' || error.code === 'NO_QUORUM')
-    this.done(isSlow ? new RingKvError(error.code, `${error.message}; ${NO_INDEX}`) : error)
+    this.reads.fail(isSlow ? new RingKvError(error.code, `${error.message}; ${NO_INDEX}`) : error)
   }
 }
 

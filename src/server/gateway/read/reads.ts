@@ -20,6 +20,7 @@ import { absentContext } from '../../../versions/context.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { scanInKeyOrder } from './ordered-scan.ts'
+import { PageReads } from './page-reads.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 
@@ -85,9 +86,9 @@ export class GatewayReads {
     if (isKeyOrder) requireFeature(context.cluster.view, 'keyIndex', 'a scan in key order')
     if (page.reverse) requireFeature(context.cluster.view, 'reverseScans', 'a reverse scan')
     context.checkReadTime(page.at)
-    const timed = this.withReadTimestamp(page, body)
-    if (isKeyOrder && page.token === undefined) scanInKeyOrder(context, from, request, timed)
-    else new ScanCoordinator(context, from, request, timed).start()
+    const reads = new PageReads(context, from, request, this.withReadTimestamp(page, body))
+    if (isKeyOrder && page.token === undefined) scanInKeyOrder(reads)
+    else new ScanCoordinator(reads).start()
   }
 
   /**

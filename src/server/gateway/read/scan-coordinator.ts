@@ -23,7 +23,7 @@ import { timestamp, type Key, type Timestamp, type Token } from '../../../base/i
 import { tokenOf } from '../../../base/token.ts'
 import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
-import { wire } from '../../../net/wire/protobuf.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   encodeCursor,
   encodeRow,
@@ -31,12 +31,12 @@ import {
   type ScanPage,
   type ScanPosition,
 } from '../../../net/wire/read-codec.ts'
-import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
-import { PAGE_BYTES, positionToShow, scanError } from './scan-cursors.ts'
+import type { PageReads } from './page-reads.ts'
+import { PAGE_BYTES, positionToShow } from './scan-cursors.ts'
 
 /**
  * Initial and maximum number of shards read in parallel. In the worst case each returns a full
@@ -70,12 +70,8 @@ interface SubScan {
 
 export class ScanCoordinator {
   private readonly context: GatewayContext
-  private readonly from: Requester
-  private readonly request: wire.Request
+  private readonly reads: PageReads
   private readonly page: ScanPage
-  private readonly deadlineMs: number
-  /** Monotonic time after which the page ends at the next shard boundary, in milliseconds. */
-  private readonly lateMs: number
   private readonly until: number
   private readonly rows: ReadRow[] = []
   private bytes = 0
@@ -88,15 +84,12 @@ export class ScanCoordinator {
   /** Another partition has the same token, and its rows use up a shard's row limit. */
   private sharesToken = false
   private isMerging = false
-  private finished = false
 
-  constructor(context: GatewayContext, from: Requester, request: wire.Request, page: ScanPage) {
+  constructor(reads: PageReads) {
+    const { context, page } = reads
+    this.reads = reads
     this.context = context
-    this.from = from
-    this.request = request
     this.page = page
-    this.deadlineMs = context.deadlineOf(request)
-    this.lateMs = (context.options.monotonic.monotonicMs() + this.deadlineMs) / 2
     this.until = page.until ?? RING_END
     // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
     const { after } = page
@@ -111,7 +104,7 @@ export class ScanCoordinator {
 
   start(): void {
     const { after, token } = this.page
-    if (token === undefined) this.readAhead(after)
+    if (token === undefined) this.reads.whenRoomFor(this.window, () => this.readAhead(after))
     else this.readPartition(token, after)
   }
 
@@ -128,7 +121,11 @@ export class ScanCoordinator {
    */
   private readAhead(after?: ScanPosition): void {
     let position = after
-    while (this.subScans.length < this.window && this.nextToken < this.until && !this.finished) {
+    while (
+      this.subScans.length < this.window &&
+      this.nextToken < this.until &&
+      !this.reads.isFinished
+    ) {
       const token = this.nextToken
       this.nextToken = this.endOfShard(token)
       const subScan: SubScan = { token, after: position, end: this.nextToken, result: undefined }
@@ -156,15 +153,16 @@ export class ScanCoordinator {
       reverse,
       anyReplica,
     }
-    this.context.router.read(subScan.token, read, this.deadlineMs, (result) => {
+    this.reads.read(subScan.token, read, (result) => {
       subScan.result = result
       this.mergeInOrder()
+      if (token === undefined) this.reads.hold(this.rows.concat(...this.subScans.map(rowsOf)))
     })
   }
 
   /** Merges completed sub-scans in ring order, up to the first one that is still in flight. */
   private mergeInOrder(): void {
-    if (this.finished || this.isMerging) return
+    if (this.reads.isFinished || this.isMerging) return
     this.isMerging = true
     for (
       let subScan = this.subScans[0];
@@ -172,9 +170,9 @@ export class ScanCoordinator {
       subScan = this.subScans[0]
     ) {
       this.subScans.shift()
-      if (subScan.result instanceof RingKvError) this.fail(subScan.result)
+      if (subScan.result instanceof RingKvError) this.reads.fail(subScan.result)
       else this.mergePage(subScan, subScan.result)
-      if (this.isFinished()) return
+      if (this.reads.isFinished as boolean) return
       if (this.window < WINDOW_MAX) this.window++
     }
     this.isMerging = false
@@ -215,7 +213,7 @@ export class ScanCoordinator {
     const remainder =
       coveredEnd < this.until ? (this.subScans[0]?.token ?? this.nextToken) : this.until
     if (remainder >= this.until) this.respond(undefined)
-    else if (this.isFull || this.isLate) this.respond({ token: remainder, key: '' as Key })
+    else if (this.isFull || this.reads.isLate) this.respond({ token: remainder, key: '' as Key })
   }
 
   /**
@@ -232,18 +230,6 @@ export class ScanCoordinator {
     const doneTo = Math.max(subScan.token, lastRow === undefined ? 0 : this.tokenOf(lastRow))
     const shown = positionToShow(this.page, next, doneTo, this.context.cluster.limits.keyBytes)
     return shown !== undefined && shown.token < this.until ? shown : undefined
-  }
-
-  private get isLate(): boolean {
-    return this.context.options.monotonic.monotonicMs() >= this.lateMs
-  }
-
-  /**
-   * A method rather than a field access, because the compiler's narrowing ignores that other calls
-   * change the field.
-   */
-  private isFinished(): boolean {
-    return this.finished
   }
 
   private get isFull(): boolean {
@@ -279,26 +265,18 @@ export class ScanCoordinator {
     return token ?? tokenOf(keyspace, key, rule)
   }
 
-  private fail(error: RingKvError): void {
-    this.finished = true
-    this.context.respondError(this.from, this.request.id, scanError(this.page, error))
-  }
-
   /** Sends the page. The next page, if any, continues after `position`. */
   private respond(position: ScanPosition | undefined): void {
-    this.finished = true
     const { keyspace, token, rule, reverse, cursorScope } = this.page
-    this.from.respond(this.request.id, {
-      scan: {
-        rows: this.rows.map(encodeRow),
-        cursor: position === undefined ? null : this.cursorAt(position),
-        parts: position === undefined ? [] : this.segmentsFrom(position),
-        readAt: timestamp(this.at),
-        keyspaceId: keyspace,
-        partition: token === undefined ? null : encodePartition(rule),
-        reverse,
-        keyOrder: cursorScope !== undefined,
-      },
+    this.reads.respond({
+      rows: this.rows.map(encodeRow),
+      cursor: position === undefined ? null : this.cursorAt(position),
+      parts: position === undefined ? [] : this.segmentsFrom(position),
+      readAt: timestamp(this.at),
+      keyspaceId: keyspace,
+      partition: token === undefined ? null : encodePartition(rule),
+      reverse,
+      keyOrder: cursorScope !== undefined,
     })
   }
 
@@ -337,4 +315,8 @@ export class ScanCoordinator {
     add(begin, RING_END)
     return segments
   }
+}
+
+function rowsOf({ result }: SubScan): readonly ReadRow[] {
+  return result === undefined || result instanceof RingKvError ? [] : result.rows
 }

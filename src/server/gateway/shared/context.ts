@@ -29,6 +29,7 @@ import type { CommitBacklog } from '../../calls/commit-backlog.ts'
 import type { ClusterState } from '../../cluster/cluster-state.ts'
 import type { AccessControl } from '../../access/access-control.ts'
 import { boundId } from '../../access/bound-ids.ts'
+import type { Pools } from '../../intake/pools.ts'
 import type { ShardRouter } from '../../routing/shard-router.ts'
 import type { KeyRef } from './shard-fragments.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
@@ -65,11 +66,7 @@ export interface GatewayOptions {
    */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
-  /**
-   * Memory limit for in-flight client requests on this node, in bytes. Each watch keeps one request
-   * open.
-   */
-  readonly requestBytesMax: number
+  readonly pools: Pools
   readonly clusterId: string
   /**
    * The client id in operation ids that this gateway mints: 32 hexadecimal digits, random for each

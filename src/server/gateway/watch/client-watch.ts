@@ -16,8 +16,8 @@ import type { TokenMark } from '../../../net/wire/watch-token-mark.ts'
 import { encodeRow } from '../../../net/wire/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import { ACKNOWLEDGE_MS, type SendWindow } from '../../calls/send-window.ts'
-import { LONG_POLL_MS } from '../../calls/watch-protocol.ts'
+import type { WaitingPool } from '../../intake/pool.ts'
+import { ACKNOWLEDGE_MS, LONG_POLL_MS } from '../../calls/watch-protocol.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { NOTHING_WRITTEN } from './shard-poller-set.ts'
 import { waitingSource, type SourceListener, type WatchSource } from './watch-source.ts'
@@ -37,7 +37,7 @@ const NO_TOKEN = new Uint8Array(0)
 /** State shared by all watches of a gateway. */
 export interface WatchHost {
   readonly context: GatewayContext
-  readonly window: SendWindow
+  readonly window: WaitingPool
   /** Minimum interval between responses without events, in milliseconds. */
   readonly progressMs: number
   /** Returns the cluster fingerprint and a new nonce, for a resume token. */
@@ -213,7 +213,7 @@ export class ClientWatch implements SourceListener {
     const rows = source.take(RESPONSE_BYTES)
     const bytes = before - source.pendingBytes
     if (rows.length > 0) this.mark = host.newMark()
-    if (bytes > SMALL_BYTES) host.window.reserve(this, bytes, this.nowMs() + ACKNOWLEDGE_MS)
+    if (bytes > SMALL_BYTES) host.window.hold(this, bytes, this.nowMs() + ACKNOWLEDGE_MS)
     this.respond(parked, rows)
   }
 

@@ -22,8 +22,6 @@ import { maxSkewMicros } from '../../../base/clock-skew.ts'
 const WATCH_BYTES = 2 ** 18
 const POLL_BYTES_MIN = 2 ** 12
 const POLL_BYTES_MAX = 2 ** 16
-/** Bytes of events that all pollers of a gateway may buffer. */
-const BUFFERED_BYTES_MAX = 2 ** 25
 /** The resolved timestamp of a shard that has never been written to. */
 export const NOTHING_WRITTEN = 1
 
@@ -36,7 +34,6 @@ export class PollerPool {
   /** Pollers with buffered events and their sizes in bytes, oldest first. */
   private readonly buffering = new Map<ShardPoller, number>()
   private readonly namePrefix: string
-  private bufferedBytes = 0
   private lastWatcherNumber = 0
 
   /** @param namePrefix distinguishes the watchers of several pools of one gateway */
@@ -56,16 +53,17 @@ export class PollerPool {
   charge(poller: ShardPoller): void {
     if (poller.bytes === 0 || this.buffering.has(poller)) return
     this.buffering.set(poller, poller.bytes)
-    this.bufferedBytes += poller.bytes
+    const { events } = this.context.options.pools
+    events.force(poller.bytes)
     for (const oldest of this.buffering.keys()) {
-      if (this.bufferedBytes <= BUFFERED_BYTES_MAX || oldest === poller) return
+      if (events.fits(0) || oldest === poller) return
       this.release(oldest)
       oldest.drop()
     }
   }
 
   release(poller: ShardPoller): void {
-    this.bufferedBytes -= this.buffering.get(poller) ?? 0
+    this.context.options.pools.events.release(this.buffering.get(poller) ?? 0)
     this.buffering.delete(poller)
   }
 }

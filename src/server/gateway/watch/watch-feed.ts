@@ -15,6 +15,7 @@ import type { ResolvedRange, Watch } from '../../../net/wire/watch-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { insideRange } from '../../../txn/locks.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
+import type { Pool } from '../../intake/pool.ts'
 import { ShardPollerSet, type PollerPool } from './shard-poller-set.ts'
 import {
   isAtOrAfter,
@@ -68,11 +69,13 @@ export class WatchFeed implements SourceListener {
   private readonly intervals = new Map<number, number>()
   /** What the pollers request. Its progress interval is the shortest of any subscriber. */
   private readonly watch: Omit<Watch, 'progressMs'> & { progressMs?: number | undefined }
+  private readonly memory: Pool
   private logBytes = 0
 
   constructor(pool: PollerPool, options: FeedOptions) {
     const { keyspace, from } = options
     this.options = options
+    this.memory = pool.context.options.pools.feeds
     this.position = from
     this.evictedUpTo = from.map((range) => ({ ...range }))
     this.watch = { keyspace, ...ALL_KEYS, from }
@@ -124,7 +127,7 @@ export class WatchFeed implements SourceListener {
       const sequence = this.next++
       const entry = { row, token: tokenOf(keyspace, row.key, partition), bytes: rowBytes(row) }
       this.log.set(sequence, entry)
-      this.logBytes += ENTRY_BYTES + entry.bytes
+      this.count(ENTRY_BYTES + entry.bytes)
       this.subscribers.visitCandidates(row.key, (cursor) => {
         if (cursor.offer(sequence, entry)) notified.add(cursor)
       })
@@ -139,6 +142,12 @@ export class WatchFeed implements SourceListener {
 
   close(): void {
     this.pollers.close()
+    this.count(-this.logBytes)
+  }
+
+  private count(bytes: number): void {
+    this.logBytes += bytes
+    this.memory.force(bytes)
   }
 
   private countInterval({ progressMs }: FeedCursor, change: 1 | -1): void {
@@ -163,7 +172,7 @@ export class WatchFeed implements SourceListener {
     while (this.logBytes > bytesMax) {
       const { row, token, bytes } = this.entryAt(this.first)
       this.log.delete(this.first++)
-      this.logBytes -= ENTRY_BYTES + bytes
+      this.count(-ENTRY_BYTES - bytes)
       const evictedUpTo = rangeAt(this.evictedUpTo, token)
       if (row.timestamp > evictedUpTo.resolved) evictedUpTo.resolved = row.timestamp
     }

@@ -302,7 +302,8 @@ export class WatchSources {
     if (partition === undefined || this.feeds * from.length >= this.limits.feedPollers) return
     const feed = new WatchFeed(this.pool, {
       ...{ keyspace, partition, from },
-      logBytesMax: () => this.limits.logBytes / this.feeds,
+      logBytesMax: () =>
+        Math.min(this.limits.logBytes, this.pool.context.options.pools.feeds.limit) / this.feeds,
       // Deferred, because a local leader may reject the feed while it is starting.
       failed: () => router.options.scheduler.endOfTurn(() => this.feedFailed(group, feed)),
     })

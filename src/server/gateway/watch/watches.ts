@@ -4,18 +4,17 @@
  * buffered events. A request with any other token restarts the watch from that token.
  */
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
-import { ByteBudget } from '../../../base/byte-budget.ts'
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { REQUEST_BYTES } from '../../../net/session/open-requests.ts'
+import { REQUEST_BYTES } from '../../intake/pools.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../../net/wire/request-context.ts'
 import { CANCEL_TOKEN } from '../../../net/wire/watch-cancel.ts'
 import { decodeWatch, TOKEN_RANGES_MAX, type Watch } from '../../../net/wire/watch-codec.ts'
 import { fingerprintOf, MARK_RANGES, type TokenMark } from '../../../net/wire/watch-token-mark.ts'
-import { SendWindow } from '../../calls/send-window.ts'
+import type { Pool, WaitingPool } from '../../intake/pool.ts'
 import { progressIntervalMs } from '../../calls/watch-protocol.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { PollerPool } from './shard-poller-set.ts'
@@ -37,13 +36,6 @@ const IDLE_TIMEOUT_MS = 30_000
  * that was resumed here for less than this many milliseconds is therefore not reported as stalled.
  */
 const FAILOVER_MS = 15_000
-/**
- * Each watch keeps a request open. Watches may take this share of the node's memory for requests,
- * so that reads and writes are still admitted.
- */
-const REQUESTS_SHARE = 0.6
-/** Bytes of responses with events that clients have not acknowledged. */
-const WINDOW_BYTES = 2 ** 24
 /** Bytes of one range in a resume token. */
 const TOKEN_RANGE_BYTES = 13
 const RETRY_AFTER_MS = 1_000
@@ -63,11 +55,11 @@ interface WatchEntry {
 
 export class GatewayWatches implements WatchHost {
   readonly context: GatewayContext
-  readonly window = new SendWindow(WINDOW_BYTES)
+  readonly window: WaitingPool
   readonly stalled = new StalledWatches()
   /** The last monotonic time at which this node was cut off, which makes clients leave it. */
   cutOffMs = -Infinity
-  private readonly budget: ByteBudget
+  private readonly budget: Pool
   private readonly sources: WatchSources
   private readonly clientWatches = new Map<Requester, Map<number, WatchEntry>>()
   private readonly clusterFingerprint: number
@@ -79,11 +71,12 @@ export class GatewayWatches implements WatchHost {
 
   constructor(
     context: GatewayContext,
-    bytesMax = context.options.requestBytesMax * REQUESTS_SHARE,
+    budget = context.options.pools.watches,
     limits: SourceLimits = SOURCE_LIMITS,
   ) {
     this.context = context
-    this.budget = new ByteBudget(bytesMax)
+    this.budget = budget
+    this.window = context.options.pools.deliveries
     this.sources = new WatchSources(new PollerPool(context), limits)
     this.clusterFingerprint = fingerprintOf(context.options.clusterId)
     this.nonce = fingerprintOf(context.options.clientId)

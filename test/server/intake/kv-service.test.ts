@@ -8,15 +8,16 @@ import {
   type Server,
   type ServiceError,
 } from '@grpc/grpc-js'
-import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { systemClock } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { encodeError, ERROR_TRAILER } from '../../../src/net/wire/error-codec.ts'
-import { kvService } from '../../../src/net/session/kv-service.ts'
+import { kvService } from '../../../src/server/intake/kv-service.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Requester, SessionHandler } from '../../../src/net/session/request-handler.ts'
 import { addHealthAndReflection } from '../../../src/net/grpc/server-extras.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
-import { listen, newServer, RecordingLog, until } from '../support.ts'
+import { listen, newServer, RecordingLog, until } from '../../net/support.ts'
+import { serviceOptions, testIntake } from './support.ts'
 
 type Responder = (from: Requester, request: wire.Request) => void
 
@@ -38,15 +39,13 @@ describe('unary calls', () => {
     aheadMs = 0
     server = newServer()
     const options = {
-      scheduler: systemScheduler,
       clock: {
         ...systemClock,
         wallMicros: () => systemClock.wallMicros() + aheadMs * 1000,
       },
-      clockReading: () => 1,
       log: recorded.log,
     }
-    server.addService(KV_SERVICE, kvService(handler, options))
+    server.addService(KV_SERVICE, kvService(handler, serviceOptions(testIntake(options))))
     client = new Client(await listen(server), credentials.createInsecure())
   })
 

@@ -1,16 +1,17 @@
 /** Exceptions in later callbacks of a request, on unary calls, streams and sessions. */
 import assert from 'node:assert/strict'
 import type { Server } from '@grpc/grpc-js'
-import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { systemScheduler } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { currentScope, scopedScheduler } from '../../../src/base/request-scope.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
-import { kvService } from '../../../src/net/session/kv-service.ts'
-import { OpenRequests } from '../../../src/net/session/open-requests.ts'
+import { kvService } from '../../../src/server/intake/kv-service.ts'
+import type { Intake } from '../../../src/server/intake/intake.ts'
 import type { Requester } from '../../../src/net/session/request-handler.ts'
 import { encodeError } from '../../../src/net/wire/error-codec.ts'
 import { errorOf, RawClient } from '../../e2e/harness/raw-client.ts'
-import { listen, newServer, RecordingLog } from '../support.ts'
+import { listen, newServer, RecordingLog } from '../../net/support.ts'
+import { serviceOptions, testIntake } from './support.ts'
 
 const timers = scopedScheduler(systemScheduler)
 const fail = (): never => {
@@ -21,13 +22,13 @@ describe('a request that fails in a later callback', () => {
   let server: Server
   let client: RawClient
   let log: RecordingLog
-  let load: OpenRequests
+  let intake: Intake
   /** Runs in a timer of the request. */
   let later: (from: Requester, id: number) => void
 
   beforeEach(async () => {
     log = new RecordingLog()
-    load = new OpenRequests()
+    intake = testIntake({ log: log.log })
     server = newServer()
     const service = kvService(
       {
@@ -38,7 +39,7 @@ describe('a request that fails in a later callback', () => {
           timers.after(0, () => later(from, id))
         },
       },
-      { scheduler: systemScheduler, clock: systemClock, clockReading: () => 1, log: log.log, load },
+      serviceOptions(intake),
     )
     server.addService(KV_SERVICE, service)
     client = new RawClient(await listen(server))
@@ -56,7 +57,7 @@ describe('a request that fails in a later callback', () => {
     const session = client.session().hello()
     assert.equal(errorOf(await session.request({ get: {} })), 'INTERNAL')
     assert.equal(errorOf(await session.request({ put: {} })), 'OUTCOME_UNKNOWN')
-    assert.equal(load.count, 0)
+    assert.equal(intake.tickets, 0)
   }
 
   it('gets INTERNAL, or an unknown outcome if it may have been logged', async () => {

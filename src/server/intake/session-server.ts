@@ -3,10 +3,9 @@
  * responses per frame, matched by id in any order. Responses are encoded as they complete and sent
  * together at the end of the event loop turn.
  *
- * Admission control bounds all memory. A session's open requests are limited in number and bytes,
- * and those of all sessions of a node in total bytes; further requests are rejected with
- * `OVERLOADED`. Requests of a disconnected client count until they finish. As backpressure, a
- * client that does not read its responses has its requests left unread.
+ * A session's open requests are limited in number and bytes. Those of a disconnected client keep
+ * their tickets until they finish. As backpressure, a client that does not read its responses has
+ * its requests left unread.
  *
  * A bad request does not affect others. If it cannot be decoded, is too large or reuses the id of
  * an open request, it gets an error response, under its own id if that is usable and otherwise
@@ -14,72 +13,47 @@
  */
 import { messageOf } from '../../base/message-of.ts'
 import { HighChurnMap } from '../../base/high-churn-map.ts'
-import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js'
+import { Metadata, status, type ServerDuplexStream, type StatusObject } from '@grpc/grpc-js'
 import { responseMarginMs } from '../../base/response-margin.ts'
-import type { ByteBudget } from '../../base/byte-budget.ts'
-import type { Scheduler, Timer } from '../../base/clock.ts'
+import type { Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import type { EvictingBudget } from '../../base/evicting-budget.ts'
-import { runInScope } from '../../base/request-scope.ts'
-import { REQUEST_BYTES_MAX } from '../grpc/channel.ts'
-import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/response-size.ts'
-import { asRingKvError, encodeError } from '../wire/error-codec.ts'
-import { cutOffCall } from '../grpc/grpc-internals.ts'
-import { useDirectServerFrames } from '../grpc/direct-frames.ts'
-import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
-import { credentialsOf, type Identify, type Identity } from '../grpc/caller.ts'
-import type { NetLog } from '../grpc/net-log.ts'
-import { decodeClientId } from '../wire/operation-id-codec.ts'
-import { readUint64, wire, wireReader, type WireReader } from '../wire/protobuf.ts'
-import { tooLarge, undecodable, unknownEnumInBody } from '../wire/request-check.ts'
-import { actorOf, invalid } from '../wire/request-context.ts'
-import { ClientRequest, type RequestOwner } from './client-request.ts'
-import type { ClientTraffic } from './client-traffic.ts'
-import {
-  REQUEST_BYTES,
-  RETRY_AFTER_MS,
-  tooManyOpen,
-  type OpenRequests,
-  type Reader,
-} from './open-requests.ts'
-import type { SessionHandler, SessionRequester } from './request-handler.ts'
+import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
+import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../net/wire/response-size.ts'
+import { asRingKvError, encodeError, statusOfError } from '../../net/wire/error-codec.ts'
+import { cutOff, streamOf } from '../../net/grpc/grpc-internals.ts'
+import { useDirectServerFrames } from '../../net/grpc/direct-frames.ts'
+import { FrameQueue, MessageTooLarge } from '../../net/grpc/frame-queue.ts'
+import { credentialsOf, type Identify, type Identity } from '../../net/grpc/caller.ts'
+import { decodeClientId } from '../../net/wire/operation-id-codec.ts'
+import { readUint64, wire, wireReader, type WireReader } from '../../net/wire/protobuf.ts'
+import { tooLarge, undecodable, unknownEnumInBody } from '../../net/wire/request-check.ts'
+import { actorOf, invalid } from '../../net/wire/request-context.ts'
+import { noSlot, type Connections } from './connections.ts'
+import { tooManyOpen, type Intake } from './intake.ts'
+import type { Evictable } from './pool.ts'
+import type { Ticket, TicketOwner } from './ticket.ts'
+import type { SessionHandler, SessionRequester } from '../../net/session/request-handler.ts'
 
 export interface SessionLimits {
   /** Maximum number of requests without a response. */
   readonly openRequests: number
-  /** Maximum bytes of those requests. */
+  /** Maximum bytes of those requests. With a quarter as many unsent, requests are not read. */
   readonly openBytes: number
-  /** Bytes of unsent responses at which the client's requests are no longer read. */
-  readonly unsentBytes: number
   /**
    * A client that reads none of its pending responses for this many milliseconds is disconnected.
    */
   readonly slowReaderMs: number
 }
 
-export const DEFAULT_SESSION_LIMITS: SessionLimits = {
-  openRequests: 16_384,
-  openBytes: 64 << 20,
-  unsentBytes: 16 << 20,
-  slowReaderMs: 30_000,
-}
-
-export interface SessionServerOptions {
-  readonly scheduler: Scheduler
+export interface KvServiceOptions {
+  readonly intake: Intake
+  readonly connections: Pick<Connections, 'ofSession' | 'admitClient'>
+  readonly limits: SessionLimits
   /** The node's hybrid clock, read once per frame. */
   readonly clockReading: () => number
-  readonly log: NetLog
-  readonly limits?: SessionLimits
-  /** Limits the bytes of open requests of all sessions together. Default: no limit. */
-  readonly budget?: ByteBudget
-  /** Counts the requests without a response. */
-  readonly load?: OpenRequests
-  readonly traffic?: ClientTraffic
   /** Authenticates a caller. Undefined = the cluster is insecure. */
   readonly identify?: Identify | undefined
-  /** Limits the total bytes of responses that clients have not read. Default: no limit. */
-  readonly unsentResponses?: EvictingBudget<Reader>
 }
 
 /** A frame is closed once it reaches this many bytes. */
@@ -111,15 +85,11 @@ const LENGTH_DELIMITED = 2
 type Call = ServerDuplexStream<Buffer, Buffer>
 
 /** Serves one call of `Kv.Session` until either side ends it. */
-export function serveSession(
-  call: Call,
-  handler: SessionHandler,
-  options: SessionServerOptions,
-): void {
+export function serveSession(call: Call, handler: SessionHandler, options: KvServiceOptions): void {
   new ServerSession(call, handler, options).start()
 }
 
-class ServerSession implements SessionRequester, Reader, RequestOwner {
+class ServerSession implements SessionRequester, Evictable, TicketOwner {
   client = ''
   actor = ''
   wantsRoutes = false
@@ -129,11 +99,12 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
 
   private readonly call: Call
   private readonly handler: SessionHandler
-  private readonly options: SessionServerOptions
+  private readonly options: KvServiceOptions
+  private readonly intake: Intake
   private readonly limits: SessionLimits
   private readonly responses: FrameQueue
   /** Requests without a response yet, by id. */
-  private readonly open = new HighChurnMap<number, ClientRequest>()
+  private readonly open = new HighChurnMap<number, Ticket>()
   private openBytes = 0
   private hasHello = false
   private draining = false
@@ -144,15 +115,16 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   /** The slow-reader timeout; runs while responses are pending. */
   private slowReaderTimer: Timer | undefined
 
-  constructor(call: Call, handler: SessionHandler, options: SessionServerOptions) {
+  constructor(call: Call, handler: SessionHandler, options: KvServiceOptions) {
     this.call = call
     this.handler = handler
     this.options = options
-    this.limits = options.limits ?? DEFAULT_SESSION_LIMITS
+    this.limits = options.limits
+    this.intake = options.intake
     this.peer = call.getPeer()
     this.identity = options.identify?.(credentialsOf(call))
     this.responses = new FrameQueue(call, {
-      scheduler: options.scheduler,
+      scheduler: this.intake.options.scheduler,
       frameBytes: FRAME_BYTES,
       finish: (frame) => {
         frame.addUint64(SERVER_FRAME_CLOCK, options.clockReading())
@@ -176,21 +148,19 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 
   respond(id: number, response: wire.Response.$Properties): void {
-    const request = this.open.get(id)
-    if (request === undefined) return
-    const { size } = request
+    const ticket = this.open.get(id)
+    if (ticket === undefined) return
     this.open.delete(id)
-    this.openBytes -= size
-    this.options.load?.done()
-    this.options.budget?.release(REQUEST_BYTES + size)
-    this.sendResponse(id, request.checked(response), request)
+    this.openBytes -= ticket.size
+    ticket.release()
+    this.sendResponse(id, ticket.checked(response), ticket)
   }
 
-  requestFailed(request: ClientRequest, error: wire.Error.$Properties): void {
-    if (this.open.get(request.id) === request) this.respond(request.id, { error })
+  requestFailed(ticket: Ticket, error: wire.Error.$Properties): void {
+    if (this.open.get(ticket.id) === ticket) this.respond(ticket.id, { error })
     // A watch outlives the request that started it, and would now stall without an error. On a new
     // session the client resumes it from its token.
-    else if (request.body === 'watch') this.endUnavailable('a watch failed on this node')
+    else if (ticket.body === 'watch') this.endUnavailable('a watch failed on this node')
   }
 
   pushRoutes(routes: wire.Routes.$Properties): void {
@@ -215,15 +185,27 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 
   private endUnavailable(reason: string): void {
+    this.end({ code: status.UNAVAILABLE, details: `${reason}: connect again` })
+  }
+
+  private end(failure: Partial<StatusObject>): void {
     if (!this.connected) return
     this.responses.flush()
-    const details = `${reason}: connect again`
-    this.call.emit('error', { code: status.UNAVAILABLE, details })
+    this.call.emit('error', failure)
     this.disconnect()
   }
 
+  /** Admin clients and logins open an empty session to learn the cluster id. That needs no slot. */
+  private takeSlot(): boolean {
+    const { connections } = this.options
+    const connection = connections.ofSession(streamOf(this.call)?.session)
+    if (connection === undefined || connections.admitClient(connection)) return true
+    this.end(statusOfError(encodeError(noSlot())))
+    return false
+  }
+
   private received(whole: Buffer): void {
-    if (!this.connected || this.draining) return
+    if (!this.connected || this.draining || !(this.hasHello || this.takeSlot())) return
     try {
       const frame = this.hasHello ? whole : this.readHello(whole)
       const reader = wireReader(frame)
@@ -233,10 +215,10 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
       if (handled >= REQUESTS_PER_TURN / 2) this.deferRemainder(frame.subarray(reader.pos))
     } catch (error) {
       const reason = messageOf(error)
-      this.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
-      this.abort(
-        error instanceof RingKvError ? error : invalid(`the frame cannot be decoded: ${reason}`),
-      )
+      this.intake.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
+      const details =
+        error instanceof RingKvError ? reason : `the frame cannot be decoded: ${reason}`
+      this.end({ code: status.INVALID_ARGUMENT, details })
     }
   }
 
@@ -245,7 +227,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
    * back into the stream ahead of later ones.
    */
   private deferRemainder(remainder: Buffer): void {
-    const { scheduler } = this.options
+    const { scheduler } = this.intake.options
     this.isYielding = true
     this.call.pause()
     if (remainder.length > 0) this.call.unshift(remainder)
@@ -259,7 +241,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
 
   /** Backpressure: reads requests only while the client reads its responses. */
   private pauseOrResume(): void {
-    const waits = this.isYielding || this.responses.unsentBytes >= this.limits.unsentBytes
+    const waits = this.isYielding || this.responses.unsentBytes >= this.limits.openBytes / 4
     if (!this.connected || waits === this.call.isPaused()) return
     if (waits) this.call.pause()
     else this.call.resume()
@@ -323,8 +305,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const end = start + size
     if (end > reader.len) throw new RangeError('a request extends beyond its frame')
     const frameEnd = reader.len
-    const { traffic } = this.options
-    if (traffic !== undefined) traffic.bytes.received += size
+    this.intake.bytes.received += size
     if (size > REQUEST_BYTES_MAX) {
       reader.pos = end
       this.malformed(reader.buf.subarray(start, end), tooLarge(size, REQUEST_BYTES_MAX))
@@ -350,35 +331,30 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
       this.reject(NO_ID, invalid(`${why}; the request was not processed`), body)
       return
     }
-    const problem = unknownEnumInBody(request as wire.Request & Readonly<Record<string, unknown>>)
-    if (problem !== undefined) {
-      this.reject(id, problem, body)
+    const ticket = this.problemOf(request, size) ?? this.intake.admit(this, size)
+    if (ticket instanceof RingKvError) {
+      this.reject(id, ticket, body)
       return
     }
-    if (
-      this.open.size >= this.limits.openRequests ||
-      this.openBytes + size > this.limits.openBytes
-    ) {
-      this.reject(id, this.overloaded(), body)
-      return
-    }
-    if (this.options.budget?.take(REQUEST_BYTES + size) === false) {
-      this.reject(id, tooManyOpen(), body)
-      return
-    }
-    const scope = new ClientRequest(this, this.options.log, request, size)
-    this.open.set(id, scope)
+    this.open.set(id, ticket)
     this.openBytes += size
-    this.options.load?.begun()
-    if (body === undefined) {
-      this.options.traffic?.rejected(body, 'UNIMPLEMENTED')
-      const unknown = unknownRequest('a request without a body, or with a new one')
-      this.respond(id, { error: encodeError(new RingKvError('UNIMPLEMENTED', unknown)) })
-      return
-    }
     const { timeoutMs } = request
     if (timeoutMs > 0) request.timeoutMs = timeoutMs - responseMarginMs(timeoutMs)
-    runInScope(scope, () => this.handler.request(this, request))
+    ticket.submit(this.handler, request)
+  }
+
+  private problemOf(request: wire.Request, size: number): RingKvError | undefined {
+    const { open, openBytes, limits } = this
+    if (request.body === undefined) {
+      const unknown = unknownRequest('a request without a body, or with a new one')
+      return new RingKvError('UNIMPLEMENTED', unknown)
+    }
+    const problem = unknownEnumInBody(request as wire.Request & Readonly<Record<string, unknown>>)
+    const fits = open.size < limits.openRequests && openBytes + size <= limits.openBytes
+    if (problem !== undefined || fits) return problem
+    return tooManyOpen(
+      `this session has ${open.size} requests with ${openBytes} bytes open; wait for responses before sending more`,
+    )
   }
 
   /** Rejects a request that cannot be decoded. Its id may still be readable. */
@@ -386,49 +362,35 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const id = idOf(bytes)
     const known = id !== NO_ID && !this.open.has(id)
     if (!known) {
-      this.options.log({ kind: 'malformed-frame', peer: this.peer, reason: problem.message })
+      this.intake.options.log({ kind: 'malformed-frame', peer: this.peer, reason: problem.message })
     }
     this.reject(known ? id : NO_ID, problem)
   }
 
-  private overloaded(): RingKvError {
-    return new RingKvError(
-      'OVERLOADED',
-      `this session has ${this.open.size} requests with ${this.openBytes} bytes open; ` +
-        'wait for responses before sending more',
-      { retryAfterMs: RETRY_AFTER_MS },
-    )
-  }
-
   private reject(id: number, error: RingKvError, body?: wire.Request['body']): void {
-    this.options.traffic?.rejected(body, error.code)
+    this.intake.rejected(body, error.code)
     this.sendResponse(id, { error: encodeError(error) })
   }
 
-  private sendResponse(
-    id: number,
-    response: wire.Response.$Properties,
-    request?: ClientRequest,
-  ): void {
+  private sendResponse(id: number, response: wire.Response.$Properties, ticket?: Ticket): void {
     if (!this.connected) return
     response.id = id
     try {
-      const { responses, options } = this
-      const size = responses.add(
+      const { responses, intake } = this
+      intake.bytes.sent += responses.add(
         SERVER_FRAME_RESPONSES,
         wire.Response,
         response,
         RESPONSE_BYTES_MAX,
       )
-      if (options.traffic !== undefined) options.traffic.bytes.sent += size
     } catch (error) {
       if (error instanceof MessageTooLarge) {
         const shrunk = { ...shrinkResponse(response, error.size), id }
         this.responses.add(SERVER_FRAME_RESPONSES, wire.Response, shrunk)
         return
       }
-      this.options.log({ kind: 'handler-failed', where: 'encoding a response', error })
-      const failed = { id, error: request?.errorFor(error) ?? encodeError(asRingKvError(error)) }
+      this.intake.options.log({ kind: 'handler-failed', where: 'encoding a response', error })
+      const failed = { id, error: ticket?.errorFor(error) ?? encodeError(asRingKvError(error)) }
       this.responses.add(SERVER_FRAME_RESPONSES, wire.Response, failed)
     }
   }
@@ -436,7 +398,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   /** Runs after each flush. Ends a draining call once its last response has been sent. */
   private flushed(): void {
     const { unsentBytes, pendingBytes } = this.responses
-    this.options.unsentResponses?.setUsage(this, pendingBytes)
+    this.intake.pools.transfers.hold(this, pendingBytes)
     if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
     if (!this.connected) return
     this.pauseOrResume()
@@ -448,20 +410,20 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
 
   private waitForReader(): Timer {
     const { acceptedFrames } = this.responses
-    return this.options.scheduler.after(this.limits.slowReaderMs, () => {
+    return this.intake.options.scheduler.after(this.limits.slowReaderMs, () => {
       this.slowReaderTimer = undefined
       if (this.responses.pendingBytes === 0) return
-      if (this.responses.acceptedFrames === acceptedFrames) this.cutOff()
+      if (this.responses.acceptedFrames === acceptedFrames) this.evict()
       else this.slowReaderTimer = this.waitForReader()
     })
   }
 
   /** Drops the pending responses. The client can resolve its writes by their operation ids. */
-  cutOff(): void {
+  evict(): void {
     if (!this.connected) return
-    this.options.log({ kind: 'slow-reader', peer: this.peer })
+    this.intake.options.log({ kind: 'slow-reader', peer: this.peer })
     this.disconnect()
-    cutOffCall(this.call)
+    cutOff(streamOf(this.call))
   }
 
   /** The client has half-closed the stream; it still receives every response. */
@@ -470,18 +432,12 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.responses.scheduleFlush()
   }
 
-  private abort(error: RingKvError): void {
-    this.responses.flush()
-    this.call.emit('error', { code: status.INVALID_ARGUMENT, details: error.message })
-    this.disconnect()
-  }
-
   private disconnect(): void {
     if (!this.connected) return
     this.connected = false
     this.slowReaderTimer?.cancel()
     this.responses.stop()
-    this.options.unsentResponses?.setUsage(this, 0)
+    this.intake.pools.transfers.hold(this, 0)
     if (this.hasHello) this.handler.closed(this)
   }
 }

@@ -11,20 +11,22 @@ import type { Server } from '@grpc/grpc-js'
 import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
-import { Admission } from '../../../src/net/session/admission.ts'
-import { kvService } from '../../../src/net/session/kv-service.ts'
+import { Pool } from '../../../src/server/intake/pool.ts'
+import { kvService } from '../../../src/server/intake/kv-service.ts'
 import type { Requester } from '../../../src/net/session/request-handler.ts'
-import { UnaryGate } from '../../../src/net/session/unary-gate.ts'
+import { GrpcStreams } from '../../../src/server/intake/grpc-streams.ts'
 import { ERROR_TRAILER } from '../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { Meters } from '../../../src/metrics/meters.ts'
 import { NodeLoad } from '../../../src/server/context/node-load.ts'
-import { listen, newServer, RecordingLog, until } from '../support.ts'
+import { listen, newServer, RecordingLog, until } from '../../net/support.ts'
+import { serviceOptions, testConnections, testIntake, testPools } from './support.ts'
+import { FakeTime } from '../../client/fake-time.ts'
 
 const MIB = 2 ** 20
 
 /** Admission control with a clock and turns that the test drives. */
-function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
+function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().log } = {}) {
   let due: (() => void)[] = []
   const state = {
     nowMs: 0,
@@ -40,21 +42,24 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
   const clock = { monotonicMs: () => state.nowMs }
   const idleMs = () => (isBusy ? 0 : state.nowMs)
   const load = new NodeLoad({ clock, idleMs, meters: new Meters(), holdMs: 2000 })
-  const admission = new Admission({
-    clock,
+  const intake = testIntake({
+    clock: { ...systemClock, ...clock },
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
     load,
-    bytesMax,
+    pools: testPools({ calls: new Pool(bytesMax) }),
+    log,
   })
+  const admission = intake.queue
   let id = 0
   return Object.assign(state, {
+    intake,
     admission,
     submit(count: number, { timeoutMs = 60_000, bytes = 0 } = {}) {
       for (let i = 0; i < count; i++) {
         const own = id++
         admission.submit({
           timeoutMs,
-          bufferedBytes: () => bytes,
+          bytes,
           refuse: () => state.refused.push(own),
           start: () => {
             state.started.push(own)
@@ -76,7 +81,7 @@ function manual(bytesMax = 32 * MIB, { isBusy = false } = {}) {
   })
 }
 
-describe('admission control', () => {
+describe('the queue of calls', () => {
   it('absorbs a burst, and starts it in order over several turns', () => {
     const node = manual()
     node.submit(3000)
@@ -160,9 +165,9 @@ describe('admission control', () => {
     const node = manual(32 * MIB, { isBusy: true })
     node.submit(1024)
     node.turns(40)
-    node.submit(1024, { bytes: 32 << 10 })
+    node.submit(1024, { bytes: 24 << 10 })
     node.nowMs += 300
-    node.submit(1000, { bytes: 32 << 10 })
+    node.submit(1000, { bytes: 24 << 10 })
     node.turns(1)
     assert.equal(node.admission.waiting, 1024)
   })
@@ -279,7 +284,7 @@ describe('admission control', () => {
     const node = manual(10 * MIB)
     node.submit(1024)
     node.turns(40)
-    node.submit(12, { bytes: MIB })
+    node.submit(12, { bytes: MIB - 8192 })
     node.turns(1)
     assert.deepEqual(node.refused, [1034, 1035])
   })
@@ -296,7 +301,7 @@ describe('admission control of unary gRPC calls', () => {
   const recorded = new RecordingLog()
 
   beforeEach(async () => {
-    control = manual()
+    control = manual(32 * MIB, { log: recorded.log })
     handled = []
     rejected = []
     mostInTurn = 0
@@ -305,34 +310,24 @@ describe('admission control of unary gRPC calls', () => {
       handled.push(given)
       from.respond(given.id, { written: {}, listWait: {} })
     }
-    const time = { clock: systemClock, scheduler: systemScheduler }
+    const { intake } = control
     const handler = { opened: () => undefined, closed: () => undefined, request }
-    server.addService(
-      KV_SERVICE,
-      kvService(handler, {
-        ...time,
-        admission: control.admission,
-        clockReading: () => 1,
-        log: recorded.log,
-      }),
-    )
+    server.addService(KV_SERVICE, kvService(handler, serviceOptions(intake)))
     const address = await listen(server)
     let inTurn = 0
-    const traffic = {
-      bytes: { received: 0, sent: 0 },
-      rejected: (body: string | undefined, code: string) => {
-        rejected.push(`${body} ${code}`)
-        if (inTurn++ === 0) setImmediate(() => (inTurn = 0))
-        mostInTurn = Math.max(mostInTurn, inTurn)
-      },
+    intake.rejected = (body, code) => {
+      rejected.push(`${body} ${code}`)
+      if (inTurn++ === 0) setImmediate(() => (inTurn = 0))
+      mostInTurn = Math.max(mostInTurn, inTurn)
     }
-    new UnaryGate({
-      ...time,
-      admission: control.admission,
+    new GrpcStreams(server, {
+      // The queue follows the turns of the test, and the sockets those of the event loop.
+      intake: Object.create(intake, { options: { value: { scheduler: systemScheduler } } }),
+      connections: testConnections(),
       clusterId: 'c',
       timeoutMs: 60_000,
-      traffic,
-    }).watch(server)
+      background: new FakeTime(),
+    })
     session = connect(`http://${address}`, {
       peerMaxConcurrentStreams: 10_000,
       maxSessionMemory: 1000,

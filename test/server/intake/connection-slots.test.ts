@@ -2,20 +2,18 @@
 import assert from 'node:assert/strict'
 import { Metadata, status, type Client, type sendUnaryData } from '@grpc/grpc-js'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
-import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { AdminClient } from '../../../src/client/api/admin-client.ts'
-import { configSchema } from '../../../src/config/config.ts'
-import { dial } from '../../../src/net/grpc/channel.ts'
+import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import { IsolatingServer } from '../../../src/net/grpc/isolating-server.ts'
-import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { ADMIN_SERVICE, INTERNAL_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
-import { serveSession } from '../../../src/net/session/session-server.ts'
+import { serveSession } from '../../../src/server/intake/session-server.ts'
 import { readCredentials } from '../../../src/security/credentials.ts'
-import { DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
-import { clientLimitsOf } from '../../../src/server/process/client-limits.ts'
-import { planOpenFiles } from '../../../src/server/process/open-files.ts'
 import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
+import { clusterIdInterceptor } from '../../../src/net/grpc/cluster-id.ts'
+import { GrpcStreams } from '../../../src/server/intake/grpc-streams.ts'
+import { FakeTime } from '../../client/fake-time.ts'
+import { serviceOptions, testConnections, testIntake } from './support.ts'
 
 const ignore = (): void => undefined
 const asIs = (bytes: Buffer): Buffer => bytes
@@ -28,7 +26,7 @@ function statusOf(client: Client, { path }: { readonly path: string }): Promise<
   })
 }
 
-describe('the connection limiter with TLS', () => {
+describe('connection slots with TLS', () => {
   const clients: Client[] = []
   let directory: CertificateSandbox
   const servers: IsolatingServer[] = []
@@ -50,17 +48,11 @@ describe('the connection limiter with TLS', () => {
 
   /** Returns its port. */
   async function start(): Promise<number> {
-    const config = configSchema.parse({ data: 'unused', insecure: true })
-    const { guard, limiter, serverOptions } = clientLimitsOf(
-      { ...config, nodeId: 1, clusterId: 'test' },
-      ignore,
-      { secure: true, revocations: new Revocations(systemScheduler) },
-      {
-        plan: { ...planOpenFiles(1024, config), clientConnections: 1 },
-        shortage: new DescriptorShortage(systemClock, ignore),
-      },
-    )
-    const own = new IsolatingServer(serverOptions, ignore)
+    const intake = testIntake()
+    const slots = { clientConnections: 1, peerConnections: 128, pendingConnections: 64 }
+    const connections = testConnections({ secure: true, slots })
+    const interceptors = [clusterIdInterceptor('test')]
+    const own = new IsolatingServer({ ...SERVER_OPTIONS, interceptors }, ignore)
     servers.push(own)
     served = 0
     const serve = (_call: unknown, callback: sendUnaryData<object>): void => {
@@ -69,11 +61,7 @@ describe('the connection limiter with TLS', () => {
     }
     const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
       const handler = { opened: () => served++, closed: ignore, request: ignore }
-      serveSession(call, handler, {
-        scheduler: systemScheduler,
-        clockReading: () => 1,
-        log: ignore,
-      })
+      serveSession(call, handler, serviceOptions(intake, { connections }))
     }
     own.addService(KV_SERVICE, { Get: serve, Session })
     own.addService(ADMIN_SERVICE, { Status: serve })
@@ -82,8 +70,8 @@ describe('the connection limiter with TLS', () => {
       const credentials = new TlsServerCredentials(of('node-127.0.0.1'))
       own.bindAsync('127.0.0.1:0', credentials, (_error, bound) => resolve(bound))
     })
-    guard.watch(own)
-    limiter.watch(own)
+    const background = new FakeTime()
+    new GrpcStreams(own, { intake, connections, clusterId: 'test', timeoutMs: 60_000, background })
     return port
   }
 

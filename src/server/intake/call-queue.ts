@@ -1,5 +1,5 @@
 /**
- * Admission control for calls that carry one request: unary gRPC and HTTP. Unlike the SDK, their
+ * The queue for calls that carry one request: unary gRPC and HTTP. Unlike the SDK, their
  * clients do not hold back, and receiving such a call costs about as much as executing it.
  *
  * Calls start in order of arrival, a limited number in each event-loop turn, so that Raft runs in
@@ -10,24 +10,30 @@
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { CONCURRENCY_MAX, ConcurrencyLimit } from './concurrency-limit.ts'
+import type { Pool } from './pool.ts'
 
 export interface WaitingCall {
   /** How long its client waits for the response, in milliseconds. */
   readonly timeoutMs: number
-  /** Bytes of its message that have arrived and are not read yet. */
-  bufferedBytes(): number
-  /** Reads the call's message, and then executes it under `Admission.run`. Must not throw. */
+  /** The bytes of its message that may arrive while it waits, unless they are counted elsewhere. */
+  readonly bytes?: number
+  /** Reads the call's message, and then executes it under `CallQueue.run`. Must not throw. */
   start(waitedMs: number): void
   /** Responds with `overloaded()`. Must not throw. */
   refuse(): void
 }
 
-export interface AdmissionOptions {
+/** The part of `NodeLoad` that the queue uses. */
+export interface Load {
+  readonly idleMs: number
+  readonly isOverloaded: boolean
+  recordRefusal(): void
+}
+
+export interface CallQueueOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
-  readonly load: { readonly idleMs: number; readonly isOverloaded: boolean; recordRefusal(): void }
-  /** The memory for running calls, and the same again for waiting ones, in bytes. */
-  readonly bytesMax: number
+  readonly load: Load
 }
 
 /** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
@@ -72,9 +78,10 @@ interface Generation {
   running: number
 }
 
-export class Admission {
-  private readonly options: AdmissionOptions
-  /** The limit on running calls, and on waiting ones. */
+export class CallQueue {
+  private readonly options: CallQueueOptions
+  private readonly pool: Pool
+  /** The limit on running calls. */
   private readonly callsMax: number
   private readonly queue: Queued[] = []
   /** Calls that were displaced from the queue, and are refused in the next turns. */
@@ -87,9 +94,10 @@ export class Admission {
   private isTurnScheduled = false
   private recheck: Timer | undefined
 
-  constructor(options: AdmissionOptions) {
+  constructor(options: CallQueueOptions, pool: Pool) {
+    this.pool = pool
     this.options = options
-    this.callsMax = Math.max(CONCURRENCY_MAX, Math.floor(options.bytesMax / CALL_BYTES))
+    this.callsMax = Math.max(CONCURRENCY_MAX, Math.floor(pool.bytesMax / CALL_BYTES))
   }
 
   /** The number of calls that have not started yet. */
@@ -106,12 +114,12 @@ export class Admission {
       return
     }
     const delayMs = nowMs - (queue[0]?.sinceMs ?? nowMs)
-    if (this.waiting >= this.callsMax || isTooLate(call, delayMs)) {
+    if (isTooLate(call, delayMs) || !this.pool.take(bytesOf(call))) {
       this.refuse(call)
       return
     }
     if (queue.length >= LONG_QUEUE && delayMs >= DELAY_MS_MAX) this.excess.push(queue.shift()!.call)
-    if (this.excess.length > EXCESS_MAX) this.refuse(this.excess.shift()!)
+    if (this.excess.length > EXCESS_MAX) this.refuse(this.dequeued(this.excess.shift()!))
     queue.push({ call, sinceMs: nowMs })
     this.scheduleTurn()
   }
@@ -170,11 +178,10 @@ export class Admission {
   private readonly endTurn = (): void => {
     this.isTurnScheduled = false
     this.startedInTurn = 0
-    for (const call of this.excess.splice(0, REFUSALS_PER_TURN)) this.refuse(call)
+    for (const call of this.excess.splice(0, REFUSALS_PER_TURN)) this.refuse(this.dequeued(call))
     if (this.excess.length > 0) this.scheduleTurn()
     if (this.queue.length === 0) return
     this.startWaiting()
-    this.limitBufferedBytes()
     if (this.queue.length === 0 || this.startedInTurn > 0) return
     this.recheck ??= this.options.scheduler.after(RECHECK_MS, () => {
       this.recheck = undefined
@@ -186,21 +193,22 @@ export class Admission {
     const nowMs = this.options.clock.monotonicMs()
     let taken = 0
     for (const { call, sinceMs } of this.queue) {
-      if (isTooLate(call, nowMs - sinceMs)) this.refuse(call)
-      else if (this.mayStart(nowMs)) this.start(call, nowMs - sinceMs)
+      if (isTooLate(call, nowMs - sinceMs)) this.refuse(this.dequeued(call))
+      else if (this.mayStart(nowMs)) this.start(this.dequeued(call), nowMs - sinceMs)
       else break
       if (++taken === STARTS_PER_TURN + REFUSALS_PER_TURN) break
     }
     this.queue.splice(0, taken)
   }
 
-  /** Refuses the newest calls, whose messages do not fit beside those of the older ones. */
-  private limitBufferedBytes(): void {
-    let bytes = this.excess.reduce((sum, call) => sum + call.bufferedBytes(), 0)
-    const { bytesMax } = this.options
-    const first = this.queue.findIndex(({ call }) => (bytes += call.bufferedBytes()) > bytesMax)
-    if (first >= 0) for (const { call } of this.queue.splice(first)) this.refuse(call)
+  private dequeued(call: WaitingCall): WaitingCall {
+    this.pool.release(bytesOf(call))
+    return call
   }
+}
+
+function bytesOf({ bytes = 0 }: WaitingCall): number {
+  return CALL_BYTES + bytes
 }
 
 function isTooLate({ timeoutMs }: WaitingCall, waitedMs: number): boolean {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { ByteBudget } from '../../../src/base/byte-budget.ts'
-import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { Pool } from '../../../src/server/intake/pool.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
-import { kvService } from '../../../src/net/session/kv-service.ts'
+import { kvService } from '../../../src/server/intake/kv-service.ts'
 import type { SessionHandler } from '../../../src/net/session/request-handler.ts'
 import { RawClient } from '../../e2e/harness/raw-client.ts'
-import { listen, newServer } from '../support.ts'
+import { listen, newServer } from '../../net/support.ts'
+import { serviceOptions, testIntake, testPools } from './support.ts'
 
 describe('client traffic', () => {
   it('counts the bytes of sessions and unary calls, and what admission control rejects', async () => {
@@ -15,18 +15,15 @@ describe('client traffic', () => {
       request: (from, { id }) =>
         from.respond(id, { get: { row: { value: { string: 'x'.repeat(5_000) } } } }),
     }
-    const bytes = { received: 0, sent: 0 }
     const rejections: string[] = []
-    const budget = new ByteBudget(10_000)
+    const budget = new Pool(10_000)
     // An empty budget admits a request of any size.
     budget.take(1)
     const server = newServer()
-    const service = kvService(handler, {
-      ...{ clock: systemClock, scheduler: systemScheduler, budget },
-      clockReading: () => 1,
-      log: () => undefined,
-      traffic: { bytes, rejected: (body, code) => rejections.push(`${body ?? 'none'} ${code}`) },
-    })
+    const intake = testIntake({ pools: testPools({ requests: budget }) })
+    const { bytes } = intake
+    intake.rejected = (body, code) => rejections.push(`${body ?? 'none'} ${code}`)
+    const service = kvService(handler, serviceOptions(intake))
     server.addService(KV_SERVICE, service)
     const client = new RawClient(await listen(server))
     const session = client.session().hello()

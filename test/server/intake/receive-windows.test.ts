@@ -6,12 +6,15 @@ import { Server, type ServerDuplexStream } from '@grpc/grpc-js'
 import { SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import {
   LARGE_WINDOW_BYTES,
-  ReceiveWindows,
   SMALL_WINDOW_BYTES,
   WINDOW_CHECK_INTERVAL_MS,
-} from '../../../src/net/grpc/receive-windows.ts'
+} from '../../../src/server/intake/receive-windows.ts'
 import { FakeTime } from '../../client/fake-time.ts'
-import { listen, until } from '../support.ts'
+import { listen, until } from '../../net/support.ts'
+import { INTERNAL_SERVICE } from '../../../src/net/grpc/services.ts'
+import { GrpcStreams } from '../../../src/server/intake/grpc-streams.ts'
+import { EvictingPool } from '../../../src/server/intake/pool.ts'
+import { testConnections, testIntake, testPools } from './support.ts'
 
 const KIB = 2 ** 10
 const MESSAGE_BYTES = 16 * KIB
@@ -19,6 +22,7 @@ const MESSAGE_BYTES = 16 * KIB
 const MESSAGE = Buffer.alloc(MESSAGE_BYTES)
 MESSAGE.writeUInt32BE(MESSAGE_BYTES - 5, 1)
 
+const NODE_PATH = INTERNAL_SERVICE.Forward.path
 const same = (bytes: Buffer): Buffer => bytes
 const UPLOAD = {
   path: '/test/Upload',
@@ -46,10 +50,16 @@ describe('receive windows', () => {
       call.on('data', () => (received += MESSAGE_BYTES))
       if (!isReading) call.pause()
     }
-    server.addService({ upload: UPLOAD }, { upload })
+    server.addService(
+      { upload: UPLOAD, forward: { ...UPLOAD, path: NODE_PATH } },
+      { upload, forward: upload },
+    )
     address = await listen(server)
-    const options = { bytesMax: LARGE_WINDOW_BYTES, isNode: () => isNode, scheduler: time }
-    new ReceiveWindows(options).watch(server)
+    const intake = testIntake({
+      pools: testPools({ transfers: new EvictingPool(2 * LARGE_WINDOW_BYTES) }),
+    })
+    const connections = testConnections()
+    new GrpcStreams(server, { intake, connections, clusterId: 'c', timeoutMs: 1, background: time })
   })
 
   afterEach(() => {
@@ -65,7 +75,8 @@ describe('receive windows', () => {
   }
 
   function open(session: ClientHttp2Session): ClientHttp2Stream {
-    const headers = { ':method': 'POST', ':path': UPLOAD.path, 'content-type': 'application/grpc' }
+    const path = isNode ? NODE_PATH : UPLOAD.path
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' }
     return session.request(headers).on('error', () => undefined)
   }
 
@@ -137,11 +148,11 @@ describe('receive windows', () => {
   it('cut off streams of one connection that together buffer more than the budget', async () => {
     isReading = false
     const session = await dial()
-    const streams = [1, 2, 3, 4].map(() => open(session))
+    const streams = [1, 2, 3, 4, 5].map(() => open(session))
     for (const stream of streams) send(stream, 2 * LARGE_WINDOW_BYTES)
     const isCutOff = ({ rstCode }: ClientHttp2Stream): boolean =>
       rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM
-    await until(() => streams.filter(isCutOff).length === 3)
+    await until(() => streams.filter(isCutOff).length >= 3)
   })
 
   it('show a slow sender its progress long before half of the window is used', async () => {

@@ -9,27 +9,31 @@ import {
 } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { Client, credentials, Metadata, Server, type ServiceError } from '@grpc/grpc-js'
-import { ByteBudget } from '../../../src/base/byte-budget.ts'
-import { systemClock, systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
-import { EvictingBudget } from '../../../src/base/evicting-budget.ts'
+import { EvictingPool, Pool } from '../../../src/server/intake/pool.ts'
+import { systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
 import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
-import { Revocations } from '../../../src/net/grpc/revocations.ts'
-import { ConnectionGuard } from '../../../src/net/grpc/connection-guard.ts'
+import type { Connections } from '../../../src/server/intake/connections.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
-import { kvService } from '../../../src/net/session/kv-service.ts'
-import { OpenRequests, type Reader } from '../../../src/net/session/open-requests.ts'
-import { DEFAULT_SESSION_LIMITS } from '../../../src/net/session/session-server.ts'
+import { kvService } from '../../../src/server/intake/kv-service.ts'
 import { ERROR_TRAILER } from '../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import { readCredentials } from '../../../src/security/credentials.ts'
 import { CertificateSandbox, DAY_MS } from '../../security/support.ts'
-import { listen, RecordingLog, until } from '../support.ts'
+import { listen, RecordingLog, until } from '../../net/support.ts'
+import { GrpcStreams } from '../../../src/server/intake/grpc-streams.ts'
+import type { Intake } from '../../../src/server/intake/intake.ts'
+import {
+  serviceOptions,
+  SESSION_LIMITS,
+  testConnections,
+  testIntake,
+  testPools,
+} from './support.ts'
 
 const MIB = 2 ** 20
 const PER_ADDRESS = 4
 const STREAMS_MAX = 16
-const UNFINISHED_MAX = 8 * MIB
 const UNTAKEN_MAX = 8 * MIB
 const GREETING_MS = 5_000
 const SILENT_MS = 10_000
@@ -55,6 +59,13 @@ class Timeouts {
       this.waiting.set(delayMs, runs.add(run))
       return { cancel: () => void runs.delete(run) }
     },
+    every: (intervalMs, run) => {
+      const again = (): void => {
+        this.scheduler.after(intervalMs, again)
+        run()
+      }
+      return this.scheduler.after(intervalMs, again)
+    },
   }
 
   pass(delayMs: number): void {
@@ -70,29 +81,24 @@ describe('a server with misbehaving clients', () => {
   let good: Client
   let timeouts: Timeouts
   let log: RecordingLog
-  let load: OpenRequests
-  let budget: ByteBudget
-  let untaken: EvictingBudget<Reader>
+  let intake: Intake
+  let connections: Connections
+  let budget: Pool
+  let untaken: EvictingPool
   let sockets: Socket[]
   let sessions: ClientHttp2Session[]
   /** Requests for "hold" wait here. */
   let held: (() => void)[]
 
-  function makeServer(): ConnectionGuard {
+  function makeServer(): void {
     timeouts = new Timeouts()
     log = new RecordingLog()
-    load = new OpenRequests()
-    budget = new ByteBudget(MIB)
-    untaken = new EvictingBudget(UNTAKEN_MAX, (reader) => reader.cutOff())
-    const { scheduler } = timeouts
-    const limits = { perAddress: PER_ADDRESS, unfinishedBytes: UNFINISHED_MAX }
-    const revocations = new Revocations(scheduler)
-    const guard = new ConnectionGuard({ limits, scheduler, revocations, log: log.log })
-    server = new Server({
-      ...SERVER_OPTIONS,
-      'grpc.max_concurrent_streams': STREAMS_MAX,
-      interceptors: [guard.interceptor],
-    })
+    budget = new Pool(MIB)
+    untaken = new EvictingPool(UNTAKEN_MAX)
+    const shared = { scheduler: timeouts.scheduler, log: log.log }
+    intake = testIntake({ ...shared, pools: testPools({ requests: budget, transfers: untaken }) })
+    connections = testConnections({ ...shared, perAddress: PER_ADDRESS })
+    server = new Server({ ...SERVER_OPTIONS, 'grpc.max_concurrent_streams': STREAMS_MAX })
     const service = kvService(
       {
         opened: () => undefined,
@@ -103,20 +109,21 @@ describe('a server with misbehaving clients', () => {
           else response()
         },
       },
-      {
-        ...{ scheduler, clock: systemClock, clockReading: () => 1, log: log.log },
-        ...{ load, budget, unsentResponses: untaken, limits: DEFAULT_SESSION_LIMITS },
-      },
+      serviceOptions(intake, { connections }),
     )
     server.addService(KV_SERVICE, service)
-    return guard
+  }
+
+  function applyLimits(): void {
+    const background = timeouts.scheduler
+    new GrpcStreams(server, { intake, connections, clusterId: 'c', timeoutMs: 60_000, background })
   }
 
   beforeEach(async () => {
     ;[sockets, sessions, held] = [[], [], []]
-    const guard = makeServer()
+    makeServer()
     address = await listen(server)
-    guard.watch(server)
+    applyLimits()
     good = new Client(address, credentials.createInsecure())
     await get()
   })
@@ -222,7 +229,7 @@ describe('a server with misbehaving clients', () => {
     stream.on('error', () => undefined)
     await until(() => stream.closed || session.closed)
     await get()
-    assert.equal(load.count, 0)
+    assert.equal(intake.tickets, 0)
   })
 
   it('cuts off the client with the largest unfinished message', async () => {
@@ -233,6 +240,30 @@ describe('a server with misbehaving clients', () => {
     await until(() => streams.some(wasCutOff))
     assert(!streams.every(wasCutOff))
     await get()
+  })
+
+  it('refuses the stalest upload with OVERLOADED, and never executes it', async () => {
+    const session = http2()
+    const message = encodeMessage(wire.GetRequest, { key: Buffer.alloc(3 * MIB) })
+    const bytes = Buffer.concat([Buffer.alloc(5), message])
+    bytes.writeUInt32BE(message.length, 1)
+    const outcomes: string[] = []
+    const streams: ClientHttp2Stream[] = []
+    for (let at = 0; at < 3; at++) {
+      const stream = open(session, 'Get').resume()
+      stream.on('response', (headers) => {
+        outcomes.push(`${at} ${/OVERLOADED/.exec(String(headers['grpc-message']))?.[0] ?? 'OK'}`)
+      })
+      streams.push(stream)
+      stream.write(bytes.subarray(0, -1))
+      await until(() => untaken.usedBytes === (at + 1) * (bytes.length - 1) || outcomes.length > 0)
+    }
+    for (const stream of streams.slice(0, 2)) stream.end(bytes.subarray(-1))
+    await until(() => outcomes.length === 2)
+    assert.deepEqual(outcomes, ['0 OVERLOADED', '1 OK'])
+    assert(intake.bytes.received < 2 * message.length)
+    session.destroy()
+    await until(() => untaken.usedBytes === 0)
   })
 
   it('ends calls that send nothing, or stall in their first message', async () => {
@@ -271,12 +302,12 @@ describe('a server with misbehaving clients', () => {
     const prefix = Buffer.alloc(5)
     prefix.writeUInt32BE(frame.length, 1)
     stream.write(Buffer.concat([prefix, frame]))
-    await until(() => untaken.heldBytes > MIB)
-    timeouts.pass(DEFAULT_SESSION_LIMITS.slowReaderMs)
+    await until(() => untaken.usedBytes > MIB)
+    timeouts.pass(SESSION_LIMITS.slowReaderMs)
     await until(() => stream.closed)
     assert(wasCutOff(stream))
     assert(log.has('slow-reader'))
-    assert.equal(untaken.heldBytes, 0)
+    assert.equal(untaken.usedBytes, 0)
     await get()
   })
 
@@ -285,16 +316,16 @@ describe('a server with misbehaving clients', () => {
       Array.from({ length: STREAMS_MAX }, () => open(session, 'Get').end(requestOf('k'))),
     )
     await until(() => streams.some(wasCutOff))
-    assert(untaken.heldBytes <= UNTAKEN_MAX)
+    assert(untaken.usedBytes <= UNTAKEN_MAX)
     await get()
     for (const session of sessions) session.destroy()
-    await until(() => untaken.heldBytes === 0)
+    await until(() => untaken.usedBytes === 0)
   })
 
   it('counts unary calls like session requests, and suggests a retry delay', async () => {
     const waiting = get('hold')
     await until(() => held.length === 1)
-    assert.equal(load.count, 1)
+    assert.equal(intake.tickets, 1)
     const rest = MIB - budget.usedBytes
     assert(budget.usedBytes > 0 && budget.take(rest))
     await assert.rejects(get(), (error: ServiceError) => {
@@ -305,8 +336,8 @@ describe('a server with misbehaving clients', () => {
     budget.release(rest)
     held[0]!()
     await waiting
-    assert.deepEqual([load.count, budget.usedBytes], [0, 0])
-    await until(() => untaken.heldBytes === 0)
+    assert.deepEqual([intake.tickets, budget.usedBytes], [0, 0])
+    await until(() => untaken.usedBytes === 0)
   })
 
   it('accepts nodes even if clients at the same address have used all their connections', async () => {
@@ -316,12 +347,12 @@ describe('a server with misbehaving clients', () => {
     await directory.store().create({ user: 'ada' }, DAY_MS)
     const of = (name: string) => readCredentials(directory.files(name), Date.now())
     server.forceShutdown()
-    const guard = makeServer()
+    makeServer()
     const port = await new Promise<number>((resolve) => {
       const own = new TlsServerCredentials(of('node-127.0.0.1'))
       server.bindAsync('127.0.0.1:0', own, (_error, bound) => resolve(bound))
     })
-    guard.watch(server)
+    applyLimits()
     const as = (name: string, count: number) =>
       Array.from({ length: count }, () =>
         dial(`127.0.0.1:${port}`, channelCredentials(of(name)), MIB),
@@ -332,12 +363,12 @@ describe('a server with misbehaving clients', () => {
     await assert.rejects(get('k', tooMany))
     for (const client of [...clients, tooMany!]) client.close()
     // Closed connections free their slots.
-    await until(() => guard.connectionCount === 0)
+    await until(() => connections.size === 0)
     const [again] = as('client-ada', 1)
     await get('k', again)
     again!.close()
     // A certificate that is not signed by the cluster's CA can claim to be a node's.
-    await until(() => guard.connectionCount === 0)
+    await until(() => connections.size === 0)
     await directory.store('other', Date.now(), 'forged').createAuthority('other', DAY_MS)
     await directory.store('other', Date.now(), 'forged').create({ hosts: ['127.0.0.1'] }, DAY_MS)
     const forged = readCredentials(directory.files('node-127.0.0.1', 'forged'), Date.now())

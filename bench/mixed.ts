@@ -1,0 +1,234 @@
+/**
+ * Checks that `memory` bounds a node under every kind of load at once. Three real nodes get large
+ * puts, gets of large values, patient and impatient scans, watches, and clients that never read,
+ * each through sessions, unary gRPC and HTTP. The load runs twice: as it is, and while the nodes
+ * build their key indexes.
+ *
+ * Exits with 1 if a node exceeded its memory or held an election, or if a client that reads and
+ * waits got any error but OVERLOADED.
+ */
+import { statfsSync } from 'node:fs'
+import { connect as connectHttp2 } from 'node:http2'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { KV_SERVICE } from '../src/net/grpc/services.ts'
+import { encodeMessage, wire } from '../src/net/wire/protobuf.ts'
+import { INDEX_STATE_KEY } from '../src/shard/rows/keys.ts'
+import { openRocksEngine } from '../src/storage/rocks-engine.ts'
+import { WriteBatch } from '../src/storage/write-batch.ts'
+import { RawClient } from '../test/e2e/harness/raw-client.ts'
+import { electionsOf, pidsOf, startCluster, totalOf } from './lib/cluster.ts'
+import { parseFlags, refuse } from './lib/flags.ts'
+import { peakMib } from './lib/process-usage.ts'
+import { checkTargets } from './lib/targets.ts'
+
+const values = parseFlags('mixed', {
+  phases: [['indexed', 'building'], 'indexed, building or both'],
+  seconds: [30, 'duration of each phase'],
+  clients: [8, 'clients of each kind and protocol on each node'],
+  memory: [512, 'the memory setting of each node, in MiB'],
+  program: ['', 'the kvd.js to measure instead of the current build'],
+})
+const SMALL_KEYS = 30_000
+const LARGE_KEYS = 64
+const LARGE_VALUE = Buffer.alloc(2 ** 20 - 64, 'x')
+const PATIENT_MS = 60_000
+const IMPATIENT_MS = 100
+const BACKOFF_MS = 250
+/** The requests of a client that never reads. */
+const UNREAD_GETS = 8
+
+const cluster = await startCluster({
+  api: true,
+  flags: ['--memory', `${values.memory}MiB`],
+  ...(values.program !== '' && { program: values.program }),
+})
+let turn = 0
+const largeKey = (): string => `large${turn++ % LARGE_KEYS}`
+const bytesOf = (text: string): Buffer => Buffer.from(text)
+
+/** Each operation rejects with an error that has a `code`. */
+interface Protocol {
+  put(key: string): Promise<unknown>
+  get(key: string): Promise<unknown>
+  scan(prefix: string, limit: number, timeoutMs: number): Promise<unknown>
+  /** Reads the changes of a prefix until `signal`. */
+  watch(prefix: string, signal: AbortSignal): Promise<unknown>
+  /** Asks for large values, and reads nothing. Returns a function that disconnects. */
+  stall(): () => void
+}
+
+function framed(message: Uint8Array): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(5), message])
+  bytes.writeUInt32BE(message.length, 1)
+  return bytes
+}
+
+function stallGrpc(address: string, path: string, messages: readonly Uint8Array[]): () => void {
+  const session = connectHttp2(`http://${address}`).on('error', () => undefined)
+  const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' }
+  for (const message of messages)
+    session
+      .request(headers)
+      .on('error', () => undefined)
+      .end(framed(message))
+  return () => session.destroy()
+}
+
+const unreadGets = () => Array.from({ length: UNREAD_GETS }, () => ({ key: bytesOf(largeKey()) }))
+
+async function sessions(address: string): Promise<Protocol> {
+  const kv = await cluster.connect({ timeoutMs: PATIENT_MS }, [address])
+  return {
+    put: (key) => kv.put(key, LARGE_VALUE),
+    get: (key) => kv.get(key),
+    scan: (prefix, limit, timeoutMs) => kv.scanPage({ prefix, limit, timeoutMs }),
+    watch: async (prefix, signal) => {
+      for await (const _ of kv.watch({ prefix, signal }));
+    },
+    stall: () => {
+      const requests = unreadGets().map((get, at) => ({ id: at + 1, get }))
+      const frame = { hello: { client: Buffer.alloc(16, 1) }, requests }
+      return stallGrpc(address, KV_SERVICE.Session.path, [encodeMessage(wire.ClientFrame, frame)])
+    },
+  }
+}
+
+function unary(address: string, client: RawClient): Protocol {
+  const { Put, Get, ScanPage, Watch } = KV_SERVICE
+  return {
+    put: (key) =>
+      client.call(Put, { key: bytesOf(key), value: { bytes: LARGE_VALUE } }, PATIENT_MS),
+    get: (key) => client.call(Get, { key: bytesOf(key) }, PATIENT_MS),
+    scan: (prefix, limit, timeoutMs) =>
+      client.call(ScanPage, { prefix: bytesOf(prefix), limit, keyOrder: true }, timeoutMs),
+    watch: (prefix, signal) =>
+      new Promise((resolve, reject) => {
+        const stream = client.stream(Watch.path).on('error', reject).on('end', resolve).resume()
+        stream.end(encodeMessage(wire.WatchRequest, { prefix: bytesOf(prefix) }))
+        signal.addEventListener('abort', () => stream.cancel())
+      }),
+    stall: () => {
+      const messages = unreadGets().map((get) => encodeMessage(wire.GetRequest, get))
+      return stallGrpc(address, Get.path, messages)
+    },
+  }
+}
+
+function http(port: number): Protocol {
+  const base = '/v1/keyspaces/default'
+  const send = async (path: string, init: RequestInit = {}): Promise<void> => {
+    const response = await fetch(`http://127.0.0.1:${port}${base}${path}`, init)
+    if (!response.ok) throw Object.assign(new Error(path), await response.json())
+    for await (const _ of response.body ?? []);
+  }
+  const headers = { 'content-type': 'application/octet-stream' }
+  return {
+    put: (key) =>
+      send(`/keys/${key}?timeoutMs=${PATIENT_MS}`, { method: 'PUT', headers, body: LARGE_VALUE }),
+    get: (key) => send(`/keys/${key}?timeoutMs=${PATIENT_MS}`),
+    scan: (prefix, limit, timeoutMs) =>
+      send(`/scan?prefix=${prefix}&limit=${limit}&timeoutMs=${timeoutMs}`),
+    watch: (prefix, signal) => send(`/watch?prefix=${prefix}`, { signal }),
+    stall: () => {
+      const socket = connect(port, '127.0.0.1').on('error', () => undefined)
+      for (let i = 0; i < UNREAD_GETS; i++)
+        socket.write(`GET ${base}/keys/${largeKey()} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
+      return () => socket.destroy()
+    },
+  }
+}
+
+async function measure(phase: string): Promise<void> {
+  const electionsBefore = await electionsOf(cluster)
+  const rawClients = cluster.endpoints.map((address) => new RawClient(address))
+  const signal = AbortSignal.timeout(values.seconds * 1000)
+  const counts: Record<string, Record<string, number>> = {}
+  let failures = 0
+  const repeat = async (name: string, operation: () => Promise<unknown>): Promise<void> => {
+    const own = (counts[name] ??= {})
+    while (!signal.aborted) {
+      const code = await operation().then(
+        () => 'OK',
+        (error: { code?: string }) => String(error.code ?? error),
+      )
+      if (signal.aborted) return
+      own[code] = (own[code] ?? 0) + 1
+      if (code === 'OK') continue
+      if (code !== 'OVERLOADED' && !name.includes('impatient')) failures++
+      await pause(BACKOFF_MS)
+    }
+  }
+  const loops: Promise<void>[] = []
+  const stalled: (() => void)[] = []
+  for (const [at, address] of cluster.endpoints.entries()) {
+    const protocols = {
+      session: await sessions(address),
+      grpc: unary(address, rawClients[at]!),
+      http: http(cluster.apiPorts[at]!),
+    }
+    for (const [name, via] of Object.entries(protocols)) {
+      for (let client = 0; client < values.clients; client++) {
+        const [prefix, limit] = client % 2 === 0 ? ['small', 10_000] : ['large', 10]
+        stalled.push(via.stall())
+        loops.push(
+          repeat(`${name} put`, () => via.put(largeKey())),
+          repeat(`${name} get`, () => via.get(largeKey())),
+          repeat(`${name} scan`, () => via.scan(prefix, limit, PATIENT_MS)),
+          repeat(`${name} impatient scan`, () => via.scan(prefix, limit, IMPATIENT_MS)),
+          repeat(`${name} watch`, () => via.watch(`large${client}`, signal)),
+        )
+      }
+    }
+  }
+  await Promise.all(loops)
+  for (const disconnect of stalled) disconnect()
+  for (const client of rawClients) client.close()
+  console.log(phase, counts)
+  checkTargets({
+    requirements: [
+      [
+        `${phase}: highest memory, MiB`,
+        Math.max(...pidsOf(cluster).map(peakMib)),
+        '≤',
+        values.memory,
+      ],
+      [`${phase}: elections`, (await electionsOf(cluster)) - electionsBefore, '≤', 0],
+      [`${phase}: failures other than OVERLOADED`, failures, '≤', 0],
+    ],
+  })
+}
+
+/** Restarts the nodes without their indexes. A disk near its reserve keeps the build from ending. */
+async function startIndexBuild(): Promise<void> {
+  await Promise.all(cluster.nodes.map((node) => node.stop()))
+  for (const node of cluster.nodes) {
+    const engine = await openRocksEngine({ path: join(node.data, 'kv'), createIfMissing: false })
+    await engine.write(new WriteBatch().delete(INDEX_STATE_KEY))
+    await engine.flush()
+    await engine.close()
+    const { bavail, bsize } = statfsSync(node.data)
+    const reserve = `${Math.floor((0.7 * bavail * bsize) / 2 ** 20)}MiB`
+    node.process = node.spawn(['--log-file', node.logFile, '--disk-reserve', reserve])
+  }
+  await cluster.waitUntilHealthy()
+}
+
+try {
+  const kv = await cluster.connect({ timeoutMs: PATIENT_MS })
+  for (let from = 0; from < SMALL_KEYS; from += 2000) {
+    const row = (_: unknown, at: number) => ({ key: `small${from + at}`, value: 'x'.repeat(40) })
+    await kv.batchPut(Array.from({ length: 2000 }, row))
+  }
+  for (let i = 0; i < LARGE_KEYS; i++) await kv.put(largeKey(), LARGE_VALUE)
+  for (const phase of values.phases) {
+    if (phase === 'building') await startIndexBuild()
+    else if (phase !== 'indexed') refuse(`"${phase}" is not indexed or building`)
+    await measure(phase)
+    const built = await totalOf(cluster, 'ringkv_key_index_built_ratio')
+    if (phase === 'building' && built > 1) throw new Error('the index build has ended too early')
+  }
+} finally {
+  await cluster.destroy()
+}

@@ -1,0 +1,123 @@
+/**
+ * The reads for one page of a scan, in either order. They stop once the page has its response or
+ * its caller is gone.
+ *
+ * A page from several shards holds their rows until the slowest has responded. It therefore waits
+ * for room in the `scans` pool, and is charged an estimate at first, and more if its rows exceed it.
+ */
+import type { Timer } from '../../../base/clock.ts'
+import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import { bindToScope, currentScope } from '../../../base/request-scope.ts'
+import type { Requester } from '../../../net/session/request-handler.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { ScanPage } from '../../../net/wire/read-codec.ts'
+import type { Read, ReadRow } from '../../../shard/messages/request.ts'
+import { ROW_OBJECT_BYTES, rowBytes } from '../../calls/row-bytes.ts'
+import type { ResultOf } from '../../routing/replies.ts'
+import type { GatewayContext } from '../shared/context.ts'
+import { PAGE_BYTES, scanError } from './scan-cursors.ts'
+
+/** The size of a row until it is known, in bytes. */
+const ROW_BYTES_GUESS = 4096
+/**
+ * After this many milliseconds only the rows that have arrived are charged, so that pages which
+ * wait for a lock or a leader do not keep out the others.
+ */
+const ESTIMATE_MS = 1_000
+const RETRY_AFTER_MS = 250
+
+export class PageReads {
+  readonly context: GatewayContext
+  readonly page: ScanPage
+  isFinished = false
+  private readonly from: Requester
+  private readonly id: number
+  private readonly deadlineMs: number
+  private readonly lateMs: number
+  private readonly routeOptions = { isAbandoned: () => this.isFinished || !this.from.connected }
+  private timer: Timer | undefined
+  private estimate = 0
+  private bytes = 0
+
+  constructor(context: GatewayContext, from: Requester, request: wire.Request, page: ScanPage) {
+    this.context = context
+    this.page = page
+    this.from = from
+    this.id = request.id
+    this.deadlineMs = context.deadlineOf(request)
+    this.lateMs = (this.nowMs + this.deadlineMs) / 2
+  }
+
+  /** Whether half of the request's time has passed, so that the page should end soon. */
+  get isLate(): boolean {
+    return this.nowMs >= this.lateMs
+  }
+
+  private get nowMs(): number {
+    return this.context.options.monotonic.monotonicMs()
+  }
+
+  /** Calls `start` once there is room for this many full replies. */
+  whenRoomFor(replies: number, start: () => void): void {
+    const { scans } = this.context.options.pools
+    const { scheduler } = this.context.router.options
+    const { limit } = this.page
+    const begin = (): void => {
+      this.timer?.cancel()
+      this.timer = scheduler.after(ESTIMATE_MS, () => {
+        this.estimate = 0
+        scans.hold(this, this.bytes)
+      })
+      const replyBytes = Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES
+      this.estimate = replies * replyBytes
+      scans.hold(this, this.estimate)
+      start()
+    }
+    currentScope()?.onFailure?.(() => this.finish())
+    if (scans.admits(this, bindToScope(begin))) begin()
+    else this.timer = scheduler.after(this.deadlineMs - this.nowMs, () => this.fail(noRoom()))
+  }
+
+  read<Kind extends 'scan' | 'ordered'>(
+    token: number,
+    read: Read & { readonly kind: Kind },
+    done: (result: ResultOf<Kind>) => void,
+  ): void {
+    this.context.router.read<Kind>(token, read, this.deadlineMs, done, this.routeOptions)
+  }
+
+  /** Charges the page for the rows that it holds now, and fails it if they do not fit. */
+  hold(rows: readonly ReadRow[]): void {
+    const { scans } = this.context.options.pools
+    if (this.isFinished) return
+    const before = Math.max(this.estimate, this.bytes)
+    this.bytes = rows.reduce((sum, row) => sum + rowBytes(row) + ROW_OBJECT_BYTES, 0)
+    const growth = Math.max(this.estimate, this.bytes) - before
+    // A lone page always fits.
+    if (growth > 0 && scans.holders > 1 && !scans.fits(growth)) this.fail(noRoom())
+    else scans.hold(this, before + growth)
+  }
+
+  respond(scan: wire.ScanResponse.$Properties): void {
+    if (this.isFinished) return
+    this.finish()
+    this.from.respond(this.id, { scan })
+  }
+
+  fail(error: RingKvError): void {
+    if (this.isFinished) return
+    this.finish()
+    this.context.respondError(this.from, this.id, scanError(this.page, error))
+  }
+
+  private finish(): void {
+    this.isFinished = true
+    this.timer?.cancel()
+    this.context.options.pools.scans.forget(this)
+  }
+}
+
+function noRoom(): RingKvError {
+  const message = 'this node has no memory for another scan: retry with backoff, or a lower limit'
+  return rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
+}

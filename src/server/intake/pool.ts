@@ -1,0 +1,172 @@
+/**
+ * Pools of memory. Their three kinds differ in what happens when they are full: a new reservation
+ * is refused, it waits, or a holder is evicted. All sizes are estimates, in bytes.
+ */
+
+/** Memory that several pools borrow from, beyond their own. */
+export interface Common {
+  readonly bytes: number
+  readonly pools: BasePool[]
+}
+
+export abstract class BasePool {
+  readonly bytesMax: number
+  protected used = 0
+  private readonly own: number
+  private readonly common: Common
+  private share = 1
+
+  /** @param own the part of `bytesMax` that is always available */
+  constructor(bytesMax: number, own = bytesMax, common: Common = { bytes: 0, pools: [] }) {
+    this.bytesMax = bytesMax
+    this.own = own
+    this.common = common
+    common.pools.push(this)
+  }
+
+  get usedBytes(): number {
+    return this.used
+  }
+
+  /** What the pool may hold now: its own bytes, and the common ones that no other has borrowed. */
+  get limit(): number {
+    const { share, own, common } = this
+    let free = common.bytes * share
+    for (const pool of common.pools)
+      if (pool !== this) free -= Math.max(0, pool.used - pool.own * share)
+    return Math.min(this.bytesMax * share, own * share + Math.max(0, free))
+  }
+
+  /** Scales the limit by `share` until the next call. */
+  limitTo(share: number): void {
+    this.share = share
+  }
+
+  /** Whether the pool can hold this many bytes more. */
+  fits(bytes: number): boolean {
+    const total = this.used + bytes
+    return total <= this.own * this.share || total <= this.limit
+  }
+}
+
+/** Refuses what does not fit. */
+export class Pool extends BasePool {
+  /** An empty pool accepts any size, or a request larger than the pool could never succeed. */
+  take(bytes: number): boolean {
+    if (this.used > 0 && !this.fits(bytes)) return false
+    this.used += bytes
+    return true
+  }
+
+  /** Counts bytes that are in use already, whether or not they fit. */
+  force(bytes: number): void {
+    this.used += bytes
+  }
+
+  release(bytes: number): void {
+    this.used -= bytes
+  }
+}
+
+/** Makes work wait, in order of arrival, until earlier work has released its memory. */
+export class WaitingPool extends BasePool {
+  private readonly held = new Map<object, { bytes: number; untilMs: number }>()
+  private readonly waiting = new Map<object, () => void>()
+  private isResuming = false
+
+  get holders(): number {
+    return this.held.size
+  }
+
+  /** Whether `holder` may start now. If not, `resume` is called when it is its turn. */
+  admits(holder: object, resume: () => void): boolean {
+    if (this.hasRoom) return true
+    this.waiting.set(holder, resume)
+    return false
+  }
+
+  /** Sets the holder's bytes. They count until they are released, or until a tick at `untilMs`. */
+  hold(holder: object, bytes: number, untilMs = Infinity): void {
+    this.used += bytes - (this.held.get(holder)?.bytes ?? 0)
+    if (bytes === 0) this.held.delete(holder)
+    else this.held.set(holder, { bytes, untilMs })
+    this.resumeWaiting()
+  }
+
+  release(holder: object): void {
+    if (this.held.has(holder)) this.hold(holder, 0)
+  }
+
+  /** Removes a holder that has ended: its bytes, and its position in the queue. */
+  forget(holder: object): void {
+    this.waiting.delete(holder)
+    this.release(holder)
+  }
+
+  tick(nowMs: number): void {
+    for (const [holder, { untilMs }] of this.held) if (untilMs <= nowMs) this.release(holder)
+  }
+
+  /** Work starts while half of the pool is free. The rest is for what exceeds its estimate. */
+  private get hasRoom(): boolean {
+    return this.fits(this.used)
+  }
+
+  private resumeWaiting(): void {
+    if (this.isResuming || this.waiting.size === 0) return
+    this.isResuming = true
+    try {
+      for (const [holder, resume] of this.waiting) {
+        if (!this.hasRoom) return
+        this.waiting.delete(holder)
+        resume()
+      }
+    } finally {
+      this.isResuming = false
+    }
+  }
+}
+
+export interface Evictable {
+  /** Drops the holder's bytes, and ends the work that needs them. */
+  evict(): void
+}
+
+/**
+ * For bytes that cannot be reserved in advance, because a client decides when they arrive or leave.
+ * The victim has the greatest product of its bytes and the time since they last changed, so clients
+ * that stall or hoard do not displace those that make progress.
+ */
+export class EvictingPool extends BasePool {
+  private readonly held = new Map<Evictable, { bytes: number; since: number }>()
+  /** The pool's measure of time: the sum of all changes, in bytes. */
+  private flow = 0
+
+  /**
+   * Sets the holder's bytes. May evict this holder or another.
+   * @param moved bytes that it has transferred, if that does not change what it holds
+   */
+  hold(holder: Evictable, bytes: number, moved = 0): void {
+    this.set(holder, bytes, moved)
+    // A lone holder may exceed a lowered limit, so that the largest message can still pass.
+    while (!this.fits(0) && (this.held.size > 1 || this.used > this.bytesMax)) {
+      let [victim, highest] = [holder, 0]
+      for (const [each, { bytes: held, since }] of this.held) {
+        // A short pause counts for little, so among active holders the largest is evicted.
+        const cost = held * (this.flow - since + this.bytesMax / 2)
+        if (cost > highest) [victim, highest] = [each, cost]
+      }
+      this.set(victim, 0, 0)
+      victim.evict()
+    }
+  }
+
+  private set(holder: Evictable, bytes: number, moved: number): void {
+    const change = bytes - (this.held.get(holder)?.bytes ?? 0)
+    if (change === 0 && moved === 0) return
+    if (bytes === 0) this.held.delete(holder)
+    else this.held.set(holder, { bytes, since: this.flow })
+    this.used += change
+    this.flow += Math.max(Math.abs(change), moved)
+  }
+}

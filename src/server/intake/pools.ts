@@ -1,0 +1,46 @@
+/**
+ * All memory that clients can make a node hold. Each pool has bytes of its own, and may borrow from
+ * common bytes up to its maximum. So a burst of one kind has room, no kind starves another, and
+ * the total is fixed: docs/internals/overload.md "Pools".
+ */
+import type { Config } from '../../config/config.ts'
+import { partsOf } from '../../config/memory.ts'
+import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
+import { EvictingPool, Pool, WaitingPool, type BasePool, type Common } from './pool.ts'
+
+/** Estimated memory of an open request besides its message, in bytes. */
+export const REQUEST_BYTES = 2048
+
+export type Pools = ReturnType<typeof createPools>
+
+export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 'requestsMax'>) {
+  const unit = Math.max(requestsMax, partsOf(memory).requestsMax, 2 * REQUEST_BYTES_MAX)
+  const common: Common = { bytes: (unit * 3) / 4, pools: [] }
+  const size = (own: number, max: number) => [max * unit, own * unit, common] as const
+  return {
+    /** Admitted requests, until their responses. */
+    requests: new Pool(requestsMax),
+    /** The parts of `requests` that long polls may take, so that reads and writes have room. */
+    watches: new Pool(requestsMax * 0.6),
+    listWaits: new Pool(requestsMax * 0.2),
+    /** Unary calls and HTTP requests that wait to start. */
+    calls: new Pool(...size(1 / 8, 1 / 2)),
+    /** Requests that are still arriving or unread, and responses that are not sent yet. */
+    transfers: new EvictingPool(...size(1 / 4, 1)),
+    /** Rows that a replica is reading from the engine, for any gateway. */
+    reads: new WaitingPool(...size(1 / 8, 3 / 4)),
+    /** Rows that a gateway holds for a page while it waits for other shards. */
+    scans: new WaitingPool(...size(1 / 8, 3 / 4)),
+    /** The watchers of the shards that this node leads. */
+    watchers: new Pool(...size(1 / 8, 7 / 8)),
+    /** The changes that those have buffered, and the keys that their searches have listed. */
+    changes: new Pool(...size(1 / 16, 1 / 2)),
+    /** Their pages of history, until the gateway acknowledges them. */
+    searches: new WaitingPool(...size(1 / 16, 3 / 4)),
+    /** Events that a gateway has buffered for single watches, and in shared feeds. */
+    events: new Pool(...size(1 / 16, 1 / 2)),
+    feeds: new Pool(...size(1 / 32, 1 / 4)),
+    /** Responses to watches, until the client acknowledges them. */
+    deliveries: new WaitingPool(...size(1 / 32, 1 / 2)),
+  } satisfies Record<string, BasePool>
+}

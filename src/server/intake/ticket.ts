@@ -1,0 +1,115 @@
+/**
+ * An admitted request. The ticket holds the request's memory until `release`. It is also its scope,
+ * which turns an exception into a log entry and an error response.
+ */
+import { RingKvError } from '../../base/errors.ts'
+import type { OperationId } from '../../base/ids.ts'
+import { runInScope, type RequestScope } from '../../base/request-scope.ts'
+import type { NetLog } from '../../net/grpc/net-log.ts'
+import type { Requester, RequestHandler } from '../../net/session/request-handler.ts'
+import { asRingKvError, encodeError } from '../../net/wire/error-codec.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
+import type { Pool } from './pool.ts'
+import { REQUEST_BYTES } from './pools.ts'
+
+/** The session or call on which a request arrived. */
+export interface TicketOwner extends Requester {
+  /** Sends the error, unless the request already has a response. */
+  requestFailed(ticket: Ticket, error: wire.Error.$Properties): void
+}
+
+interface Issuer {
+  readonly pools: { readonly requests: Pool }
+  readonly options: { readonly log: NetLog }
+  readonly queue: { run(): () => void }
+  tickets: number
+}
+
+export class Ticket implements RequestScope {
+  /** Those of the request that was submitted last. */
+  id = 0
+  body: wire.Request['body'] = undefined
+  /** Of the encoded request, in bytes. */
+  readonly size: number
+  private readonly intake: Issuer
+  private readonly owner: TicketOwner
+  /** 0 once released. */
+  private bytes: number
+  private finished: (() => void) | undefined = undefined
+  private cleanUp: (() => void) | undefined = undefined
+  private mayBeLogged = false
+  private operation: OperationId | undefined = undefined
+
+  constructor(intake: Issuer, owner: TicketOwner, size: number) {
+    this.intake = intake
+    this.owner = owner
+    this.size = size
+    this.bytes = REQUEST_BYTES + size
+  }
+
+  /** Passes the request to the gateway. A stream submits one for each of its responses. */
+  submit(handler: RequestHandler, request: wire.Request): void {
+    this.id = request.id
+    this.body = request.body
+    runInScope(this, () => handler.request(this.owner, request))
+  }
+
+  /** Holds further bytes until `release`. Returns false if they do not fit. */
+  charge(bytes: number): boolean {
+    if (this.bytes === 0 || !this.intake.pools.requests.take(bytes)) return false
+    this.bytes += bytes
+    return true
+  }
+
+  /** Counts a call from the queue as running, until `detach` or `release`. */
+  run(): void {
+    this.finished = this.intake.queue.run()
+  }
+
+  detach(): void {
+    this.finished?.()
+    this.finished = undefined
+  }
+
+  release(): void {
+    if (this.bytes === 0) return
+    this.intake.pools.requests.release(this.bytes)
+    this.intake.tickets--
+    this.bytes = 0
+    this.detach()
+  }
+
+  commandSent(id: OperationId | undefined): void {
+    this.mayBeLogged = true
+    // Each put of a batch has its own id, so none of them identifies the request.
+    if (this.body !== 'batchPut') this.operation ??= id
+  }
+
+  onFailure(cleanUp: () => void): void {
+    this.cleanUp = cleanUp
+  }
+
+  failed(error: unknown): void {
+    this.cleanUp?.()
+    this.intake.options.log({ kind: 'handler-failed', where: `request ${this.body ?? ''}`, error })
+    this.owner.requestFailed(this, this.errorFor(error))
+  }
+
+  /** The error to return to the client for an exception. */
+  errorFor(error: unknown): wire.Error.$Properties {
+    return this.mayBeLogged ? this.unknownOutcome() : encodeError(asRingKvError(error))
+  }
+
+  /** The response to send. `INTERNAL` would hide that a write may have been applied. */
+  checked(response: wire.Response.$Properties): wire.Response.$Properties {
+    return this.mayBeLogged && response.error?.name === 'INTERNAL'
+      ? { error: this.unknownOutcome() }
+      : response
+  }
+
+  private unknownOutcome(): wire.Error.$Properties {
+    const message =
+      "the server failed on this request, which may have been applied; see the node's log"
+    return encodeError(new RingKvError('OUTCOME_UNKNOWN', message, { operation: this.operation }))
+  }
+}

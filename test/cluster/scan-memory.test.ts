@@ -1,0 +1,128 @@
+/** Reads wait for memory, and stop when nobody waits for them. */
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import { DEFAULT_KEYSPACE, type Key } from '../../src/base/ids.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { KeyIndex } from '../../src/server/key-index/key-index.ts'
+import { keysFrom, OrderedData } from './rig/ordered-data.ts'
+
+const KEYS = 3000
+const LATENCY_MS = 20
+
+describe('the reads of scans', () => {
+  let data: OrderedData
+  const gateway = () => data.cluster.node(1).node
+  const rowsRead = () => data.cluster.running.map(({ node }) => node.stats.meters.scanRowsRead)
+
+  before(async () => {
+    data = await OrderedData.started({ seed: 3, settings: { initialShards: 6 } })
+    await data.put(keysFrom('k', KEYS))
+    await data.cluster.time.pass(5_000)
+    for (const node of data.cluster.running) node.engineLatencyMs = () => LATENCY_MS
+  })
+
+  afterEach(async () => {
+    sinon.restore()
+    await data.cluster.time.pass(2_000)
+    for (const { node } of data.cluster.running)
+      assert.deepEqual([node.pools.reads.usedBytes, node.pools.scans.usedBytes], [0, 0])
+    data.cluster.assertHealthy()
+  })
+
+  function scan(options: wire.ScanRequest.$Properties, timeoutMs = 100_000) {
+    let respond!: (id: number, response: wire.Response.$Properties) => void
+    const response = new Promise<wire.Response.$Properties>((resolve) => {
+      respond = (_id, given) => resolve(given)
+    })
+    const from = { client: '', actor: '', peer: 'test', connected: true, respond }
+    const request = { id: 1, timeoutMs, scan: { keyOrder: true, limit: 10_000, ...options } }
+    gateway().requests.gateway.request(
+      from,
+      wire.Request.decode(wire.Request.encode(request).finish()),
+    )
+    return { from, response }
+  }
+
+  it('stop on every node at the deadline', async () => {
+    const before = rowsRead()
+    const { error } = await data.run(scan({}, 5 * LATENCY_MS).response)
+    assert.equal(error?.name, 'DEADLINE')
+    await data.cluster.time.pass(2 * LATENCY_MS)
+    const atDeadline = rowsRead()
+    assert(atDeadline.every((rows, node) => rows > before[node]!))
+    await data.cluster.time.pass(2_000)
+    assert.deepEqual(rowsRead(), atDeadline)
+  })
+
+  it('stop when the caller is gone', async () => {
+    const { from, response } = scan({})
+    await data.cluster.time.pass(3 * LATENCY_MS)
+    from.connected = false
+    assert.equal((await data.run(response)).error?.name, 'DEADLINE')
+    const [whenGone] = rowsRead()
+    await data.cluster.time.pass(2_000)
+    assert.equal(rowsRead()[0], whenGone)
+  })
+
+  for (const [order, options, isIndexed] of [
+    ['ring order', { keyOrder: false }, true],
+    ['key order', {}, true],
+    ['key order without the index', {}, false],
+  ] as const) {
+    it(`of a burst in ${order} take turns, and all succeed`, async () => {
+      if (!isIndexed) sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+      const routed = sinon.spy(gateway().requests.router, 'read')
+      const prefix = Buffer.from('k0001')
+      const burst = Array.from({ length: 12 }, () => scan({ ...options, prefix }).response)
+      assert(routed.callCount <= 2 * 4, `${routed.callCount} reads`)
+      for (const { scan: page } of await data.run(Promise.all(burst)))
+        assert.equal(page?.rows?.length, 10)
+    })
+  }
+
+  it('get OVERLOADED if their turn does not come in time', async () => {
+    const { scans } = gateway().pools
+    scans.hold(data, scans.limit)
+    const { error } = await data.run(scan({}, 500).response)
+    scans.release(data)
+    assert.equal(error?.name, 'OVERLOADED')
+  })
+
+  it('that wait for a slow shard do not keep out other scans for long', async () => {
+    const routed = sinon.stub(gateway().requests.router, 'read')
+    for (let i = 0; i < 2; i++) scan({})
+    routed.restore()
+    const { scan: page } = await data.run(scan({ limit: 5 }, 3_000).response)
+    assert.equal(page?.rows?.length, 5)
+  })
+
+  it('take turns on a replica, from whichever gateway they come', async () => {
+    const node = data.cluster.leader(data.cluster.shards[0]!).node
+    const snapshots = sinon.spy(node.directory.engine, 'snapshot')
+    const { start: token } = node.node.store.replica(data.cluster.shards[0]!)!.descriptor.range
+    const read = {
+      kind: 'scan',
+      keyspace: DEFAULT_KEYSPACE,
+      token: undefined,
+      start: '' as Key,
+      end: 'k0001' as Key,
+      after: undefined,
+      until: 2 ** 32,
+      at: gateway().clock.now(),
+      limit: 10_000,
+      maxBytes: 1 << 20,
+      keysOnly: false,
+      anyReplica: false,
+    } as const
+    const replies = data.cluster.running.flatMap(({ node: { requests } }) =>
+      Array.from(
+        { length: 6 },
+        () => new Promise((done) => requests.router.read(token, read, 1e9, done)),
+      ),
+    )
+    await data.cluster.time.until(() => snapshots.called, 'the first read')
+    await data.cluster.time.pass(LATENCY_MS / 2)
+    assert(snapshots.callCount <= 5, `${snapshots.callCount} reads at once`)
+    for (const reply of await data.run(Promise.all(replies))) assert(!(reply instanceof Error))
+  })
+})

@@ -1,0 +1,57 @@
+/** The parts of the intake with default settings, for tests without a node. */
+import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { partsOf } from '../../../src/config/memory.ts'
+import { Meters } from '../../../src/metrics/meters.ts'
+import { Revocations } from '../../../src/net/grpc/revocations.ts'
+import { Connections, type ConnectionOptions } from '../../../src/server/intake/connections.ts'
+import { Intake, type IntakeOptions } from '../../../src/server/intake/intake.ts'
+import { createPools, type Pools } from '../../../src/server/intake/pools.ts'
+import type { KvServiceOptions, SessionLimits } from '../../../src/server/intake/session-server.ts'
+
+const MEMORY = 512 << 20
+const ignore = (): void => undefined
+
+export const SESSION_LIMITS: SessionLimits = {
+  openRequests: 16_384,
+  openBytes: 64 << 20,
+  slowReaderMs: 30_000,
+}
+
+export function testPools(overrides: Partial<Pools> = {}): Pools {
+  const { requestsMax } = partsOf(MEMORY)
+  return { ...createPools({ memory: MEMORY, requestsMax }), ...overrides }
+}
+
+export function testIntake(overrides: Partial<IntakeOptions> = {}): Intake {
+  return new Intake({
+    clock: systemClock,
+    scheduler: systemScheduler,
+    pools: testPools(),
+    load: { idleMs: 0, isOverloaded: false, recordRefusal: ignore },
+    meters: new Meters(),
+    log: ignore,
+    ...overrides,
+  })
+}
+
+export function testConnections(overrides: Partial<ConnectionOptions> = {}): Connections {
+  return new Connections({
+    slots: { clientConnections: 1000, peerConnections: 100, pendingConnections: 100 },
+    perAddress: 1000,
+    secure: false,
+    revocations: new Revocations(systemScheduler),
+    scheduler: systemScheduler,
+    log: ignore,
+    rejected: ignore,
+    acceptFailed: ignore,
+    ...overrides,
+  })
+}
+
+export function serviceOptions(
+  intake: Intake,
+  overrides: Partial<KvServiceOptions> = {},
+): KvServiceOptions {
+  const connections = testConnections()
+  return { intake, connections, limits: SESSION_LIMITS, clockReading: () => 1, ...overrides }
+}
