@@ -10,10 +10,9 @@ import { schedulerOf, systemClock, type Clock, type Scheduler, type Timers } fro
 
 const { setTimeout, clearTimeout, setImmediate } = timers
 const { nextTick } = process as { nextTick: (run: () => void) => void }
-const monotonicMs = performance.now.bind(performance)
 
 const NODE_TIMERS: Timers = {
-  monotonicMs,
+  monotonicMs: performance.now.bind(performance),
   after(delayMs, run) {
     const timer = setTimeout(run, delayMs)
     return { cancel: () => clearTimeout(timer) }
@@ -23,7 +22,7 @@ const NODE_TIMERS: Timers = {
 
 /** For an SDK that is loaded under fakes. These are slower, but no library replaces them. */
 const PROMISE_TIMERS: Timers = {
-  monotonicMs,
+  monotonicMs: () => process.uptime() * 1000,
   after(delayMs, run) {
     const canceled = new AbortController()
     const { signal } = canceled
@@ -43,7 +42,7 @@ function isFake(timer: { readonly name: string }): boolean {
 const real = [setTimeout, setImmediate].some(isFake) ? PROMISE_TIMERS : NODE_TIMERS
 const afterQueue = isFake(nextTick) ? real.defer : nextTick
 
-export const realClock: Clock = { ...systemClock, monotonicMs }
+export const realClock: Clock = { ...systemClock, monotonicMs: real.monotonicMs }
 export const realScheduler: Scheduler = schedulerOf(real)
 
 /** Runs once the pending promise continuations, and those that they cause, have run. */
