@@ -5,7 +5,9 @@
  *   --check   fail if a recorded entry was removed or changed, or a new one is not recorded
  *   (none)    record new entries; a removed entry still fails
  *
- * For a compatible change, such as a wider parameter type, edit the recorded entry by hand.
+ * For a compatible change, edit the recorded entry by hand. A wider parameter or option type is not
+ * one by itself, because wrappers and fakes read those types: add such uses of the former type to
+ * released-program.ts first.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
  * Flattens the SDK's declarations into one line per export, member, signature and union
- * alternative, so that an addition never changes an existing line.
+ * alternative, so that a compatible addition never changes an existing line.
  */
 import ts from 'typescript'
 import { ERROR_TABLE } from '../../src/base/errors.ts'
@@ -77,14 +77,27 @@ class Flattener {
     const optional = (symbol.flags & ts.SymbolFlags.Optional) === 0 ? '' : '?'
     const name = prefix + checker.symbolToString(symbol) + optional
     const signatures = [...type.getCallSignatures(), ...type.getConstructSignatures()]
+    const wrap = this.typesWrappers(signatures) ? '' : ' (gives a wrapper no parameter types)'
     for (const signature of signatures) {
-      this.lines.push(name + checker.signatureToString(signature, undefined, FORMAT))
+      // `Parameters`, `ReturnType` and `bind` see only the last overload.
+      const role = signature === signatures.at(-1) ? '' : ' (an earlier overload)'
+      this.lines.push(name + checker.signatureToString(signature, undefined, FORMAT) + role + wrap)
       for (const parameter of signature.parameters) this.follow(checker.getTypeOfSymbol(parameter))
       this.follow(signature.getReturnType())
     }
     if (signatures.length > 0) return
     if (prefix === 'export ') this.lines.push(name)
     else this.lines.push(`${name}: ${this.text(type, true)}`)
+  }
+
+  /** In `{ get: (key) => … }`, `key` has a type only if all overloads have equal type parameters. */
+  private typesWrappers(signatures: readonly ts.Signature[]): boolean {
+    const textOf = (type: ts.Type | undefined): string =>
+      type === undefined ? '' : this.checker.typeToString(type)
+    const shapes = signatures.map(({ typeParameters = [] }) =>
+      typeParameters.map((each) => [each.getConstraint(), each.getDefault()].map(textOf)).join(';'),
+    )
+    return new Set(shapes).size <= 1
   }
 
   /** The compiler's order of union members depends on the order of checking, so sort them. */
