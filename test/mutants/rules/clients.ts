@@ -2,6 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const IDENTITY = 'test/client/cluster-identity.test.ts'
+const CALLS = 'test/cluster/transaction-calls.test.ts'
+const READ_BACK = 'test/cluster/transaction-read-back.test.ts'
 
 export const CLIENTS: MutantGroup = {
   title: 'The SDK',
@@ -45,6 +47,62 @@ export const CLIENTS: MutantGroup = {
       find: 'signal?.aborted === true && invocation.sentBefore !== true',
       put: 'signal?.aborted === true',
       caughtBy: { tests: ['test/client/close-and-abort.test.ts'] },
+    },
+    {
+      name: 'commit-ignores-reads-in-flight',
+      rule: 'a commit waits for the reads in flight',
+      where: 'src/client/api/transaction-calls.ts',
+      find: 'this.open.read > 0 || this.hasEnded',
+      put: 'this.hasEnded',
+      caughtBy: { tests: [CALLS] },
+    },
+    {
+      name: 'commit-ignores-late-failure',
+      rule: 'a call that fails after the function has returned fails the commit',
+      where: 'src/client/api/transaction-calls.ts',
+      find: ' ?? this.held[0]',
+      put: '',
+      caughtBy: { tests: [CALLS] },
+    },
+    {
+      name: 'commit-ignores-early-failure',
+      rule: 'a call that has failed without await fails the commit',
+      where: 'src/client/api/transaction-calls.ts',
+      find: 'if (onValue && onError) this.#call',
+      put: 'if (onValue || onError) this.#call',
+      caughtBy: { tests: [CALLS] },
+    },
+    {
+      name: 'ended-transaction-buffers-write',
+      rule: 'a write on a finished transaction fails',
+      where: 'src/client/api/transaction.ts',
+      find: '    if (this.calls.hasEnded) throw ended()\n',
+      put: '',
+      caughtBy: { tests: [CALLS] },
+    },
+    {
+      name: 'read-back-ignores-merge',
+      rule: 'reading back a write returns the result of its merge',
+      where: 'src/client/api/overlay.ts',
+      find: "return 'version' in evaluation ? evaluation.version : this.apply(operation, current)",
+      put: 'return this.apply(operation, current)',
+      caughtBy: { tests: [READ_BACK] },
+    },
+    {
+      name: 'read-back-is-not-pinned',
+      rule: 'a transaction commits the merge that it has read back, whatever rules the cluster has',
+      where: 'src/client/api/transaction.ts',
+      find: 'each.pinned ?? each.operation',
+      put: 'each.operation',
+      caughtBy: { tests: [READ_BACK] },
+    },
+    {
+      name: 'reads-share-an-object',
+      rule: 'each read in a transaction returns its own copy',
+      where: 'src/client/api/transaction.ts',
+      find: 'return entry && copyEntry(entry)',
+      put: 'return entry',
+      caughtBy: { tests: ['test/cluster/shared-objects.test.ts'] },
     },
   ],
 }
