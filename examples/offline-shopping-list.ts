@@ -88,7 +88,7 @@ async function commit(
   } catch (error) {
     if (!isConflict(error)) throw error
     print(`  ${name.padEnd(10)} rejected: ${error.message}`)
-    for (const conflict of error.details!.conflicts) {
+    for (const conflict of error.details.conflicts) {
       for (const line of describeConflict(conflict).split('\n')) print(`    ${line}`)
     }
   }

@@ -217,9 +217,9 @@ export class Loader {
         return this.tryPut(row, options)
       }
       if (!isOutcomeUnknown(error)) throw error
-      const outcome = await resolveOutcome(this.target, error.details!)
+      const outcome = await resolveOutcome(this.target, error.details)
       if (outcome === 'unknown') {
-        this.unresolved.push(error.details!)
+        this.unresolved.push(error.details)
         throw error
       }
       return outcome === 'committed'

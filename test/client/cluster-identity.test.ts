@@ -88,7 +88,7 @@ describe('client: cluster identity', () => {
     const error = await put
     assert(isOutcomeUnknown(error))
     const other = closing(await connect([stranger.address]))
-    await assert.rejects(other.resolve(error.details!), WRONG_CLUSTER)
+    await assert.rejects(other.resolve(error.details), WRONG_CLUSTER)
     assert.deepEqual(stranger.executed, [])
   })
 

@@ -110,7 +110,7 @@ describe('client: one operation id per write', () => {
     const kv = await cluster.client({ keyspace: 'ks' })
     const { error } = await outcomeOf(cluster.time, kv.put('k', 'v', { timeoutMs: 500 }), 600)
     assert.ok(isOutcomeUnknown(error))
-    const { id, keys } = error.details!
+    const { id, keys } = error.details
     assert.equal(id.sequence, 1)
     assert.equal(id.client, '01'.repeat(16))
     assert.deepEqual(keys, [{ keyspace: 'ks', key: Buffer.from('k') }])
@@ -186,7 +186,7 @@ describe('client: one operation id per write', () => {
       kv.put('k', 'm', { context: new Uint8Array(3) }),
     )
     assert.ok(isConflict(error))
-    const [conflict] = error.details!.conflicts
+    const [conflict] = error.details.conflicts
     assert.equal(conflict?.key, 'k')
     assert.equal(conflict.relation, 'STALE')
     assert.equal(conflict.base, undefined)
@@ -270,7 +270,7 @@ describe('client: low-water mark', () => {
       )
     await outcomeOf(cluster.time, kv.put('b', '2'))
     assert.equal(headerOf(cluster.arrivals.at(-1)!.request).lowWater, 1)
-    const resolved = await outcomeOf(cluster.time, kv.resolve(error.details!))
+    const resolved = await outcomeOf(cluster.time, kv.resolve(error.details))
     assert.deepEqual(resolved.result, { outcome: 'committed', timestamp: 5 })
     const asked = cluster.arrivals.at(-1)!.request.resolve!
     assert.equal(Buffer.from(asked.id!.client!).toString('hex'), '01'.repeat(16))

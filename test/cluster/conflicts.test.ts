@@ -29,7 +29,7 @@ async function conflictsOf(promise: Promise<unknown>): Promise<readonly Conflict
     ),
   )
   assert(isConflict(error), error.message)
-  return error.details!.conflicts
+  return error.details.conflicts
 }
 
 /** Writes `base`, reads its context, and writes `theirs` over it. */

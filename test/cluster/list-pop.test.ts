@@ -263,7 +263,7 @@ describe('a pop that is sent again', () => {
     const error = await sdk.errorOf(lost)
     if (!isOutcomeUnknown(error)) throw error
     await cluster.time.pass(500)
-    const resolution = await run((await sdk.connect('bob')).resolve(error.details!))
+    const resolution = await run((await sdk.connect('bob')).resolve(error.details))
     assert.deepEqual(
       { ...resolution, timestamp: 0 },
       { outcome: 'committed', timestamp: 0, elements: ['b'] },

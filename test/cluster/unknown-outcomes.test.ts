@@ -24,7 +24,7 @@ describe('a busy client with an unknown outcome', () => {
     caller.abort()
     const error: RingKvError = await sdk.errorOf(put)
     assert(isOutcomeUnknown(error))
-    return error.details!
+    return error.details
   }
 
   async function putMany(count: number): Promise<void> {

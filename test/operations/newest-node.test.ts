@@ -34,7 +34,7 @@ function editDocuments(kv: RingKvClient, prefix: string): Promise<unknown[]> {
     const merged = await kv.put(key, mine!, { context: context!, merge: RULES }).then(
       ({ outcome }) => outcome,
       (error: unknown) =>
-        isConflict(error) ? error.details!.conflicts[0]!.fields : assert.ifError(error),
+        isConflict(error) ? error.details.conflicts[0]!.fields : assert.ifError(error),
     )
     await kv.mergePatch(key, { members: mine!.members, data: mine!.data })
     const { value } = await kv.patch(key, [

@@ -92,7 +92,7 @@ async function popOnce(
     )
   } catch (error) {
     if (!isOutcomeUnknown(error)) throw error
-    Object.assign(error.details!, { pop: { from: pop.back ? 'back' : 'front', count: pop.count } })
+    Object.assign(error.details, { pop: { from: pop.back ? 'back' : 'front', count: pop.count } })
     throw error
   }
 }

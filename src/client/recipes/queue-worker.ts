@@ -110,7 +110,7 @@ async function record(
     try {
       return await write()
     } catch (error) {
-      if (isOutcomeUnknown(error)) unknown.push(error.details!)
+      if (isOutcomeUnknown(error)) unknown.push(error.details)
       if (isLeaseLost(error)) {
         // The job is also gone if an earlier attempt has succeeded.
         const resolutions = await Promise.all(unknown.map((one) => kv.resolve(one).catch(ignore)))

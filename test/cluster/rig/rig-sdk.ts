@@ -29,7 +29,7 @@ export class RigSdk {
   async conflictsOf(write: Promise<unknown>): Promise<readonly Conflict[]> {
     const error = await this.errorOf(write)
     if (!isConflict(error)) throw error
-    return error.details!.conflicts
+    return error.details.conflicts
   }
 
   async errorOf(call: Promise<unknown>): Promise<RingKvError> {

@@ -47,7 +47,7 @@ export class Outcomes {
     } catch (error) {
       this.recordError(error)
       if (!isOutcomeUnknown(error)) return 'did not happen'
-      return await this.resolve(kv, error.details!)
+      return await this.resolve(kv, error.details)
     } finally {
       this.recordDuration(startedAt)
     }

@@ -301,7 +301,7 @@ class Device {
       return results.map(({ key, outcome }) => `${key} ${String(outcome)}`).join()
     })
     if (isConflict(ended)) {
-      const keys = ended.details!.conflicts.map(({ key, reason, relation, detail }) => {
+      const keys = ended.details.conflicts.map(({ key, reason, relation, detail }) => {
         this.world.trace.record('conflict', 0, 0, 0, `${key} ${relation} ${reason}`)
         const policy = POLICIES.get(key)
         assert(policy !== 'lww' || reason === 'UNKNOWN_CONTEXT', `${key}: ${reason}`)

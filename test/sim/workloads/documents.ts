@@ -86,7 +86,7 @@ export class Documents implements Workload {
     }
     const ended = await worker.ask(`${how} ${id} into ${key}`, timeoutMs, () => edit(worker.client))
     if (ended.type === 'fail' && isConflict(ended.error)) {
-      const reason = ended.error.details!.conflicts[0]?.reason ?? 'BASE_GONE'
+      const reason = ended.error.details.conflicts[0]?.reason ?? 'BASE_GONE'
       assert.match(reason, /BASE_GONE|UNKNOWN_CONTEXT/, `${key}: ${ended.error.message}`)
     }
     const outcome = await worker.resolved(ended)

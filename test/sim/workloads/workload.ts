@@ -112,7 +112,7 @@ export class Worker {
       const blamesNode = error.code === 'CLOCK_AHEAD' && !error.message.includes('edit is dated')
       assert(!(blamesNode && this.world.clockEdges === true), `${what}: ${error.message}`)
       if (outcomeOfError(error) === 'fail') return { type: 'fail', error }
-      const operations = isOutcomeUnknown(error) ? [error.details!] : []
+      const operations = isOutcomeUnknown(error) ? [error.details] : []
       return { type: 'info', error, operations }
     } finally {
       const tookMs = cluster.time.nowMs - startMs
