@@ -16,7 +16,7 @@ import {
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
-import { CLIENT_BUNDLE } from './client-bundle.mjs'
+import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
 
 // The first `npx kvctl` in a checkout runs `prepare` again. Do not rebuild then: a cluster may be
 // running from dist/.
@@ -61,18 +61,30 @@ await build({
   chunkNames: 'testing/[name]-[hash]',
   packages: 'external',
 })
-// CommonJS, because the bundled packages call `require`.
-await build({
+const COMMONJS = {
   ...BUNDLED,
-  entryPoints: ['src/cli/kvctl/main.ts'],
-  outfile: 'dist/cli/kvctl/main.cjs',
-  external: ['@grpc/proto-loader', '@node-rs/*', 'rocksdb-native'],
   format: 'cjs',
   supported: { 'dynamic-import': false },
   define: { 'import.meta': 'importMeta' },
   banner: {
     js: "'use strict';const importMeta={url:require('node:url').pathToFileURL(__filename).href};",
   },
+}
+const NOT_BUNDLED = ['@grpc/proto-loader', '@node-rs/*', 'rocksdb-native']
+// CommonJS, because the bundled packages call `require`.
+await build({
+  ...COMMONJS,
+  entryPoints: ['src/cli/kvctl/main.ts'],
+  outfile: 'dist/cli/kvctl/main.cjs',
+  external: NOT_BUNDLED,
+})
+// For loaders that cannot `require` an ES module: Jest, and Node.js before 20.19.
+await build({ ...COMMONJS, ...CLIENT_BUNDLE, outfile: 'dist/client/index.cjs' })
+await build({
+  ...COMMONJS,
+  entryPoints: ['src/local-cluster/testing.ts'],
+  outfile: 'dist/local-cluster/testing.cjs',
+  external: [...NOT_BUNDLED, ...CLIENT_DEPENDENCIES, '@peculiar/x509', 'reflect-metadata'],
 })
 
 // The browser part of the web console. It has its own tsconfig.json.
@@ -89,6 +101,7 @@ await build({
 })
 
 await declarations
+copyFileSync('dist/local-cluster/testing.d.ts', 'dist/local-cluster/testing.d.cts')
 
 /** Compiles each source file on its own. The bundles replace some of the results. */
 async function compileFiles() {

@@ -30,6 +30,10 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
   return (await promisify(execFile)(program, args, { cwd })).stdout
 }
 
+function install(project: string, ...sources: string[]): Promise<string> {
+  return run(project, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...sources)
+}
+
 describe('installing the npm packages', () => {
   const cluster = useCluster()
   let directory: string
@@ -46,7 +50,7 @@ describe('installing the npm packages', () => {
     const project = join(directory, name)
     mkdirSync(project)
     writeFileSync(join(project, 'package.json'), '{"private":true}')
-    await run(project, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...sources)
+    await install(project, ...sources)
     return project
   }
 
@@ -204,6 +208,7 @@ describe('installing the npm packages', () => {
       ])
 
       writeFileSync(join(project, 'shop.mts'), source)
+      writeFileSync(join(project, 'setup.cts'), "export * from 'ringkv/testing'")
       const options = ['--noEmit', '--strict', '--module', 'node16', '--skipLibCheck']
       await run(
         project,
@@ -212,7 +217,52 @@ describe('installing the npm packages', () => {
         '--types',
         'node',
         'shop.mts',
+        'setup.cts',
       )
+    })
+
+    describe('run the testing guide', () => {
+      const guide = readFileSync(join(ROOT, 'docs/guide/testing.md'), 'utf8')
+      const example = /^```js\n([^]*?)^```$/m.exec(guide)![1]!
+      // Under Jest, Node.js creates these objects in another realm than the test's.
+      const otherRealm = `test('accepts objects that Node.js has created', async () => {
+        expect(orderedKey(structuredClone(new Date(0)))).toBe(orderedKey(new Date(0)))
+        await kv.put(new TextEncoder().encode('key'), structuredClone([Uint8Array.of(1)]))
+        expect(await kv.getList('key')).toEqual([Uint8Array.of(1)])
+        const signal = AbortSignal.abort()
+        await expect(kv.get('key', { signal })).rejects.toBe(signal.reason)
+      })`
+
+      // They have hundreds of dependencies, so they are not among those of the project.
+      before(async function () {
+        this.timeout(BUILD_TIMEOUT_MS)
+        await install(project, 'jest@30.5.2', 'vitest@3.2.7')
+      })
+
+      async function passedBy(runner: string, ...args: string[]): Promise<number> {
+        const output = await run(project, `node_modules/.bin/${runner}`, ...args)
+        return JSON.parse(output).numPassedTests
+      }
+
+      it('under Jest, with either package', async () => {
+        for (const name of ['ringkv-client', 'ringkv']) {
+          const source = example.replace('ringkv-client', name) + otherRealm
+          writeFileSync(join(project, `${name}.jest.test.js`), source)
+        }
+        const options = ['--json', '--runInBand', '--no-cache', '--testTimeout=60000']
+        assert.equal(await passedBy('jest', 'jest.test', ...options), 4)
+      })
+
+      it('under Vitest', async () => {
+        const source = example
+          .replace(/const (\{.*\}) = require\((.*)\)/g, 'import $1 from $2')
+          .replaceAll('jest.', 'vi.')
+        const imports =
+          "import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'\n"
+        writeFileSync(join(project, 'vitest.test.mjs'), imports + source + otherRealm)
+        const options = ['--reporter=json', '--testTimeout=60000']
+        assert.equal(await passedBy('vitest', 'run', 'vitest.test', ...options), 2)
+      })
     })
 
     it('export everything that the guides import', async () => {
