@@ -16,6 +16,8 @@ export interface SimOptions {
   readonly from?: number
   /** Simulated seconds under faults for each seed; default 10. */
   readonly seconds?: number
+  /** Fewer than one seed in ten catches the mutant, so a slice runs only its tests. */
+  readonly rare?: true
   readonly nodes?: number
   readonly shards?: number
   /** The kinds of faults to inject; by default, each seed chooses its own. */
@@ -61,9 +63,14 @@ export function sliceOf(mutants: readonly Mutant[], key: string): Mutant[] {
   const ranked = mutants
     .map((mutant) => ({ mutant, rank: rank(mutant) }))
     .sort((a, b) => a.rank.compare(b.rank))
-    .map(({ mutant }) => mutant)
+    .map(({ mutant }) => withoutRareSimulation(mutant))
   return [
     ...ranked.filter(({ caughtBy }) => caughtBy.sim !== undefined).slice(0, SLICE.simulated),
     ...ranked.filter(({ caughtBy }) => caughtBy.sim === undefined).slice(0, SLICE.tested),
   ]
+}
+
+function withoutRareSimulation(mutant: Mutant): Mutant {
+  const { sim, tests } = mutant.caughtBy
+  return sim?.rare === true && tests !== undefined ? { ...mutant, caughtBy: { tests } } : mutant
 }

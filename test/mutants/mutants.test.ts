@@ -27,9 +27,9 @@ describe('mutants', () => {
 
   it('that need the simulator have two places in each slice, and all get their turn', () => {
     const withSimulator = MUTANTS.filter(({ caughtBy }) => caughtBy.sim !== undefined)
-    const unseen = new Set(withSimulator)
+    const unseen = new Set(withSimulator.map(({ name }) => name))
     for (let key = 0; key < 1000 && unseen.size > 0; key++) {
-      for (const mutant of sliceOf(withSimulator, String(key))) unseen.delete(mutant)
+      for (const { name } of sliceOf(withSimulator, String(key))) unseen.delete(name)
     }
     assert.deepEqual([...unseen], [])
     const simulated = sliceOf(MUTANTS, 'a').map(({ caughtBy }) => caughtBy.sim !== undefined)

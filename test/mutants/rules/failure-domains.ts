@@ -20,7 +20,7 @@ export const FAILURE_DOMAINS: MutantGroup = {
       where: 'src/placement/state/enforced-rule.ts',
       find: 'settings.allowSharedDomains === 1',
       put: 'settings.allowSharedDomains >= 0',
-      caughtBy: { ...caughtBy, sim: { faults: ['host-down'], nodes: 5, seconds: 15 } },
+      caughtBy: { ...caughtBy, sim: { rare: true, faults: ['host-down'], nodes: 5, seconds: 15 } },
     },
     {
       name: 'sharing-operator-accepted',

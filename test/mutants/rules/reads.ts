@@ -53,7 +53,7 @@ export const READS_GROUP: MutantGroup = {
       find: 'return startedMs > clockStepMs && nowMs',
       put: 'return nowMs',
       caughtBy: {
-        sim: { faults: ['suspend'], workloads: ['fresh'], seconds: 20 },
+        sim: { rare: true, faults: ['suspend'], workloads: ['fresh'], seconds: 20 },
         tests: [SUSPEND],
       },
     },
