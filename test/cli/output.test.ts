@@ -352,6 +352,15 @@ describe('kvctl: commands', () => {
     assert.deepEqual(without(program), [])
   })
 
+  it('are listed in groups', async () => {
+    const environment = { variables: {}, isTerminal: false, isColored: false, write: () => true }
+    const help = (await buildProgram(environment, '')).helpInformation()
+    const groups = help.split('\n\n').slice(3)
+    assert.match(groups[0]!, /^Keys:\n {2}get /)
+    assert.match(groups.at(-1)!, /^Local tools:\n {2}dev [^]*\n {2}help /)
+    for (const group of groups) assert.ok(group.match(/^ {2}\w/gm)!.length <= 10, group)
+  })
+
   it('are loaded only when they are called', () => {
     assert.deepEqual(commandsCalled(['-o', 'json', '--actor', 'put', 'get', 'x']), ['get'])
     assert.deepEqual(commandsCalled(['--version']), [])

@@ -54,10 +54,14 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 conflict, 5 unav
       await session.close()
     }
   }
-  const called = args === undefined ? Object.keys(COMMANDS) : commandsCalled(args)
-  const additions = await Promise.all(called.map((name) => COMMANDS[name]!()))
-  for (const add of additions) add(program, run, environment, args ?? [])
-  return program
+  const called = args === undefined ? [...COMMANDS.keys()] : commandsCalled(args)
+  const additions = await Promise.all(called.map((name) => COMMANDS.get(name)!.load()))
+  for (const [index, add] of additions.entries()) {
+    program.commandsGroup(`${COMMANDS.get(called[index]!)!.group}:`)
+    add(program, run, environment, args ?? [])
+  }
+  // Puts `help` into the last group.
+  return program.helpCommand(true)
 }
 
 function addGlobalOptions(command: Command): Command {
@@ -80,13 +84,13 @@ function addGlobalOptions(command: Command): Command {
  * completion and usage errors.
  */
 export function commandsCalled(args: readonly string[]): readonly string[] {
-  const all = Object.keys(COMMANDS)
+  const all = [...COMMANDS.keys()]
   const probe = addGlobalOptions(new Command()).option('-V, --version')
   probe.exitOverride().configureOutput({ writeErr: () => undefined })
   try {
     const [name = ''] = probe.parseOptions([...args]).operands
     if (name === '' && probe.getOptionValue('version') === true) return []
-    return Object.hasOwn(COMMANDS, name) && name !== 'completion' ? [name] : all
+    return COMMANDS.has(name) && name !== 'completion' ? [name] : all
   } catch {
     // An option lacks its value. The real parse reports the error.
     return all
