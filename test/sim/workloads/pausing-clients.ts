@@ -2,15 +2,31 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
+import type { Client } from '../../../src/client/api/client.ts'
+import { isOutcomeUnknown } from '../../../src/client/wire/errors.ts'
 import { ClientCrashed, type ClientProcess } from '../client-process.ts'
 import { exponential } from '../faults.ts'
-import type { World } from '../world.ts'
+import { outcomeOfError, type World } from '../world.ts'
 
 export interface Actor {
   readonly process: ClientProcess
   readonly random: SeededRandom
   /** Stops the process's timers and network for `ms`, like a long garbage collection. */
   readonly freeze: (ms: number) => Promise<void>
+}
+
+export type Outcome = 'ok' | 'fail' | 'info'
+
+/** The outcome of a write that has thrown `error`. It asks `resolve` about an unknown one. */
+export async function resolvedOutcome(client: Client, error: unknown): Promise<Outcome> {
+  if (!(error instanceof RingKvError) || error.code === 'INTERNAL') throw error
+  if (!isOutcomeUnknown(error)) return outcomeOfError(error)
+  try {
+    return (await client.resolve(error.details!)).outcome === 'committed' ? 'ok' : 'fail'
+  } catch (failure) {
+    if (!(failure instanceof RingKvError)) throw failure
+    return 'info'
+  }
 }
 
 /**

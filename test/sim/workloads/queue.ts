@@ -3,12 +3,14 @@
  * alone, waiting, and in one-shot and interactive transactions that also write another
  * key. No element may be taken twice or be lost, unless a pop's result stayed unknown [ONCE, DUR].
  * A producer's elements leave the front of a list in the order of their appends [LIN].
+ * Disks fill up, and the lists' keyspace loses its name at times (operator.ts).
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { Scalar } from '../../../src/client/wire/values.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
+import { Operator } from './operator.ts'
 import { retryUntilOk, startWorkers, type Ended, type Worker, type Workload } from './workload.ts'
 
 const KEYS = ['queue-0', 'queue-1']
@@ -19,6 +21,7 @@ const WAIT_MS = 1_000
 const STYLES = ['plain', 'plain', 'waiting', 'one-shot', 'interactive'] as const
 
 interface Pop {
+  readonly keyspace: string
   readonly key: string
   readonly style: (typeof STYLES)[number]
   readonly from: 'front' | 'back'
@@ -32,6 +35,7 @@ type Taken = readonly Scalar[] | undefined
 export class Queue implements Workload {
   readonly name = 'queue'
   private readonly world: World
+  private readonly operator: Operator
   /** The outcome of each element's append. An element is `key process number`. */
   private readonly appends = new Map<string, 'ok' | 'fail' | 'info'>()
   private readonly taken = new Set<string>()
@@ -45,24 +49,28 @@ export class Queue implements Workload {
 
   constructor(world: World) {
     this.world = world
+    this.operator = new Operator(world, 'queue', 1)
   }
 
   async run(): Promise<void> {
     const workers = await startWorkers(this.world, PRODUCERS + CONSUMERS, 2_300)
-    await Promise.all(
-      workers.map((worker, i) =>
+    await Promise.all([
+      this.operator.run(),
+      ...workers.map((worker, i) =>
         i < PRODUCERS
           ? worker.loop(PAUSE_MS / 2, () => this.produce(worker))
           : worker.loop(PAUSE_MS, () => this.consume(worker)),
       ),
-    )
+    ])
   }
 
   async verify(): Promise<void> {
     const client = await this.world.newClient()
-    for (const key of KEYS) {
-      const read = () => client.listRange(key, { timeoutMs: 5_000 })
-      for (const element of await retryUntilOk(this.world, read)) this.take(element as string)
+    for (const keyspace of this.operator.finalKeyspaces()) {
+      for (const key of KEYS) {
+        const read = () => client.listRange(key, { keyspace, timeoutMs: 5_000 })
+        for (const element of await retryUntilOk(this.world, read)) this.take(element as string)
+      }
     }
     for (const element of this.taken)
       assert(this.appends.get(element) !== 'fail', `${element} exists, but its append failed`)
@@ -76,7 +84,12 @@ export class Queue implements Workload {
   private async produce(worker: Worker): Promise<void> {
     const key = choose(worker.random, KEYS)
     const element = `${key} ${worker.process} ${this.appends.size}`
-    const options = { timeoutMs: worker.timeoutMs(), omitValue: worker.random.integer(0, 1) === 0 }
+    const { keyspace } = this.operator
+    const options = {
+      keyspace,
+      timeoutMs: worker.timeoutMs(),
+      omitValue: worker.random.integer(0, 1) === 0,
+    }
     this.appends.set(element, 'info')
     const ended = await worker.ask(`append ${element}`, options.timeoutMs, () =>
       worker.client.listAppend(key, [element], options),
@@ -87,6 +100,7 @@ export class Queue implements Workload {
   private async consume(worker: Worker): Promise<void> {
     const { random } = worker
     const pop: Pop = {
+      keyspace: this.operator.keyspace,
       key: choose(random, KEYS),
       style: choose(random, STYLES),
       from: choose(random, ['front', 'front', 'back'] as const),
@@ -139,15 +153,16 @@ export class Queue implements Workload {
   }
 }
 
-async function send(client: Client, { key, style, from, count, timeoutMs }: Pop): Promise<Taken> {
+async function send(client: Client, pop: Pop): Promise<Taken> {
+  const { keyspace, key, style, from, count, timeoutMs } = pop
   switch (style) {
     case 'plain':
-      return client.listPopMany(key, count, { from, timeoutMs })
+      return client.listPopMany(key, count, { keyspace, from, timeoutMs })
     case 'waiting':
-      return client.listPopMany(key, count, { from, timeoutMs, waitMs: WAIT_MS })
+      return client.listPopMany(key, count, { keyspace, from, timeoutMs, waitMs: WAIT_MS })
     case 'one-shot': {
       const then = [
-        { op: 'pop', key, from, count },
+        { op: 'pop', keyspace, key, from, count },
         { op: 'increment', key: `${key}-pops`, by: 1 },
       ] as const
       const result = (await client.transactOnce({ then }, { timeoutMs })).results?.[0]
@@ -157,7 +172,7 @@ async function send(client: Client, { key, style, from, count, timeoutMs }: Pop)
       return client.transact(
         (tx) => {
           tx.increment(`${key}-pops`)
-          return tx.listPopMany(key, count, { from })
+          return tx.listPopMany(key, count, { keyspace, from })
         },
         { timeoutMs },
       )
