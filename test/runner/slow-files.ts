@@ -16,6 +16,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/views.test.ts',
   'test/client/close-and-abort.test.ts',
   'test/client/overload.test.ts',
+  'test/client/recipes/queue-obstacles.test.ts',
   'test/cluster/backup.test.ts',
   'test/cluster/bootstrap.test.ts',
   'test/cluster/clock-skew.test.ts',
