@@ -8,7 +8,7 @@ import { assert } from '../base/assert.ts'
 import { operationKey, type OperationId, type Timestamp } from '../base/ids.ts'
 import { OperationMap } from '../base/operation-map.ts'
 import { LockTable, type Footprint } from './locks.ts'
-import type { Participant, ParticipantResponse, PrepareRecord } from './types.ts'
+import { factsOf, type Participant, type ParticipantResponse, type PrepareRecord } from './types.ts'
 import { sameParticipants } from './votes.ts'
 
 export class PreparedTransactions {
@@ -96,6 +96,7 @@ export function voteOf(
     succeeded,
     plan,
     results,
+    ...factsOf(record),
   } as const
   return record.inherited ? { ...vote, inherited: true } : vote
 }

@@ -4,11 +4,11 @@
  */
 import type { Timestamp } from '../base/ids.ts'
 import type { AbortCode } from './abort-codes.ts'
-import type { Participant, Rejection } from './types.ts'
+import type { Participant, Rejection, RequestFacts } from './types.ts'
 
 /** The outcome of a transaction, as one recovery determined it. */
 export type Outcome =
-  | {
+  | RequestFacts & {
       readonly kind: 'committed'
       readonly at: Timestamp
       /** Which branch of a one-shot transaction this is; true for other transactions. */

@@ -43,7 +43,7 @@ import type {
   AnchorParticipant,
 } from './recovery-actions.ts'
 import { Round, type TransactionTiming } from './round.ts'
-import type { Participant, ParticipantResponse, Rejection } from './types.ts'
+import { factsOf, type Participant, type ParticipantResponse, type Rejection, type RequestFacts } from './types.ts'
 import { sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
 
 export type {
@@ -77,10 +77,8 @@ const LISTS_MAX = 8
 /** Tickets reserved per list. It exceeds the number of keys that one request can contain. */
 const TICKETS_PER_LIST = 65_536
 
-type CommitFacts = Pick<
-  Extract<ParticipantResponse, { kind: 'committed' }>,
-  'at' | 'succeeded' | 'participants'
->
+type Committed = Extract<ParticipantResponse, { kind: 'committed' }>
+type CommitFacts = Omit<Committed, 'kind' | 'outcomes'> & Partial<Pick<Committed, 'outcomes'>>
 
 const NO_PARTICIPANTS: readonly Participant[] = []
 
@@ -393,8 +391,8 @@ export class Recovery {
       case 'open':
         break
       case 'commit': {
-        const { at, succeeded } = votes
-        this.foundCommit(nowMs, { at, succeeded, participants: this.list })
+        const { at, succeeded, facts } = votes
+        this.foundCommit(nowMs, { at, succeeded, participants: this.list, ...facts })
         break
       }
       case 'abort':
@@ -423,7 +421,8 @@ export class Recovery {
   }
 
   /** Reports the commit and delivers it to all participants in the transaction's own list. */
-  private foundCommit(nowMs: number, { at, succeeded, participants }: CommitFacts): void {
+  private foundCommit(nowMs: number, commit: CommitFacts): void {
+    const { at, succeeded, participants } = commit
     if (this.phase === 'committing') {
       if (at !== this.at) this.contradict(`committed at ${this.at} and at ${at}`)
       return
@@ -444,7 +443,7 @@ export class Recovery {
     this.list = own
     this.decidedList = own
     this.round = this.newRound(nowMs)
-    this.report({ kind: 'committed', at, succeeded, participants: own })
+    this.report({ kind: 'committed', at, succeeded, participants: own, ...reportedFacts(commit) })
     this.finishIfAllDone(nowMs)
   }
 
@@ -648,6 +647,13 @@ export class Recovery {
   private newRound(nowMs: number): Round {
     return new Round(this.list.length, nowMs, this.options.timing, this.options.random)
   }
+}
+
+/** A record from before cluster version 10 has no facts, but on one shard it lists every write. */
+function reportedFacts(commit: CommitFacts): RequestFacts {
+  const { succeeded, participants, outcomes } = commit
+  const isEmptyBranch = !succeeded && participants.length === 0 && outcomes?.length === 0
+  return isEmptyBranch ? { ...factsOf(commit), wroteNothing: true } : factsOf(commit)
 }
 
 function abortRecordOf(rejection: Rejection): AbortRecord {

@@ -112,8 +112,24 @@ export type Plan = number
 /** The plan of a transaction that the client planned itself, or that reads nothing. */
 export const NO_PLAN: Plan = 0
 
+/** What the records of an operation say about its request, from cluster version 10 on. */
+export interface RequestFacts {
+  /** Identifies the request, so that another one with the same id is not taken for a retry. */
+  readonly requestHash?: number | undefined
+  /** The transaction has conditions, and they selected a branch without writes. */
+  readonly wroteNothing?: true
+}
+
+const NO_FACTS: RequestFacts = {}
+
+/** Only the facts of a command, record or response, to be spread into the next one. */
+export function factsOf({ requestHash, wroteNothing }: RequestFacts): RequestFacts {
+  if (requestHash === undefined) return NO_FACTS
+  return wroteNothing ? { requestHash, wroteNothing } : { requestHash }
+}
+
 /** A participant's yes vote, which stays durable until the outcome is known. */
-export interface PrepareRecord {
+export interface PrepareRecord extends RequestFacts {
   readonly id: OperationId
   /** Start of the transaction's first attempt. The older (smaller) age wins in wait-die. */
   readonly age: Timestamp
@@ -172,7 +188,7 @@ export interface Intent {
 
 /** A participant's response to `Prepare`, `Abort` or `resolve`, produced at apply. */
 export type ParticipantResponse =
-  | {
+  | RequestFacts & {
       readonly kind: 'prepared'
       readonly prepareTimestamp: Timestamp
       readonly leastExpiry: Timestamp
@@ -189,7 +205,7 @@ export type ParticipantResponse =
       readonly inherited?: true
     }
   /** `participants` is empty if the id belonged to a single-shard write or transaction. */
-  | {
+  | RequestFacts & {
       readonly kind: 'committed'
       readonly at: Timestamp
       /** Which branch of a one-shot transaction this is; true for other transactions. */

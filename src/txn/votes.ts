@@ -5,7 +5,7 @@
  * - One participant has a commit record: committed, at that timestamp.
  * - One participant has an abort record: aborted, proven by the record.
  * - There are votes for two plans: aborted, proven by the votes. A shard has one record per id, so
- *   neither plan can collect all votes.
+ *   neither plan can collect all votes. The same holds for two requests that share an id.
  * - All participants are prepared: committed at the highest prepare timestamp, including those of
  *   read-only participants.
  * - That timestamp is not below the earliest expiry in the votes: aborted, proven by the votes. A
@@ -22,7 +22,7 @@
  */
 import type { Timestamp } from '../base/ids.ts'
 import { timestamp } from '../base/ids.ts'
-import { NO_PLAN, type Participant, type ParticipantResponse, type Rejection } from './types.ts'
+import { factsOf, NO_PLAN, type Participant, type ParticipantResponse, type Rejection, type RequestFacts } from './types.ts'
 
 /**
  * The decision from the responses so far. All verdicts except `open`, `abort-unproven` and
@@ -47,7 +47,7 @@ export type LookupBy = 'list' | 'keys'
 type VoteState = 'unknown' | 'prepared' | 'rejected' | 'gone'
 
 /**
- * The messages of this rejection and the next are stored in abort records (see stored-messages.ts).
+ * The messages of these rejections are stored in abort records (see stored-messages.ts).
  */
 const EXPIRED_REJECTION: Rejection = {
   code: 'RETRY',
@@ -62,6 +62,12 @@ const PLAN_MISMATCH_REJECTION: Rejection = {
   conflicts: [],
 }
 
+const REQUEST_MISMATCH_REJECTION: Rejection = {
+  code: 'RETRY',
+  message: 'two different requests with the same operation id ran concurrently',
+  conflicts: [],
+}
+
 export class Votes {
   private readonly states: VoteState[]
   private readonly lookupBy: LookupBy
@@ -71,6 +77,7 @@ export class Votes {
   private leastExpiry = Infinity
   private branch = true
   private plan = NO_PLAN
+  private request: RequestFacts = {}
   private hasInherited = false
   private firstRejection: Rejection | undefined
   private current: Verdict = 'open'
@@ -96,6 +103,11 @@ export class Votes {
   /** The branch that all votes are for. It is meaningful once the verdict is `commit`. */
   get succeeded(): boolean {
     return this.branch
+  }
+
+  /** The request that all votes are for. It is meaningful once the verdict is `commit`. */
+  get facts(): RequestFacts {
+    return factsOf(this.request)
   }
 
   /** The reason, once the verdict is `abort`. */
@@ -139,6 +151,7 @@ export class Votes {
     if (response.kind === 'committed') {
       this.highestTimestamp = response.at
       this.branch = response.succeeded
+      this.request = response
       return (this.current = 'commit')
     }
     if (this.current === 'commit' || this.states[index] !== 'unknown') return this.current
@@ -148,7 +161,10 @@ export class Votes {
         this.states[index] = 'prepared'
         if (this.prepared > 0 && response.plan !== this.plan)
           this.firstRejection ??= PLAN_MISMATCH_REJECTION
+        if (this.prepared > 0 && response.requestHash !== this.request.requestHash)
+          this.firstRejection ??= REQUEST_MISMATCH_REJECTION
         this.prepared++
+        this.request = response
         this.plan = response.plan
         if (response.inherited === true) this.hasInherited = true
         this.branch = response.succeeded

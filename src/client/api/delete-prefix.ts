@@ -6,9 +6,11 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
+import { isOutcomeUnknown } from '../wire/errors.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import type { ClientCore } from './client-core.ts'
 import { actorOf, invalid, type WriteOptions } from './options.ts'
+import { markPartial } from './resolve.ts'
 import { scanPage } from './scan-page.ts'
 import { transactOnce } from './transact-once.ts'
 
@@ -73,7 +75,12 @@ export async function deletePrefix(
     keyspaceId ??= page.keyspaceId
     if (page.keyspaceId !== keyspaceId)
       throw new RingKvError('KEYSPACE_UNKNOWN', 'the keyspace was replaced during the deletion')
-    await runAll(batchesOf(core, keyspace, page.rows), deleteBatch)
+    const deletedAfterPage = deleted + page.rows.length
+    await runAll(batchesOf(core, keyspace, page.rows), deleteBatch).catch((error: unknown) => {
+      const inDoubt = isOutcomeUnknown(error) ? error.details!.keys.length : 0
+      if (page.cursor !== undefined || deleted + inDoubt < deletedAfterPage) markPartial(error)
+      throw error
+    })
     if (page.cursor === undefined) return { deleted }
     after = page.rows.at(-1)!.keyBytes
   }

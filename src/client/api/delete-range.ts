@@ -8,6 +8,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './client-core.ts'
 import { boundsOf, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import { actorField, type WriteOptions } from './options.ts'
+import { markPartial } from './resolve.ts'
 import { scan } from './scan.ts'
 import { warnIfDisjoint } from './scan-warnings.ts'
 
@@ -55,6 +56,7 @@ export async function deleteRange(
       if (bound === end) return { deleted: total, timestamp }
       start = bound
     } catch (error) {
+      if (bound !== end) markPartial(error)
       if (!(error instanceof RingKvError) || error.code !== 'TXN_TOO_LARGE') throw error
       // Other clients have written into the range, or the server's limit is lower.
       if (bound !== end) batchKeys = Math.max(1, Math.floor(batchKeys / 2))

@@ -4,7 +4,7 @@ import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { WireResponse } from '../dispatch/session.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../wire/entries.ts'
-import { isOutcomeUnknown, type OperationKey } from '../wire/errors.ts'
+import { isOutcomeUnknown, type OperationKey, type UnresolvedOperation } from '../wire/errors.ts'
 import type { ClientCore } from './client-core.ts'
 import { KnownKeys } from './known-keys.ts'
 import { decodeListPart, type ListPart } from './lists.ts'
@@ -103,6 +103,7 @@ export async function transactOnce(
     try {
       return await attemptOnce(core, request, deadlineMs, signal, keyspaceId)
     } catch (error) {
+      if (isOutcomeUnknown(error)) Object.assign(error.details!, writingBranchOf(request))
       if (!(error instanceof RingKvError) || error.retry !== 'new-id') {
         throw starvedOr(error, lost, attempt)
       }
@@ -153,6 +154,20 @@ async function attemptOnce(
       return { succeeded: true, results: undefined, timestamp: resolution.timestamp }
     }
   }
+}
+
+function writingBranchOf({
+  compare,
+  then,
+  otherwise,
+}: wire.TransactRequest.$Properties): Pick<UnresolvedOperation, 'branch'> {
+  const [thenWrites, elseWrites] = [then!.some(isWrite), otherwise!.some(isWrite)]
+  if (compare!.length === 0 || thenWrites === elseWrites) return {}
+  return { branch: thenWrites ? 'then' : 'else' }
+}
+
+function isWrite({ get, listLength, listRange }: wire.Operation.$Properties): boolean {
+  return !(get ?? listLength ?? listRange)
 }
 
 function transactKeys(request: wire.TransactRequest.$Properties): OperationKey[] {

@@ -45,6 +45,13 @@ export interface UnresolvedOperation {
   readonly clusterId?: string
   /** Set if the operation was a pop, so that `resolve` returns the elements that it took. */
   readonly pop?: { readonly from: 'front' | 'back'; readonly count: number }
+  /**
+   * Set if the operation was a transaction that writes in only this branch. It took effect only if
+   * that branch ran.
+   */
+  readonly branch?: 'then' | 'else'
+  /** Set if the operation is one batch of a deletion, and does not complete it. */
+  readonly partial?: true
 }
 
 /** `details` of errors that suggest a retry delay, such as `OVERLOADED`. */

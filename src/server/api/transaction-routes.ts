@@ -59,8 +59,10 @@ export const resolveRoute: Route = {
       'resolve',
       { id: parseOperation(given.operation), keys },
       ({ resolve }) => {
-        const { outcome, timestamp } = resolve!
-        if (outcome === OUTCOME_COMMITTED) return jsonReply({ outcome: 'committed', timestamp })
+        const { outcome, timestamp, succeeded } = resolve!
+        if (outcome === OUTCOME_COMMITTED) {
+          return jsonReply({ outcome: 'committed', timestamp, ...(!succeeded && { succeeded }) })
+        }
         return jsonReply({ outcome: outcome === OUTCOME_ABORTED ? 'aborted' : 'expired' })
       },
     )

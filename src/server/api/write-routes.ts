@@ -185,7 +185,10 @@ function conditional(
   let checked = own
   if (required.kind === 'impossible') compare.push({ ...target, exists: false })
   else if (required.kind === 'version' && kind === 'patch') {
-    compare.push({ ...target, timestamp: timestampOfVersion(request, required.context) })
+    // A patch takes no context. The timestamp must be the same in every attempt, also after the
+    // keyspace was replaced, or a retry would count as a different request.
+    compare.push({ ...target, timestamp: peekContext(required.context)?.timestamp ?? 0 })
+    if (isForeign(request, required.context)) compare.push({ ...target, exists: false })
   } else if (required.kind === 'version') {
     checked = {
       ...own,
@@ -196,11 +199,9 @@ function conditional(
   return { compare, then: [{ [kind]: checked }] }
 }
 
-/** A patch takes no context. Returns 0, which no version has, for the context of another key. */
-function timestampOfVersion({ exchange, keyspace, key }: WriteRequest, context: Buffer): number {
+/** Whether the context belongs to another key or keyspace. */
+function isForeign({ exchange, keyspace, key }: WriteRequest, context: Buffer): boolean {
   const id = exchange.options.cluster.keyspace(keyspace)?.id
   // The gateway waits briefly for a keyspace that this node does not know yet.
-  const version =
-    id === undefined ? peekContext(context) : decodeContext(id, keyOfBytes(key), context)
-  return version?.timestamp ?? 0
+  return id !== undefined && decodeContext(id, keyOfBytes(key), context) === undefined
 }

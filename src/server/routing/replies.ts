@@ -25,7 +25,7 @@ export const READ_REPLIES = {
 
 /** Other commands are sent only as protocol steps, or are proposed by the leader itself. */
 export const COMMAND_REPLIES = {
-  write: ['written', 'recorded', 'rejected'],
+  write: ['written', 'recorded', 'participant', 'rejected'],
   transact: ['transacted', 'recorded', 'participant', 'rejected'],
   'delete-range': ['range-deleted', 'recorded', 'participant', 'rejected'],
   commit: ['done'],

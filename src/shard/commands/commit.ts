@@ -4,7 +4,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, type Timestamp } from '../../base/ids.ts'
-import type { DetectedConflict, WriteResult } from '../../txn/types.ts'
+import { factsOf, type DetectedConflict, type WriteResult } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { committedVersion } from '../state/committed-version.ts'
 import { APPLIED_ONCE, DONE } from '../evaluation/replies.ts'
@@ -42,6 +42,9 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
   if (at > state.maxCommitTimestamp) state.maxCommitTimestamp = at
   const prepared = state.prepared.find(id)
   if (prepared === undefined) return DONE
+  // A client has reused the id after its outcome expired here, and the commit is that of the earlier
+  // transaction, which another participant still remembers. Recovery decides the new one.
+  if (prepared.requestHash !== undefined && at < prepared.prepareTimestamp) return DONE
   assert(
     at >= prepared.prepareTimestamp,
     () => `commit timestamp ${at} is below the prepare timestamp ${prepared.prepareTimestamp}`,
@@ -63,7 +66,8 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
   const { participants, succeeded, results } = prepared
   const outcomes = outcomesOf(results)
   context.release(prepared)
-  const outcome = { kind: 'committed', at, succeeded, participants, outcomes } as const
+  const facts = factsOf(prepared)
+  const outcome = { kind: 'committed', at, succeeded, participants, outcomes, ...facts } as const
   state.outcomes.record(index, prepared.id, 0, outcome, writeTimestamp)
   return DONE
 }

@@ -5,7 +5,7 @@
  * yes vote.
  */
 import { voteOf } from '../../txn/participant.ts'
-import type { PrepareRecord } from '../../txn/types.ts'
+import { factsOf, type PrepareRecord } from '../../txn/types.ts'
 import { knownVote, participantReply } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
@@ -50,15 +50,14 @@ export const prepare: CommandDefinition<Prepare> = {
     const lowWater = reader.varint()
     const author = reader.utf8()
     const age = readTimestamp(reader)
-    const { succeeded, plan } = readBranch(reader)
+    const branch = readBranch(reader)
     return {
       kind: 'prepare',
       id,
       lowWater,
       author,
       age,
-      succeeded,
-      plan,
+      ...branch,
       participants: readList(reader, readParticipant),
       reads: readList(reader, readReadCheck),
       ranges: readList(reader, readRangeCheck),
@@ -102,6 +101,7 @@ function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
     intents: work.intents(),
     results: work.writeResults,
     conflicts: context.takeConflicts(),
+    ...factsOf(command),
   }
   const { prepared, outcomes } = context.state
   prepared.add(prepareRecord)

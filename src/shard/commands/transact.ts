@@ -74,6 +74,9 @@ function applyTransact(context: EntryContext, command: Transact): CommandReply {
   work.writeHeads()
   const at = context.writeTimestamp
   const outcomes = work.writeResults.map(({ outcome }) => outcome)
-  record(context, command, { kind: 'applied', at, succeeded, outcomes })
+  const outcome = { kind: 'applied', at, succeeded, outcomes } as const
+  const wroteNothing = command.compares.length > 0 && outcomes.length === 0
+  const hasFacts = command.requestHash !== undefined
+  record(context, command, wroteNothing && hasFacts ? { ...outcome, wroteNothing } : outcome)
   return { kind: 'transacted', succeeded, results: work.results, timestamp: at }
 }

@@ -6,22 +6,22 @@
  * The decoders throw `MalformedBytes` for any malformed input. An entry written by a newer release
  * is not malformed: it stops the node, whose state would otherwise diverge from that of its peers.
  */
-import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
+import { ByteReader, ByteWriter, MalformedBytes, UnknownKind } from '../../base/bytes.ts'
 import { FatalError } from '../../base/errors.ts'
-import { COMMANDS_BY_NUMBER, definitionOf } from '../commands/index.ts'
+import { COMMANDS_BY_NUMBER, definitionOf, isRecorded } from '../commands/index.ts'
 import {
   EVALUATION_VERSION,
   type Batch,
   type Command,
   type KeyspaceRules,
   type Limits,
+  type RecordedCommand,
 } from '../messages/command.ts'
 import {
   policyNumber,
   policyOfNumber,
   readKeyspace,
   readList,
-  readMember,
   readPartitionRule,
   readTimestamp,
   writeList,
@@ -30,6 +30,12 @@ import {
 
 /** Layout version, the first byte of every entry. Format 2 added the quota state of keyspaces. */
 export const BATCH_FORMAT = 2
+
+/**
+ * In place of a command's number: the hash of its request follows, and then the command. A prepare
+ * has the hash in its branch instead.
+ */
+const REQUEST_HASH_PREFIX = 255
 
 const commandWriter = new ByteWriter(4096)
 const batchWriter = new ByteWriter(65536)
@@ -40,6 +46,8 @@ export type BatchHeader = Omit<Batch, 'commands'>
 export function encodeCommand(command: Command): Buffer {
   const writer = commandWriter.reset()
   const definition = definitionOf(command)
+  if (takesHashPrefix(command) && command.requestHash !== undefined)
+    writer.u8(REQUEST_HASH_PREFIX).varint(command.requestHash)
   writer.u8(definition.number)
   definition.encode(writer, command)
   return writer.finish()
@@ -115,7 +123,22 @@ function readDelimitedCommand(reader: ByteReader): Command {
 }
 
 function readCommand(reader: ByteReader): Command {
-  return readMember(reader, COMMANDS_BY_NUMBER, 'command').decode(reader)
+  const first = reader.u8()
+  if (first !== REQUEST_HASH_PREFIX) return readNumbered(reader, first)
+  const requestHash = reader.varint()
+  const command = readNumbered(reader, reader.u8())
+  if (!takesHashPrefix(command)) throw new MalformedBytes(`${command.kind} has a request hash`)
+  return Object.assign(command, { requestHash })
+}
+
+function readNumbered(reader: ByteReader, number: number): Command {
+  const definition = COMMANDS_BY_NUMBER[number]
+  if (definition === undefined) throw new UnknownKind(`command ${number}`)
+  return definition.decode(reader)
+}
+
+function takesHashPrefix(command: Command): command is RecordedCommand {
+  return isRecorded(command) && command.kind !== 'prepare'
 }
 
 function writeLimits(writer: ByteWriter, limits: Limits): void {

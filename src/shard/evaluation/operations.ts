@@ -206,7 +206,7 @@ export function revealsVersion(write: WriteOperation, outcome: WriteOutcome): bo
   return outcome !== 'LOST' && write.op !== 'pop' && !('omitValue' in write)
 }
 
-export function writeOperation(writer: ByteWriter, operation: TransactOperation): void {
+export function writeOperation(writer: ByteWriter, operation: TransactOperation, keyspace = operation.keyspace): void {
   let tag: Tag = operation.op
   if (operation.op === 'put') {
     if (operation.ttlMicros !== undefined) tag = 'put-with-ttl'
@@ -217,7 +217,7 @@ export function writeOperation(writer: ByteWriter, operation: TransactOperation)
   else if (operation.op === 'increment' && operation.ttlMicros !== undefined) {
     tag = 'increment-with-ttl'
   }
-  writer.u8(TAGS.indexOf(tag)).varint(operation.keyspace).latin1(operation.key)
+  writer.u8(TAGS.indexOf(tag)).varint(keyspace).latin1(operation.key)
   CODECS[tag].encode(writer, operation)
 }
 

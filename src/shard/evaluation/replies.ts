@@ -14,7 +14,7 @@
 import type { OperationId } from '../../base/ids.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { voteOf } from '../../txn/participant.ts'
-import type { Participant, ParticipantResponse, Rejection } from '../../txn/types.ts'
+import { factsOf, type Participant, type ParticipantResponse, type Rejection } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { Outcome } from '../state/outcome-rows.ts'
@@ -81,7 +81,7 @@ function recordedReply(id: OperationId, outcome: Outcome): CommandReply {
     }
   }
   const { succeeded, outcomes, at } = outcome
-  return { kind: 'recorded', succeeded, outcomes, at, id }
+  return { kind: 'recorded', succeeded, outcomes, at, id, ...factsOf(outcome) }
 }
 
 /** The reply to a duplicate prepare. Undefined means that the prepare must be evaluated. */
@@ -123,7 +123,7 @@ export function outcomeResponse(outcome: Outcome): ParticipantResponse {
     case 'committed': {
       const { at, succeeded, outcomes } = outcome
       const participants = outcome.kind === 'committed' ? outcome.participants : []
-      return { kind: 'committed', at, succeeded, participants, outcomes }
+      return { kind: 'committed', at, succeeded, participants, outcomes, ...factsOf(outcome) }
     }
     case 'rejected':
       return { kind: 'rejected', rejection: makeRejection(outcome.code, outcome.message) }
@@ -133,13 +133,17 @@ export function outcomeResponse(outcome: Outcome): ParticipantResponse {
 interface Identified {
   readonly id: OperationId
   readonly lowWater: number
+  readonly requestHash?: number | undefined
 }
 
+/** Records the outcome, with the hash of its request unless it is a rejection. */
 export function record(
   { state, index, writeTimestamp }: EntryContext,
-  { id, lowWater }: Identified,
-  outcome: Outcome,
+  { id, lowWater, requestHash }: Identified,
+  given: Outcome,
 ): void {
+  const outcome =
+    requestHash === undefined || given.kind === 'rejected' ? given : { ...given, requestHash }
   state.outcomes.record(index, id, lowWater, outcome, writeTimestamp)
 }
 

@@ -112,6 +112,8 @@ interface Identified {
    * actor of the write's own dots.
    */
   readonly author: string
+  /** See `RequestFacts`. Gateways set it from cluster version 10 on. */
+  readonly requestHash?: number | undefined
 }
 
 export type Command =
@@ -138,6 +140,8 @@ export type Command =
        */
       readonly succeeded: boolean
       readonly plan: Plan
+      /** See `RequestFacts`. */
+      readonly wroteNothing?: true
       readonly participants: readonly Participant[]
       readonly reads: readonly ReadCheck[]
       readonly ranges: readonly RangeCheck[]

@@ -13,6 +13,7 @@ import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import {
   OUTCOMES,
   readBranch,
+  readFinalBranch,
   readKey,
   readKeyspace,
   readList,
@@ -88,8 +89,8 @@ export function encodeCommandReply(reply: CommandReply): Buffer {
       writeList(writer, reply.results, writeResultOrRow)
       break
     case 'recorded':
-      writer.bool(reply.succeeded).varint(reply.at)
-      writeOperationId(writer, reply.id)
+      writeBranch(writer, reply)
+      writeOperationId(writer.varint(reply.at), reply.id)
       writeList(writer, reply.outcomes, writeOutcome)
       break
     case 'rejected':
@@ -137,11 +138,11 @@ function readCommandReply(reader: ByteReader): CommandReply {
       return { kind, succeeded, timestamp, results: readList(reader, readResultOrRow) }
     }
     case 'recorded': {
-      const succeeded = reader.bool()
+      const branch = readFinalBranch(reader)
       const at = readTimestamp(reader)
       const id = readOperationId(reader)
       const outcomes = readList(reader, readOutcome)
-      return { kind, succeeded, at, id, outcomes }
+      return { kind, ...branch, at, id, outcomes }
     }
     case 'rejected':
       return { kind, recorded: reader.bool(), rejection: readRejection(reader) }
@@ -311,7 +312,7 @@ function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
       to.bool(response.inherited === true)
       return
     case 'committed':
-      to.varint(response.at).bool(response.succeeded)
+      writeBranch(to.varint(response.at), response)
       writeList(to, response.participants, writeParticipant)
       writeList(to, response.outcomes, writeOutcome)
       return
@@ -341,7 +342,7 @@ function readResponse(reader: ByteReader): ParticipantResponse {
     case 'prepared': {
       const prepareTimestamp = readTimestamp(reader)
       const leastExpiry = readTimestamp(reader)
-      const { succeeded, plan } = readBranch(reader)
+      const branch = readBranch(reader)
       const participants = readList(reader, readParticipant)
       const results = readList(reader, readWriteResult)
       const vote = {
@@ -349,17 +350,16 @@ function readResponse(reader: ByteReader): ParticipantResponse {
         prepareTimestamp,
         leastExpiry,
         participants,
-        succeeded,
-        plan,
+        ...branch,
         results,
       } as const
       return reader.bool() ? { ...vote, inherited: true } : vote
     }
     case 'committed': {
       const at = readTimestamp(reader)
-      const succeeded = reader.bool()
+      const branch = readFinalBranch(reader)
       const participants = readList(reader, readParticipant)
-      return { kind, at, succeeded, participants, outcomes: readList(reader, readOutcome) }
+      return { kind, at, ...branch, participants, outcomes: readList(reader, readOutcome) }
     }
     case 'rejected':
       return { kind, rejection: readRejection(reader) }

@@ -8,6 +8,7 @@ import type {
   RangeCheck,
   ReadCheck,
   Rejection,
+  RequestFacts,
   WriteResult,
 } from '../../txn/types.ts'
 import type { ReservationMode } from '../../txn/reservations.ts'
@@ -290,7 +291,7 @@ export type CommandReply =
    * which the gateway re-reads the values of increments, list edits and merges. Values that have
    * since been garbage-collected are missing from the response.
    */
-  | {
+  | RequestFacts & {
       readonly kind: 'recorded'
       readonly succeeded: boolean
       readonly outcomes: readonly WriteResult['outcome'][]

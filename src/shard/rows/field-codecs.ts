@@ -22,6 +22,7 @@ import {
   type Plan,
   type RangeCheck,
   type ReadCheck,
+  type RequestFacts,
   type WriteResult,
 } from '../../txn/types.ts'
 import { readValue, writeValue } from '../../versions/value-codec.ts'
@@ -104,23 +105,44 @@ export function readParticipant(reader: ByteReader): Participant {
 }
 
 /** The branch of a one-shot transaction, and the plan by which it was chosen. */
-interface ChosenBranch {
+interface ChosenBranch extends RequestFacts {
   readonly succeeded: boolean
   readonly plan: Plan
 }
 
-/** One byte: bit 0 = the branch, bit 1 = a plan follows. */
-export function writeBranch(writer: ByteWriter, { succeeded, plan }: ChosenBranch): void {
-  const isPlanned = plan !== NO_PLAN
-  writer.u8((succeeded ? 1 : 0) + (isPlanned ? 2 : 0))
-  if (isPlanned) writer.varint(plan)
+/** The flags of a branch. The plan and the hash follow in this order. */
+const SUCCEEDED = 1
+const HAS_PLAN = 2
+const HAS_REQUEST_HASH = 4
+const WROTE_NOTHING = 8
+
+export function writeBranch(
+  writer: ByteWriter,
+  { succeeded, plan = NO_PLAN, requestHash, wroteNothing }: Omit<ChosenBranch, 'plan'> & { readonly plan?: Plan },
+): void {
+  const facts = requestHash === undefined ? 0 : HAS_REQUEST_HASH | (wroteNothing ? WROTE_NOTHING : 0)
+  writer.u8((succeeded ? SUCCEEDED : 0) | (plan === NO_PLAN ? 0 : HAS_PLAN) | facts)
+  if (plan !== NO_PLAN) writer.varint(plan)
+  if (requestHash !== undefined) writer.varint(requestHash)
 }
 
 export function readBranch(reader: ByteReader): ChosenBranch {
   const flags = reader.u8()
-  if (flags > 3) throw new MalformedBytes(`invalid branch flags ${flags}`)
-  const succeeded = flags % 2 === 1
-  return { succeeded, plan: flags >= 2 ? reader.varint() : NO_PLAN }
+  const hasHash = (flags & HAS_REQUEST_HASH) !== 0
+  if (flags >= (hasHash ? 2 * WROTE_NOTHING : HAS_REQUEST_HASH))
+    throw new MalformedBytes(`invalid branch flags ${flags}`)
+  const succeeded = (flags & SUCCEEDED) !== 0
+  const plan = (flags & HAS_PLAN) === 0 ? NO_PLAN : reader.varint()
+  if (!hasHash) return { succeeded, plan }
+  const branch = { succeeded, plan, requestHash: reader.varint() }
+  return (flags & WROTE_NOTHING) === 0 ? branch : { ...branch, wroteNothing: true }
+}
+
+/** The branch of a finished operation, which has no plan. */
+export function readFinalBranch(reader: ByteReader): Omit<ChosenBranch, 'plan'> {
+  const { plan, ...branch } = readBranch(reader)
+  if (plan !== NO_PLAN) throw new MalformedBytes('the outcome of an operation has a plan')
+  return branch
 }
 
 export function writeReadCheck(writer: ByteWriter, check: ReadCheck): void {

@@ -87,7 +87,7 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   const age = readTimestamp(reader)
   const prepareTimestamp = readTimestamp(reader)
   const leastExpiry = readTimestamp(reader)
-  const { succeeded, plan } = readBranch(reader)
+  const branch = readBranch(reader)
   const participants = readList(reader, readParticipant)
   const reads = readList(reader, readReadCheck)
   const ranges = readList(reader, readRangeCheck)
@@ -99,8 +99,7 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
     id,
     age,
     participants,
-    succeeded,
-    plan,
+    ...branch,
     prepareTimestamp,
     leastExpiry,
     reads,

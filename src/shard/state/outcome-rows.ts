@@ -5,21 +5,23 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { ERROR_TABLE, errorCodeOfWire, type ErrorCode } from '../../base/errors.ts'
 import type { Timestamp } from '../../base/ids.ts'
-import type { Participant } from '../../txn/types.ts'
+import type { Participant, RequestFacts } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import {
   OUTCOMES,
+  readFinalBranch,
   readList,
   readMember,
   readParticipant,
   readTimestamp,
+  writeBranch,
   writeList,
   writeParticipant,
 } from '../rows/field-codecs.ts'
 
 /** The recorded outcome of an operation id. */
 export type Outcome =
-  | {
+  | RequestFacts & {
       /** A single-shard write or transaction took effect at `at`. */
       readonly kind: 'applied'
       readonly at: Timestamp
@@ -28,7 +30,7 @@ export type Outcome =
       /** One per write, in order. */
       readonly outcomes: readonly WriteOutcome[]
     }
-  | {
+  | RequestFacts & {
       /** This shard's part of a cross-shard transaction took effect at `at`. */
       readonly kind: 'committed'
       readonly at: Timestamp
@@ -80,11 +82,12 @@ function writeOutcome(outcome: Outcome, forgotten: boolean): void {
   writer.u8(KINDS.indexOf(outcome.kind))
   switch (outcome.kind) {
     case 'applied':
-      writer.varint(outcome.at).bool(outcome.succeeded)
+      writeBranch(writer.varint(outcome.at), outcome)
       writeOutcomeList(outcome.outcomes)
       return
     case 'committed':
-      writer.varint(outcome.at).bool(outcome.succeeded).bool(forgotten)
+      writeBranch(writer.varint(outcome.at), outcome)
+      writer.bool(forgotten)
       writeOutcomeList(outcome.outcomes)
       writeList(writer, outcome.participants, writeParticipant)
       return
@@ -120,12 +123,12 @@ function readOutcome(reader: ByteReader): Pick<OutcomeView, 'outcome' | 'forgott
     return { outcome: { kind, code, message: reader.utf8() }, forgotten: false }
   }
   const at = readTimestamp(reader)
-  const succeeded = reader.bool()
+  const branch = readFinalBranch(reader)
   const forgotten = kind === 'committed' && reader.bool()
   const outcomes = readList(reader, (from) => readMember(from, OUTCOMES, 'write outcome'))
-  if (kind === 'applied') return { outcome: { kind, at, succeeded, outcomes }, forgotten }
+  if (kind === 'applied') return { outcome: { kind, at, ...branch, outcomes }, forgotten }
   const participants = readList(reader, readParticipant)
-  return { outcome: { kind, at, succeeded, outcomes, participants }, forgotten }
+  return { outcome: { kind, at, ...branch, outcomes, participants }, forgotten }
 }
 
 export function encodeMark({ mark, greatestExpiry }: Mark): Buffer {

@@ -33,6 +33,7 @@ import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
 import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
+import { OUTCOMES_GROUP } from './outcomes.ts'
 import { STORAGE } from './storage.ts'
 import { VERSIONS } from './versions.ts'
 import { BACKUP_REPOSITORY } from './backup-repository.ts'
@@ -46,6 +47,7 @@ export const GROUPS: readonly MutantGroup[] = [
   CONSENSUS,
   STORAGE,
   DEDUPLICATION,
+  OUTCOMES_GROUP,
   LOCKS,
   TIMESTAMPS,
   CLOCKS,

@@ -13,6 +13,8 @@ interface ResolveFlags {
   readonly user?: string
   readonly pop?: 'front' | 'back'
   readonly count?: string
+  readonly partial?: true
+  readonly branch?: 'then' | 'else'
 }
 
 export function addResolveCommand(program: Command, run: RunCommand): void {
@@ -30,6 +32,10 @@ export function addResolveCommand(program: Command, run: RunCommand): void {
       ]),
     )
     .option('--count <n>', 'the count of that pop (default: 1)')
+    .addOption(
+      new Option('--branch <name>', 'the write was a transaction that writes only in this branch').choices(['then', 'else']),
+    )
+    .option('--partial', 'the write was one batch of a deletion, and not the last')
     .addHelpText(
       'after',
       `
@@ -51,13 +57,19 @@ Example:
           id,
           keys: keys.map((name) => ({ keyspace: keyspace ?? '', key: bytesOfName(name) })),
           ...(pop && { pop }),
+          ...(flags.partial && { partial: true }),
+          ...(flags.branch && { branch: flags.branch }),
         })
         const taken = resolution.outcome === 'committed' ? resolution.elements : undefined
         if (session.output.structured)
           session.output.data({ ...resolution, ...(taken && { elements: jsonOfValue(taken) }) })
         else if (resolution.outcome === 'committed') {
-          session.output.line(`committed at ${resolution.timestamp}: the write was applied`)
+          const isElse = resolution.succeeded === false && flags.branch === undefined
+          const effect = isElse ? 'a condition was false, and the else branch ran' : 'the write was applied'
+          session.output.line(`committed at ${resolution.timestamp}: ${effect}`)
           if (taken) session.output.line(`it took ${displayValue(taken)}`)
+        } else if (resolution.partial) {
+          session.output.line('aborted: the deletion stopped early, and may have deleted some keys')
         } else {
           session.output.line('aborted: the write was not applied and never will be')
           session.output.line(session.output.paint('dim', scopeOf(keys, keyspace)))

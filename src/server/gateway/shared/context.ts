@@ -33,6 +33,7 @@ import type { Pools } from '../../intake/pools.ts'
 import type { ShardRouter } from '../../routing/shard-router.ts'
 import type { KeyRef } from './shard-fragments.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
+import { requestHashOf, type RequestContent } from './request-hash.ts'
 import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
@@ -86,6 +87,8 @@ export interface WriteIdentity {
   readonly lowWater: number
   readonly resent: boolean
   readonly author: string
+  /** See request-hash.ts. */
+  readonly requestHash: number | undefined
   /** Set if the gateway minted the id; the response must then include it. */
   readonly minted: OperationId | undefined
   /**
@@ -157,6 +160,7 @@ export class GatewayContext {
     header: wire.WriteHeader.$Properties | null | undefined,
     actor: string | null | undefined,
     keys: readonly KeyRef[],
+    content: RequestContent,
   ): WriteIdentity {
     const expected = header?.keyspaceId ?? 0
     if (expected !== 0 && keys.some(({ keyspace }) => keyspace !== expected)) {
@@ -166,6 +170,7 @@ export class GatewayContext {
     const decoded: WriteHeader = decodeHeader(header, from.client)
     const author = actor ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
+    const requestHash = requestHashOf(this.cluster.view, content)
     if (decoded.id !== undefined) {
       // A gRPC library may repeat a unary call without marking it.
       const mayBeRetry = resent || from.client === ''
@@ -175,6 +180,7 @@ export class GatewayContext {
         lowWater,
         resent,
         author,
+        requestHash,
         minted: undefined,
         former,
       }
@@ -188,6 +194,7 @@ export class GatewayContext {
       lowWater: this.ids.lowWater(sent),
       resent: false,
       author,
+      requestHash,
       minted,
       former: NO_LOCATIONS,
     }

@@ -18,8 +18,8 @@ export function commitOnePhase(
 ): void {
   const { context, request, deadlineMs } = call
   const { clock, meters, router } = context.options
-  const { id, lowWater, author, resent } = call.writeIdentity
-  const command = { kind: 'transact', id, lowWater, author, ...transaction } as const
+  const { id, lowWater, author, requestHash, resent } = call.writeIdentity
+  const command = { kind: 'transact', id, lowWater, author, requestHash, ...transaction } as const
   const isStarving = request.age > 0 && request.age + STARVATION_MICROS < clock.peek()
   meters.transactionStarted(1)
   router.propose(tokens[0]!, command, deadlineMs, (reply) => respond(call, transaction, reply), {
@@ -67,8 +67,7 @@ function onDuplicate(
 ): void {
   const { context, request } = call
   if (reply.kind === 'recorded' && isSingleShard(context.shards, request.tokens)) {
-    const { at, succeeded, outcomes } = reply
-    call.respondFromRecord({ at, succeeded, participants: [] }, outcomes)
+    call.respondFromRecord({ ...reply, participants: [] }, reply.outcomes)
   } else call.recoverOutcome()
 }
 

@@ -16,7 +16,7 @@ import {
   returnedResults,
   type TransactOutcome,
 } from '../../../net/wire/transaction-codec.ts'
-import type { Participant } from '../../../txn/types.ts'
+import type { Participant, RequestFacts } from '../../../txn/types.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import { resultsBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
@@ -27,6 +27,7 @@ import { ResultRebuilder, type CommittedTransaction } from './result-rebuilder.t
 import { errorOfOutcome, isWrite } from './transaction-results.ts'
 import { isReadOnly, type Transaction } from './transaction-plan.ts'
 import { addContexts } from './write-contexts.ts'
+import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
 
 /** A decoded transaction request. */
@@ -39,7 +40,7 @@ export interface TransactionRequest {
 }
 
 /** The record of a committed transaction. */
-interface CommitRecord {
+interface CommitRecord extends RequestFacts {
   readonly at: Timestamp
   readonly succeeded: boolean
   /** Empty for a one-phase commit. */
@@ -156,6 +157,10 @@ export class TransactionCall {
    * @param outcomes the outcome of each write, in order; undefined = query the participants
    */
   respondFromRecord(committed: CommitRecord, outcomes?: readonly WriteOutcome[]): void {
+    if (isOtherRequest(this.writeIdentity, committed)) {
+      this.fail(idReused())
+      return
+    }
     const { at, succeeded, participants } = committed
     const operations = this.operationsOf(committed)
     const { deadlineMs } = this

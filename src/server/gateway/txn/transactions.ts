@@ -85,8 +85,9 @@ export class GatewayTransactions {
     const otherwise = compares.length > 0 ? decoded.otherwise : []
     const refs = [...compares, ...then, ...otherwise]
     if (refs.length === 0) throw invalid('a transaction needs at least one operation')
-    const identity = context.identify(from, body.header, body.actor, refs)
     const transaction = { reads: [], ranges: [], compares, then, otherwise }
+    const content = { kind: 'transact', ...transaction } as const
+    const identity = context.identify(from, body.header, body.actor, refs, content)
     const tokens = tokensOf(context, refs)
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
     call.unlessAttempted(() =>
@@ -115,8 +116,9 @@ export class GatewayTransactions {
       key: keyOfBytes(bytesOf(body.ranges![i]!.partitionOf)),
     }))
     const refs = [...reads, ...writes, ...partitions]
-    const identity = context.identify(from, body.header, body.actor, refs)
     const transaction = { reads, ranges, compares: [], then: writes, otherwise: [] }
+    const content = { kind: 'transact', ...transaction } as const
+    const identity = context.identify(from, body.header, body.actor, refs, content)
     const tokens = tokensOf(context, [...reads, ...writes])
     for (const { token } of ranges) tokens.push(token)
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
@@ -124,7 +126,10 @@ export class GatewayTransactions {
     else call.recoverOutcome(outdated)
   }
 
-  /** Reports the outcome of a transaction by its operation id. */
+  /**
+   * Reports whether an operation took effect. A conditional write whose condition was false did
+   * not, although the transaction around it has committed.
+   */
   resolve(from: Requester, request: wire.Request, body: wire.ResolveRequest.$Properties): void {
     const { context } = this
     const id = context.storedId(from, decodeOperationId(body.id, from.client))
@@ -138,14 +143,14 @@ export class GatewayTransactions {
         return
       }
       const { Outcome: codes } = wire.ResolveResponse
-      const code = {
-        committed: codes.OUTCOME_COMMITTED,
-        aborted: codes.OUTCOME_ABORTED,
-        expired: codes.OUTCOME_EXPIRED,
-      }[outcome.kind]
-      const at = outcome.kind === 'committed' ? outcome.at : timestamp(0)
-      const resolve = { outcome: code, timestamp: at }
-      if (!pop || outcome.kind !== 'committed') {
+      if (outcome.kind !== 'committed' || outcome.wroteNothing === true) {
+        const code = outcome.kind === 'expired' ? codes.OUTCOME_EXPIRED : codes.OUTCOME_ABORTED
+        from.respond(request.id, { resolve: { outcome: code } })
+        return
+      }
+      const { at, succeeded } = outcome
+      const resolve = { outcome: codes.OUTCOME_COMMITTED, timestamp: at, succeeded }
+      if (!pop) {
         from.respond(request.id, { resolve })
         return
       }

@@ -4,9 +4,10 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import type { Timestamp } from '../../../base/ids.ts'
-import type { Participant } from '../../../txn/types.ts'
+import { factsOf, type Participant, type RequestFacts } from '../../../txn/types.ts'
+import { isOtherRequest } from '../shared/request-hash.ts'
 import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
-import { errorOfOutcome, gatherWriteResults, resultsOf } from './transaction-results.ts'
+import { errorOfOutcome, gatherWriteResults, isWrite, resultsOf } from './transaction-results.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { MultiShardPlan } from './transaction-plan.ts'
 import type {
@@ -29,12 +30,15 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   context.options.meters.transactionStarted(fragments.length)
   const age = request.age > 0 ? request.age : context.options.clock.peek()
   const participants = fragments.map(({ participant }) => participant)
+  const { requestHash } = writeIdentity
+  const wroteNothing = request.transaction.compares.length > 0 && !plan.operations.some(isWrite)
+  const facts = factsOf(wroteNothing ? { requestHash, wroteNothing } : writeIdentity)
   const planned: PlannedTransaction = {
     id: writeIdentity.id,
     participants,
     plan: digest,
     anchor,
-    prepares: fragments.map((fragment) => prepareOf(call, plan, fragment, participants, age)),
+    prepares: fragments.map((fragment) => prepareOf(call, plan, fragment, participants, age, facts)),
   }
   context.options.transactions.commit(planned, call.deadlineMs, (result) =>
     respond(call, plan, result),
@@ -47,6 +51,7 @@ function prepareOf(
   fragment: ShardFragment,
   participants: readonly Participant[],
   age: Timestamp,
+  facts: RequestFacts,
 ): ParticipantPrepare {
   const { id, lowWater, author } = writeIdentity
   const { participant, tokens, reads, ranges, writes } = fragment
@@ -64,6 +69,7 @@ function prepareOf(
       reads,
       ranges,
       writes,
+      ...facts,
     },
     isSingleShard: () => isSingleShard(context.shards, tokens),
   }
@@ -83,8 +89,9 @@ function respond(
   const written = gatherWriteResults(fragments, results)
   // Some votes were not seen, or belong to another attempt. This attempt's reads may not be the
   // ones that committed, so the results are rebuilt from the record.
-  if (written === undefined) call.respondFromRecord(outcome)
-  else {
+  if (written === undefined || isOtherRequest(call.writeIdentity, outcome)) {
+    call.respondFromRecord(outcome)
+  } else {
     const operationResults = resultsOf(operations, written, rows, at)
     call.respondCommitted({ succeeded, results: operationResults, timestamp: at })
   }

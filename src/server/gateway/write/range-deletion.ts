@@ -7,15 +7,17 @@
  * deleted the range, the `abort` returns that outcome.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { timestamp, type Key } from '../../../base/ids.ts'
+import { PLACEMENT_SHARD, timestamp, type Key } from '../../../base/ids.ts'
 import type { DeleteRange } from '../../../net/wire/delete-range-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import { rangeTooLargeMessage } from '../../../shard/commands/delete-range.ts'
 import type { Command } from '../../../shard/messages/command.ts'
+import type { ParticipantResponse, RequestFacts } from '../../../txn/types.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { errorOfRejection, type ResultOf } from '../../routing/replies.ts'
+import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
 
 const PAGE_BYTES = 1 << 20
@@ -50,7 +52,7 @@ export class RangeDeletion {
     findEarlierAttempt(this.context, retry, (attempt) => {
       if (attempt === undefined) this.countRows(undefined)
       else if (attempt instanceof RingKvError) this.fail(attempt)
-      else this.respond(attempt.at, undefined)
+      else this.onDuplicate(attempt)
     })
   }
 
@@ -75,16 +77,18 @@ export class RangeDeletion {
     }
     const { rows, next } = reply
     this.rowCount += rows.length
-    const { id, lowWater, author } = this.writeIdentity
+    const { id, lowWater, author, requestHash } = this.writeIdentity
     const limit = this.context.cluster.limits.transactionOperations
     if (this.rowCount > limit) {
       const rejection = {
         code: 'TXN_TOO_LARGE',
         message: rangeTooLargeMessage(this.rowCount, limit),
       } as const
-      this.submit({ kind: 'abort', id, participants: [], abortRecord: rejection })
+      // No transaction has this list, so one that has the same id keeps its prepare record.
+      const participants = [{ shard: PLACEMENT_SHARD, token: this.range.token }]
+      this.submit({ kind: 'abort', id, participants, abortRecord: rejection })
     } else if (next !== undefined) this.countRows(next)
-    else this.submit({ kind: 'delete-range', id, lowWater, author, ...this.range })
+    else this.submit({ kind: 'delete-range', id, lowWater, author, requestHash, ...this.range })
   }
 
   /** Counting failed. This attempt has no effect, but an earlier one may have deleted the range. */
@@ -111,22 +115,31 @@ export class RangeDeletion {
         this.respond(reply.timestamp, reply.deleted)
         break
       case 'recorded':
-        this.respond(reply.at, undefined)
+        this.onDuplicate(reply)
         break
       case 'rejected':
         this.fail(errorOfRejection(reply.rejection))
         break
       case 'participant':
-        if (reply.response.kind === 'committed') this.respond(reply.response.at, undefined)
-        else if (reply.response.kind === 'rejected')
-          this.fail(errorOfRejection(reply.response.rejection))
-        else {
-          const message =
-            'the operation id has expired or its outcome was acknowledged; this request had no effect'
-          this.fail(new RingKvError('OUTCOME_EXPIRED', message))
-        }
+        this.onRecord(reply.response)
         break
     }
+  }
+
+  private onRecord(response: ParticipantResponse): void {
+    if (response.kind === 'committed') this.onDuplicate(response)
+    else if (response.kind === 'rejected') this.fail(errorOfRejection(response.rejection))
+    else if (response.kind === 'prepared' || response.kind === 'other-list') this.fail(idReused())
+    else {
+      const message =
+        'the operation id has expired or its outcome was acknowledged; this request had no effect'
+      this.fail(new RingKvError('OUTCOME_EXPIRED', message))
+    }
+  }
+
+  private onDuplicate(recorded: RequestFacts & { readonly at: number }): void {
+    if (isOtherRequest(this.writeIdentity, recorded)) this.fail(idReused())
+    else this.respond(recorded.at, undefined)
   }
 
   private respond(at: number, deleted: number | undefined): void {

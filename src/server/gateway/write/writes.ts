@@ -20,6 +20,7 @@ import { recallPop } from '../lists/recall-pop.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { errorOfRejection, type ResultOf } from '../../routing/replies.ts'
 import { explainConflicts } from './explain-conflicts.ts'
+import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt, findWrittenVersion } from '../shared/earlier-attempt.ts'
 
 /** Maximum number of puts in one `BatchPut`. */
@@ -40,7 +41,8 @@ export class GatewayWrites {
 
   write(from: Requester, request: wire.Request, body: WriteBody, operation: WriteOperation): void {
     const { context } = this
-    const writeIdentity = context.identify(from, body.header, body.actor, [operation])
+    const content = { kind: 'write', write: operation } as const
+    const writeIdentity = context.identify(from, body.header, body.actor, [operation], content)
     const token = context.tokenOf(operation.keyspace, operation.key)
     const deadlineMs = context.deadlineOf(request)
     const { id } = request
@@ -63,7 +65,8 @@ export class GatewayWrites {
     const { context } = this
     const range = decodeDeleteRange(context.cluster, body)
     const partition = { keyspace: range.keyspace, key: keyOfBytes(bytesOf(body.partitionOf)) }
-    const writeIdentity = context.identify(from, body.header, body.actor, [partition])
+    const content = { kind: 'delete-range', ...range, key: partition.key } as const
+    const writeIdentity = context.identify(from, body.header, body.actor, [partition], content)
     new RangeDeletion(context, from, request, range, writeIdentity).start()
   }
 
@@ -90,7 +93,8 @@ export class GatewayWrites {
       }
       try {
         const operation = decodePut(context.cluster, put)
-        const writeIdentity = context.identify(from, put.header, put.actor, [operation])
+        const content = { kind: 'write', write: operation } as const
+        const writeIdentity = context.identify(from, put.header, put.actor, [operation], content)
         const token = context.tokenOf(operation.keyspace, operation.key)
         queues.add(operation, (done) => {
           if (done instanceof RingKvError) {
@@ -190,8 +194,8 @@ class WriteRequest {
     this.context = context
     this.token = token
     this.write = write
-    const { id, lowWater, author } = writeIdentity
-    this.command = { kind: 'write', id, lowWater, author, write }
+    const { id, lowWater, author, requestHash } = writeIdentity
+    this.command = { kind: 'write', id, lowWater, author, requestHash, write }
     this.resent = writeIdentity.resent
     this.deadlineMs = deadlineMs
     this.former = writeIdentity.former
@@ -220,6 +224,8 @@ class WriteRequest {
         const { outcome, timestamp, value } = reply.result
         this.finish({ outcome, timestamp, value, context: reply.context })
       } else if (reply.kind === 'recorded') this.onDuplicate(reply)
+      // Only a transaction is ever prepared.
+      else if (reply.kind === 'participant') this.finish(idReused())
       else this.onRejected(reply.rejection)
     }
     context.router.propose(token, command, deadlineMs, done, { resent })
@@ -236,8 +242,12 @@ class WriteRequest {
    * context are read back at the original write timestamp.
    */
   private onDuplicate(
-    reply: Pick<Extract<CommandReply, { kind: 'recorded' }>, 'at' | 'outcomes'>,
+    reply: Pick<Extract<CommandReply, { kind: 'recorded' }>, 'at' | 'outcomes' | 'requestHash'>,
   ): void {
+    if (isOtherRequest(this.command, reply)) {
+      this.finish(idReused())
+      return
+    }
     const outcome = reply.outcomes[0] ?? 'APPLIED'
     const at = reply.at
     const withoutValue: WriteResult = { outcome, timestamp: at, value: undefined }

@@ -1,0 +1,116 @@
+/**
+ * Tells a retry from another request that reuses its operation id. Shards record the hash of a
+ * request with its outcome, and the gateway refuses a request whose id has another hash.
+ *
+ * The hash covers the decoded operations, so it is the same for every protocol and encoding. It
+ * leaves out what may differ between attempts: the header, the actor, the priority, and the id of
+ * the keyspace that a name refers to. Hashes are stored, so the function must never change.
+ */
+import { ByteWriter } from '../../../base/bytes.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
+import type { Key, KeyspaceId } from '../../../base/ids.ts'
+import type { ClusterView } from '../../../placement/map/cluster-view.ts'
+import { writeOperation } from '../../../shard/evaluation/operations.ts'
+import type { Compare, TransactOperation } from '../../../shard/messages/command.ts'
+import { writeCompare } from '../../../shard/messages/operation-codec.ts'
+import type { RangeCheck, ReadCheck, RequestFacts } from '../../../txn/types.ts'
+import type { KeyRef } from './shard-fragments.ts'
+
+/** What a write request asks for. */
+export type RequestContent =
+  | { readonly kind: 'write'; readonly write: TransactOperation }
+  | (KeyRef & { readonly kind: 'delete-range'; readonly start: Key; readonly end: Key })
+  | {
+      readonly kind: 'transact'
+      readonly reads: readonly ReadCheck[]
+      readonly ranges: readonly RangeCheck[]
+      readonly compares: readonly Compare[]
+      readonly then: readonly TransactOperation[]
+      readonly otherwise: readonly TransactOperation[]
+    }
+
+type View = Pick<ClusterView, 'clusterVersion' | 'keyspace'>
+
+const ANY_KEYSPACE = 0 as KeyspaceId
+const KINDS = ['write', 'delete-range', 'transact'] as const
+
+const writer = new ByteWriter(4096)
+
+/** A 48-bit hash; undefined while some node cannot store one. */
+export function requestHashOf(view: View, content: RequestContent): number | undefined {
+  if (!hasFeature(view, 'requestHashes')) return undefined
+  writer.reset().u8(KINDS.indexOf(content.kind))
+  if (content.kind === 'write') addOperation(view, content.write)
+  else if (content.kind === 'delete-range') {
+    addName(view, content).latin1(content.key).latin1(content.start).latin1(content.end)
+  } else addTransaction(view, content)
+  return hashOf(writer.finish())
+}
+
+/** Whether the record belongs to another request. Without both hashes, it counts as a retry. */
+export function isOtherRequest(own: RequestFacts, recorded: RequestFacts): boolean {
+  if (own.requestHash === undefined || recorded.requestHash === undefined) return false
+  return own.requestHash !== recorded.requestHash
+}
+
+export function idReused(): RingKvError {
+  return new RingKvError(
+    'INVALID_ARGUMENT',
+    'the operation id was already used for a different request: each write needs an id of its own',
+  )
+}
+
+function addTransaction(
+  view: View,
+  { reads, ranges, compares, then, otherwise }: Extract<RequestContent, { kind: 'transact' }>,
+): void {
+  writer.varint(reads.length).varint(ranges.length).varint(then.length).varint(otherwise.length)
+  for (const read of reads) addName(view, read).latin1(read.key).varint(read.timestamp)
+  for (const range of ranges) {
+    addName(view, range).varint(range.rows.length)
+    for (const row of range.rows) writer.latin1(row.key).varint(row.timestamp)
+  }
+  for (const operation of then) addOperation(view, operation)
+  for (const operation of otherwise) addOperation(view, operation)
+  for (const compare of compares) {
+    if (!contradicts(compare, compares[0]!)) {
+      writeCompare(addName(view, compare), { ...compare, keyspace: ANY_KEYSPACE })
+    }
+  }
+}
+
+/**
+ * The HTTP API adds such a condition to a write whose tag is not from the current keyspace, which
+ * can change between two attempts.
+ */
+function contradicts(compare: Compare, first: Compare): boolean {
+  const isSameKey = compare.keyspace === first.keyspace && compare.key === first.key
+  return isSameKey && first.kind === 'exists' && compare.kind === 'absent'
+}
+
+function addOperation(view: View, operation: TransactOperation): void {
+  writeOperation(addName(view, operation), operation, ANY_KEYSPACE)
+}
+
+function addName(view: View, { keyspace }: { readonly keyspace: KeyspaceId }): ByteWriter {
+  return writer.utf8(view.keyspace(keyspace)?.name ?? '')
+}
+
+/** Two multiplicative hashes over the same 32-bit words. It guards against mistakes, not attacks. */
+function hashOf(bytes: Buffer): number {
+  const { length } = bytes
+  let high = 0x9e3779b1 ^ length
+  let low = 0x27d4eb2f
+  for (let at = 0; at < length; at += 4) {
+    const word =
+      at + 4 <= length
+        ? bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
+        : bytes.readUIntLE(at, length - at)
+    high = Math.imul(high ^ word, 0x85ebca6b)
+    high ^= high >>> 13
+    low = Math.imul(low ^ word, 0xc2b2ae35) + high
+    low ^= low >>> 16
+  }
+  return (high >>> 16) * 2 ** 32 + (low >>> 0)
+}

@@ -1,0 +1,92 @@
+/** What an acknowledgment or a resolved outcome says about the write that the client asked for. */
+import type { MutantGroup } from '../mutant.ts'
+
+const CONDITIONAL = 'test/cluster/conditional-outcomes.test.ts'
+const REUSED = 'test/cluster/reused-ids.test.ts'
+const HTTP = 'test/server/api/operation-ids.test.ts'
+
+export const OUTCOMES_GROUP: MutantGroup = {
+  title: 'Reported outcomes',
+  mutants: [
+    {
+      name: 'false-condition-resolves-committed',
+      rule: 'a conditional write whose condition was false is resolved as aborted',
+      where: 'src/server/gateway/txn/transactions.ts',
+      find: ' || outcome.wroteNothing === true',
+      put: '',
+      caughtBy: { tests: [HTTP], sim: { workloads: ['outcomes'] } },
+    },
+    {
+      name: 'empty-branch-across-shards-resolves-committed',
+      rule: 'the prepares of a branch without writes record that',
+      where: 'src/server/gateway/txn/two-phase-commit.ts',
+      find: '!plan.operations.some(isWrite)',
+      put: 'plan.operations.some(isWrite) && false',
+      caughtBy: { tests: [CONDITIONAL] },
+    },
+    {
+      name: 'late-enqueue-resolves-committed',
+      rule: 'the SDK checks the branch of a conditional write where the cluster does not',
+      where: 'src/client/api/resolve.ts',
+      find: "if (!hasWritten) return { outcome: 'aborted' }",
+      put: 'void hasWritten',
+      caughtBy: { tests: [CONDITIONAL] },
+    },
+    {
+      name: 'reused-id-taken-for-a-retry',
+      rule: 'a request is refused if its operation id is recorded for another',
+      where: 'src/server/gateway/shared/request-hash.ts',
+      find: 'return own.requestHash !== recorded.requestHash',
+      put: 'return false',
+      caughtBy: { tests: [REUSED], sim: { workloads: ['outcomes'] } },
+    },
+    {
+      name: 'votes-of-two-requests-combined',
+      rule: 'the votes for different requests with one id never form a commit',
+      where: 'src/txn/votes.ts',
+      find: 'this.prepared > 0 && response.requestHash !== this.request.requestHash',
+      put: 'this.prepared < 0',
+      caughtBy: { tests: [REUSED] },
+    },
+    {
+      name: 'range-delete-aborts-other-transaction',
+      rule: 'the rejection of a range delete never drops a prepare record with the same id',
+      where: 'src/server/gateway/write/range-deletion.ts',
+      find: '[{ shard: PLACEMENT_SHARD, token: this.range.token }]',
+      put: '[{ shard: PLACEMENT_SHARD, token: this.range.token }].slice(1)',
+      caughtBy: { tests: [REUSED] },
+    },
+    {
+      name: 'old-commit-meets-new-prepare',
+      rule: 'the commit of an expired id does not apply to a transaction that reuses it',
+      where: 'src/shard/commands/commit.ts',
+      find: 'prepared.requestHash !== undefined && at < prepared.prepareTimestamp',
+      put: 'at < 0',
+      caughtBy: { tests: [REUSED] },
+    },
+    {
+      name: 'batch-resolves-whole-deletion',
+      rule: 'a deletion that stopped early is never resolved as committed',
+      where: 'src/client/api/resolve.ts',
+      find: 'isDecided && operation.partial === true',
+      put: 'isDecided && false',
+      caughtBy: { tests: [CONDITIONAL] },
+    },
+    {
+      name: 'request-hash-of-keyspace-id',
+      rule: 'a retry has the hash of its first attempt after the name has passed to another keyspace',
+      where: 'src/server/gateway/shared/request-hash.ts',
+      find: 'operation, ANY_KEYSPACE)',
+      put: 'operation)',
+      caughtBy: { tests: [HTTP] },
+    },
+    {
+      name: 'request-hashes-before-version-10',
+      rule: 'request hashes are logged only from cluster version 10',
+      where: 'src/base/features.ts',
+      find: 'requestHashes: gated(10',
+      put: 'requestHashes: gated(9',
+      caughtBy: { tests: [REUSED] },
+    },
+  ],
+}
