@@ -8,14 +8,14 @@ import type { Participant, Rejection, RequestFacts } from './types.ts'
 
 /** The outcome of a transaction, as one recovery determined it. */
 export type Outcome =
-  | RequestFacts & {
+  | (RequestFacts & {
       readonly kind: 'committed'
       readonly at: Timestamp
       /** Which branch of a one-shot transaction this is; true for other transactions. */
       readonly succeeded: boolean
       /** The transaction's participants; empty for a single-shard operation. */
       readonly participants: readonly Participant[]
-    }
+    })
   | { readonly kind: 'aborted'; readonly rejection: Rejection }
   /**
    * No record remains, so it can never be determined whether the transaction committed

@@ -43,7 +43,13 @@ import type {
   AnchorParticipant,
 } from './recovery-actions.ts'
 import { Round, type TransactionTiming } from './round.ts'
-import { factsOf, type Participant, type ParticipantResponse, type Rejection, type RequestFacts } from './types.ts'
+import {
+  factsOf,
+  type Participant,
+  type ParticipantResponse,
+  type Rejection,
+  type RequestFacts,
+} from './types.ts'
 import { sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
 
 export type {

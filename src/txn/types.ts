@@ -188,7 +188,7 @@ export interface Intent {
 
 /** A participant's response to `Prepare`, `Abort` or `resolve`, produced at apply. */
 export type ParticipantResponse =
-  | RequestFacts & {
+  | (RequestFacts & {
       readonly kind: 'prepared'
       readonly prepareTimestamp: Timestamp
       readonly leastExpiry: Timestamp
@@ -203,9 +203,9 @@ export type ParticipantResponse =
       readonly results: readonly WriteResult[]
       /** See `PrepareRecord`. */
       readonly inherited?: true
-    }
+    })
   /** `participants` is empty if the id belonged to a single-shard write or transaction. */
-  | RequestFacts & {
+  | (RequestFacts & {
       readonly kind: 'committed'
       readonly at: Timestamp
       /** Which branch of a one-shot transaction this is; true for other transactions. */
@@ -213,7 +213,7 @@ export type ParticipantResponse =
       readonly participants: readonly Participant[]
       /** One per write of the shard's part, in order. */
       readonly outcomes: readonly WriteOutcome[]
-    }
+    })
   /**
    * An abort record is in the log, so the rejection is final. In response to `Abort`, the shard
    * found a prepare record or an abort record, or wrote an abort record. `rejection` gives the

@@ -22,7 +22,14 @@
  */
 import type { Timestamp } from '../base/ids.ts'
 import { timestamp } from '../base/ids.ts'
-import { factsOf, NO_PLAN, type Participant, type ParticipantResponse, type Rejection, type RequestFacts } from './types.ts'
+import {
+  factsOf,
+  NO_PLAN,
+  type Participant,
+  type ParticipantResponse,
+  type Rejection,
+  type RequestFacts,
+} from './types.ts'
 
 /**
  * The decision from the responses so far. All verdicts except `open`, `abort-unproven` and

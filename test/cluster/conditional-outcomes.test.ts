@@ -41,7 +41,7 @@ describe('the outcome of a conditional write', () => {
     cluster.network.tap = () => 'pass'
     cluster.network.release()
     await cluster.time.pass(1_000)
-    return error.details!
+    return error.details
   }
 
   afterEach(() => cluster.assertHealthy())
@@ -115,11 +115,11 @@ describe('the outcome of a conditional write', () => {
       gateway.request = request
       cluster.network.tap = () => 'pass'
       cluster.network.release()
-      const { outcome, ...rest } = await run(kv.resolve(error.details!))
+      const { outcome, ...rest } = await run(kv.resolve(error.details))
       return [outcome, 'partial' in rest]
     }
     const spread = [...keysOfShards(cluster, 'old').values()]
-    const ranged = Array.from({ length: 1_001 }, (_, i) => `{p}${i}`)
+    const ranged = Array.from({ length: 1_025 }, (_, i) => `{p}${i}`)
     assert.deepEqual(await lostBatch(['one'], () => kv.deletePrefix('one')), ['committed', false])
     assert.deepEqual(await lostBatch(spread, () => kv.deletePrefix('old')), ['aborted', true])
     await run(kv.batchPut(ranged.map((key) => ({ key, value: 'v' }))))

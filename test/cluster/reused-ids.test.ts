@@ -10,6 +10,8 @@ type Header = wire.WriteHeader.$Properties
 type Body = wire.Request.$Properties
 
 const REUSED = { code: 'INVALID_ARGUMENT', message: /already used for a different request/ }
+/** Another shard may have an abort record from the previous refusal. */
+const REUSED_OR_FENCED = { code: /^(INVALID_ARGUMENT|RETRY)$/ }
 /** The first bytes of two commands. */
 const [COMMIT, FORGET] = [3, 6]
 const text = (string: string) => ({ string })
@@ -23,7 +25,8 @@ describe('an operation id that is used for a second request', () => {
   let a: Buffer, b: Buffer, c: Buffer
 
   const run = <Value>(promise: Promise<Value>): Promise<Value> => cluster.waitFor(promise)
-  const valuesOf = (...keys: Buffer[]) => run(Promise.all(keys.map((key) => first.get(String(key)))))
+  const valuesOf = (...keys: Buffer[]) =>
+    run(Promise.all(keys.map((key) => first.get(String(key)))))
   const puts = (value: string, ...keys: Buffer[]) =>
     keys.map((key) => ({ put: { key, value: text(value) } }))
 
@@ -47,7 +50,7 @@ describe('an operation id that is used for a second request', () => {
       Buffer.concat([a, Buffer.from(name)]),
     ) as [Buffer, Buffer, Buffer]
     const relation = wire.Compare.Relation.RELATION_EQUAL
-    const compare = (exists: boolean) => [{ key: b, relation, exists }]
+    const compare = (exists: boolean) => [{ key: a, relation, exists }]
     return [
       (header) => ({ put: { header, key: a, value: text('1') } }),
       (header) => ({ put: { header, key: a, value: text('2') } }),
@@ -72,6 +75,11 @@ describe('an operation id that is used for a second request', () => {
     ]
   }
 
+  function spansShards(request: (header: Header) => Body): boolean {
+    const { transact, commit } = request({})
+    return (transact?.then ?? commit?.writes ?? []).length > 1
+  }
+
   afterEach(() => cluster.assertHealthy())
 
   it('is refused for every other kind and content, and still deduplicates the first', async () => {
@@ -84,7 +92,12 @@ describe('an operation id that is used for a second request', () => {
       for (const [j, other] of all.entries()) {
         const sent = ask(second, other({ ...header, resent: (i + j) % 2 === 0 }))
         if (i === j) assert.equal(await sent, at)
-        else await assert.rejects(sent, REUSED, `request ${j} after request ${i}`)
+        else
+          await assert.rejects(
+            sent,
+            spansShards(other) ? REUSED_OR_FENCED : REUSED,
+            `${j} after ${i}`,
+          )
       }
       assert.equal(await ask(second, original({ ...header, resent: true })), at)
       assert.deepEqual(await valuesOf(a, b, c), before)
@@ -117,7 +130,9 @@ describe('an operation id that is used for a second request', () => {
   it('never commits parts of two concurrent transactions', async () => {
     await start()
     // Each gateway's prepare is the first at the shard that it leads.
-    const gateways = [a, b].map((key) => cluster.leader(cluster.node(1).shardOf(String(key))).node.id)
+    const gateways = [a, b].map(
+      (key) => cluster.leader(cluster.node(1).shardOf(String(key))).node.id,
+    )
     assert.notEqual(gateways[0], gateways[1])
     const header = first.header()
     const responses = gateways.map((id) =>
@@ -129,10 +144,12 @@ describe('an operation id that is used for a second request', () => {
   })
 
   it('is refused while the first is only prepared, which still commits', async () => {
-    await start({ settings: { initialShards: 3, transactionOperations: 2 } })
-    const inRange = ['x', 'y', 'z'].map((name) => `${String(a)}r${name}`)
-    for (const key of inRange) await run(first.put(key, 'v'))
-    const gateway = cluster.all.find(({ id }) => cluster.leader(cluster.node(1).shardOf(String(a))).node.id !== id)!
+    await start()
+    const inRange = Array.from({ length: 1_025 }, (_, i) => `${String(a)}r${i}.`)
+    await run(Promise.all(inRange.map((key) => first.put(key, 'v'))))
+    const gateway = cluster.all.find(
+      ({ id }) => cluster.leader(cluster.node(1).shardOf(String(a))).node.id !== id,
+    )!
     cluster.network.tap = ({ request }) => (request?.command?.[0] === COMMIT ? 'hold' : 'pass')
     const header = first.header()
     const client = cluster.client(gateway.id, 77)
@@ -156,7 +173,10 @@ describe('an operation id that is used for a second request', () => {
     const client = cluster.client(gateway, 77)
     // The other shard keeps the outcome beyond its expiry.
     cluster.network.tap = ({ request }) => (request?.command?.[0] === FORGET ? 'drop' : 'pass')
-    const idFor = (ms: number) => ({ sequence: 1, expiry: cluster.node(1).node.clock.peek() + ms * 1000 })
+    const idFor = (ms: number) => ({
+      sequence: 1,
+      expiry: cluster.node(1).node.clock.peek() + ms * 1000,
+    })
     await ask(client, { transact: { header: { id: idFor(1_000) }, then: puts('1', a, b) } })
     await cluster.time.pass(1_100)
     const again = { transact: { header: { id: idFor(60_000) }, then: puts('2', a, b) } }

@@ -250,6 +250,11 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
   'raise-read-bound': fc.constant({ kind: 'raise-read-bound' }),
   collect: plain({ kind: fc.constant('collect'), keyspace: aKeyspace, point: aTimestamp }),
   'drop-keyspaces': plain({ kind: fc.constant('drop-keyspaces'), from: aKeyspace, to: aKeyspace }),
+  'fence-names': plain({
+    kind: fc.constant('fence-names'),
+    mapVersion: fc.nat(),
+    keyspaces: few(aKeyspace),
+  }),
   settle: plain({ kind: fc.constant('settle'), config: fc.nat(2 ** 31 - 1) }),
   import: fc.tuple(aKeyspace, few(fc.tuple(aKey, aValue))).map(([keyspace, rows]) => {
     const writer = new ByteWriter()

@@ -577,6 +577,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'ordered',
     'fencing',
     'jobs',
+    'outcomes',
+    'names',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -592,6 +594,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 7 === 2 || options.seed % 7 === 5) workloads.push('ordered')
   if (options.seed % 7 === 4) workloads.push('fencing')
   if (options.seed % 7 === 0) workloads.push('jobs')
+  if (options.seed % 14 === 1) workloads.push('outcomes')
+  if (options.seed % 14 === 8) workloads.push('names')
   // `bulk` makes followers need snapshots.
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])

@@ -77,7 +77,7 @@ export async function deletePrefix(
       throw new RingKvError('KEYSPACE_UNKNOWN', 'the keyspace was replaced during the deletion')
     const deletedAfterPage = deleted + page.rows.length
     await runAll(batchesOf(core, keyspace, page.rows), deleteBatch).catch((error: unknown) => {
-      const inDoubt = isOutcomeUnknown(error) ? error.details!.keys.length : 0
+      const inDoubt = isOutcomeUnknown(error) ? error.details.keys.length : 0
       if (page.cursor !== undefined || deleted + inDoubt < deletedAfterPage) markPartial(error)
       throw error
     })

@@ -104,7 +104,7 @@ export async function resolveOperation(
 
 /** Keeps `resolve` from reporting a whole deletion as committed by one of its batches. */
 export function markPartial(error: unknown): void {
-  if (isOutcomeUnknown(error)) Object.assign(error.details!, { partial: true })
+  if (isOutcomeUnknown(error)) Object.assign(error.details, { partial: true })
 }
 
 /** Nodes before release 0.10.0 do not report the branch, but only a write leaves a version. */

@@ -103,7 +103,7 @@ export async function transactOnce(
     try {
       return await attemptOnce(core, request, deadlineMs, signal, keyspaceId)
     } catch (error) {
-      if (isOutcomeUnknown(error)) Object.assign(error.details!, writingBranchOf(request))
+      if (isOutcomeUnknown(error)) Object.assign(error.details, writingBranchOf(request))
       if (!(error instanceof RingKvError) || error.retry !== 'new-id') {
         throw starvedOr(error, lost, attempt)
       }

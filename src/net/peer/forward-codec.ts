@@ -24,6 +24,7 @@ export function encodeForwardRequest(
     relay: request.relay,
     trace: request.trace ?? false,
     age: request.age ?? null,
+    mapVersion: request.mapVersion ?? null,
   }
 }
 
@@ -39,6 +40,7 @@ export function decodeForwardRequest(request: wire.ForwardRequest.$Properties): 
     relay: request.relay ?? false,
     trace: request.trace ?? false,
     age: request.age || undefined,
+    ...(request.mapVersion ? { mapVersion: request.mapVersion } : undefined),
   }
 }
 

@@ -2,10 +2,12 @@
  * The Admin RPCs for restoring: hidden keyspaces, their publication, and users. Rows are imported
  * by src/server/backup/.
  */
+import { RingKvError } from '../../base/errors.ts'
 import { keyspaceId, TOKEN_END } from '../../base/ids.ts'
 import { isRecord } from '../../base/is-record.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { invalid } from '../../net/wire/request-context.ts'
+import { formerHolders } from '../../placement/map/name-history.ts'
 import type { AccessChange } from '../../placement/state/access.ts'
 import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import type { Node } from '../node/node.ts'
@@ -13,6 +15,7 @@ import { changeRules, rulesOf } from './access-rules.ts'
 import { pastTimestamp, PROPAGATION_TIMEOUT_MS, proposeFor } from './backups.ts'
 import { callerOf } from './guard.ts'
 import { requestedRules } from './keyspaces.ts'
+import { completeNameChange } from './name-changes.ts'
 
 type Info = wire.ImportInfo.$Properties
 
@@ -75,7 +78,7 @@ export async function listImports(node: Node): Promise<wire.ListImportsResponse.
   }
 }
 
-/** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, ALREADY_EXISTS, CONFLICT */
+/** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, ALREADY_EXISTS, CONFLICT, NO_QUORUM */
 export async function publishImports(
   node: Node,
   request: wire.PublishImportsRequest,
@@ -87,11 +90,16 @@ export async function publishImports(
     return { id: keyspaceId(keyspace ?? 0), name: name ?? '', replacedName: replacedName ?? '' }
   })
   await proposeFor(node, 'done', { kind: 'publish-imports', at: node.clock.now(), keyspaces })
-  await node.membership.placement.waitForMap(
-    () => keyspaces.every(({ id }) => node.cluster.view.keyspace(id)?.restored === true),
-    PROPAGATION_TIMEOUT_MS,
+  const { view } = node.cluster
+  const isInMap = (): boolean => keyspaces.every(({ id }) => view.keyspace(id)?.restored === true)
+  const replaced = () =>
+    keyspaces.flatMap(({ name }) => formerHolders(view).get(name)?.at(-1)?.id ?? [])
+  if (await completeNameChange(node, isInMap, replaced)) return {}
+  throw new RingKvError(
+    'NO_QUORUM',
+    'the restored keyspaces are visible, but some shards have not confirmed the swap: until they ' +
+      'respond, a node that has missed it may still write to a replaced keyspace',
   )
-  return {}
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, NOT_FOUND, CONFLICT, OVERLOADED */

@@ -1,7 +1,7 @@
 /**
  * The Admin RPCs for keyspaces. Every change is proposed to placement, which validates it. The
  * response waits briefly until the change has reached this node, so that the caller's next request
- * here sees it.
+ * here sees it. A rename or a drop also waits for the shards (name-changes.ts).
  */
 import { RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
@@ -19,6 +19,7 @@ import {
 } from '../../placement/state/keyspaces.ts'
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
+import { completeNameChange } from './name-changes.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 import { formerHolders } from '../../placement/map/name-history.ts'
 
@@ -144,11 +145,9 @@ export async function dropKeyspace(node: Node, request: wire.DropKeyspaceRequest
     name,
     id: keyspaceId(request.id),
   })
-  await node.membership.placement.waitForMap(
-    () => node.cluster.view.isDropped(keyspace.id),
-    PROPAGATION_TIMEOUT_MS,
-  )
-  return keyspaceInfo(keyspace)
+  const isInMap = (): boolean => node.cluster.view.isDropped(keyspace.id)
+  const isFenced = await completeNameChange(node, isInMap, () => [keyspace.id])
+  return { ...keyspaceInfo(keyspace), unfenced: !isFenced }
 }
 
 /** @throws RingKvError KEYSPACE_UNKNOWN, ALREADY_EXISTS, INVALID_ARGUMENT */
@@ -163,11 +162,11 @@ export async function renameKeyspace(
     id: keyspaceId(id),
     newName,
   })
-  await node.membership.placement.waitForMap(
-    () => node.cluster.view.keyspace(keyspace.id)?.name === newName,
-    PROPAGATION_TIMEOUT_MS,
-  )
-  return keyspaceInfo(keyspace)
+  const { view } = node.cluster
+  const isInMap = (): boolean =>
+    view.keyspace(keyspace.id)?.name === newName || view.isDropped(keyspace.id)
+  const isFenced = await completeNameChange(node, isInMap, () => [keyspace.id])
+  return { ...keyspaceInfo(keyspace), unfenced: !isFenced }
 }
 
 async function change(

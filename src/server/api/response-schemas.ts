@@ -102,7 +102,10 @@ export const conflictLog = z.object({
 export const resolution = z.object({
   outcome: z.enum(['committed', 'aborted', 'expired']),
   timestamp: timestamp.optional(),
-  succeeded: z.boolean().optional().describe('False if the else branch of a transaction committed.'),
+  succeeded: z
+    .boolean()
+    .optional()
+    .describe('False if the else branch of a transaction committed.'),
 })
 
 export const newOperation = z.object({ operation: operationId, expiry: timestamp })

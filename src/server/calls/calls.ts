@@ -43,6 +43,8 @@ export interface CommandCall {
    */
   readonly mustLog: boolean
   readonly rangeEpoch: number
+  /** A version of the cluster map in which the request's names mean its keyspaces. */
+  readonly mapVersion?: number | undefined
   /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
   readonly deadlineMs: number
   /** The start of a one-phase commit's first attempt, if that was long ago. It is not logged. */
@@ -57,6 +59,8 @@ export interface CommandCall {
 export interface ReadCall {
   readonly read: Read
   readonly rangeEpoch: number
+  /** See `CommandCall`. */
+  readonly mapVersion?: number | undefined
   readonly deadlineMs: number
   /** Whether nobody waits for the outcome any more, so that the read may stop. */
   readonly isAbandoned?: boolean

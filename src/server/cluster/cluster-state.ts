@@ -12,6 +12,7 @@ import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import { ClusterView, type MapDelta } from '../../placement/map/cluster-view.ts'
 import type { KeyspaceRules, Limits } from '../../shard/messages/command.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
+import { hasFenceAfter, isFenced, NO_FENCES, withFences } from '../../shard/state/name-fences.ts'
 import type { ShardSettings } from './shard-settings.ts'
 import { FormerReplicas } from './former-replicas.ts'
 
@@ -30,6 +31,8 @@ export class ClusterState implements RequestContext {
   lastRestoredAt = 0
   private readonly release: Release
   private byName = new Map<string, KeyspaceRef>()
+  /** The versions at which this node saw keyspaces lose their names. */
+  private lostNames = NO_FENCES
   private readonly formerReplicas = new FormerReplicas()
   private readonly listeners = new Set<(delta: MapDelta) => void>()
 
@@ -103,6 +106,16 @@ export class ClusterState implements RequestContext {
     return !this.byName.has(name) && this.view.droppedNamed(name) !== undefined
   }
 
+  /** Whether the keyspace may have lost a name since this node's map had this version. */
+  hasLostName(id: KeyspaceId, sinceVersion: number): boolean {
+    return isFenced(this.lostNames, id, sinceVersion)
+  }
+
+  /** Like `hasLostName`, for any keyspace. */
+  haveNamesChanged(sinceVersion: number): boolean {
+    return hasFenceAfter(this.lostNames, sinceVersion)
+  }
+
   rules(id: KeyspaceId): KeyspaceRules | undefined {
     return this.shardSettings.keyspaces.get(id)
   }
@@ -126,6 +139,7 @@ export class ClusterState implements RequestContext {
   private refresh(): void {
     this.limits = limitsOf(this.view.settings)
     const rules = new Map<KeyspaceId, KeyspaceRules>()
+    const former = this.byName
     this.byName = new Map()
     this.lastCreatedAt = this.lastRestoredAt = 0
     for (const keyspace of this.view.allKeyspaces()) {
@@ -139,6 +153,10 @@ export class ClusterState implements RequestContext {
       if (keyspace.restored) this.lastRestoredAt = Math.max(this.lastRestoredAt, keyspace.createdAt)
     }
     this.shardSettings = this.settingsWith(rules)
+    const lost = [...former].flatMap(([name, { id }]) =>
+      this.byName.get(name)?.id === id ? [] : [id],
+    )
+    this.lostNames = withFences(this.lostNames, lost, this.view.version)
   }
 
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {

@@ -37,6 +37,7 @@ import type { Replica } from '../multiraft/replica.ts'
 import type { PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
 import { FollowerReads } from './follower-reads.ts'
 import { servingFailed, type ReplicaEnvironment } from './environment.ts'
+import { isStaleCommand, isStaleRead, MAP_IS_STALE } from './stale-maps.ts'
 import { ShardLeader } from './shard-leader.ts'
 import { LoadMeter } from './load-meter.ts'
 import { notLeader, rangeChanged, type ReplicaContext } from './replica-context.ts'
@@ -180,19 +181,22 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   submit(call: CommandCall): void {
     const { leader } = this
-    if (leader?.serving === true) {
+    if (leader?.serving !== true) call.onOutcome(notLeader(this))
+    else if (isStaleCommand(this.machine.internals.nameFences, call)) call.onOutcome(MAP_IS_STALE)
+    else {
       this.load.command(call.command)
       try {
         leader.submit(call)
       } catch (error) {
         servingFailed(this.environment, error)
       }
-    } else call.onOutcome(notLeader(this))
+    }
   }
 
   read(call: ReadCall): void {
     const { leader } = this
-    if (leader?.serving === true) {
+    if (isStaleRead(this.machine.internals.nameFences, call)) call.onReadOutcome(MAP_IS_STALE)
+    else if (leader?.serving === true) {
       this.load.read(call.read)
       leader.read(call)
     } else if (!this.canServeAsFollower(call.read)) call.onReadOutcome(notLeader(this))

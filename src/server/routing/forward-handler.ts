@@ -109,6 +109,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   readonly deadlineMs: number
   readonly mustLog: boolean
   readonly rangeEpoch: number
+  readonly mapVersion: number | undefined
   readonly bytes: Uint8Array
   readonly age: number | undefined
   readonly marks: StageMark[] = []
@@ -127,7 +128,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   constructor(
     options: ForwardHandlerOptions,
     pending: Deadlines<ForwardedCall>,
-    { shard, command, read, log, rangeEpoch, timeoutMs, trace, age }: ForwardRequest,
+    { shard, command, read, log, rangeEpoch, timeoutMs, trace, age, mapVersion }: ForwardRequest,
     startMs: number,
     respond: (response: ForwardResponse) => void,
   ) {
@@ -140,6 +141,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     this.mustLog = log
     this.age = age
     this.rangeEpoch = rangeEpoch
+    this.mapVersion = mapVersion
     this.respond = respond
     this.isCommand = command !== undefined
     // Copied because the bytes live on in the log entry, and a view would keep the whole frame

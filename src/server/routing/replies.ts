@@ -31,6 +31,7 @@ export const COMMAND_REPLIES = {
   commit: ['done'],
   abort: ['participant', 'rejected'],
   resolve: ['participant'],
+  'fence-names': ['done'],
   import: ['done', 'rejected'],
   'finish-import': ['written', 'rejected'],
 } as const satisfies Partial<Record<Command['kind'], readonly CommandReply['kind'][]>>

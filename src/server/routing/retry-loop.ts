@@ -45,6 +45,7 @@ import {
   type ReadOutcome,
   type CallRejection,
 } from '../calls/calls.ts'
+import { keyspacesOfCommand, keyspacesOfRead } from '../calls/named-keyspaces.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { LocalShards } from './local-shards.ts'
@@ -98,6 +99,7 @@ export interface Routing {
 export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   readonly deadlineMs: number
   rangeEpoch = 0
+  mapVersion: number
   private readonly routing: Routing
   private readonly request: RoutedRequest
   /** The client request that this retry loop belongs to, if any. */
@@ -129,6 +131,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.routing = routing
     this.request = request
     this.deadlineMs = request.deadlineMs
+    this.mapVersion = request.options?.mapVersion ?? routing.options.cluster.view.version
     const { command, read } = request
     const startMs = routing.options.clock.monotonicMs()
     this.route = { kind: (command ?? read)!.kind, startMs, endMs: undefined, attempts: [] }
@@ -184,7 +187,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       return
     }
     const { cluster, local, self } = this.routing.options
-    const { shards } = cluster.view
+    const { shards, version } = cluster.view
+    if (version !== this.mapVersion && !this.adoptMap()) return
     const slot = shards.slotOf(token(this.request.token))
     if (slot < 0) {
       this.shard = NO_SHARD
@@ -210,6 +214,24 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       const noneTried = this.triedNodes.length === 0
       this.endRound(noneTried ? `shard ${shard} has no known leader` : this.lastFailure)
     } else this.forward(node)
+  }
+
+  /** Moves the request to the current map, or fails it if its names mean something else there. */
+  private adoptMap(): boolean {
+    const { cluster } = this.routing.options
+    const keyspaces = this.isCommand ? keyspacesOfCommand(this.command) : keyspacesOfRead(this.read)
+    const lost = keyspaces.find((keyspace) => cluster.hasLostName(keyspace, this.mapVersion))
+    if (lost === undefined) {
+      this.mapVersion = cluster.view.version
+      return true
+    }
+    const subject = `keyspace ${lost} has lost its name since the request arrived`
+    this.finish(
+      this.isCommand && this.mustLog
+        ? rejectionError('OUTCOME_UNKNOWN', `${subject}: resolve its operation id`)
+        : rejectionError('STALE_EPOCH', `${subject}; it had no effect, and can be sent again`),
+    )
+    return false
   }
 
   private beginAttempt(node: NodeId, marks: StageMark[] | undefined): Attempt {
@@ -290,6 +312,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       {
         shard: this.shard,
         rangeEpoch: this.rangeEpoch,
+        mapVersion: this.mapVersion,
         timeoutMs,
         command: command === undefined ? undefined : this.bytes,
         read: read === undefined ? undefined : encodeRead(read),

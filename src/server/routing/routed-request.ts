@@ -6,6 +6,8 @@ import type { Reply, RoutingError } from './replies.ts'
 export interface RouteOptions {
   /** The operation id has been sent before, by another gateway or attempt. */
   readonly resent?: boolean
+  /** The version of the cluster map by which the request was decoded. Default: the current one. */
+  readonly mapVersion?: number | undefined
   /** See `CommandCall.age`. */
   readonly age?: number | undefined
   /** Set if the request concerns more than one token. */

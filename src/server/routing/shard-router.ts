@@ -72,8 +72,16 @@ export class ShardRouter implements Routing {
     command: Command,
     deadlineMs: number,
     done: (result: CommandReply | RoutingError) => void,
+    options?: RouteOptions,
   ): void {
-    new RetryLoop(this, { token, command, deadlineMs, isCommitStep: true, done }).dispatch()
+    new RetryLoop(this, {
+      token,
+      command,
+      deadlineMs,
+      isCommitStep: true,
+      options,
+      done,
+    }).dispatch()
   }
 
   /**

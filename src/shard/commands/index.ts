@@ -11,6 +11,7 @@ import { commit } from './commit.ts'
 import type { CommandDefinition } from './definition.ts'
 import { deleteRange } from './delete-range.ts'
 import { dropKeyspaces } from './drop-keyspaces.ts'
+import { fenceNames } from './fence-names.ts'
 import { finishImport } from './finish-import.ts'
 import { forget } from './forget.ts'
 import { importRows } from './import-rows.ts'
@@ -38,6 +39,7 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   settle: finalizeMembership,
   import: importRows,
   'finish-import': finishImport,
+  'fence-names': fenceNames,
 }
 
 /** The definitions, indexed by command number. */

@@ -206,7 +206,11 @@ export function revealsVersion(write: WriteOperation, outcome: WriteOutcome): bo
   return outcome !== 'LOST' && write.op !== 'pop' && !('omitValue' in write)
 }
 
-export function writeOperation(writer: ByteWriter, operation: TransactOperation, keyspace = operation.keyspace): void {
+export function writeOperation(
+  writer: ByteWriter,
+  operation: TransactOperation,
+  keyspace = operation.keyspace,
+): void {
   let tag: Tag = operation.op
   if (operation.op === 'put') {
     if (operation.ttlMicros !== undefined) tag = 'put-with-ttl'

@@ -14,7 +14,12 @@
 import type { OperationId } from '../../base/ids.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { voteOf } from '../../txn/participant.ts'
-import { factsOf, type Participant, type ParticipantResponse, type Rejection } from '../../txn/types.ts'
+import {
+  factsOf,
+  type Participant,
+  type ParticipantResponse,
+  type Rejection,
+} from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { Outcome } from '../state/outcome-rows.ts'

@@ -228,6 +228,12 @@ export type Command =
       /** An encoded `KeyspaceUsage`. */
       readonly counted: Uint8Array | undefined
     }
+  /** Records that these keyspaces have lost a name by this version of the cluster map. */
+  | {
+      readonly kind: 'fence-names'
+      readonly mapVersion: number
+      readonly keyspaces: readonly KeyspaceId[]
+    }
 
 /** The share of a keyspace's rows that a split moves to the child, in millionths. */
 export interface KeyspaceShare {

@@ -291,13 +291,13 @@ export type CommandReply =
    * which the gateway re-reads the values of increments, list edits and merges. Values that have
    * since been garbage-collected are missing from the response.
    */
-  | RequestFacts & {
+  | (RequestFacts & {
       readonly kind: 'recorded'
       readonly succeeded: boolean
       readonly outcomes: readonly WriteResult['outcome'][]
       readonly at: Timestamp
       readonly id: OperationId
-    }
+    })
   /**
    * `recorded` is true if a retry with the same id gets the same rejection: either an abort record
    * exists, or the code is `ALREADY_ANSWERED` or `OUTCOME_EXPIRED`.

@@ -118,9 +118,15 @@ const WROTE_NOTHING = 8
 
 export function writeBranch(
   writer: ByteWriter,
-  { succeeded, plan = NO_PLAN, requestHash, wroteNothing }: Omit<ChosenBranch, 'plan'> & { readonly plan?: Plan },
+  {
+    succeeded,
+    plan = NO_PLAN,
+    requestHash,
+    wroteNothing,
+  }: Omit<ChosenBranch, 'plan'> & { readonly plan?: Plan },
 ): void {
-  const facts = requestHash === undefined ? 0 : HAS_REQUEST_HASH | (wroteNothing ? WROTE_NOTHING : 0)
+  const facts =
+    requestHash === undefined ? 0 : HAS_REQUEST_HASH | (wroteNothing ? WROTE_NOTHING : 0)
   writer.u8((succeeded ? SUCCEEDED : 0) | (plan === NO_PLAN ? 0 : HAS_PLAN) | facts)
   if (plan !== NO_PLAN) writer.varint(plan)
   if (requestHash !== undefined) writer.varint(requestHash)

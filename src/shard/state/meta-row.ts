@@ -32,6 +32,7 @@ import {
   writeList,
 } from '../rows/field-codecs.ts'
 import type { LargeRule } from '../rows/large-rows.ts'
+import type { NameFence, NameFences } from './name-fences.ts'
 import { KeyspaceUsage } from './usage.ts'
 
 /**
@@ -85,6 +86,8 @@ export interface MetaRow {
    * name created keys. Not replicated.
    */
   readonly listedSince?: Timestamp | undefined
+  /** They end the row, and only if there are any, which needs cluster version 10. */
+  readonly nameFences?: NameFences
 }
 
 /** Format 7 added created keys to the garbage lists. */
@@ -125,6 +128,7 @@ export function encodeMeta(meta: MetaRow): Buffer {
   writeList(writer, meta.inherits, (to, shard) => to.varint(shard))
   if (listedSince !== undefined) writer.varint(listedSince).bool(large !== undefined)
   if (large !== undefined) writer.varint(large.bytes).varint(large.since)
+  if (meta.nameFences?.length) writeList(writer, meta.nameFences, writeNameFence)
   return writer.finish()
 }
 
@@ -160,8 +164,18 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
   const listed = format === META_FORMAT ? { listedSince: readTimestamp(reader) } : {}
   const hasLarge = format === META_FORMAT ? reader.bool() : format === FORMAT_WITH_LARGE
   const large = hasLarge ? { bytes: reader.varint(), since: readTimestamp(reader) } : undefined
+  const fenced = reader.done ? {} : { nameFences: readList(reader, readNameFence) }
+  if (fenced.nameFences?.length === 0) throw new MalformedBytes('an empty list of name fences')
   reader.expectEnd()
-  return { ...row, usage, dropped, inherits, large, ...listed }
+  return { ...row, usage, dropped, inherits, large, ...listed, ...fenced }
+}
+
+function writeNameFence(writer: ByteWriter, { keyspace, mapVersion }: NameFence): void {
+  writer.varint(keyspace).varint(mapVersion)
+}
+
+function readNameFence(reader: ByteReader): NameFence {
+  return { keyspace: readKeyspace(reader), mapVersion: reader.varint() }
 }
 
 function writeDescriptor(writer: ByteWriter, descriptor: Descriptor): void {

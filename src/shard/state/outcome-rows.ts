@@ -21,7 +21,7 @@ import {
 
 /** The recorded outcome of an operation id. */
 export type Outcome =
-  | RequestFacts & {
+  | (RequestFacts & {
       /** A single-shard write or transaction took effect at `at`. */
       readonly kind: 'applied'
       readonly at: Timestamp
@@ -29,8 +29,8 @@ export type Outcome =
       readonly succeeded: boolean
       /** One per write, in order. */
       readonly outcomes: readonly WriteOutcome[]
-    }
-  | RequestFacts & {
+    })
+  | (RequestFacts & {
       /** This shard's part of a cross-shard transaction took effect at `at`. */
       readonly kind: 'committed'
       readonly at: Timestamp
@@ -38,7 +38,7 @@ export type Outcome =
       readonly succeeded: boolean
       readonly participants: readonly Participant[]
       readonly outcomes: readonly WriteOutcome[]
-    }
+    })
   /**
    * An abort record: the operation will never take effect. Its message is replicated state (see
    * txn/stored-messages.ts).

@@ -20,6 +20,7 @@ import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
 import { planDelta } from '../rows/delta-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
+import { NO_FENCES, type NameFences } from './name-fences.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { ExtraIndexRows } from './extra-index-rows.ts'
 import { Garbage } from './garbage.ts'
@@ -52,6 +53,7 @@ export class ShardState {
   /** GC point of every keyspace that ever had a row here. */
   readonly gcPoints: Map<KeyspaceId, Timestamp>
   readonly dropped: DroppedKeyspaces
+  nameFences: NameFences
   /** Dropped keyspaces whose rows the next write batch deletes. */
   purges: KeyspaceId[] = []
   /**
@@ -103,6 +105,7 @@ export class ShardState {
     this.gcPoints = new Map(meta.gcPoints)
     this.usage = new Map(meta.usage)
     this.dropped = meta.dropped
+    this.nameFences = meta.nameFences ?? NO_FENCES
     this.heads = parts?.heads ?? new HeadCache(caches, meta.descriptor.incarnation)
     this.outcomes = parts?.outcomes ?? new OutcomeTable(meta.segment, meta.descriptor.shard)
     this.conflicts = parts?.conflicts ?? new ConflictLog(meta.segment, meta.descriptor.shard)
@@ -148,6 +151,7 @@ export class ShardState {
       inherits,
       large,
       listedSince,
+      nameFences: this.nameFences,
     }
   }
 

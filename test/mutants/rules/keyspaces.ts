@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const DELETE_RANGE = 'test/shard/delete-range.test.ts'
 const DROPPED = 'test/shard/state/dropped-keyspaces.test.ts'
+const FENCES = 'test/cluster/name-fences.test.ts'
 const NAMES = 'test/cluster/keyspace-names.test.ts'
 const QUOTA = 'test/shard/quota.test.ts'
 const USAGE = 'test/shard/state/usage.test.ts'
@@ -25,6 +26,54 @@ export const KEYSPACES: MutantGroup = {
       find: 'formerNames: gated(8',
       put: 'formerNames: gated(7',
       caughtBy: { tests: [NAMES] },
+    },
+    {
+      name: 'stale-gateway-writes-former-keyspace',
+      rule: 'a shard refuses a write that was decoded before its keyspace lost the name',
+      where: 'src/server/replica/kv-replica.ts',
+      find: 'isStaleCommand(this.machine.internals.nameFences, call)',
+      put: 'isStaleCommand([], call)',
+      caughtBy: { tests: [FENCES] },
+    },
+    {
+      name: 'stale-gateway-reads-former-keyspace',
+      rule: 'a replica refuses a read that was decoded before its keyspace lost the name',
+      where: 'src/server/replica/kv-replica.ts',
+      find: 'isStaleRead(this.machine.internals.nameFences, call)',
+      put: 'isStaleRead([], call)',
+      caughtBy: { tests: [FENCES] },
+    },
+    {
+      name: 'stale-request-adopts-new-map',
+      rule: 'a request does not pass a name fence with a map that it was not decoded by',
+      where: 'src/server/routing/retry-loop.ts',
+      find: 'cluster.hasLostName(keyspace, this.mapVersion)',
+      put: 'cluster.hasLostName(keyspace, Infinity)',
+      caughtBy: { tests: [FENCES] },
+    },
+    {
+      name: 'stale-gateway-resolves-in-former-keyspace',
+      rule: 'a gateway that has missed a rename resolves nothing by keys',
+      where: 'src/server/replica/stale-maps.ts',
+      find: 'return command.participants.length === 0',
+      put: 'return false',
+      caughtBy: { tests: [FENCES] },
+    },
+    {
+      name: 'name-fences-lost-at-restart',
+      rule: 'name fences are stored with the replica',
+      where: 'src/shard/state/shard-state.ts',
+      find: 'meta.nameFences ?? NO_FENCES',
+      put: 'NO_FENCES',
+      caughtBy: { tests: [FENCES] },
+    },
+    {
+      name: 'swap-returns-before-fences',
+      rule: 'a change of a name is confirmed only when every shard has its fence',
+      where: 'src/server/admin/name-changes.ts',
+      find: 'Promise.race([deliver(), late])',
+      put: 'Promise.race([deliver(), late, true])',
+      caughtBy: { tests: [FENCES] },
     },
     {
       name: 'write-ignores-keyspace-id',

@@ -32,7 +32,11 @@ describe('an operation id in the HTTP API', () => {
       ] as const
       for (const [i, [key, precondition]] of cases.entries()) {
         const id = await newId()
-        const headers = { 'ringkv-operation': id, ...precondition, ...(method === 'PATCH' && PATCH) }
+        const headers = {
+          'ringkv-operation': id,
+          ...precondition,
+          ...(method === 'PATCH' && PATCH),
+        }
         const body = method === 'DELETE' ? undefined : { n: 1 }
         const { status } = await api.send(`${method} /keys/${key}`, body, headers)
         const { outcome } = await resolve(id, key)
@@ -53,7 +57,8 @@ describe('an operation id in the HTTP API', () => {
 
   it('is refused for another write, also one that differs only in its precondition', async () => {
     const id = { 'ringkv-operation': await newId() }
-    const patch = (tag: string) => api.send('PATCH /keys/k', { n: 1 }, { ...id, ...PATCH, 'if-match': tag })
+    const patch = (tag: string) =>
+      api.send('PATCH /keys/k', { n: 1 }, { ...id, ...PATCH, 'if-match': tag })
     const first = await patch(await tagAfterPut('/keys/k'))
     assert.equal(first.status, 200)
     assertProblem(await patch(await tagAfterPut('/keys/k')), 400, 'INVALID_ARGUMENT')
@@ -65,7 +70,11 @@ describe('an operation id in the HTTP API', () => {
     const admin = new RigAdmin(api.cluster)
     const path = '/v1/keyspaces/shop/keys/k'
     await api.waitFor(admin.createKeyspace({ name: 'shop' }))
-    const headers = { ...PATCH, 'ringkv-operation': await newId(), 'if-match': await tagAfterPut(path) }
+    const headers = {
+      ...PATCH,
+      'ringkv-operation': await newId(),
+      'if-match': await tagAfterPut(path),
+    }
     const first = await api.ok(`PATCH ${path}`, { n: 1 }, headers)
     await api.waitFor(admin.renameKeyspace('shop', 'old'))
     await api.waitFor(admin.createKeyspace({ name: 'shop' }))

@@ -15,7 +15,9 @@ import { Jobs } from './jobs.ts'
 import { Keys } from './keys.ts'
 import { Lists } from './lists.ts'
 import { Merges } from './merges.ts'
+import { Names } from './names.ts'
 import { Ordered } from './ordered.ts'
+import { Outcomes } from './outcomes.ts'
 import { Pairs } from './pairs.ts'
 import { Past } from './past.ts'
 import { Patches } from './patches.ts'
@@ -55,6 +57,8 @@ export const WORKLOADS = {
   ordered: (world) => new Ordered(world),
   fencing: (world) => new Fencing(world),
   jobs: (world) => new Jobs(world),
+  outcomes: (world) => new Outcomes(world),
+  names: (world) => new Names(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

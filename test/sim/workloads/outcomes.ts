@@ -50,7 +50,10 @@ export class Outcomes implements Workload {
     const stored = new Set(all.filter((_, i) => entries[i] !== undefined))
     for (const { keys, outcome } of this.written) {
       const isStored = stored.has(keys[0]!)
-      assert(keys.every((key) => stored.has(key) === isStored), `${keys.join()}: applied in part`)
+      assert(
+        keys.every((key) => stored.has(key) === isStored),
+        `${keys.join()}: applied in part`,
+      )
       assert(outcome !== 'ok' || isStored, `${keys.join()}: reported as written, and missing`)
       assert(outcome !== 'fail' || !isStored, `${keys.join()}: reported as failed, and stored`)
     }
@@ -67,7 +70,10 @@ export class Outcomes implements Workload {
   /** Older clusters record neither the request nor an empty branch. */
   private get isUpgraded(): boolean {
     const { running } = this.world.cluster
-    return running.length > 0 && running.every(({ node }) => hasFeature(node.cluster.view, 'requestHashes'))
+    return (
+      running.length > 0 &&
+      running.every(({ node }) => hasFeature(node.cluster.view, 'requestHashes'))
+    )
   }
 
   private async writeIf(worker: Worker): Promise<void> {

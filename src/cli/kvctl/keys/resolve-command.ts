@@ -33,7 +33,10 @@ export function addResolveCommand(program: Command, run: RunCommand): void {
     )
     .option('--count <n>', 'the count of that pop (default: 1)')
     .addOption(
-      new Option('--branch <name>', 'the write was a transaction that writes only in this branch').choices(['then', 'else']),
+      new Option(
+        '--branch <name>',
+        'the write was a transaction that writes only in this branch',
+      ).choices(['then', 'else']),
     )
     .option('--partial', 'the write was one batch of a deletion, and not the last')
     .addHelpText(
@@ -65,7 +68,9 @@ Example:
           session.output.data({ ...resolution, ...(taken && { elements: jsonOfValue(taken) }) })
         else if (resolution.outcome === 'committed') {
           const isElse = resolution.succeeded === false && flags.branch === undefined
-          const effect = isElse ? 'a condition was false, and the else branch ran' : 'the write was applied'
+          const effect = isElse
+            ? 'a condition was false, and the else branch ran'
+            : 'the write was applied'
           session.output.line(`committed at ${resolution.timestamp}: ${effect}`)
           if (taken) session.output.line(`it took ${displayValue(taken)}`)
         } else if (resolution.partial) {

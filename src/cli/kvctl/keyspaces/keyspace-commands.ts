@@ -164,10 +164,14 @@ Example:
         // With the id, a call that is repeated on another node succeeds.
         const { keyspace: found } = await session.admin().showKeyspace(name)
         const renamed = await session.admin().renameKeyspace(name, newName, found!.id ?? 0)
+        if (renamed.unfenced) process.stderr.write(UNFENCED)
         session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name ?? newName }] })
       }),
     )
 }
+
+const UNFENCED =
+  'warning: some shards have not confirmed the change: until they respond, a node that has missed it may still use the former name\n'
 
 function addDrop(keyspace: Command, run: RunCommand): void {
   keyspace
@@ -185,7 +189,8 @@ The name can be reused immediately; the data is deleted in the background. Examp
         // Drop by id, in case the name refers to a different keyspace after the confirmation.
         const { keyspace: found } = await session.admin().showKeyspace(name)
         if (flags.yes !== true) await confirmDrop(session, name)
-        await session.admin().dropKeyspace(name, found!.id ?? 0)
+        const dropped = await session.admin().dropKeyspace(name, found!.id ?? 0)
+        if (dropped.unfenced) process.stderr.write(UNFENCED)
         const { output } = session
         if (output.structured) output.data(KEYSPACES.data(found!))
         else if (output.format === 'name') output.line(name)

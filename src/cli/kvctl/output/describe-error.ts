@@ -26,15 +26,22 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
     return [...new Set(error.errors.map((each) => textOf(each, hints, user)))].join('\n')
   }
   if (isConflict(error)) {
-    const explained = error.details!.conflicts.map((conflict) => explainConflict(conflict, hints))
+    const explained = error.details.conflicts.map((conflict) => explainConflict(conflict, hints))
     return [errorLine(error), ...explained].join('\n\n')
   }
   if (isOutcomeUnknown(error)) {
-    const { id, keys, pop, branch, partial } = error.details!
+    const { id, keys, pop, branch, partial } = error.details
     const names = new Set(keys.map(({ key }) => nameOfKey(key)))
     // All keys of one kvctl command are in one keyspace.
     const keyspace = keyspaceFlag(keys[0]?.keyspace)
-    const flags = { keyspace, user, pop: pop?.from, count: pop && String(pop.count), branch, partial }
+    const flags = {
+      keyspace,
+      user,
+      pop: pop?.from,
+      count: pop && String(pop.count),
+      branch,
+      partial,
+    }
     const resolve = hints.command('resolve', [formatOperationId(id), ...names], flags)
     return `error: ${unknownOutcomeText(error.message)} (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
   }

@@ -89,6 +89,8 @@ export interface WriteIdentity {
   readonly author: string
   /** See request-hash.ts. */
   readonly requestHash: number | undefined
+  /** The version of the cluster map by which the request's names were translated. */
+  readonly mapVersion: number
   /** Set if the gateway minted the id; the response must then include it. */
   readonly minted: OperationId | undefined
   /**
@@ -171,6 +173,7 @@ export class GatewayContext {
     const author = actor ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
     const requestHash = requestHashOf(this.cluster.view, content)
+    const mapVersion = this.cluster.view.version
     if (decoded.id !== undefined) {
       // A gRPC library may repeat a unary call without marking it.
       const mayBeRetry = resent || from.client === ''
@@ -181,6 +184,7 @@ export class GatewayContext {
         resent,
         author,
         requestHash,
+        mapVersion,
         minted: undefined,
         former,
       }
@@ -195,6 +199,7 @@ export class GatewayContext {
       resent: false,
       author,
       requestHash,
+      mapVersion,
       minted,
       former: NO_LOCATIONS,
     }

@@ -75,6 +75,8 @@ export interface TransactionResult {
 /** A transaction that is ready to be prepared. */
 export interface PlannedTransaction {
   readonly id: OperationId
+  /** See `RouteOptions`. */
+  readonly mapVersion?: number
   /** The participant list that every prepare carries, in the order of `prepares`. */
   readonly participants: readonly Participant[]
   /** The read digest that every prepare carries. */
@@ -132,13 +134,14 @@ export class TransactionRunner {
 
   /** Runs two-phase commit. `done` is called exactly once, at the deadline at the latest. */
   commit(
-    { id, participants, plan, anchor, prepares }: PlannedTransaction,
+    { id, mapVersion, participants, plan, anchor, prepares }: PlannedTransaction,
     deadlineMs: number,
     done: (result: TransactionResult) => void,
   ): void {
     const { clock, random } = this.options
     const now = clock.monotonicMs()
     const execution = new ProtocolExecution(this, id, prepares)
+    execution.mapVersion = mapVersion
     this.committing++
     execution.onFinished = () => this.committing--
     const coordinator = new Coordinator(
@@ -309,6 +312,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   machine!: Machine
   /** Monotonic time at which the client receives whatever is known by then, in milliseconds. */
   deadlineMs = Infinity
+  mapVersion: number | undefined = undefined
   onDecided: (outcome: Outcome) => void = () => undefined
   onFinished: () => void = () => undefined
   private readonly runner: TransactionRunner
@@ -423,9 +427,12 @@ class ProtocolExecution implements RecoveryActions, Expiring {
 
   private send(ticket: number, participant: Participant, command: Command): void {
     const deadlineMs = this.now + STEP_TIMEOUT_MS
-    this.runner.options.router.proposeStep(participant.token, command, deadlineMs, (result) =>
-      this.event(() => this.onResult(ticket, result)),
-    )
+    const done = (result: CommandReply | RingKvError): void =>
+      this.event(() => this.onResult(ticket, result))
+    const { mapVersion } = this
+    this.runner.options.router.proposeStep(participant.token, command, deadlineMs, done, {
+      mapVersion,
+    })
   }
 
   private onResult(ticket: number, result: CommandReply | RingKvError): void {

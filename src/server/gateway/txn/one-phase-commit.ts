@@ -18,12 +18,13 @@ export function commitOnePhase(
 ): void {
   const { context, request, deadlineMs } = call
   const { clock, meters, router } = context.options
-  const { id, lowWater, author, requestHash, resent } = call.writeIdentity
+  const { id, lowWater, author, requestHash, resent, mapVersion } = call.writeIdentity
   const command = { kind: 'transact', id, lowWater, author, requestHash, ...transaction } as const
   const isStarving = request.age > 0 && request.age + STARVATION_MICROS < clock.peek()
   meters.transactionStarted(1)
   router.propose(tokens[0]!, command, deadlineMs, (reply) => respond(call, transaction, reply), {
     resent,
+    mapVersion,
     age: isStarving ? request.age : undefined,
     span: {
       isSingleShard: () => isSingleShard(context.shards, tokens),

@@ -24,7 +24,7 @@ import { locateCommit } from './locate-commit.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 import { explainConflicts } from '../write/explain-conflicts.ts'
 import { ResultRebuilder, type CommittedTransaction } from './result-rebuilder.ts'
-import { errorOfOutcome, isWrite } from './transaction-results.ts'
+import { errorOfOutcome, isWrite, unknownOutcome } from './transaction-results.ts'
 import { isReadOnly, type Transaction } from './transaction-plan.ts'
 import { addContexts } from './write-contexts.ts'
 import { idReused, isOtherRequest } from '../shared/request-hash.ts'
@@ -139,12 +139,14 @@ export class TransactionCall {
    * @param fallbackError the error to return if no earlier attempt took effect
    */
   recoverOutcome(fallbackError?: RingKvError): void {
-    const { id, former } = this.writeIdentity
+    const { id, former, mapVersion } = this.writeIdentity
     const tokens = [...this.request.tokens, ...former.map(({ token }) => token)]
     const participants = participantsOf(this.context.shards, tokens)
     const { transactions } = this.context.options
     transactions.recover(id, participants, 'keys', this.deadlineMs, (outcome) => {
       if (outcome.kind === 'committed') this.respondFromRecord(outcome)
+      // An earlier attempt may have gone to a keyspace that this gateway did not know by the name.
+      else if (this.hasLostName(mapVersion)) this.fail(unknownOutcome())
       else {
         const error = errorOfOutcome(outcome, [])
         this.respondRejected(error.code === 'RETRY' ? (fallbackError ?? error) : error)
@@ -173,6 +175,13 @@ export class TransactionCall {
       if (located !== undefined) this.respondRebuilt(located, succeeded, outcomes)
       else this.respondCommitted({ succeeded, timestamp: at, results: [], resultsForgotten: true })
     })
+  }
+
+  private hasLostName(sinceVersion: number): boolean {
+    const { reads, ranges, compares, then, otherwise } = this.request.transaction
+    return [...reads, ...ranges, ...compares, ...then, ...otherwise].some(({ keyspace }) =>
+      this.context.cluster.hasLostName(keyspace, sinceVersion),
+    )
   }
 
   private respondRebuilt(

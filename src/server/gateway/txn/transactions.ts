@@ -130,19 +130,33 @@ export class GatewayTransactions {
    * Reports whether an operation took effect. A conditional write whose condition was false did
    * not, although the transaction around it has committed.
    */
-  resolve(from: Requester, request: wire.Request, body: wire.ResolveRequest.$Properties): void {
+  resolve(
+    from: Requester,
+    request: wire.Request,
+    body: wire.ResolveRequest.$Properties,
+    deadlineMs = this.context.deadlineOf(request),
+  ): void {
     const { context } = this
+    const { version } = context.cluster.view
     const id = context.storedId(from, decodeOperationId(body.id, from.client))
     const { tokens, pop, locations } = locateOperation(context, id, body)
     const participants = participantsOf(context.shards, tokens)
     const { transactions } = context.options
-    const deadlineMs = context.deadlineOf(request)
     transactions.recover(id, participants, 'keys', deadlineMs, (outcome) => {
       if (outcome.kind === 'unknown') {
         context.respondError(from, request.id, unknownOutcome(), id)
         return
       }
       const { Outcome: codes } = wire.ResolveResponse
+      if (outcome.kind !== 'committed' && context.cluster.haveNamesChanged(version)) {
+        // The operation may have gone to a keyspace that this node did not know by the name.
+        try {
+          this.resolve(from, request, body, deadlineMs)
+        } catch (error) {
+          context.respondError(from, request.id, error)
+        }
+        return
+      }
       if (outcome.kind !== 'committed' || outcome.wroteNothing === true) {
         const code = outcome.kind === 'expired' ? codes.OUTCOME_EXPIRED : codes.OUTCOME_ABORTED
         from.respond(request.id, { resolve: { outcome: code } })

@@ -35,10 +35,13 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   const facts = factsOf(wroteNothing ? { requestHash, wroteNothing } : writeIdentity)
   const planned: PlannedTransaction = {
     id: writeIdentity.id,
+    mapVersion: writeIdentity.mapVersion,
     participants,
     plan: digest,
     anchor,
-    prepares: fragments.map((fragment) => prepareOf(call, plan, fragment, participants, age, facts)),
+    prepares: fragments.map((fragment) =>
+      prepareOf(call, plan, fragment, participants, age, facts),
+    ),
   }
   context.options.transactions.commit(planned, call.deadlineMs, (result) =>
     respond(call, plan, result),

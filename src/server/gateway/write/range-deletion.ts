@@ -101,8 +101,11 @@ export class RangeDeletion {
   private submit(command: Extract<Command, { kind: 'delete-range' | 'abort' }>): void {
     const { token } = this.range
     const { context, deadlineMs } = this
-    const { resent } = this.writeIdentity
-    context.router.propose(token, command, deadlineMs, (reply) => this.onResult(reply), { resent })
+    const { resent, mapVersion } = this.writeIdentity
+    context.router.propose(token, command, deadlineMs, (reply) => this.onResult(reply), {
+      resent,
+      mapVersion,
+    })
   }
 
   private onResult(reply: ResultOf<'delete-range' | 'abort'>): void {

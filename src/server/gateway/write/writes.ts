@@ -177,6 +177,7 @@ class WriteRequest {
   private readonly token: Token
   private readonly command: Extract<Command, { kind: 'write' }>
   private readonly resent: boolean
+  private readonly mapVersion: number
   private readonly deadlineMs: number
   private readonly context: GatewayContext
   private readonly write: WriteOperation
@@ -197,6 +198,7 @@ class WriteRequest {
     const { id, lowWater, author, requestHash } = writeIdentity
     this.command = { kind: 'write', id, lowWater, author, requestHash, write }
     this.resent = writeIdentity.resent
+    this.mapVersion = writeIdentity.mapVersion
     this.deadlineMs = deadlineMs
     this.former = writeIdentity.former
     this.finish = finish
@@ -217,7 +219,7 @@ class WriteRequest {
   }
 
   private propose(): void {
-    const { context, token, command, deadlineMs, resent } = this
+    const { context, token, command, deadlineMs, resent, mapVersion } = this
     const done = (reply: ResultOf<'write'>): void => {
       if (reply instanceof RingKvError) this.finish(reply)
       else if (reply.kind === 'written') {
@@ -228,7 +230,7 @@ class WriteRequest {
       else if (reply.kind === 'participant') this.finish(idReused())
       else this.onRejected(reply.rejection)
     }
-    context.router.propose(token, command, deadlineMs, done, { resent })
+    context.router.propose(token, command, deadlineMs, done, { resent, mapVersion })
   }
 
   private onRejected(rejection: Rejection): void {
