@@ -56,6 +56,7 @@ import { newestAtOrBelow } from './rows/history-rows.ts'
 import { decodeHeadKey, shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
 import { decodeMeta, encodeMeta, type MetaRow } from './state/meta-row.ts'
+import type { NameFences } from './state/name-fences.ts'
 import { missingHeads, missingRows } from './entries/needed-rows.ts'
 import type { UnforgottenCommit } from './state/outcomes.ts'
 import {
@@ -270,6 +271,10 @@ export class ShardMachine {
   /** Whether this shard has applied the drop of the keyspace. */
   wasDropped(keyspace: KeyspaceId): boolean {
     return this.state.dropped.has(keyspace)
+  }
+
+  get nameFences(): NameFences {
+    return this.state.nameFences
   }
 
   /** The keyspaces that have or had data in this shard. */

@@ -64,6 +64,8 @@ export interface CoordinatorOptions {
   readonly participants: readonly Participant[]
   /** The plan that the prepares carry. */
   readonly plan: Plan
+  /** The hash that the prepares carry. */
+  readonly requestHash?: number | undefined
   readonly anchor: AnchorParticipant
   /** When the client must receive a response, even if it is `unknown`. */
   readonly deadlineMs: number
@@ -276,9 +278,9 @@ export class Coordinator {
   }
 
   private handOver(nowMs: number, hint: Rejection | undefined): Recovery {
-    const { id, participants, anchor, deadlineMs, timing, random } = this.options
+    const { id, participants, anchor, requestHash, deadlineMs, timing, random } = this.options
     this.recovery = new Recovery(
-      { id, participants, lookupBy: 'list', anchor, deadlineMs, timing, random },
+      { id, participants, lookupBy: 'list', anchor, requestHash, deadlineMs, timing, random },
       this.actions,
       nowMs,
       { votes: this.votes, hint },

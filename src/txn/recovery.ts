@@ -68,6 +68,8 @@ export interface RecoveryOptions {
   readonly participants: readonly Participant[]
   readonly lookupBy: LookupBy
   readonly anchor: AnchorParticipant
+  /** The request that is being decided, if the caller knows it. */
+  readonly requestHash?: number | undefined
   /** When the caller must receive an outcome, even if it is `unknown`. */
   readonly deadlineMs: number
   readonly timing: TransactionTiming
@@ -135,6 +137,7 @@ export class Recovery {
   /** The list under which the id was decided. */
   private decidedList = NO_PARTICIPANTS
   private at: Timestamp
+  private requestHash: number | undefined
   /** Whether the abort is proven and may be reported. */
   private proven = false
   private reported = false
@@ -170,6 +173,7 @@ export class Recovery {
     this.votes = known?.votes ?? new Votes(participants.length, lookupBy)
     this.hint = known?.hint
     this.at = this.votes.at
+    this.requestHash = options.requestHash
     this.round = this.newRound(nowMs)
     for (let index = 0; index < participants.length; index++) {
       if (this.votes.isKnown(index)) this.round.close(index)
@@ -353,7 +357,8 @@ export class Recovery {
         break
       case 'committed':
         if (this.proven) {
-          this.contradict(`aborted, but participant ${index} committed at ${response.at}`)
+          if (this.isSameRequest(response))
+            this.contradict(`aborted, but participant ${index} committed at ${response.at}`)
           this.participantDone(nowMs, index)
         } else {
           this.foundCommit(nowMs, response)
@@ -430,12 +435,14 @@ export class Recovery {
   private foundCommit(nowMs: number, commit: CommitFacts): void {
     const { at, succeeded, participants } = commit
     if (this.phase === 'committing') {
-      if (at !== this.at) this.contradict(`committed at ${this.at} and at ${at}`)
+      if (at !== this.at && this.isSameRequest(commit))
+        this.contradict(`committed at ${this.at} and at ${at}`)
       return
     }
     if (this.phase === 'cleaning-up' && !this.proven) return
     if (this.proven) {
-      this.contradict(`aborted, but a participant committed at ${at}`)
+      if (this.isSameRequest(commit))
+        this.contradict(`aborted, but a participant committed at ${at}`)
       return
     }
     // Responses to requests of another kind or list must not be mistaken for acknowledgments of
@@ -446,6 +453,7 @@ export class Recovery {
     if (!isOwn) this.deferCleanup(this.currentTarget())
     this.phase = 'committing'
     this.at = at
+    this.requestHash = commit.requestHash
     this.list = own
     this.decidedList = own
     this.round = this.newRound(nowMs)
@@ -639,6 +647,14 @@ export class Recovery {
     assert(this.reported, 'a recovery must report an outcome before it finishes')
     this.phase = 'over'
     this.actions.done()
+  }
+
+  /** A client that reuses an id can leave the commit of another request, which contradicts nothing. */
+  private isSameRequest({ requestHash }: RequestFacts): boolean {
+    return (
+      requestHash === undefined ||
+      requestHash === (this.requestHash ?? this.votes.facts.requestHash)
+    )
   }
 
   private contradict(message: string): void {

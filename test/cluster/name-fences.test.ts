@@ -171,7 +171,7 @@ describe('a node that has missed the change of a name', () => {
     for (const { id } of others) cluster.crash(id)
     for (const { id } of others) await cluster.start(id)
     await cluster.time.pass(5_000)
-    assert(halves().every(({ machine }) => machine.internals.nameFences.length === 1))
+    assert(halves().every(({ machine }) => machine.nameFences.length === 1))
     assert(!(await errorsOf(KEYS.map((key) => put(key)))).includes(undefined))
   })
 

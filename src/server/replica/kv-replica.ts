@@ -182,7 +182,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   submit(call: CommandCall): void {
     const { leader } = this
     if (leader?.serving !== true) call.onOutcome(notLeader(this))
-    else if (isStaleCommand(this.machine.internals.nameFences, call)) call.onOutcome(MAP_IS_STALE)
+    else if (isStaleCommand(this.machine.nameFences, call)) call.onOutcome(MAP_IS_STALE)
     else {
       this.load.command(call.command)
       try {
@@ -195,7 +195,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   read(call: ReadCall): void {
     const { leader } = this
-    if (isStaleRead(this.machine.internals.nameFences, call)) call.onReadOutcome(MAP_IS_STALE)
+    if (isStaleRead(this.machine.nameFences, call)) call.onReadOutcome(MAP_IS_STALE)
     else if (leader?.serving === true) {
       this.load.read(call.read)
       leader.read(call)

@@ -213,8 +213,8 @@ export const COMMIT: MutantGroup = {
       name: 'duplicate-gets-fresh-results',
       rule: 'a duplicate of a committed transaction is answered from the record, not from its own reads',
       where: 'src/server/gateway/txn/two-phase-commit.ts',
-      find: 'if (written === undefined) call.respondFromRecord(outcome)',
-      put: 'if (written === undefined) call.respondCommitted({ succeeded, results: [], timestamp: at })',
+      find: 'call.respondFromRecord(outcome)',
+      put: 'call.respondCommitted({ succeeded, results: [], timestamp: at })',
       caughtBy: { tests: [RESENDS] },
     },
     {
@@ -271,10 +271,8 @@ export const COMMIT: MutantGroup = {
       name: 'forgotten-before-all-applied',
       rule: 'an outcome is forgotten only when every participant has applied it',
       where: 'src/txn/recovery.ts',
-      find: "    this.report({ kind: 'committed', at, succeeded, participants: own })\n",
-      put: `    this.report({ kind: 'committed', at, succeeded, participants: own })
-    this.actions.applied(own)
-`,
+      find: 'participants: own, ...reportedFacts(commit) })',
+      put: 'participants: own, ...reportedFacts(commit) }); this.actions.applied(own)',
       caughtBy: { tests: [COORDINATOR] },
     },
     {

@@ -144,8 +144,18 @@ export class TransactionRunner {
     execution.mapVersion = mapVersion
     this.committing++
     execution.onFinished = () => this.committing--
+    const requestHash = prepares[0]?.prepare.requestHash
     const coordinator = new Coordinator(
-      { id, participants, plan, anchor, deadlineMs, timing: TRANSACTION_TIMING, random },
+      {
+        id,
+        participants,
+        plan,
+        anchor,
+        requestHash,
+        deadlineMs,
+        timing: TRANSACTION_TIMING,
+        random,
+      },
       execution,
       now,
     )
