@@ -1,6 +1,6 @@
 /**
- * The unit test files that `npm test` leaves to `npm run test:all` and CI. A file belongs here if it
- * uses more than about 1% of the CPU time of `npm test`, which prints its slowest files.
+ * The unit test files that `npm test` leaves to `npm run test:all` and CI. A file belongs here if
+ * it uses more than about 1% of the CPU time of `npm test`, which prints its slowest files.
  */
 export const SLOW_FILES: readonly string[] = [
   'test/backup/backup.test.ts',
