@@ -144,9 +144,10 @@ function pathOf(folder, layer) {
   return layer.includes('.') ? `^src/${folder}/${layer}$` : `^src/${folder}/${layer}/`
 }
 
-/** @type {import('dependency-cruiser').IConfiguration} */
+/** `Client.offlineSession` creates a session, which is otherwise a layer above the client. */
 const OFFLINE_SESSION = '^src/client/offline/offline-session[.]ts$'
 
+/** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
   forbidden: [
     ...Object.entries(TABLE).map(([folder, allowed]) => ({
@@ -162,7 +163,10 @@ module.exports = {
         from: { path: pathOf(folder, layer) },
         to: {
           path: `^src/${folder}/`,
-          pathNot: [layer, ...allowed].map((each) => pathOf(folder, each)),
+          pathNot: [
+            ...[layer, ...allowed].map((each) => pathOf(folder, each)),
+            ...(folder === 'client' && layer === 'api' ? [OFFLINE_SESSION] : []),
+          ],
         },
       })),
     ),

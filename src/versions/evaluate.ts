@@ -23,13 +23,13 @@ import {
 } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
-import { fieldOrderOf } from './json/field-order.ts'
 import { resolveConflict } from './resolve.ts'
 import type { MergeBase } from './merge.ts'
 import { nextStoreDot, storeVersion } from './store-version.ts'
 import type { Value } from './value.ts'
 import { withEditedSince } from './version-codec.ts'
 import type { IncomingWrite, WriteInput } from './write-input.ts'
+import { fieldOrderOf } from './write-order.ts'
 import {
   advanceClock,
   clocksEqual,

@@ -5,10 +5,8 @@
  */
 import { isStoreActor } from '../actor.ts'
 import { CHECKSUM_START, checksumOf, sumLatin1 } from '../checksum.ts'
-import type { Missed } from '../explain.ts'
-import { counterOf, greatestCounter } from '../vector-clock.ts'
+import { counterOf } from '../vector-clock.ts'
 import type { VectorClock, Version } from '../version.ts'
-import type { WriteInput } from '../write-input.ts'
 import { memberText, pointerOf } from './text.ts'
 
 /** Maximum size of the ordered fields of one write, and of one location, in bytes. */
@@ -116,25 +114,8 @@ export function spanOfVersion(
   return { from: editedSince ?? to, to }
 }
 
-/** Undefined if the dots decide: an online write is made now, after every stored edit. */
-export function fieldOrderOf(input: WriteInput, { head, base }: Missed): FieldOrder | undefined {
-  const { ownDots, editTimes, mergeRules } = input.incoming
-  const dot = ownDots.at(-1)
-  if (dot === undefined || mergeRules === undefined || input.legacyDocuments === true) {
-    return undefined
-  }
-  if (editTimes !== undefined) return givenOrder(editTimes.fields)
-  // The write counts as one edit. If several versions follow its base, any may have the other edit.
-  const theirs =
-    input.headFollowsBase === true && base !== undefined
-      ? spanOfVersion(head, base.clock)
-      : { from: 0, to: greatestCounter(head.clock) }
-  const later = laterOf(theirs, { from: dot, to: dot })
-  return { covers: () => false, laterSide: () => later }
-}
-
 /** The order that a writer has sent. */
-function givenOrder(fields: readonly OrderedField[]): FieldOrder {
+export function givenOrder(fields: readonly OrderedField[]): FieldOrder {
   const byLocation = new Map<string | undefined, OrderedField>(
     fields.map((field) => [field.location, field]),
   )

@@ -25,9 +25,10 @@ export class InnerRules {
     return this.rules.length === 0
   }
 
-  /** Whether a rule counts the same change twice if both sides made it. */
-  get addUp(): boolean {
-    return this.rules.some(({ kind }) => kind === 'counter' || kind === 'list')
+  /** Those that count the same change twice if both sides made it. */
+  additive(): InnerRules {
+    const rules = this.rules.filter(({ kind }) => kind === 'counter' || kind === 'list')
+    return new InnerRules(rules, this.depth, this.budget)
   }
 
   /** Those that `outer` must not override: the rules listed before it, and all counters. */

@@ -148,7 +148,7 @@ class DocumentMerge {
     const [, theirs, mine] = created
     const inner = this.innerRules()
     const areEqual = theirs.text === mine.text
-    if (areEqual && !inner.addUp) return mine.text
+    if (areEqual && inner.additive().isEmpty) return mine.text
     if (inner.isEmpty) return undefined
     if (base.text === 'null') return this.changedByBoth(created)
     // Another value may have held the counts in another form, so they do not start from 0.
@@ -157,7 +157,8 @@ class DocumentMerge {
 
   private byRule(rule: PathRule, sides: Changed): string | undefined {
     const [base, theirs, mine] = sides
-    const inner = this.innerRules().above(rule, this.matching)
+    const binding = this.innerRules().above(rule, this.matching)
+    const inner = theirs.text === mine.text ? binding.additive() : binding
     switch (rule.kind) {
       case 'counter': {
         const sum = addCounters(base, theirs, mine)
@@ -198,7 +199,8 @@ class DocumentMerge {
     const elements = this.elements(sides)
     if (inner.areInReplaced(elements)) return undefined
     const texts = eachSide(elements, (side) => side.map(({ text }) => text))
-    if (kind === 'set') return inner.areInAddedByBoth(elements) ? undefined : mergeSets(...texts)
+    if (kind === 'set')
+      return inner.additive().areInAddedByBoth(elements) ? undefined : mergeSets(...texts)
     const list = mergeTextLists(texts, this.rules.mineIsHigher, this.budget)
     return list && arrayText(list)
   }

@@ -209,7 +209,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'counter-under-null-counts-once',
       rule: 'the rules inside two equal replacements of a value apply',
       where: 'src/versions/json/merge.ts',
-      find: 'areEqual && !inner.addUp',
+      find: 'areEqual && inner.additive().isEmpty',
       put: 'areEqual',
       caughtBy: { tests: [RULES] },
     },
@@ -240,7 +240,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'any-version-dates-a-field',
       rule: 'the head dates a field only if it directly follows the base',
-      where: 'src/versions/json/field-order.ts',
+      where: 'src/versions/write-order.ts',
       find: 'input.headFollowsBase === true && ',
       put: '',
       caughtBy: { tests: [SHARD] },

@@ -40,6 +40,7 @@ const ROWS: [string, Record<string, string>, sides: Data[], now: Data, version5:
   ['a counter under lww', { '/*': 'lww', ...INNER }, [n(0), n(1), n(2)], CONFLICT, n(2)],
   ['a counter under atomic', { '/f': 'atomic', ...INNER }, [n(0), n(1), n(1)], CONFLICT, n(1)],
   ['an earlier rule under lww', { '/f/n': 'max', '/*': 'lww' }, [n(0), n(9), n(2)], CONFLICT, n(2)],
+  ['equal sides under lww', { '/f/n': 'max', '/*': 'lww' }, [n(0), n(2), n(2)], n(2), n(2)],
   ['a later rule under lww', { '/f': 'lww', '/*/*': 'max' }, [n(0), n(9), n(2)], n(2), n(2)],
   [
     'a counter under lww that only the winner changed',
