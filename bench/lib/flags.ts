@@ -30,7 +30,7 @@ export function parseFlags<Values extends object>(
   return program.opts<Values>()
 }
 
-/** Ends the benchmark because of its command line, or because a program that it needs is missing. */
+/** Ends the benchmark because of its command line, or of a program that it cannot use. */
 export function refuse(message: string): never {
   console.error(`error: ${message}`)
   process.exit(EXIT_USAGE)
