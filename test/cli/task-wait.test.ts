@@ -36,4 +36,9 @@ describe('the time left of a task', () => {
     assert.equal(timeLeftText({ left: 6, lately: 2, latelyMs: 3000 }), '9s')
     assert.equal(timeLeftText({ left: 6, lately: 2, latelyMs: 0 }), '3m 0s')
   })
+
+  it('is not estimated from the first move of a young task', () => {
+    assert.equal(timeLeftText({ left: 7, lately: 1, latelyMs: 6000 }), '')
+    assert.equal(timeLeftText({ left: 7, lately: 1, latelyMs: 60_000 }), '7m 0s')
+  })
 })

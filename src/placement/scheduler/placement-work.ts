@@ -12,7 +12,7 @@ import { shardsToResize } from './replica-count.ts'
 import { isSplit, progressOf } from './task-progress.ts'
 import type { Waiting } from './waiting.ts'
 import type { ShardMap } from '../map/shard-map.ts'
-import type { Operator } from '../state/operator.ts'
+import { currentStep, type Operator } from '../state/operator.ts'
 import { moveState, type Task } from '../state/task.ts'
 
 /** A number of replica moves or splits, with the total size of their shards. */
@@ -140,8 +140,11 @@ function recentlyDone({ request }: Task, since: number, input: WorkInput): Amoun
     return state === 'running' && (kind === 'drain' || kind === 'remove')
   })
   const shards = operators
-    .filter(({ state, changedAt, action, reason, shard }) => {
-      if (state !== 'done' || changedAt < since || action.kind !== 'replace') return false
+    .filter((operator) => {
+      const { state, changedAt, action, reason, shard } = operator
+      // A replica no longer counts as left once it is swapped, seconds before its operator ends.
+      const hasMoved = state === 'done' || currentStep(operator) === 'settle'
+      if (!hasMoved || changedAt < since || action.kind !== 'replace') return false
       if (request.kind === 'move') {
         return request.moves.some((move) => move.shard === shard && move.to === action.add)
       }

@@ -58,6 +58,15 @@ describe('the placement work report', () => {
     ])
   })
 
+  it('counts a move as recent work from its swap on', () => {
+    const move = { shard: 1, state: 'running', reason: 'vacate', changedAt: AT }
+    const counts = [0, 1, 2, 3].map((step) => {
+      const operator = { ...move, step, action: { kind: 'replace', add: 4 } } as Operator
+      return reportOf('drain', { operators: [operator] }).lately.count
+    })
+    assert.deepEqual(counts, [0, 0, 0, 1])
+  })
+
   it('does not count it for a drain, because a drained node may remain a placement voter', () => {
     const { left, waiting: why } = reportOf('drain')
     assert.deepEqual([left.count, why], [0, []])

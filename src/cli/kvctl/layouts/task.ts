@@ -88,12 +88,13 @@ export const EVENTS: Layout<wire.EventInfo.$Properties> = {
   empty: 'no recent events',
 }
 
-/** Estimated remaining time at the recent rate; empty if there was no progress. */
+/** Estimated remaining time at the recent rate; empty if there was too little progress. */
 export function timeLeftText({ left, lately, bytesLeft, bytesLately, latelyMs }: Task): string {
+  const seconds = latelyMs ? latelyMs / 1000 : 60
+  // Moves run concurrently, so the time until the first has finished says little about their rate.
+  if (seconds < 60 && lately === 1) return ''
   const [remaining, moved] = bytesLately ? [bytesLeft, bytesLately] : [left, lately]
-  return moved && remaining
-    ? formatSeconds((remaining / moved) * ((latelyMs || 60_000) / 1000))
-    : ''
+  return moved && remaining ? formatSeconds((remaining / moved) * seconds) : ''
 }
 
 /** The first waiting shard and the number of others. */
