@@ -79,7 +79,7 @@ const LAYERS = {
     routing: ['calls', 'cluster'],
     control: ['cluster', 'multiraft', 'peers', 'replica'],
     snapshot: ['context', 'control', 'key-index', 'multiraft', 'peers', 'replica'],
-    check: ['calls', 'cluster', 'replica', 'snapshot'],
+    check: ['calls', 'cluster', 'context', 'replica', 'snapshot'],
     gateway: ['access', 'calls', 'cluster', 'intake', 'routing'],
     store: [
       ...['calls', 'cluster', 'context', 'control', 'multiraft', 'peers'],

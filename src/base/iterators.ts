@@ -33,3 +33,10 @@ export function withCleanup<Item>(
     },
   }
 }
+
+/** Divides `items` into consecutive arrays of `size` items. The last may be shorter. */
+export function slicesOf<Item>(items: readonly Item[], size: number): Item[][] {
+  const slices: Item[][] = []
+  for (let from = 0; from < items.length; from += size) slices.push(items.slice(from, from + size))
+  return slices
+}

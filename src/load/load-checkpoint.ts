@@ -3,9 +3,10 @@
  * records puts with an unknown outcome, because a put from an earlier run must not take effect
  * after a later line for the same key.
  */
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, statSync } from 'node:fs'
 import { z } from 'zod'
 import { timestamp } from '../base/ids.ts'
+import { replaceFile } from '../base/replace-file.ts'
 import type { UnresolvedOperation } from '../client/wire/errors.ts'
 
 export interface LoadState {
@@ -109,8 +110,7 @@ export class LoadCheckpoint {
       })),
     }))
     const kept = { size, modifiedMs, target, line, hadBadLines, unresolved: operations, untilMs }
-    writeFileSync(`${this.path}.new`, JSON.stringify({ ...kept, keyspaces: [...this.keyspaces] }))
-    renameSync(`${this.path}.new`, this.path)
+    replaceFile(this.path, JSON.stringify({ ...kept, keyspaces: [...this.keyspaces] }))
   }
 
   drop(): void {

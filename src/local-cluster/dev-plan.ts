@@ -3,17 +3,11 @@
  * the same at every start.
  */
 import { randomBytes } from 'node:crypto'
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
 import { messageOf } from '../base/message-of.ts'
+import { replaceFile } from '../base/replace-file.ts'
 import { defaultInitialShards } from '../config/initial-shards.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
 import { isSecure, nodeFiles, userFiles } from './dev-certificates.ts'
@@ -316,7 +310,5 @@ function contentOf(path: string): string | undefined {
 }
 
 function writeIfMissing(path: string, content: string): void {
-  if (contentOf(path) !== undefined) return
-  writeFileSync(`${path}.new`, `${content}\n`, { flush: true })
-  renameSync(`${path}.new`, path)
+  if (contentOf(path) === undefined) replaceFile(path, `${content}\n`)
 }

@@ -4,6 +4,7 @@
  * and deleted again is skipped too.
  */
 import { RingKvError, type ErrorCode } from '../base/errors.ts'
+import { inParallel } from '../base/parallel.ts'
 import { transactOnce } from '../client/api/transact-once.ts'
 import type { KeyedEntry, Operation, RingKvClient } from '../client/index.ts'
 import { typedValue } from '../client/wire/values.ts'
@@ -57,20 +58,9 @@ export class RevertWriter {
     isDue: (step: RevertStep) => boolean,
     done: Done,
   ): Promise<void> {
-    const errors: unknown[] = []
-    const work = async (): Promise<void> => {
-      try {
-        for (let next = await steps.next(); next.done !== true; next = await steps.next()) {
-          if (errors.length > 0) return
-          if (isDue(next.value)) await this.applyStep(next.value, done)
-        }
-      } catch (error) {
-        errors.push(error)
-      }
-    }
-    await Promise.all(Array.from({ length: IN_FLIGHT_MAX }, work))
-    await steps.return()
-    if (errors.length > 0) throw errors[0]
+    await inParallel(steps, IN_FLIGHT_MAX, async (step) => {
+      if (isDue(step)) await this.applyStep(step, done)
+    })
   }
 
   private async applyStep(step: RevertStep, done: Done): Promise<void> {

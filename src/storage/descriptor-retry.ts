@@ -1,5 +1,6 @@
 /** Retries a call that failed because the process or the system ran out of file descriptors. */
 import type { Scheduler } from '../base/clock.ts'
+import { sleep } from '../base/sleep.ts'
 import { errorCodeOf } from './file-system.ts'
 
 const RETRY_MS = 100
@@ -18,7 +19,7 @@ export async function withDescriptorRetry<Result>(
     } catch (error) {
       if (!isOutOfDescriptors(error) || waitedMs >= RETRY_FOR_MS) throw error
       waiting?.(error)
-      await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
+      await sleep(scheduler, RETRY_MS)
     }
   }
 }

@@ -8,7 +8,7 @@ import type { Interval } from '../../src/backup/repository/intervals.ts'
 import { LEASE_MS, WriterLock } from '../../src/backup/repository/lock.ts'
 import { Repository } from '../../src/backup/repository/repository.ts'
 import { ChangeIndex } from '../../src/backup/restore/change-index.ts'
-import { RateLimit } from '../../src/backup/runtime.ts'
+import { rateLimitOf } from '../../src/backup/runtime.ts'
 import { NodeTime, RigTime } from '../cluster/rig/rig-time.ts'
 import { MemoryStore } from './memory-store.ts'
 import { assertError, failsWith, hastyRuntime } from './support.ts'
@@ -241,7 +241,7 @@ describe('the rate limit of a backup', () => {
   it('holds for all workers together', async () => {
     const time = new RigTime()
     const clock = new NodeTime(time)
-    const rate = new RateLimit({ ...hastyRuntime(), clock, scheduler: clock }, 1000)
+    const rate = rateLimitOf({ ...hastyRuntime(), clock, scheduler: clock }, 1000)
     const startMs = time.nowMs
     const worker = async () => {
       for (let step = 0; step < 5; step++) await rate.take(200)

@@ -1,8 +1,8 @@
 /** The S3 store against a real server. The restore drill is a chapter of hosts.test.ts. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { inParallel } from '../../src/backup/runtime.ts'
 import { S3Store } from '../../src/backup/store/s3-store.ts'
+import { inParallel } from '../../src/base/parallel.ts'
 import { behavesLikeAStore, listed } from '../backup/store-contract.ts'
 import { failsWith, hastyRuntime } from '../backup/support.ts'
 import { isS3ServerInstalled, S3Server } from '../e2e/harness/s3-server.ts'

@@ -1,8 +1,8 @@
 /** What a repository holds, according to a listing of its files and the manifests among them. */
 import { z } from 'zod'
+import { inParallel } from '../../base/parallel.ts'
 import { ROW_FORMAT } from '../../versions/row-block.ts'
 import { BackupError, damagedFile, isBackupError } from '../errors.ts'
-import { inParallel } from '../runtime.ts'
 import { intervalsOf, type Interval } from './intervals.ts'
 import {
   ABANDONED,

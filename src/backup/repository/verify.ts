@@ -1,10 +1,11 @@
 /** Finds damage in a repository, and the moments that it makes unrestorable. */
 import { isDeepStrictEqual } from 'node:util'
 import { MalformedBytes } from '../../base/bytes.ts'
+import { inParallel } from '../../base/parallel.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { RowTally } from '../../versions/row-block.ts'
 import { damagedFile, isBackupError } from '../errors.ts'
-import { checkInterrupted, inParallel, type Progress, type Runtime } from '../runtime.ts'
+import { checkInterrupted, type Progress, type Runtime } from '../runtime.ts'
 import { Catalog, type Damage, type Entry } from './catalog.ts'
 import { intervalsOf, subtract, type Interval } from './intervals.ts'
 import { absentNames, filesOf, totalsOf, type DataFile } from './manifest.ts'

@@ -8,7 +8,7 @@ import { chainTo } from '../repository/intervals.ts'
 import { directoryOf, parsePath } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { FILE_BYTES } from '../repository/row-files.ts'
-import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
+import { rateLimitOf, type Progress, type Runtime } from '../runtime.ts'
 import { loadKeyspace, type Checkpoint, type LoadContext } from './load-keyspace.ts'
 import { findMoment } from './moment.ts'
 import { nameConflicts } from './obstacles.ts'
@@ -47,7 +47,7 @@ export async function restore(
   if (options.withSettings && Object.keys(plan.settings).length > 0) {
     await target.changeSettings(plan.settings)
   }
-  const rate = new RateLimit(runtime, options.bytesPerSecond)
+  const rate = rateLimitOf(runtime, options.bytesPerSecond)
   const context = {
     repository,
     client,

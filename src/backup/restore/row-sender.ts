@@ -1,6 +1,6 @@
 /** Sends rows to a hidden keyspace in large blocks, several at a time. */
+import { type RateLimit } from '../../base/rate-limit.ts'
 import type { BackupClient } from '../../client/api/backup-client.ts'
-import type { RateLimit } from '../runtime.ts'
 
 const BLOCK_BYTES = 2 * 2 ** 20
 
@@ -21,7 +21,7 @@ export class RowSender {
     this.keyspace = keyspace
     this.workers = workers
     this.rate = rate
-    this.blockBytes = rate.stepBytes(BLOCK_BYTES)
+    this.blockBytes = rate.stepOf(BLOCK_BYTES)
   }
 
   /** Waits while all workers are busy. A row that is larger than a block is sent alone. */

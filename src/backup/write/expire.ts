@@ -1,11 +1,12 @@
 /** Deletes what a repository no longer needs. */
+import { inParallel } from '../../base/parallel.ts'
 import { Catalog, type Entry } from '../repository/catalog.ts'
 import { leftoverPaths, planCleanup, planExpiry, type Deletion } from '../repository/garbage.ts'
 import type { Interval } from '../repository/intervals.ts'
 import { directoryOf, isSnapshot, MANIFEST } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { readBack } from '../repository/verify.ts'
-import { checkInterrupted, inParallel, type Runtime } from '../runtime.ts'
+import { checkInterrupted, type Runtime } from '../runtime.ts'
 import { abandonSnapshot } from './snapshot.ts'
 
 const DELETERS = 8

@@ -1,10 +1,12 @@
 /** Copies the rows or the changes of one keyspace from the cluster into data files. */
+import { inParallel } from '../../base/parallel.ts'
+import { type RateLimit } from '../../base/rate-limit.ts'
 import { ringRanges, type BackupClient } from '../../client/api/backup-client.ts'
 import type { DataFile } from '../repository/manifest.ts'
 import type { Span } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { FileBuilder } from '../repository/row-files.ts'
-import { inParallel, type Progress, type RateLimit, type Runtime } from '../runtime.ts'
+import { type Progress, type Runtime } from '../runtime.ts'
 
 /** Without `readBackAll`, one data file in this many is read back, starting with the first. */
 const READ_BACK_EVERY = 16
@@ -72,7 +74,7 @@ export async function exportRows(context: WriteContext, job: Export): Promise<vo
     await inParallel(ranges, context.workers, async ([index, range], hasFailed) => {
       while (cursors[index] !== null && !hasFailed()) {
         const cursor = cursors[index] || undefined
-        const maxBytes = context.rate.stepBytes(Math.min(fileBytes, 2 ** 20))
+        const maxBytes = context.rate.stepOf(Math.min(fileBytes, 2 ** 20))
         const page = await client.exportPage({ keyspace, range, at, after, cursor, maxBytes })
         progress.rows += builder.add(page.block)
         cursors[index] = page.cursor ?? null

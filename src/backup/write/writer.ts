@@ -11,7 +11,7 @@ import type { Manifest } from '../repository/manifest.ts'
 import { directoryOf } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { FILE_BYTES } from '../repository/row-files.ts'
-import { RateLimit, type Progress, type Runtime } from '../runtime.ts'
+import { rateLimitOf, type Progress, type Runtime } from '../runtime.ts'
 import { deleteGarbage, unfinishedSnapshots } from './expire.ts'
 import type { WriteContext } from './export-rows.ts'
 import { healthProblem } from './health.ts'
@@ -58,7 +58,7 @@ export class Writer {
     this.lock = lock
     this.context = {
       ...{ repository, client, runtime, progress, workers, readBackAll, fileBytes },
-      rate: new RateLimit(runtime, options.bytesPerSecond),
+      rate: rateLimitOf(runtime, options.bytesPerSecond),
       checkLock: () => lock.check(),
     }
   }
@@ -160,7 +160,7 @@ export class Writer {
   /** May run beside `saveChanges`. It leaves the catalog alone: call `afterSnapshot` next. */
   async finishSnapshot(started: StartedSnapshot): Promise<Manifest | 'lost'> {
     const { repository, runtime } = this.context
-    const context = { ...this.context, rate: new RateLimit(runtime, this.options.bytesPerSecond) }
+    const context = { ...this.context, rate: rateLimitOf(runtime, this.options.bytesPerSecond) }
     const what = `the snapshot at ${describeTime(started.plan.to)}`
     const abandon = () => abandonSnapshot(repository, { ...started.plan, files: new Map() })
     const snapshot = await this.unlessLost(what, () => finishSnapshot(context, started)).catch(

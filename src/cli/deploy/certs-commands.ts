@@ -1,5 +1,6 @@
 /** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
 import type { Command } from 'commander'
+import { settleInParallel } from '../../base/parallel.ts'
 import { quoted } from '../../base/printable.ts'
 import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
 import { hostFileOf } from '../../deploy/certificates/folder.ts'
@@ -9,7 +10,6 @@ import { planCertificates, type CertificateOf } from '../../deploy/plan/certific
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import { nextStep, rotateAuthority, type RotationStep } from '../../deploy/plan/rotate-authority.ts'
-import { inParallel } from '../../deploy/remote/parallel.ts'
 import { certificatesIn, commonNameOf } from '../../security/pem.ts'
 import { readPublic } from '../../security/private-file.ts'
 import { usageError } from '../../base/exit.ts'
@@ -195,7 +195,7 @@ async function distribute(session: DeploySession, certificateOf: CertificateOf):
       .filter(({ port }) => isRunning(states.get(host.address)!.nodes.get(port)!))
       .map((node) => ({ node, certificate: certificateOf(host)!.certificate })),
   )
-  const results = await inParallel(running, parallel, ({ node, certificate }) =>
+  const results = await settleInParallel(running, parallel, ({ node, certificate }) =>
     awaitPresented(node, certificate, certificates.userFiles, RELOAD_TIMEOUT_MS),
   )
   const failures = results.flatMap((result) =>

@@ -1,4 +1,5 @@
 /** Adds nodes to a running cluster. Shared by `scale-out` and `replace`. */
+import { settleInParallel } from '../../base/parallel.ts'
 import type { ClusterAdmin } from '../../deploy/cluster/admin.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitUp } from '../../deploy/cluster/waiting.ts'
@@ -18,7 +19,6 @@ import {
   type States,
 } from '../../deploy/plan/host-state.ts'
 import type { Plan } from '../../deploy/plan/step.ts'
-import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import type { DeploySession } from './session.ts'
 
@@ -84,7 +84,7 @@ export async function join(
  */
 export async function updateJoinAddresses(session: DeploySession): Promise<void> {
   const { topology, remote, parallel } = session
-  const results = await inParallel(topology.hosts, parallel, async (host) =>
+  const results = await settleInParallel(topology.hosts, parallel, async (host) =>
     readHostState(await remote.run(host, inspectScript(host)), host),
   )
   const states = new Map<string, HostState>()

@@ -1,6 +1,8 @@
 /** The resumable rolling restart behind `rolling-restart`, `config`, `upgrade` and `resume`. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
+import { settleInParallel } from '../../base/parallel.ts'
+import { replaceFile } from '../../base/replace-file.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 import { isDown, journalOf, unitsOn, type Units } from '../../deploy/cluster/units.ts'
 import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
@@ -9,7 +11,6 @@ import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type HostState, type States } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
-import { inParallel } from '../../deploy/remote/parallel.ts'
 import { clusterBy, type Cluster } from '../../deploy/rolling/cluster.ts'
 import { reasonsAgainst } from '../../deploy/rolling/decide.ts'
 import { installPlan, restartStep } from '../../deploy/rolling/hosts.ts'
@@ -75,7 +76,7 @@ async function unitsOf(
   { remote, parallel }: DeploySession,
   hosts: readonly Host[],
 ): Promise<Units> {
-  const results = await inParallel(hosts, parallel, (host) => unitsOn(remote, host))
+  const results = await settleInParallel(hosts, parallel, (host) => unitsOn(remote, host))
   return new Map(
     results.flatMap((result) => {
       if (result.status === 'rejected') throw result.reason
@@ -201,8 +202,7 @@ async function recordVersion(session: DeploySession, version: string): Promise<b
   }
   adviseConfig(session, states)
   if (topology.cluster.version === version) return true
-  writeFileSync(`${file}.part`, fileWithVersion(readFileSync(file), version))
-  renameSync(`${file}.part`, file)
+  replaceFile(file, fileWithVersion(readFileSync(file), version))
   return true
 }
 

@@ -2,12 +2,12 @@
  * `ringkv-deploy start`, `stop`, `restart`, `logs` and `exec`: manage nodes as systemd services.
  */
 import type { Command } from 'commander'
+import { settleInParallel } from '../../base/parallel.ts'
 import { printableLines } from '../../base/printable.ts'
 import { backupUnitName } from '../../deploy/backup/files.ts'
 import { awaitStart } from '../../deploy/cluster/crashes.ts'
 import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
-import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Script } from '../../deploy/remote/script.ts'
 import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
 import { CliError, EXIT_FAILED } from '../../base/exit.ts'
@@ -149,7 +149,7 @@ async function runScripts(
   { topology, parallel, remote }: DeploySession,
   requests: readonly ScriptRequest[],
 ): Promise<readonly ScriptResult[]> {
-  const results = await inParallel(requests, parallel, ({ host, script }) =>
+  const results = await settleInParallel(requests, parallel, ({ host, script }) =>
     remote.run(
       topology.hosts.find(({ address }) => address === host)!,
       script,

@@ -1,9 +1,9 @@
 /** `ringkv-deploy status`: the state of each node according to systemd and to the cluster. */
 import type { Command } from 'commander'
+import { settleInParallel } from '../../base/parallel.ts'
 import { identityOf } from '../../deploy/cluster/status.ts'
 import { journalOf, lastFailureIn, unitsOn, type Unit } from '../../deploy/cluster/units.ts'
 import { inspectScript, readHostState, type HostState } from '../../deploy/plan/host-state.ts'
-import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Remote } from '../../deploy/remote/ssh.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
@@ -48,7 +48,7 @@ async function statusOf(session: DeploySession): Promise<readonly (readonly Node
   const { hosts, parallel, remote, notify } = session
   // Ask the cluster first: a node that joins in between would seem to have lost its data.
   const members = await membersOf(session)
-  const results = await inParallel(hosts, parallel, (host) => reportOf(remote, host))
+  const results = await settleInParallel(hosts, parallel, (host) => reportOf(remote, host))
   return hosts.map((host, index) => {
     const result = results[index]!
     if (result.status === 'fulfilled') return rowsOf(host, result.value, members)

@@ -2,8 +2,8 @@
 import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Command } from 'commander'
+import { replaceFile } from '../../base/replace-file.ts'
 import { isScrapable, scrapeTargets } from '../../deploy/cluster/scrape-targets.ts'
-import { replaceFile } from '../../security/replace-file.ts'
 import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
 import { withHosts, withSession, type Environment } from './session.ts'
 

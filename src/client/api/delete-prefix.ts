@@ -5,6 +5,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
+import { inParallel } from '../../base/parallel.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
@@ -76,7 +77,8 @@ export async function deletePrefix(
     if (page.keyspaceId !== keyspaceId)
       throw new RingKvError('KEYSPACE_UNKNOWN', 'the keyspace was replaced during the deletion')
     const deletedAfterPage = deleted + page.rows.length
-    await runAll(batchesOf(core, keyspace, page.rows), deleteBatch).catch((error: unknown) => {
+    const batches = batchesOf(core, keyspace, page.rows)
+    await inParallel(batches, BATCHES_IN_FLIGHT, deleteBatch).catch((error: unknown) => {
       const inDoubt = isOutcomeUnknown(error) ? error.details.keys.length : 0
       if (page.cursor !== undefined || deleted + inDoubt < deletedAfterPage) markPartial(error)
       throw error
@@ -104,16 +106,4 @@ function batchesOf(
     batch.push(key)
   }
   return batches
-}
-
-/** After a failure no further item starts. Rejects once those in flight have ended. */
-async function runAll<Item>(items: Item[], run: (item: Item) => Promise<void>): Promise<void> {
-  const errors: unknown[] = []
-  const work = async (): Promise<void> => {
-    while (items.length > 0 && errors.length === 0) {
-      await run(items.pop()!).catch((error: unknown) => errors.push(error))
-    }
-  }
-  await Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, work))
-  if (errors.length > 0) throw errors[0]
 }

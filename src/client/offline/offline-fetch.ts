@@ -2,6 +2,7 @@
  * Reads the newest versions of many keys from one snapshot, including the contexts of deleted keys.
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
+import { slicesOf } from '../../base/iterators.ts'
 import { inParts, KEYS_PER_REQUEST } from '../api/batch.ts'
 import type { ClientCore } from '../api/client-core.ts'
 import type { WireRow } from '../wire/entries.ts'
@@ -63,18 +64,12 @@ export async function readVersions(
       },
     )
   const reads = [...byKeyspace].flatMap(([keyspace, group]) =>
-    chunksOf(group).map((chunk) => inParts(chunk, (part) => read(keyspace, part))),
+    slicesOf(group, KEYS_PER_REQUEST).map((chunk) =>
+      inParts(chunk, (part) => read(keyspace, part)),
+    ),
   )
   await Promise.all(reads)
   return found
-}
-
-function chunksOf(targets: readonly Target[]): (readonly Target[])[] {
-  const chunks: (readonly Target[])[] = []
-  for (let from = 0; from < targets.length; from += KEYS_PER_REQUEST) {
-    chunks.push(targets.slice(from, from + KEYS_PER_REQUEST))
-  }
-  return chunks
 }
 
 function versionOf(row: WireRow): OfflineVersion {

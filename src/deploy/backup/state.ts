@@ -1,7 +1,7 @@
 /** The backup services that are installed on hosts, as `deploy/host/backup.sh` reports them. */
 import { createHash } from 'node:crypto'
+import { settleInParallel } from '../../base/parallel.ts'
 import { lastFailureIn, readUnit, type Unit } from '../cluster/units.ts'
-import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import type { BackupFiles } from './files.ts'
@@ -39,7 +39,7 @@ export async function surveyBackups(
   hosts: readonly Host[],
 ): Promise<BackupSurvey> {
   const variables = { CLUSTER: topology.cluster.name, ACTION: 'inspect' }
-  const results = await inParallel(hosts, parallel, async (host) =>
+  const results = await settleInParallel(hosts, parallel, async (host) =>
     readInstalled(await remote.run(host, { name: 'backup', variables }), host),
   )
   const installed: InstalledBackup[] = []

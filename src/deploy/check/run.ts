@@ -1,6 +1,6 @@
 /** Runs the preflight checks: collects facts from all hosts and evaluates them. Changes nothing. */
 import { systemClock } from '../../base/clock.ts'
-import { inParallel } from '../remote/parallel.ts'
+import { settleInParallel } from '../../base/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import { nodesOf, portsOf, type Host, type Topology } from '../topology/topology.ts'
 import { Facts } from './facts.ts'
@@ -27,7 +27,7 @@ export async function checkHosts(
   writes = 100,
 ): Promise<readonly Finding[]> {
   const reports = new Map<string, HostReport>()
-  const results = await inParallel(hosts, parallel, async (host) => {
+  const results = await settleInParallel(hosts, parallel, async (host) => {
     const facts = await factsOf(remote, { hosts }, host, writes)
     reports.set(host.address, { facts, aheadMs: await clockAhead(remote, host) })
   })

@@ -1,6 +1,7 @@
 /** The Admin service as deployment commands use it, with retries. */
 import { systemClock, systemScheduler, type Clock, type Scheduler } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
+import { sleep } from '../../base/sleep.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 
 /** The required subset of the Admin client, which tests can fake. */
@@ -39,6 +40,6 @@ export async function withRetries<Result>(
       if (!isUnavailable || time.monotonicMs() > giveUpAt) throw error
       onRetry?.(error)
     }
-    await new Promise<void>((resolve) => void time.after(RETRY_INTERVAL_MS, resolve))
+    await sleep(time, RETRY_INTERVAL_MS)
   }
 }

@@ -3,7 +3,7 @@
  * the cluster alone would only show that it is not ready.
  */
 import { systemClock } from '../../base/clock.ts'
-import { inParallel } from '../remote/parallel.ts'
+import { settleInParallel } from '../../base/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host, Node } from '../topology/topology.ts'
 import { hasCrashed, journalOf, lastFailureIn, unitsOn, type Unit, type Units } from './units.ts'
@@ -39,7 +39,7 @@ export class CrashWatch {
    */
   async check(): Promise<Units> {
     const { remote, parallel } = this.connections
-    const results = await inParallel(this.hosts, parallel, (host) => unitsOn(remote, host))
+    const results = await settleInParallel(this.hosts, parallel, (host) => unitsOn(remote, host))
     const units = new Map(
       results.flatMap((result) => (result.status === 'fulfilled' ? [...result.value] : [])),
     )

@@ -1,8 +1,8 @@
 /** Completes a topology with the facts of its hosts, and keeps the layout record up to date. */
+import { settleInParallel } from '../../base/parallel.ts'
 import { PlanError } from '../plan/deploy-plan.ts'
 import { ExecutionError } from '../plan/execute.ts'
 import type { Plan, Step } from '../plan/step.ts'
-import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import { nodeProblems } from '../topology/relations.ts'
 import type { Host, Node, Topology } from '../topology/topology.ts'
@@ -22,7 +22,7 @@ export async function surveyHosts(
 ): Promise<Survey> {
   const hasRecord = hosts.some(({ automatic }) => automatic !== undefined)
   const asked = hosts.filter((host) => hasRecord || needsResolving(host))
-  const results = await inParallel(asked, parallel, async (host) => {
+  const results = await settleInParallel(asked, parallel, async (host) => {
     const variables = {
       CLUSTER: cluster.name,
       NAME: needsResolving(host) ? host.address : '',

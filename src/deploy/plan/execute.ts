@@ -1,6 +1,6 @@
 /** Executes plans and inspects the state of hosts. */
 import { messageOf } from '../../base/message-of.ts'
-import { inParallel } from '../remote/parallel.ts'
+import { settleInParallel } from '../../base/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host } from '../topology/topology.ts'
 import { inspectScript, readHostState, type HostState } from './host-state.ts'
@@ -17,7 +17,7 @@ export async function inspectHosts(
   hosts: readonly Host[],
   parallel: number,
 ): Promise<ReadonlyMap<string, HostState>> {
-  const results = await inParallel(hosts, parallel, async (host) => {
+  const results = await settleInParallel(hosts, parallel, async (host) => {
     return readHostState(await remote.run(host, inspectScript(host)), host)
   })
   return new Map(succeeded(hosts, results).map((state, index) => [hosts[index]!.address, state]))
@@ -37,7 +37,7 @@ export async function execute(
 ): Promise<void> {
   for (const stage of plan) {
     const hosts = [...new Set(stage.map(({ host }) => host))]
-    const results = await inParallel(hosts, parallel, async (host) => {
+    const results = await settleInParallel(hosts, parallel, async (host) => {
       for (const step of stage.filter((each) => each.host === host)) {
         await executeStep(remote, step)
         onStepDone(step)

@@ -7,8 +7,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
+import { settleInParallel } from '../../base/parallel.ts'
 import type { Host } from '../topology/topology.ts'
-import { inParallel } from './parallel.ts'
 import type { Remote } from './ssh.ts'
 
 const LEASE_MS = 60_000
@@ -148,7 +148,7 @@ export class HostLock {
       LIFE: `${LEASE_MS / 1000}`,
     }
     const { remote, parallel } = this.options
-    const results = await inParallel(hosts, parallel, async (host) => {
+    const results = await settleInParallel(hosts, parallel, async (host) => {
       return (await remote.run(host, { name: 'lock', variables })).trim()
     })
     let busy: string | undefined

@@ -2,16 +2,9 @@
  * The progress of a rolling restart, stored next to the topology file. Each step is recorded before
  * it is performed, so that another command can resume after this machine crashes at any point.
  */
-import {
-  closeSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { z } from 'zod'
+import { replaceFile } from '../../base/replace-file.ts'
 
 const begunNodeSchema = z.object({
   node: z.string(),
@@ -81,15 +74,7 @@ export class ProgressFile {
 
   /** Replaces the file atomically. */
   write(progress: Progress): void {
-    const part = `${this.path}.part`
-    const file = openSync(part, 'w', 0o640)
-    try {
-      writeFileSync(file, `${JSON.stringify(progress, undefined, 2)}\n`)
-      fsyncSync(file)
-    } finally {
-      closeSync(file)
-    }
-    renameSync(part, this.path)
+    replaceFile(this.path, `${JSON.stringify(progress, undefined, 2)}\n`, 0o640)
   }
 
   /** Call when all nodes are done. */

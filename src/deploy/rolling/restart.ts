@@ -2,6 +2,7 @@
  * One step of a rolling restart. Its nodes are stopped only when all others are healthy and have
  * taken over their leaders. The step ends when they have caught up and regained their leaders.
  */
+import { sleep } from '../../base/sleep.ts'
 import { crashText } from '../cluster/crashes.ts'
 import { hasCrashed, isDown, lastLinesOf, type Unit, type Units } from '../cluster/units.ts'
 import type { ClusterView, Member } from './cluster.ts'
@@ -252,7 +253,7 @@ export class StepRestart {
       }
       if (reason === undefined) return
       if (time.monotonicMs() >= giveUpAt) throw new TimedOut(reason)
-      await new Promise<void>((resolve) => void time.after(POLL_INTERVAL_MS, resolve))
+      await sleep(time, POLL_INTERVAL_MS)
     }
   }
 }

@@ -35,9 +35,8 @@ const SHARD_TIME_SHARE = 0.9
 
 /** The handlers as plain functions, by method name. */
 export function backupMethods(node: Node) {
-  const { clock, scheduler } = node.environment
   const { cluster, requests } = node
-  const throttle = new ExportThrottle({ scheduler, load: node.load })
+  const throttle = new ExportThrottle(node.pacer)
   const gated =
     <In>(handle: Handle<In>): Handle<In> =>
     async (request, timeoutMs) => {

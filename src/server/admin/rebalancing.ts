@@ -4,6 +4,7 @@
  * is applied. A different id means that the cluster has changed. A plan that regroups shards also
  * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
  */
+import { sleep } from '../../base/sleep.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Slices } from '../../placement/balance/slices.ts'
 import { balanceMoves, scatterWidths } from '../../placement/scheduler/balance-scheduler.ts'
@@ -109,7 +110,7 @@ export class Rebalancing {
     for (;;) {
       const step = slices.next()
       if (step.done === true) return step.value
-      await new Promise<void>((resolve) => this.node.environment.scheduler.after(0, resolve))
+      await sleep(this.node.environment.scheduler, 0)
     }
   }
 

@@ -1,30 +1,23 @@
 /**
  * Admission control for exports on one node. Only a few pages are read at a time, which bounds
- * their memory. While clients are sending requests, pages are small and each is followed by a
- * pause, so that an export delays a request by at most one short step.
+ * their memory. While clients are sending requests, pages are small and paced, so that an export
+ * delays a request by at most one short step.
  */
-import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { NodeLoad } from '../context/node-load.ts'
+import { type Pacer } from '../context/pacer.ts'
 
 const PAGES_AT_ONCE = 2
 const WAITING_MAX = 256
-const BUSY_PAGE_BYTES = 128 << 10
-/** The pause after a page of `BUSY_PAGE_BYTES` on a busy node, in milliseconds. */
-const BUSY_PAUSE_MS = 10
-
-export interface ExportThrottleOptions {
-  readonly scheduler: Scheduler
-  readonly load: Pick<NodeLoad, 'level'>
-}
+/** A page of a busy node has the bytes of this many milliseconds of the export rate. */
+const PAGE_MS = 8
 
 export class ExportThrottle {
-  private readonly options: ExportThrottleOptions
+  private readonly pacer: Pacer
   private readonly waiting: (() => void)[] = []
   private running = 0
 
-  constructor(options: ExportThrottleOptions) {
-    this.options = options
+  constructor(pacer: Pacer) {
+    this.pacer = pacer
   }
 
   /**
@@ -36,15 +29,12 @@ export class ExportThrottle {
     read: (maxBytes: number) => Promise<Page>,
   ): Promise<Page> {
     await this.acquire()
-    let pauseMs = 0
     try {
-      const isBusy = this.options.load.level !== 'idle'
-      const page = await read(isBusy ? Math.min(maxBytes, BUSY_PAGE_BYTES) : maxBytes)
-      if (isBusy) pauseMs = Math.floor((BUSY_PAUSE_MS * page.block.length) / BUSY_PAGE_BYTES)
+      const page = await read(this.pacer.stepOf('export', maxBytes, PAGE_MS))
+      await this.pacer.pace('export', page.block.length)
       return page
     } finally {
-      if (pauseMs === 0) this.release()
-      else this.options.scheduler.after(pauseMs, () => this.release())
+      this.release()
     }
   }
 

@@ -8,6 +8,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { KeyspaceId, ShardId } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import type { DigestResponse } from '../../net/peer/check-codec.ts'
 import {
   digestObstacle,
@@ -27,11 +28,9 @@ import {
   type EngineReader,
   type Row,
 } from '../../storage/engine.ts'
-import { ByteRateLimiter } from '../snapshot/byte-rate-limiter.ts'
+import { type Pacer } from '../context/pacer.ts'
 import { rowLimitAfter } from '../snapshot/page-limit.ts'
 
-/** Read rate limit, shared by all digest jobs of the node. */
-const BYTES_PER_SECOND = 4 << 20
 /** Rows and bytes decoded in one step, which takes well under a millisecond. */
 const PAGE = { limit: 256, maxBytes: 32 << 10 }
 /** Maximum number of concurrent jobs. Each holds an engine snapshot. */
@@ -60,17 +59,16 @@ export interface RangeDigestsOptions {
   readonly engine: Pick<Engine, 'get' | 'snapshot'>
   readonly clock: Clock
   readonly scheduler: Scheduler
+  readonly pacer: Pick<Pacer, 'pace'>
   readonly fatal: (error: unknown) => void
 }
 
 export class RangeDigests {
   private readonly options: RangeDigestsOptions
-  private readonly rate: ByteRateLimiter
   private readonly jobs = new Map<string, Job>()
 
   constructor(options: RangeDigestsOptions) {
     this.options = options
-    this.rate = new ByteRateLimiter(options.clock, options.scheduler, BYTES_PER_SECOND)
   }
 
   /** Starts the job or polls it. A finished digest is returned once and then discarded. */
@@ -127,7 +125,7 @@ export class RangeDigests {
       const meta = await metaOf(engine, request.shard)
       const shouldWait = digestObstacle(meta, request) === 'behind' && !this.isAbandoned(job)
       if (!shouldWait || clock.monotonicMs() > untilMs) return
-      await new Promise<void>((resolve) => void scheduler.after(POLL_INTERVAL_MS, resolve))
+      await sleep(scheduler, POLL_INTERVAL_MS)
     }
   }
 
@@ -167,11 +165,11 @@ export class RangeDigests {
     }
   }
 
-  /** Charges the rows to the rate limiter and returns their size in bytes. */
+  /** Charges the rows to the pacer and returns their size in bytes. */
   private async throttle(rows: readonly Row[]): Promise<number> {
     let bytes = 0
     for (const row of rows) bytes += rowBytes(row)
-    await this.rate.take(bytes)
+    await this.options.pacer.pace('replicaCheck', bytes)
     return bytes
   }
 }

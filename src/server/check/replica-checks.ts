@@ -12,6 +12,7 @@
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import type {
   CheckProgress,
   CheckReport,
@@ -235,7 +236,7 @@ export class ReplicaChecks {
       for (let check = 0; ;) {
         const report = await transport.checkReplicas(leader, { shard, check })
         if (report.state === 'done') return true
-        await new Promise<void>((resolve) => void scheduler.after(POLL_INTERVAL_MS, resolve))
+        await sleep(scheduler, POLL_INTERVAL_MS)
         if (report.state === 'given-up') return false
         check = report.check
       }

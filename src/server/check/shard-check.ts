@@ -17,6 +17,7 @@ import {
   type ReplicaId,
   type Timestamp,
 } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import type {
   CheckedRange,
   CheckedState,
@@ -335,7 +336,7 @@ export class ShardCheck {
       const nowMs = clock.monotonicMs()
       if (response !== undefined) respondedMs = nowMs
       else if (nowMs - respondedMs > UNRESPONSIVE_MS) return undefined
-      await new Promise<void>((resolve) => void scheduler.after(POLL_INTERVAL_MS, resolve))
+      await sleep(scheduler, POLL_INTERVAL_MS)
     }
   }
 }

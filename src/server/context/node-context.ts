@@ -13,6 +13,7 @@ import type { Pools } from '../intake/pools.ts'
 import type { KeyIndex } from '../key-index/key-index.ts'
 import type { NodeEnvironment } from './environment.ts'
 import type { NodeLoad } from './node-load.ts'
+import { type Pacer } from './pacer.ts'
 import type { Ticker } from './ticker.ts'
 
 export interface NodeContext {
@@ -31,4 +32,5 @@ export interface NodeContext {
   readonly ticker: Ticker
   readonly load: NodeLoad
   readonly pools: Pools
+  readonly pacer: Pacer
 }

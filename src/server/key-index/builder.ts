@@ -11,8 +11,6 @@ import type { BuildProgress, KeyIndex } from './key-index.ts'
 
 /** Heads per batch. A batch blocks the event loop for a few milliseconds. */
 const PAGE = { limit: 1000, maxBytes: 1 << 20 }
-/** Pause between batches, in milliseconds, which leaves the processor to requests. */
-const PAUSE_MS = 5
 /** Interval between checks of a disk that is short of space, in milliseconds. */
 const DISK_POLL_MS = 1000
 
@@ -22,14 +20,15 @@ export interface BuilderOptions {
   readonly engine: Pick<Engine, 'iterate' | 'flush'>
   /** Whether further rows would bring the disk close to its reserve. */
   readonly isDiskShort: () => boolean
-  /** Rejects when the node stops. */
+  /** This and `pace` reject when the node stops. */
   readonly pause: (delayMs: number) => Promise<void>
+  readonly pace: (heads: number) => Promise<void>
   readonly log: NodeLog
 }
 
 /** Resolves when the index is complete. */
 export async function buildIndex(options: BuilderOptions): Promise<void> {
-  const { index, engine, isDiskShort, pause, log } = options
+  const { index, engine, isDiskShort, pause, pace, log } = options
   await index.advance(new WriteBatch(), index.build)
   // A damaged index must not count as complete again after a crash.
   if (index.build?.isRepair === true) await engine.flush()
@@ -52,7 +51,7 @@ export async function buildIndex(options: BuilderOptions): Promise<void> {
       ? undefined
       : { ...progress, from: rangeAfter(range, heads.at(-1)!).gte, heads: walked }
     await index.advance(batch, next)
-    if (next !== undefined) await pause(PAUSE_MS)
+    if (next !== undefined) await pace(heads.length)
   }
   if (walked > 0) log('info', 'built the key index', { keys: walked })
 }

@@ -10,6 +10,7 @@
  * - A row of an incoming snapshot or of a replica that is being created is left alone.
  */
 import type { Key, KeyspaceId, Segment } from '../../base/ids.ts'
+import { slicesOf } from '../../base/iterators.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import {
   decodeIndexRow,
@@ -26,8 +27,6 @@ import { WriteBatch } from '../../storage/write-batch.ts'
 import type { KeyIndex } from './key-index.ts'
 
 const PAGE = { limit: 500, maxBytes: 1 << 20, rowsPerTrip: INDEX_ROWS_PER_TRIP }
-/** Pause between pages, in milliseconds, for at most 20,000 rows per second. */
-const PAUSE_MS = 25
 /** Heads read at once. Their values may be large. */
 const HEADS_PER_READ = 64
 const NO_BOUND = '' as Key
@@ -47,15 +46,15 @@ export interface SweeperOptions {
   readonly isPurged: (keyspace: KeyspaceId) => boolean
   readonly markDirty: (machine: ShardMachine) => void
   /** Rejects when the node stops. */
-  readonly pause: (delayMs: number) => Promise<void>
+  readonly pace: (rows: number) => Promise<void>
 }
 
 /** @param isThorough also look for extra rows of open replicas, which costs a get per row */
 export async function sweepIndex(options: SweeperOptions, isThorough: boolean): Promise<void> {
-  const { index, engine, isPurged, pause } = options
+  const { index, engine, isPurged, pace } = options
   let range = { ...INDEX_BOUNDS, ...PAGE }
   for (let isFirst = true; ; isFirst = false) {
-    if (!isFirst) await pause(PAUSE_MS)
+    if (!isFirst) await pace(PAGE.limit)
     const stored = await engine.iterate(range)
     if (stored.length === 0) return
     const all = stored.map(decodeIndexRow)
@@ -117,8 +116,7 @@ async function withoutHead<Place extends HeadPlace>(
   segmentOf: (place: Place) => Segment,
 ): Promise<Place[]> {
   const found: Place[] = []
-  for (let from = 0; from < places.length; from += HEADS_PER_READ) {
-    const some = places.slice(from, from + HEADS_PER_READ)
+  for (const some of slicesOf(places, HEADS_PER_READ)) {
     const keys = some.map((each) => headKey(segmentOf(each), each.keyspace, each.token, each.key))
     const heads = await engine.multiGet(keys)
     found.push(...some.filter((_, at) => heads[at] === undefined))

@@ -14,6 +14,8 @@
 import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
+import { slicesOf } from '../../base/iterators.ts'
+import { nextTurn } from '../../base/sleep.ts'
 import { SHARDS_PER_SLICE, runSliced, type Sliced } from '../../base/sliced.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Sweep } from '../../shard/state/garbage.ts'
@@ -21,7 +23,7 @@ import { partOfGarbageList } from '../../shard/state/garbage-lists.ts'
 import { shardTableBounds, underShard } from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
-import { ByteRateLimiter } from '../snapshot/byte-rate-limiter.ts'
+import { type Pacer } from '../context/pacer.ts'
 import { KEYS_PER_READ } from '../replica/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
@@ -30,16 +32,13 @@ import type { KvReplica } from '../replica/kv-replica.ts'
  * Maximum number of garbage lists per sweep. At 16 KiB each, they name tens of thousands of rows.
  */
 const LISTS_MAX = 32
-/**
- * Node-wide rate limit for deletions, in bytes per second. A row costs the size of its key plus
- * `ROW_BYTES`.
- */
-const BYTES_PER_SECOND = 8 << 20
+/** For the pacer, a deleted row costs the size of its key plus this many bytes. */
 const ROW_BYTES = 64
 
 export interface GcWorkerOptions extends GcPointsOptions {
   readonly engine: Pick<Engine, 'iterate' | 'multiGet' | 'write'>
   readonly scheduler: Scheduler
+  readonly pacer: Pick<Pacer, 'pace'>
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Called when the shard's state machine has rows for the next engine batch. */
   readonly markDirty: (shard: ShardId) => void
@@ -49,7 +48,6 @@ export interface GcWorkerOptions extends GcPointsOptions {
 export class GcWorker {
   private readonly options: GcWorkerOptions
   private readonly points: GcPoints
-  private readonly rate: ByteRateLimiter
   /** The replicas that may have garbage. */
   private readonly replicas = new Set<KvReplica>()
   private advancing = false
@@ -59,7 +57,6 @@ export class GcWorker {
   constructor(options: GcWorkerOptions) {
     this.options = options
     this.points = new GcPoints(options)
-    this.rate = new ByteRateLimiter(options.monotonic, options.scheduler, BYTES_PER_SECOND)
   }
 
   /** Call when the replica has staged a batch, or is new on this node. */
@@ -109,7 +106,7 @@ export class GcWorker {
     try {
       let visited = 0
       for (const replica of [...this.replicas]) {
-        if (++visited % SHARDS_PER_SLICE === 0) await this.yieldToEventLoop()
+        if (++visited % SHARDS_PER_SLICE === 0) await nextTurn(this.options.scheduler)
         if (this.closed) return
         const { garbage, inherits } = replica.machine
         if (inherits.length > 0 && this.isCurrent(replica)) await this.copyParentLists(replica)
@@ -133,14 +130,13 @@ export class GcWorker {
     let taken = 0
     while (taken < lists.length && garbage.take(sweep, lists[taken]!)) {
       taken++
-      await this.yieldToEventLoop()
+      await nextTurn(this.options.scheduler)
     }
     if (taken === lists.length && taken < LISTS_MAX) garbage.takenAll(sweep)
-    await this.rate.take(sweep.bytes + ROW_BYTES * sweep.rows)
+    await this.options.pacer.pace('garbageCollection', sweep.bytes + ROW_BYTES * sweep.rows)
     const keys = garbage.requestHeads(sweep)
-    for (let from = 0; from < keys.length; from += KEYS_PER_READ) {
-      garbage.fill(sweep, await engine.multiGet(keys.slice(from, from + KEYS_PER_READ)))
-    }
+    for (const some of slicesOf(keys, KEYS_PER_READ))
+      garbage.fill(sweep, await engine.multiGet(some))
     if (garbage.finish(sweep) && this.isCurrent(replica)) markDirty(replica.shard)
   }
 
@@ -162,7 +158,7 @@ export class GcWorker {
           if (part !== undefined) batch.put(underShard(key, shard), part)
         }
         if (batch.size > 0) await engine.write(batch)
-        await this.rate.take(batch.byteSize)
+        await this.options.pacer.pace('garbageCollection', batch.byteSize)
         const last = lists[LISTS_MAX - 1]
         if (last === undefined) break
         gte = Buffer.concat([last.key, Buffer.of(0)])
@@ -175,11 +171,6 @@ export class GcWorker {
     if (replicaOf(shard)?.machine !== machine) return
     machine.markGarbageListsCopied()
     markDirty(shard)
-  }
-
-  /** Yields to the event loop, so that requests are served meanwhile. */
-  private yieldToEventLoop(): Promise<void> {
-    return new Promise((resolve) => this.options.scheduler.endOfTurn(resolve))
   }
 }
 

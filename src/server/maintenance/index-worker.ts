@@ -4,6 +4,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, type KeyspaceId } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import { INDEX_BOUNDS, indexKey, indexRowOfHead } from '../../shard/rows/index-rows.ts'
 import type { IndexVerifier } from '../check/range-digests.ts'
@@ -103,10 +104,16 @@ export class IndexWorker {
 
   private nextJob(): Promise<void> | undefined {
     const { keyIndex: index, environment } = this.context
-    const { engine, clock, log } = environment
+    const { engine, clock, scheduler, log } = environment
     if (index.build !== undefined) {
-      const isDiskShort = (): boolean => this.isDiskShort()
-      return buildIndex({ index, engine, log, isDiskShort, pause: (ms) => this.pause(ms) })
+      return buildIndex({
+        index,
+        engine,
+        log,
+        isDiskShort: () => this.isDiskShort(),
+        pause: (ms) => this.unlessClosed(sleep(scheduler, ms)),
+        pace: (heads) => this.unlessClosed(this.context.pacer.pace('indexBuild', heads)),
+      })
     }
     const isThorough = this.isThoroughWanted && clock.monotonicMs() >= this.restUntilMs
     if (isThorough || index.staleMarks > this.sweptMarks) return this.sweep(isThorough)
@@ -130,8 +137,8 @@ export class IndexWorker {
         markDirty: (machine) => {
           if (store.replica(machine.shard)?.machine === machine) driver.markDirty(machine.shard)
         },
-        pause: async (delayMs) => {
-          await this.pause(delayMs)
+        pace: async (rows) => {
+          await this.unlessClosed(this.context.pacer.pace('indexSweep', rows))
           // A repair must not wait for the end of a long sweep.
           if (index.build !== undefined) await this.nextJob()
         },
@@ -171,8 +178,8 @@ export class IndexWorker {
     return count
   }
 
-  private async pause(delayMs: number): Promise<void> {
-    await new Promise<void>((resolve) => this.context.environment.scheduler.after(delayMs, resolve))
+  private async unlessClosed(wait: Promise<void>): Promise<void> {
+    await wait
     if (this.isClosed) throw new RingKvError('SHUTTING_DOWN', 'the node is stopping')
   }
 }

@@ -37,14 +37,14 @@ export class Maintenance {
   private readonly purge: KeyspacePurge
 
   constructor(context: NodeContext, { peers, driver, store, router }: MaintenanceDependencies) {
-    const { self, config, cluster, engine, transport } = context
+    const { self, config, cluster, engine, transport, pacer } = context
     const { clock, scheduler, log, fatal } = context.environment
     const replicaOf = (shard: ShardId): KvReplica | undefined => store.replica(shard)
     const replicas = (): IterableIterator<KvReplica> => store.replicas()
     this.store = store
     this.sizes = new ShardSizes(engine, replicaOf)
     this.gc = new GcWorker({
-      ...{ engine, scheduler, replicaOf, fatal },
+      ...{ engine, scheduler, pacer, replicaOf, fatal },
       clock: peers.clock,
       monotonic: peers.time,
       settings: () => cluster.shardSettings,
@@ -55,7 +55,7 @@ export class Maintenance {
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
     this.index = new IndexWorker(context, store, driver)
     this.digests = new RangeDigests({
-      ...{ engine, clock, scheduler, fatal },
+      ...{ engine, clock, scheduler, pacer, fatal },
       indexVerifier: (keyspace) => this.index.verifier(keyspace),
     })
     this.checks = new ReplicaChecks({

@@ -10,6 +10,7 @@ import type { Scheduler, Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
+import { sleep } from '../../base/sleep.ts'
 import { PROTOCOL, VERSION } from '../../base/version.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { RejectedByPeer, type JoinResponse, type JoinRequest } from '../../net/peer/transport.ts'
@@ -177,7 +178,7 @@ async function requestUntilAccepted(
     if (round % ROUNDS_PER_LOG === 1) {
       log('warn', `waiting to join the cluster: ${reason}`, { addresses })
     }
-    await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
+    await sleep(scheduler, RETRY_MS)
     if (cancelled.aborted) throw new StartCancelled()
   }
 }

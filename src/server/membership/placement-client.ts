@@ -6,6 +6,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import { RejectedByPeer, type ClusterReports, type Transport } from '../../net/peer/transport.ts'
 import {
   decodeReply,
@@ -94,7 +95,7 @@ export class PlacementClient {
       const response = await attempt()
       if (response !== undefined) return response
       if (this.closed || clock.monotonicMs() >= untilMs) throw noLeader()
-      await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
+      await sleep(scheduler, RETRY_MS)
     }
   }
 

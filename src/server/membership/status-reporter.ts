@@ -8,6 +8,7 @@
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { nextTurn } from '../../base/sleep.ts'
 import { SHARDS_PER_SLICE } from '../../base/sliced.ts'
 import { SuspendDetector } from '../../base/suspend-detector.ts'
 import {
@@ -172,7 +173,7 @@ export class StatusReporter {
     }
     this.schedule(INTERVAL_MS)
     for (let from = SHARDS_PER_SLICE; from < due.length; from += SHARDS_PER_SLICE) {
-      await new Promise<void>((resolve) => options.scheduler.endOfTurn(resolve))
+      await nextTurn(options.scheduler)
       if (this.closed) return
       // A replica may have been removed or replaced since the last turn.
       const slice = due.slice(from, from + SHARDS_PER_SLICE)

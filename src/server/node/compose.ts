@@ -17,6 +17,7 @@ import type { NodeEnvironment } from '../context/environment.ts'
 import { joinedEngine } from '../context/joined-engine.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { NodeLoad } from '../context/node-load.ts'
+import { Pacer } from '../context/pacer.ts'
 import { Ticker } from '../context/ticker.ts'
 import { Diagnostics } from '../diagnostics/diagnostics.ts'
 import { createPools, type Pools } from '../intake/pools.ts'
@@ -47,6 +48,7 @@ export class ComposedNode implements Subsystems {
   readonly transport: Transport
   readonly load: NodeLoad
   readonly pools: Pools
+  readonly pacer: Pacer
   readonly peers: Peers
   readonly driver: RaftDriver
   readonly fitness: LeaderFitness
@@ -69,6 +71,7 @@ export class ComposedNode implements Subsystems {
     const holdMs = OVERLOAD_ELECTIONS * config.raftElection
     this.load = new NodeLoad({ clock, meters, idleMs, holdMs })
     this.pools = createPools(config)
+    this.pacer = new Pacer(environment, this.load, config.snapshotRate)
     this.ticker = new Ticker({
       clock,
       scheduler: environment.scheduler,
@@ -76,10 +79,10 @@ export class ComposedNode implements Subsystems {
       ticksPerWakeup: () => this.ticksPerWakeup,
       onLag: (lateMs) => this.load.recordTick(lateMs),
     })
-    const { self, cluster, transport, ticker, load } = this
+    const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
     const context: NodeContext = {
-      ...{ self, config, environment, cluster, transport, ticker, load, keyIndex },
+      ...{ self, config, environment, cluster, transport, ticker, load, pacer, keyIndex },
       engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
       meters,
       pools: this.pools,

@@ -143,6 +143,7 @@ export class Node extends ComposedNode {
 
   private everySecond(): void {
     this.load.everySecond(this.driver.takeSlowness())
+    this.pacer.everySecond()
     this.membership.everySecond()
     this.peers.everySecond()
     this.maintenance.everySecond()

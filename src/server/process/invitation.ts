@@ -10,6 +10,7 @@ import { messageOf } from '../../base/message-of.ts'
 import { hostOfAddress } from '../../base/address.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
+import { sleep } from '../../base/sleep.ts'
 import type { Config } from '../../config/config.ts'
 import { ownCertificate, OWN_CERTIFICATE_DIRECTORY } from '../../config/own-certificate.ts'
 import type { InvitationClaim } from '../../net/peer/invitation-client.ts'
@@ -97,7 +98,7 @@ async function fetchPacket(options: InvitationOptions): Promise<Packet> {
     if (round % ROUNDS_PER_LOG === 1) {
       log('warn', `no certificate for the join token yet: ${reason}`, { addresses: config.join })
     }
-    await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
+    await sleep(scheduler, RETRY_MS)
     if (cancelled.aborted) throw new StartCancelled()
   }
 }

@@ -1,4 +1,5 @@
 /** Reads one page of a catch-up search (shard/reads/changes.ts) from an engine snapshot. */
+import { slicesOf } from '../../base/iterators.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import {
   bytesOfChange,
@@ -100,8 +101,7 @@ async function* readListed(
   snapshot: EngineReader,
   keys: readonly ListedKey[],
 ): AsyncGenerator<Found> {
-  for (let first = 0; first < keys.length; first += KEYS_PER_READ) {
-    const some = keys.slice(first, first + KEYS_PER_READ)
+  for (const some of slicesOf(keys, KEYS_PER_READ)) {
     const rowKeys = some.map((listed) => plan.rowsOf(listed))
     const values = await snapshot.multiGet(rowKeys.flat())
     for (const [i, listed] of some.entries()) {

@@ -24,6 +24,7 @@ import {
   type Segment,
   type ShardId,
 } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import { retryAfterMsOf } from '../../net/wire/error-codec.ts'
 import type { Random } from '../../base/random.ts'
 import type { Meters } from '../../metrics/meters.ts'
@@ -245,7 +246,7 @@ export class SnapshotReceiver {
   }
 
   private sleep(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.options.scheduler.after(delayMs, resolve))
+    return sleep(this.options.scheduler, delayMs)
   }
 
   /**

@@ -23,15 +23,13 @@ import type { SnapshotRequest, SnapshotSource } from '../../net/peer/transport.t
 import type { Snapshot } from '../../raft/index.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { isVoting } from '../../shard/descriptor.ts'
-import { ByteRateLimiter } from './byte-rate-limiter.ts'
+import { URGENT_SHARE, type Pacer } from '../context/pacer.ts'
 import { followerKey, type CatchUp, type CatchUps } from './catch-ups.ts'
 import { noRoomText } from './disk-room.ts'
 import { Refusals } from './refusals.ts'
 import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
-import { SnapshotThrottle } from './snapshot-throttle.ts'
 import type { OutgoingSnapshots, SnapshotProgress } from '../replica/environment.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-import type { LoadLevel } from '../context/node-load.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
 import { SnapshotTransfer } from './transfer.ts'
@@ -57,10 +55,10 @@ const RETAIN_MS = 30_000
  */
 const RETRY_AFTER_MS = 500
 /**
- * A chunk is paced in steps of at most this long, in seconds. Each step counts as progress, so a
- * transfer does not time out at a low rate.
+ * A chunk is paced in steps of at most this long, in milliseconds. Each step counts as progress, so
+ * a transfer does not time out at a low rate.
  */
-const PACE_STEP_SECONDS = 0.25
+const PACE_STEP_MS = 250
 
 interface Offer {
   readonly shard: ShardId
@@ -94,11 +92,8 @@ export interface SnapshotSenderOptions {
   readonly catchUps: CatchUps
   /** Maximum number of concurrent transfers. */
   readonly concurrentMax: number
-  /** Combined rate limit of all transfers; 0 = unlimited. */
-  readonly bytesPerSecond: number
-  /** How busy the node is. */
-  readonly level: () => LoadLevel
-  /** The least fraction of the rate that the throttle must leave, because the log is filling up. */
+  readonly pacer: Pacer
+  /** The least fraction of the rate that the pacer must leave, because the log is filling up. */
   readonly shareMin: () => number
   readonly replica: (shard: ShardId) => KvReplica | undefined
   /** The index of the oldest entry in this node's Raft log of the shard. */
@@ -117,13 +112,10 @@ export class SnapshotSender implements OutgoingSnapshots {
   /** Monotonic time at which each open transfer took its engine snapshot, in milliseconds. */
   private readonly openedMs = new Map<SnapshotTransfer, number>()
   private readonly refusals: Refusals
-  private readonly rate: ByteRateLimiter
-  private readonly throttle = new SnapshotThrottle()
 
   constructor(options: SnapshotSenderOptions) {
     this.options = options
     this.refusals = new Refusals(options.clock, (shard) => options.driver.replica(shard)?.raft)
-    this.rate = new ByteRateLimiter(options.clock, options.scheduler, options.bytesPerSecond)
   }
 
   /** When the oldest open transfer started, in monotonic milliseconds; Infinity = none is open. */
@@ -239,14 +231,10 @@ export class SnapshotSender implements OutgoingSnapshots {
     }
   }
 
-  /**
-   * Call once per second. Updates the throttle, and times out followers that never fetched or have
-   * stalled.
-   */
+  /** Call once per second. Times out followers that never fetched or have stalled. */
   tick(): void {
-    const { clock, level, catchUps } = this.options
+    const { clock, catchUps } = this.options
     const now = clock.monotonicMs()
-    this.throttle.update(level())
     catchUps.tick()
     this.refusals.tick()
     for (const offer of this.offers.values()) {
@@ -277,12 +265,11 @@ export class SnapshotSender implements OutgoingSnapshots {
 
   /** Waits until some of `bytes` may be sent, and returns how many. */
   private async pace(shard: ShardId, bytes: number): Promise<number> {
-    const { bytesPerSecond, shareMin } = this.options
-    if (bytesPerSecond === 0) return bytes
-    const share = Math.max(shareMin(), this.throttle.shareOf(this.isRepair(shard)))
-    const step = Math.min(bytes, Math.ceil(bytesPerSecond * share * PACE_STEP_SECONDS))
-    // While transfers are throttled, each byte is charged at a multiple.
-    await this.rate.take(step / share)
+    const { pacer, shareMin } = this.options
+    // Until a lost replica is replaced, one more failure may cost the shard its quorum.
+    const share = Math.max(shareMin(), this.isRepair(shard) ? URGENT_SHARE : 0)
+    const step = pacer.stepOf('snapshot', bytes, PACE_STEP_MS, share)
+    await pacer.pace('snapshot', step, share)
     return step
   }
 

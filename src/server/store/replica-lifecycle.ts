@@ -23,6 +23,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
+import { nextTurn } from '../../base/sleep.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { RaftEnvelope } from '../../net/peer/transport.ts'
@@ -294,7 +295,7 @@ export class ReplicaLifecycle {
     const { engine, driver, scheduler } = this.options
     const { shard } = machine
     // Let the parent finish applying the split entry.
-    await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
+    await nextTurn(scheduler)
     await driver.pump.caughtUp()
     await engine.flush()
     // The shutdown may have started meanwhile, and the log then accepts no writes.

@@ -155,7 +155,7 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   private createSender(
-    { self, config, environment, load, meters }: NodeContext,
+    { self, config, environment, pacer, meters }: NodeContext,
     peers: StoreDependencies['peers'],
     catchUps: CatchUps,
   ): SnapshotSender {
@@ -163,10 +163,9 @@ export class Store extends Replicas implements ReplicaOwner {
     const { engine, clock, scheduler, raftLog } = environment
     return new SnapshotSender({
       ...{ self, peers, engine, clock, scheduler, meters, catchUps },
-      level: () => load.level,
+      pacer,
       driver: this.options.driver,
       concurrentMax: config.snapshotConcurrent,
-      bytesPerSecond: config.snapshotRate,
       shareMin: () => this.transferLog.pressure,
       replica: (shard) => this.replica(shard),
       firstIndexOf: (shard) => raftLog.shard(shard).firstIndex(),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { ExportThrottle } from '../../../src/server/backup/export-throttle.ts'
 import type { LoadLevel } from '../../../src/server/context/node-load.ts'
+import { Pacer } from '../../../src/server/context/pacer.ts'
 import { NodeTime, RigTime } from '../../cluster/rig/rig-time.ts'
 
 const MIB = 1 << 20
@@ -10,7 +11,7 @@ describe('the export throttle', () => {
   async function pagesOf(level: LoadLevel): Promise<[bytes: number, atMs: number][]> {
     const rig = new RigTime()
     const time = new NodeTime(rig)
-    const throttle = new ExportThrottle({ scheduler: time, load: { level } })
+    const throttle = new ExportThrottle(new Pacer({ clock: time, scheduler: time }, { level }, 0))
     const startMs = rig.nowMs
     const pages: [number, number][] = []
     const read = async (bytes: number) => {
@@ -30,10 +31,10 @@ describe('the export throttle', () => {
     )
   })
 
-  it('reads small pages with pauses while clients send requests', async () => {
+  it('reads small pages at 16 MiB/s while clients send requests', async () => {
     assert.deepEqual(
       await pagesOf('serving'),
-      [0, 0, 15, 15, 30, 30].map((atMs) => [MIB / 8, atMs]),
+      [0, 0, 8, 16, 24, 32].map((atMs) => [Math.ceil(16 * MIB * 0.008), atMs]),
     )
   })
 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { nodeId, replicaId, segment } from '../../../src/base/ids.ts'
 import { Meters } from '../../../src/metrics/meters.ts'
+import { Pacer } from '../../../src/server/context/pacer.ts'
 import { CatchUps } from '../../../src/server/snapshot/catch-ups.ts'
 import type { SnapshotSenderOptions } from '../../../src/server/snapshot/sender.ts'
 import { SnapshotSender } from '../../../src/server/snapshot/sender.ts'
@@ -47,9 +48,9 @@ async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
   const descriptor = { replicas: [...machine.descriptor.replicas, follower] }
   const replica = { machine, nodeOf: () => follower.node, descriptor }
   const sender = new SnapshotSender({
-    ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond },
+    ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1 },
     peers: { isLive: () => true },
-    level: () => 'idle',
+    pacer: new Pacer({ clock, scheduler: clock }, { level: 'idle' }, bytesPerSecond),
     shareMin: () => 0,
     catchUps: new CatchUps(clock, () => node as never),
     meters: new Meters(),

@@ -3,6 +3,7 @@
  * A part that cannot be read is recorded as a gap, and the rest is still collected.
  */
 import { RingKvError } from '../../../base/errors.ts'
+import { inParallel } from '../../../base/parallel.ts'
 import { printableJson } from '../../../base/printable.ts'
 import type { AdminClient } from '../../../client/api/admin-client.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -90,11 +91,8 @@ export class Bundle {
     ])
     const chosen = this.options.nodes.length > 0 ? this.options.nodes : [...addresses.keys()]
     // A node that has no map yet lists no members.
-    const queue = new Set(chosen.length > 0 ? chosen : [status.nodeId]).values()
-    const work = async (): Promise<void> => {
-      for (const node of queue) await this.collectNode(node, addresses.get(node))
-    }
-    await Promise.all(Array.from({ length: NODES_AT_ONCE }, work))
+    const queue = new Set(chosen.length > 0 ? chosen : [status.nodeId])
+    await inParallel(queue, NODES_AT_ONCE, (node) => this.collectNode(node, addresses.get(node)))
     return undefined
   }
 

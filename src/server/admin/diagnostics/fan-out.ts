@@ -4,6 +4,7 @@
  */
 import type { Scheduler } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
+import { inParallel } from '../../../base/parallel.ts'
 import { InspectionFailed, type InspectionResult } from '../../../net/peer/transport.ts'
 
 const IN_FLIGHT_MAX = 64
@@ -59,14 +60,11 @@ export async function fanOut<Part>(
   }
 
   // Silent nodes go last, so that they cannot use up the time of the others.
-  const queue = nodes.toSorted((a, b) => Number(isLive(b)) - Number(isLive(a))).values()
-  const work = async (): Promise<void> => {
-    for (const node of queue) {
-      const reason = await visit(node)
-      if (reason !== undefined) missing.push({ node, reason })
-    }
-  }
-  await Promise.all(Array.from({ length: IN_FLIGHT_MAX }, work)).finally(overall.end)
+  const queue = nodes.toSorted((a, b) => Number(isLive(b)) - Number(isLive(a)))
+  await inParallel(queue, IN_FLIGHT_MAX, async (node) => {
+    const reason = await visit(node)
+    if (reason !== undefined) missing.push({ node, reason })
+  }).finally(overall.end)
   return missing.sort((a, b) => a.node - b.node)
 }
 
