@@ -1,8 +1,8 @@
 /** The locks and work queues of the SDK. */
 import type { MutantGroup } from '../mutant.ts'
 
-const LOCK = { tests: ['test/cluster/lock.test.ts'] }
-const QUEUE = { tests: ['test/cluster/work-queue.test.ts'] }
+const LOCK = { tests: ['test/client/recipes/lock.test.ts'] }
+const QUEUE = { tests: ['test/client/recipes/work-queue.test.ts'] }
 const FENCING = { workloads: ['fencing'], faults: ['crash', 'isolate'], seconds: 20 }
 const JOBS = { workloads: ['jobs'], faults: ['crash', 'isolate'], seconds: 20 }
 

@@ -1,15 +1,15 @@
 /** `WorkQueue` against a simulated cluster. */
 import assert from 'node:assert/strict'
-import { keyspaceId } from '../../src/base/ids.ts'
-import { SeededRandom } from '../../src/base/random.ts'
-import { Client } from '../../src/client/api/client.ts'
-import { isLeaseLost, WorkQueue, type WorkQueueOptions } from '../../src/client/index.ts'
-import { wire } from '../../src/net/wire/protobuf.ts'
-import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
-import type { ClientProcess } from '../sim/client-process.ts'
-import { ClientFactory } from '../sim/world.ts'
-import { QueueCost } from './rig/queue-cost.ts'
-import { RigCluster } from './rig/rig-cluster.ts'
+import { keyspaceId } from '../../../src/base/ids.ts'
+import { SeededRandom } from '../../../src/base/random.ts'
+import { Client } from '../../../src/client/api/client.ts'
+import { isLeaseLost, WorkQueue, type WorkQueueOptions } from '../../../src/client/index.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { createKeyspace } from '../../../src/server/admin/keyspaces.ts'
+import type { ClientProcess } from '../../sim/client-process.ts'
+import { ClientFactory } from '../../sim/world.ts'
+import { QueueCost } from '../../cluster/rig/queue-cost.ts'
+import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const TIMEOUT_MS = 2_000
 const EMPTY = { waiting: 0, active: 0, dead: 0 }

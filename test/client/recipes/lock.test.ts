@@ -1,13 +1,13 @@
 /** `Lock` and `Election` against a simulated cluster. */
 import assert from 'node:assert/strict'
-import { SeededRandom } from '../../src/base/random.ts'
-import { Client } from '../../src/client/api/client.ts'
-import { Election, isLeaseLost, Lock, type HeldLock } from '../../src/client/index.ts'
-import { wire } from '../../src/net/wire/protobuf.ts'
-import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
-import type { ClientProcess } from '../sim/client-process.ts'
-import { ClientFactory } from '../sim/world.ts'
-import { RigCluster } from './rig/rig-cluster.ts'
+import { SeededRandom } from '../../../src/base/random.ts'
+import { Client } from '../../../src/client/api/client.ts'
+import { Election, isLeaseLost, Lock, type HeldLock } from '../../../src/client/index.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { createKeyspace } from '../../../src/server/admin/keyspaces.ts'
+import type { ClientProcess } from '../../sim/client-process.ts'
+import { ClientFactory } from '../../sim/world.ts'
+import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const KEY = 'lock:job'
 const TTL_MS = 3_000
