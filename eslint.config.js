@@ -75,6 +75,14 @@ export default tseslint.config(
     },
   },
   {
+    // The last overload of a generic method declares an unused type parameter: see client.ts.
+    files: ['src/client/api/{client,transaction}.ts'],
+    rules: {
+      '@typescript-eslint/no-unnecessary-type-parameters': 'off',
+      '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_V$' }],
+    },
+  },
+  {
     files: ['test/**', 'bench/**'],
     rules: {
       'max-lines-per-function': 'off',

@@ -90,7 +90,7 @@ class Flattener {
     else this.lines.push(`${name}: ${this.text(type, true)}`)
   }
 
-  /** In `{ get: (key) => … }`, `key` has a type only if all overloads have equal type parameters. */
+  /** In `{ get: (key) => … }`, `key` has a type only if all overloads agree in type parameters. */
   private typesWrappers(signatures: readonly ts.Signature[]): boolean {
     const textOf = (type: ts.Type | undefined): string =>
       type === undefined ? '' : this.checker.typeToString(type)

@@ -26,9 +26,9 @@ const PROMISE_TIMERS: Timers = {
   after(delayMs, run) {
     const canceled = new AbortController()
     const { signal } = canceled
-    const { wait } = Object.getPrototypeOf(scheduler) as typeof scheduler
+    const original = Object.getPrototypeOf(scheduler) as typeof scheduler
     const runUnlessCanceled = (): void => (signal.aborted ? undefined : run())
-    wait.call(scheduler, delayMs, { signal }).then(runUnlessCanceled, () => undefined)
+    original.wait.call(scheduler, delayMs, { signal }).then(runUnlessCanceled, () => undefined)
     return { cancel: () => canceled.abort() }
   },
   defer: (run) => void scheduler.yield().then(run),

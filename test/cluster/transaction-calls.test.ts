@@ -50,7 +50,7 @@ describe('the commit of a transaction', () => {
     'a scan': (tx) => void tx.scan({ partitionOf: 'text', limit: 0 }),
     'a read with then': (tx) => void tx.getInt('text').then(ignore).then(ignore),
     'a read with catch': (tx) => void tx.getInt('text').catch(ignore),
-    'an async callback': (tx) => ['text', 'x'].forEach(async (key) => void (await tx.getInt(key))),
+    'an async callback': (tx) => ['text', 'x'].forEach(async (key) => await tx.getInt(key)),
   }
   const afterwards: Record<string, (tx: Transaction) => Promise<unknown> | undefined> = {
     'returns at once': () => undefined,

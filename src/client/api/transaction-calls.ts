@@ -45,9 +45,9 @@ class CallPromise<Result> extends Promise<Result> {
     onValue?: ((value: Result) => Value | PromiseLike<Value>) | null,
     onError?: ((error: unknown) => Recovered | PromiseLike<Recovered>) | null,
   ): Promise<Value | Recovered> {
-    const derived = super.then(onValue, onError) as CallPromise<Value | Recovered>
+    const derived = super.then(onValue, onError)
     this.#hasHandler = true
-    if (this.#call === undefined) return derived
+    if (this.#call === undefined || !(derived instanceof CallPromise)) return derived
     if (onValue && onError) this.#call.isAwaited = true
     else void derived.belongTo(this.#call)
     return derived
@@ -142,7 +142,7 @@ function deliver({ thrown, call, settle }: FailedCall, reject: typeof failedCall
 
 /** Keeps the stack, which the transaction reports. */
 function rethrown(error: unknown): Promise<never> {
-  return Promise.reject(error as Error)
+  return Promise.reject(error)
 }
 
 /**

@@ -81,8 +81,8 @@ export class Job<Payload = JsonData> {
 
   /**
    * Acknowledges the job, which deletes it. With `tx`, that commits together with the transaction's
-   * other writes, so they take effect for exactly one delivery. It reads the job, so call it last: an
-   * extension after that read makes the transaction run again.
+   * other writes, so they take effect for exactly one delivery. It reads the job, so call it last:
+   * an extension after that read makes the transaction run again.
    */
   ack(tx?: Transaction): Promise<void> {
     return stepOf(tx, async () => {
