@@ -149,11 +149,20 @@ describe('reading back a write in a transaction', () => {
   it('commits what it has read back in a cluster that merges by earlier rules', async () => {
     const older = await RigCluster.started({ nodes: 1, seed: 63, release: BEFORE })
     const client = await new RigSdk(older).connect('ada')
-    const options = { merge: { '/n': 'counter', '/at': 'lww' } } as const
     for (const [name, edits] of Object.entries<Edits>({
       ...EDITS,
-      'under null': { base: { n: null }, theirs: { n: 1 }, mine: { n: 1 }, options },
-      sorted: { base: json([1, 3]), theirs: json([1, 2, 3]), mine: json([3, 1]) },
+      'counter under null': {
+        base: { stats: null },
+        theirs: { stats: { views: 1 } },
+        mine: { stats: { views: 1 } },
+        options: { merge: { '/stats/views': 'counter' } },
+      },
+      'element without its key': {
+        base: { items: [] },
+        theirs: { items: [{ sku: 1, qty: 1 }, { qty: 5 }] },
+        mine: { items: [{ sku: 1, qty: 2 }] },
+        options: { merge: { '/items': 'key:sku' } },
+      },
     })) {
       await older.waitFor(save(client, name, edits, true))
     }

@@ -142,7 +142,9 @@ function deliver({ thrown, call, settle }: FailedCall, reject: typeof failedCall
 
 /** Keeps the stack, which the transaction reports. */
 function rethrown(error: unknown): Promise<never> {
-  return Promise.reject(error)
+  return new Promise(() => {
+    throw error
+  })
 }
 
 /**
