@@ -56,7 +56,7 @@ export class Consumer {
   private readonly slots: Slots
   private readonly obstacles: Obstacles
   private readonly sweeper: Sweeper
-  /** The claims of the jobs that have a turn. They are not taken again, even if they are overdue. */
+  /** The claims of the jobs that have a turn. They are not taken again, even if overdue. */
   private readonly running = new Set<string | undefined>()
   private candidates: Candidate[] = []
   private candidatesEndMs = 0
@@ -154,7 +154,7 @@ export class Consumer {
     }
   }
 
-  /** Buries the overdue jobs that have no attempt left. Returns the others, and when to look again. */
+  /** Buries overdue jobs without attempts left. Returns the others, and when to look again. */
   private async sortOut(
     overdue: readonly Candidate[],
   ): Promise<{ expired: Candidate[]; nextMs: number }> {

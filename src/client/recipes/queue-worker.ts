@@ -108,7 +108,8 @@ async function record(
   const unknown: UnresolvedOperation[] = []
   for (let failures = 1; ; failures++) {
     try {
-      return await write()
+      await write()
+      return
     } catch (error) {
       if (isOutcomeUnknown(error)) unknown.push(error.details)
       if (isLeaseLost(error)) {

@@ -29,7 +29,7 @@ describe('a wait', () => {
     for (const [name, wait] of Object.entries(waits)) {
       wait.then(
         () => ended.push(name),
-        ({ code }: { code: string }) => ended.push(`${name} ${code}`),
+        (error: unknown) => ended.push(`${name} ${(error as { code: string }).code}`),
       )
     }
     return ended

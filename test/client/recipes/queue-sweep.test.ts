@@ -76,7 +76,7 @@ describe('a job that is written back', () => {
     client.scan = async function* (options: Parameters<typeof scan>[0]) {
       if (options?.end !== undefined) await (sweeps++, setup.sleep(500))
       yield* scan(options)
-    } as typeof scan
+    }
     for (let n = 0; n < 3; n++) await run(setup.queueOf(setup.second).receive())
     assert.equal(sweeps, 1)
   })

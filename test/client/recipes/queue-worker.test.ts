@@ -45,13 +45,13 @@ describe('the result of a handler', () => {
     const { seen } = await startJob()
     const transactOnce = client.transactOnce.bind(client)
     let isFirst = true
-    client.transactOnce = ((...[oneShot, options]: Parameters<typeof transactOnce>) => {
-      if (isFirst && oneShot.then?.[0]?.op === 'delete') {
+    client.transactOnce = (...[oneShot, options]: Parameters<typeof transactOnce>) => {
+      if (isFirst && oneShot.then[0]?.op === 'delete') {
         isFirst = false
         setup.cluster.network.cut(1 as typeof id, id)
       }
       return transactOnce(oneShot, options)
-    }) as typeof transactOnce
+    }
     await pass(13_000)
     assert.deepEqual(await count(), EMPTY)
     setup.cluster.network.heal()

@@ -61,7 +61,9 @@ export class Setup {
   /** Starts a worker, and returns the payloads that it has handled so far. */
   handledBy(queue: WorkQueue<unknown>): unknown[] {
     const handled: unknown[] = []
-    queue.process(({ payload }) => handled.push(payload)).catch((error) => handled.push(error))
+    queue
+      .process(({ payload }) => handled.push(payload))
+      .catch((error: unknown) => handled.push(error))
     return handled
   }
 

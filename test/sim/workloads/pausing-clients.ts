@@ -22,7 +22,7 @@ export async function resolvedOutcome(client: Client, error: unknown): Promise<O
   if (!(error instanceof RingKvError) || error.code === 'INTERNAL') throw error
   if (!isOutcomeUnknown(error)) return outcomeOfError(error)
   try {
-    return (await client.resolve(error.details!)).outcome === 'committed' ? 'ok' : 'fail'
+    return (await client.resolve(error.details)).outcome === 'committed' ? 'ok' : 'fail'
   } catch (failure) {
     if (!(failure instanceof RingKvError)) throw failure
     return 'info'

@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 
-/** Kills `$0`, and the processes of the session `$1` that have the environment entry `$2`, if any. */
+/** Kills `$0`, and the processes of the session `$1` whose environment has `$2`, if set. */
 const WATCHDOG = `read -r line && exit
 kill -s KILL -- "$0"
 session=$1 entry=$2

@@ -1,5 +1,5 @@
 /** `kvctl lock`: runs a command while it holds a lock. */
-import type { EventEmitter } from 'node:events'
+import { EventEmitter } from 'node:events'
 import type { Command } from 'commander'
 import { CliError, EXIT_CONFLICT, EXIT_OK, usageError } from '../../../base/exit.ts'
 import { messageOf } from '../../../base/message-of.ts'
@@ -60,7 +60,7 @@ Examples:
   }
   // The program acts on --version before it selects a command.
   program.hook('preSubcommand', check)
-  ;(program as Command & EventEmitter).prependListener('option:version', check)
+  if (program instanceof EventEmitter) program.prependListener('option:version', check)
 }
 
 async function runLocked(

@@ -23,7 +23,7 @@ const FROM_KEYBOARD: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
 const SUSPENDING = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'] as const
 /** Milliseconds for an interactive command to restore its terminal before it gets SIGSTOP. */
 const RESTORE_MS = 200
-/** The first and the longest pause between two looks at the remaining processes, in milliseconds. */
+/** The first and the longest pause between looks at the remaining processes, in milliseconds. */
 const POLL_MS = 10
 const POLL_MS_MAX = 250
 /** After this many milliseconds, kvctl says which processes it waits for. */
