@@ -86,11 +86,6 @@ export function isSimple(packed: PackedVersion): boolean {
   return typeof packed === 'string' && areSimpleFlags(packed.charCodeAt(0))
 }
 
-/** Whether the version would be simple once packed (see `isSimple`). */
-export function packsAsSimple(version: Version, incarnation: string): boolean {
-  return areSimpleFlags(flagsOf(version, incarnation)) && !isLarge(version)
-}
-
 /** Estimated memory, in bytes, of a version packed as a string of this length. */
 export function stringBytes(length: number): number {
   return STRING_BYTES + length

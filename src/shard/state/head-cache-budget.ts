@@ -1,5 +1,4 @@
 /** The memory budget shared by the head caches of all shards on a node. Sizes are estimates. */
-import { VersionBufferPages } from './version-buffer.ts'
 
 /** The part of a cache that the budget uses. */
 interface Evictable {
@@ -13,8 +12,6 @@ interface Evictable {
  * attempt.
  */
 const RETRY_GROWTH_SHARE = 0.02
-/** Fraction of the budget that the pages of the version buffers may occupy. */
-const VERSION_BUFFER_SHARE = 0.5
 /**
  * The most bytes for the cache of one shard: about two million entries. A `Map` stops the event
  * loop while it rehashes, and throws at 2^24 entries.
@@ -24,11 +21,6 @@ export const SHARD_CACHE_BYTES_MAX = 512 * 2 ** 20
 const SHARD_CHECK_BYTES = 16 * 2 ** 20
 
 export class HeadCacheBudget {
-  /**
-   * The pages of all version buffers. Caches account for buffered versions at their size after
-   * replay.
-   */
-  readonly pages: VersionBufferPages
   private readonly bytesMax: number
   private limitBytes: number
   private readonly caches = new Set<Evictable>()
@@ -43,7 +35,6 @@ export class HeadCacheBudget {
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax
     this.limitBytes = bytesMax
-    this.pages = new VersionBufferPages(bytesMax * VERSION_BUFFER_SHARE)
   }
 
   /**

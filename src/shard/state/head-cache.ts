@@ -4,8 +4,7 @@
  * therefore up to date for every key that has no entry. The absence of a key is cached too.
  *
  * Superseded versions stay attached to their key's entry in the same way, until the engine has
- * written their history rows. Until they are staged into a write batch, most new versions are held
- * in the shard's version buffer (version-buffer.ts).
+ * written their history rows.
  *
  * One `HeadCacheBudget` bounds the estimated size of the caches of all shards on a node. Eviction
  * uses the CLOCK (second chance) algorithm: a hand walks each cache in insertion order and evicts
@@ -15,7 +14,6 @@
 import { LazyMap } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
-import { packsAsSimple } from '../../versions/packed-version.ts'
 import { CHUNK_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
@@ -30,7 +28,6 @@ import {
   type DirtyHistory,
   type HeadPlace,
 } from './head-entry.ts'
-import { VersionBuffer } from './version-buffer.ts'
 
 /** Estimated bytes of an entry and its map slot, excluding key and versions. */
 const ENTRY_BYTES = 232
@@ -69,8 +66,6 @@ export class HeadCache {
   private pendingHistoryRows = 0
   /** Entries whose state the engine may lack, without duplicates. */
   private dirtyEntries: HeadEntry[] = []
-  /** Created on demand, because most shards are idle. */
-  private versionBuffer: VersionBuffer | undefined
   private pinnedEntries: HeadEntry[] = []
   private hands: IterableIterator<HeadEntry>[] = []
   private cleaned = FROM_ENGINE
@@ -138,17 +133,13 @@ export class HeadCache {
    * Makes `version` the key's head. If `keepPrevious` is set, the previous head moves to history.
    */
   write(entry: HeadEntry, version: Version, keepPrevious: boolean): void {
-    const { incarnation } = this
-    const { pages } = this.budget
     const { headBytes } = entry
     const supersedes = keepPrevious && entry.hasHead
     this.changes += 1
     entry.changed = this.changes
     if (supersedes) this.countSuperseded(entry)
     else entry.isNew = true
-    if (supersedes && pages.hasCapacity && entry.isSimple && packsAsSimple(version, incarnation)) {
-      entry.bufferHead(version, (this.versionBuffer ??= new VersionBuffer(pages, incarnation)))
-    } else entry.setHead(version, supersedes)
+    entry.setHead(version, supersedes)
     this.markPending(entry, headBytes)
   }
 
@@ -204,12 +195,6 @@ export class HeadCache {
     if (entry.sequence !== PENDING) this.pendingBytes += entry.valueBytes
     this.pendingHistoryRows += rowsOf(bytes, !entry.hasPendingHistory)
     entry.hasPendingHistory = true
-  }
-
-  /** Replays the version buffer, so that no entry refers to it and its pages are free. */
-  private releaseVersionBuffer(): void {
-    this.versionBuffer?.replay()
-    this.versionBuffer = undefined
   }
 
   /**
@@ -280,7 +265,6 @@ export class HeadCache {
       sequence > this.cleaned,
       `batch ${sequence} is staged after batch ${this.cleaned} was written`,
     )
-    this.releaseVersionBuffer()
     for (const entry of this.pendingHeads) {
       entry.sequence = sequence
       entry.hasPendingHistory = false
@@ -365,7 +349,6 @@ export class HeadCache {
    */
   splitOff(from: number): HeadCache {
     const other = new HeadCache(this.budget, this.incarnation)
-    this.releaseVersionBuffer()
     // Invalidate in-flight reads, so that they cannot reinsert the moved keys.
     this.changes += 1
     this.evictedChange = this.changes
@@ -399,7 +382,6 @@ export class HeadCache {
   /** Returns all memory to the budget when the replica is closed. */
   close(): void {
     this.closed = true
-    this.releaseVersionBuffer()
     this.keyspaces.clear()
     this.recent = undefined
     this.account(-this.bytes)

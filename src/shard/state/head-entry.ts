@@ -1,10 +1,6 @@
 /**
  * One key's entry in the head cache (head-cache.ts). Its versions are packed, so every access to
  * `version` decodes one; check the key, token or timestamp first.
- *
- * The newest versions may still be in the shard's version buffer (version-buffer.ts). Accessing
- * `packed` or `history` replays the buffer, which makes it transparent to readers. Writes and point
- * reads avoid both.
  */
 import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
 import {
@@ -20,7 +16,6 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { Pointer } from '../rows/large-rows.ts'
-import type { VersionBuffer, BufferedKey } from './version-buffer.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
 export const PENDING = -1
@@ -57,7 +52,7 @@ export function isWritten({ sequence }: HeadEntry | DirtyHistory, upTo: number):
   return sequence !== PENDING && sequence <= upTo
 }
 
-export class HeadEntry implements HeadPlace, BufferedKey {
+export class HeadEntry implements HeadPlace {
   readonly keyspace: KeyspaceId
   readonly key: Key
   readonly token: Token
@@ -90,13 +85,10 @@ export class HeadEntry implements HeadPlace, BufferedKey {
   pinned = false
   /** The cache's change counter when this entry last changed. */
   changed = 0
+  /** The head; undefined = the key has none. */
+  packed: PackedVersion | undefined = undefined
   private readonly incarnation: string
-  /** The head and history, excluding versions that are still in the version buffer. */
-  private head: PackedVersion | undefined = undefined
   private past: DirtyHistory[] | undefined = undefined
-  /** Set while the key has buffered versions. The last of them is its head. */
-  private versionBuffer: VersionBuffer | undefined = undefined
-  private lastBufferEntry = 0
 
   constructor({ keyspace, key, token }: HeadPlace, incarnation: string) {
     this.keyspace = keyspace
@@ -107,15 +99,12 @@ export class HeadEntry implements HeadPlace, BufferedKey {
 
   /** The head; undefined = the key has none. */
   get version(): Version | undefined {
-    if (this.versionBuffer !== undefined) return this.versionBuffer.versionOf(this.lastBufferEntry)
-    return this.head === undefined ? undefined : unpackVersion(this.head, this.incarnation)
+    return this.packed === undefined ? undefined : unpackVersion(this.packed, this.incarnation)
   }
 
   /** The head's timestamp; undefined = the key has no head. */
   get timestamp(): Timestamp | undefined {
-    if (this.versionBuffer !== undefined)
-      return this.versionBuffer.timestampOf(this.lastBufferEntry)
-    return this.head === undefined ? undefined : timestampOf(this.head)
+    return this.packed === undefined ? undefined : timestampOf(this.packed)
   }
 
   get hasHead(): boolean {
@@ -124,27 +113,19 @@ export class HeadEntry implements HeadPlace, BufferedKey {
 
   /** Whether the key has a head that is a simple version (versions/packed-version.ts). */
   get isSimple(): boolean {
-    return this.versionBuffer !== undefined || (this.head !== undefined && isSimple(this.head))
-  }
-
-  /** The head; undefined = the key has none. */
-  get packed(): PackedVersion | undefined {
-    this.versionBuffer?.replay()
-    return this.head
+    return this.packed !== undefined && isSimple(this.packed)
   }
 
   /** Superseded versions that the engine may lack, oldest first. */
   get history(): readonly DirtyHistory[] | undefined {
-    this.versionBuffer?.replay()
     return this.past
   }
 
   /** Makes `version` the head. If `keepPrevious` is set, the previous head moves to history. */
   setHead(version: Version, keepPrevious: boolean): void {
-    this.versionBuffer?.replay()
     const packed = packVersion(version, this.incarnation)
-    if (keepPrevious) this.supersede(packed, this.headBytes)
-    this.head = packed
+    if (keepPrevious) this.supersede(packed)
+    this.packed = packed
     this.valueBytes = version.value === undefined ? 0 : valueBytes(version.value)
     this.headBytes = packedBytes(packed, this.valueBytes)
   }
@@ -154,35 +135,18 @@ export class HeadEntry implements HeadPlace, BufferedKey {
    * @param bytes the memory that only the previous head and the delta retain
    */
   setHeadOverDelta(version: Version, delta: string, bytes: number): void {
-    const previous = this.head!
+    const previous = this.packed!
     this.setHead(version, false)
     this.past ??= []
-    this.past.push({ packed: previous, successor: this.head!, delta, bytes, sequence: PENDING })
+    this.past.push({ packed: previous, successor: this.packed!, delta, bytes, sequence: PENDING })
   }
 
   /** Makes an encoded version the head, and discards the previous one. */
   loadHead(packed: string, valueBytes: number): void {
-    this.head = packed
+    this.packed = packed
     this.loadedAt = timestampOf(packed)
     this.valueBytes = valueBytes
     this.headBytes = stringBytes(packed.length)
-  }
-
-  /**
-   * Like `setHead`, but through the version buffer. Both versions must be simple, and the previous
-   * one is kept.
-   */
-  bufferHead(version: Version, versionBuffer: VersionBuffer): void {
-    this.lastBufferEntry = versionBuffer.append(this, version)
-    this.versionBuffer = versionBuffer
-    this.valueBytes = valueBytes(version.value!)
-    this.headBytes = stringBytes(versionBuffer.lengthOf(this.lastBufferEntry))
-  }
-
-  replayed(packed: string): void {
-    this.versionBuffer = undefined
-    this.supersede(packed, packedBytes(this.head!, 0))
-    this.head = packed
   }
 
   /**
@@ -190,7 +154,6 @@ export class HeadEntry implements HeadPlace, BufferedKey {
    * freed.
    */
   dropPastUpTo(sequence: number): number {
-    // Buffered versions are never in a batch, so no replay is needed.
     const { past } = this
     if (past === undefined) return 0
     let count = 0
@@ -202,9 +165,9 @@ export class HeadEntry implements HeadPlace, BufferedKey {
     return bytes
   }
 
-  private supersede(successor: PackedVersion, headBytes: number): void {
-    const bytes = HISTORY_BYTES + headBytes
-    const past = { packed: this.head!, successor, delta: undefined, bytes, sequence: PENDING }
+  private supersede(successor: PackedVersion): void {
+    const bytes = HISTORY_BYTES + this.headBytes
+    const past = { packed: this.packed!, successor, delta: undefined, bytes, sequence: PENDING }
     if (this.past === undefined) this.past = [past]
     else this.past.push(past)
   }

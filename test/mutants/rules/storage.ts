@@ -214,39 +214,5 @@ export const STORAGE: MutantGroup = {
       return`,
       caughtBy: { tests: ['test/shard/state/head-cache.test.ts'] },
     },
-    {
-      name: 'page-reused-too-early',
-      rule: 'a version buffer page is reused only after all its entries are replayed',
-      where: 'src/shard/state/version-buffer.ts',
-      find: 'if (--page.entries > 0) return',
-      put: 'page.entries--',
-      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
-    },
-    {
-      name: 'version-is-a-view-of-its-page',
-      rule: 'versions are copied out of a version buffer page, never referenced',
-      where: 'src/shard/state/version-buffer.ts',
-      find: 'Buffer.from(writer.view(starts[entry], ends[entry]))',
-      put: 'writer.view(starts[entry], ends[entry])',
-      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
-    },
-    {
-      name: 'write-overtakes-buffered-versions',
-      rule: "a version that bypasses the version buffer is ordered after its key's buffered versions",
-      where: 'src/shard/state/head-entry.ts',
-      find: `    this.versionBuffer?.replay()
-    const packed`,
-      put: '    const packed',
-      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
-    },
-    {
-      name: 'history-omits-buffered-versions',
-      rule: 'the history of a key includes its buffered versions',
-      where: 'src/shard/state/head-entry.ts',
-      find: `    this.versionBuffer?.replay()
-    return this.past`,
-      put: '    return this.past',
-      caughtBy: { tests: ['test/shard/state/version-buffer.test.ts'] },
-    },
   ],
 }

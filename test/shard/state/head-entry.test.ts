@@ -4,7 +4,6 @@ import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
 import { HeadCache } from '../../../src/shard/state/head-cache.ts'
 import type { DirtyHistory, HeadEntry } from '../../../src/shard/state/head-entry.ts'
-import { VersionBuffer, VersionBufferPages } from '../../../src/shard/state/version-buffer.ts'
 import { packVersion, timestampOf } from '../../../src/versions/packed-version.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { holds } from '../../versions/support.ts'
@@ -22,79 +21,9 @@ function simple(at: number, size = 2000): Version {
 
 const packed = (of: Version) => packVersion(of, INCARNATION)
 
-/** Collects all pages that are taken from now on. */
-function pagesTaken(pages: VersionBufferPages): ReadonlySet<unknown> {
-  const used = new Set<unknown>()
-  const take = pages.take.bind(pages)
-  pages.take = () => {
-    const page = take()
-    used.add(page)
-    return page
-  }
-  return used
-}
-
-/** Records the versions that are replayed to it. */
-class Key {
-  readonly versions: string[] = []
-
-  replayed(text: string): void {
-    this.versions.push(text)
-  }
-}
-
-describe('the version buffer of a shard', () => {
-  it('keeps its entries while another buffer shares their pages, and releases the pages', () => {
-    const pages = new VersionBufferPages(Infinity)
-    const [slow, busy] = [
-      new VersionBuffer(pages, INCARNATION),
-      new VersionBuffer(pages, INCARNATION),
-    ]
-    const key = new Key()
-    const kept: Version[] = []
-    for (let at = 1; at <= 500; at++) {
-      busy.append(new Key(), simple(at))
-      if (at % 100 === 1) slow.append(key, kept[kept.push(simple(1000 + at)) - 1]!)
-      if (at % 40 === 0) busy.replay()
-    }
-    slow.replay()
-    assert.deepEqual(key.versions, kept.map(packed))
-  })
-
-  it('returns versions that stay intact when their page is reused', () => {
-    const buffer = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
-    const read = buffer.versionOf(buffer.append(new Key(), simple(1)))
-    buffer.replay()
-    buffer.append(new Key(), simple(2))
-    assert.deepEqual(read.value, simple(1).value)
-  })
-
-  it('is replayed in parts if a hot key creates very many entries', () => {
-    const buffer = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
-    const key = new Key()
-    let last = 0
-    for (let at = 1; at <= 10_000; at++) last = buffer.append(key, simple(at, 1))
-    assert.equal(key.versions.length, 8192)
-    assert.equal(buffer.timestampOf(last), 10_000)
-  })
-
-  it('needs no new pages under a steady load', () => {
-    const pages = new VersionBufferPages(Infinity)
-    const buffer = new VersionBuffer(pages, INCARNATION)
-    const used = pagesTaken(pages)
-    for (let at = 1; at <= 3000; at++) {
-      buffer.append(new Key(), simple(at))
-      if (at % 100 === 0) buffer.replay()
-    }
-    assert.equal(used.size, 4, 'as many pages as a hundred entries fill')
-  })
-})
-
 const KEYS = 4
 const aKey = fc.nat(KEYS - 1)
 const aKind = fc.constantFrom('usual', 'expiring', 'tombstone', 'large', 'over a collected one')
-/** The small budget runs out of pages. Nothing is evicted, because the budget is never enforced. */
-const aBudget = fc.constantFrom(0, Infinity)
 const aStep = fc.oneof(
   { weight: 12, arbitrary: fc.record({ write: aKey, kind: fc.constant('usual' as const) }) },
   { weight: 3, arbitrary: fc.record({ write: aKey, kind: aKind }) },
@@ -152,27 +81,7 @@ class ModeledKey {
   }
 }
 
-describe('a head cache with a version buffer', () => {
-  it('retains few pages even if a slow shard leaves an entry in each page of a busy one', () => {
-    const budget = new HeadCacheBudget(2 ** 20)
-    const [slow, busy] = [0, 1].map(
-      (index) => new ModeledKey(new HeadCache(budget, INCARNATION), index),
-    )
-    const used = pagesTaken(budget.pages)
-    const flush = (twin: ModeledKey, sequence: number): void => {
-      twin.cache.stage(sequence, (_, superseded) => twin.checkStaged(superseded))
-      twin.cache.cleanUpTo(sequence)
-    }
-    for (let at = 1; at <= 3000; at++) {
-      busy!.write(simple(at), true)
-      if (at % 30 === 0) slow!.write(simple(at, 10), true)
-      if (at % 100 === 0) flush(busy!, at)
-    }
-    assert.equal(used.size, 8, 'half of the budget')
-    flush(slow!, 1)
-    assert(budget.pages.hasCapacity)
-  })
-
+describe('the versions of a key in the head cache', () => {
   it('keeps the order of versions across a split if the child is staged first', () => {
     const twin = new ModeledKey(new HeadCache(new HeadCacheBudget(Infinity), INCARNATION), 1)
     for (const at of [1, 2]) twin.write(simple(at), true)
@@ -184,8 +93,8 @@ describe('a head cache with a version buffer', () => {
 
   it('matches a simple model whenever it is read, staged, cleaned up or split', () => {
     holds(
-      fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), aBudget, (steps, bytes) => {
-        const budget = new HeadCacheBudget(bytes)
+      fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), (steps) => {
+        const budget = new HeadCacheBudget(Infinity)
         const caches = [new HeadCache(budget, INCARNATION)]
         const modeledKeys = Array.from(
           { length: KEYS },
@@ -222,11 +131,7 @@ describe('a head cache with a version buffer', () => {
           modeledKeys.every(({ pending }) => pending.length === 0),
           'a version was not staged',
         )
-        assert.equal(
-          budget.usedBytes,
-          bytesOfHeads(modeledKeys),
-          'buffered versions are accounted at their size after replay',
-        )
+        assert.equal(budget.usedBytes, bytesOfHeads(modeledKeys))
       }),
       200,
     )
