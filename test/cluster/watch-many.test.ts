@@ -204,9 +204,8 @@ describe('many watches at one gateway', () => {
     await cluster.time.pass(500)
     const served = watches.filter(({ events }) => events.length > 0).length
     assert.ok(served > 0 && served * value.length < 2 ** 24 + value.length, `${served} were sent`)
-    const { pool } = (watchesOf(1) as unknown as { sources: { pool: { bufferedBytes: number } } })
-      .sources
-    assert.ok(pool.bufferedBytes <= 2 ** 25, `${pool.bufferedBytes} bytes are held`)
+    const { usedBytes } = cluster.node(1).node.pools.events
+    assert.ok(usedBytes > 0 && usedBytes <= 2 ** 25, `${usedBytes} bytes are held`)
     for (const watch of watches) watch.goOn()
     await cluster.time.until(() => watches.every(({ events }) => events.length > 0), 'all events')
   })

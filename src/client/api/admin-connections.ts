@@ -7,6 +7,7 @@ import { realClock, realScheduler } from '../../base/real-time.ts'
 import { VERSION } from '../../base/version.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { dial } from '../../net/grpc/channel.ts'
+import { isSecure } from '../../net/grpc/grpc-internals.ts'
 import { clusterOfNode, expectCluster } from '../../net/grpc/cluster-id.ts'
 import type { Connection } from '../../net/grpc/connection.ts'
 import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../net/grpc/services.ts'
@@ -163,7 +164,7 @@ export class AdminConnections {
     const known = this.links.get(address)
     if (known?.credentials === credentials && !known.connection.wasInterrupted) return known
     const connection = dial(address, credentials, WINDOW_BYTES)
-    const verified = this.verify(address, connection, credentials._isSecure())
+    const verified = this.verify(address, connection, isSecure(credentials))
     const link = { connection, credentials, verified, calls: 0 }
     verified.catch(() => this.drop(address, link))
     this.links.set(address, link)
@@ -184,10 +185,10 @@ export class AdminConnections {
     this.open.delete(link)
   }
 
-  private async verify(address: string, connection: Connection, isSecure: boolean): Promise<void> {
+  private async verify(address: string, connection: Connection, hasTls: boolean): Promise<void> {
     let id: string | undefined
     try {
-      id = await clusterOfNode(connection, await sessionHeaders(connection), isSecure)
+      id = await clusterOfNode(connection, await sessionHeaders(connection), hasTls)
     } catch (error) {
       this.cluster.unreachable(address)
       throw error

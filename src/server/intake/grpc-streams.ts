@@ -39,6 +39,8 @@ export interface GrpcStreamOptions {
 const ARRIVALS_PER_TURN = 1024
 /** A call whose first message stalls is cut off after one to two times this many milliseconds. */
 const STALL_MS = 10_000
+/** The rest of a refused message is discarded for this many milliseconds, and then stopped. */
+const RESET_MS = 100
 /** A message of up to this many bytes takes less memory than its stream, and is not counted. */
 const UNCOUNTED_BYTES = 4096
 /** A gRPC message starts with a compression flag of one byte and a length of four. */
@@ -195,6 +197,8 @@ class IncomingStream implements WaitingCall, Evictable {
     // A stream that is not being read emits no event when data arrives.
     const push = stream.push.bind(stream)
     stream.push = (chunk: Buffer | null) => {
+      // A refused message must never become complete.
+      if (chunk !== null && this.state === 'refused') return true
       if (chunk !== null) this.parse(chunk)
       const wantsMore = push(chunk)
       if (chunk !== null && !connection.session!.destroyed) {
@@ -236,8 +240,9 @@ class IncomingStream implements WaitingCall, Evictable {
     else stream.respond(response as IncomingHttpHeaders, { endStream: true })
     // Node.js itself discards the message of a stream that nothing has touched.
     if (state === 'waiting' && this.heldBytes === undefined) return
-    // grpc-js executes nothing of a closed stream.
-    stream.close()
+    // grpc-js must not respond again, and an immediate reset could overtake the response.
+    stream.respond = ignore
+    this.streams.intake.options.scheduler.after(RESET_MS, () => stream.close())
     stream.resume()
     this.account()
   }
@@ -288,5 +293,5 @@ class IncomingStream implements WaitingCall, Evictable {
 }
 
 function ignore(): void {
-  // The stream also emits `close`.
+  // Nothing is left to do for the stream.
 }

@@ -15,7 +15,7 @@ export type Pools = ReturnType<typeof createPools>
 
 export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 'requestsMax'>) {
   const unit = Math.max(requestsMax, partsOf(memory).requestsMax, 2 * REQUEST_BYTES_MAX)
-  const common: Common = { bytes: (unit * 3) / 4, pools: [] }
+  const common: Common = { bytes: unit / 2, pools: [] }
   const size = (own: number, max: number) => [max * unit, own * unit, common] as const
   return {
     /** Admitted requests, until their responses. */
@@ -26,17 +26,17 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     /** Unary calls and HTTP requests that wait to start. */
     calls: new Pool(...size(1 / 8, 1 / 2)),
     /** Requests that are still arriving or unread, and responses that are not sent yet. */
-    transfers: new EvictingPool(...size(1 / 4, 1)),
+    transfers: new EvictingPool(...size(3 / 4, 1)),
     /** Rows that a replica is reading from the engine, for any gateway. */
-    reads: new WaitingPool(...size(1 / 8, 3 / 4)),
+    reads: new WaitingPool(...size(1 / 8, 5 / 8)),
     /** Rows that a gateway holds for a page while it waits for other shards. */
-    scans: new WaitingPool(...size(1 / 8, 3 / 4)),
+    scans: new WaitingPool(...size(1 / 8, 5 / 8)),
     /** The watchers of the shards that this node leads. */
-    watchers: new Pool(...size(1 / 8, 7 / 8)),
+    watchers: new Pool(...size(1 / 4, 3 / 4)),
     /** The changes that those have buffered, and the keys that their searches have listed. */
     changes: new Pool(...size(1 / 16, 1 / 2)),
     /** Their pages of history, until the gateway acknowledges them. */
-    searches: new WaitingPool(...size(1 / 16, 3 / 4)),
+    searches: new WaitingPool(...size(1 / 16, 1 / 2)),
     /** Events that a gateway has buffered for single watches, and in shared feeds. */
     events: new Pool(...size(1 / 16, 1 / 2)),
     feeds: new Pool(...size(1 / 32, 1 / 4)),

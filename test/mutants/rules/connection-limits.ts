@@ -64,6 +64,14 @@ export const CONNECTION_LIMITS: MutantGroup = {
       caughtBy: { tests: ['test/server/intake/misbehaving-clients.test.ts'] },
     },
     {
+      name: 'refused-upload-executed',
+      rule: 'a call that got OVERLOADED within its message is not executed',
+      where: 'src/server/intake/grpc-streams.ts',
+      find: "if (chunk !== null && this.state === 'refused') return true",
+      put: '',
+      caughtBy: { tests: ['test/server/intake/misbehaving-clients.test.ts'] },
+    },
+    {
       name: 'abandoned-page-read-to-its-end',
       rule: 'a replica stops reading a page for which nobody waits',
       where: 'src/server/replica/scan-page.ts',

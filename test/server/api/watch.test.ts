@@ -3,6 +3,7 @@ import { EventSource } from 'eventsource'
 import { RingKvError, type ErrorCode } from '../../../src/base/errors.ts'
 import { encodeError } from '../../../src/net/wire/error-codec.ts'
 import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'
+import { testConnections } from '../intake/support.ts'
 
 describe('a watch over HTTP', () => {
   const rigs = useApi()
@@ -115,7 +116,7 @@ describe('a watch over HTTP', () => {
   it('loses its connection if refused at the connection limit, so that a retry can succeed', async () => {
     let hasRoom = false
     const limited = await rigs.another({
-      connectionLimits: [{ watchSockets: () => undefined, admitClient: () => hasRoom }],
+      connections: Object.assign(testConnections(), { admitClient: () => hasRoom }),
     })
     const { text, headers } = await limited.ok('GET /watch?key=a')
     assert.deepEqual([text, headers.connection], [': OVERLOADED\nretry: 1000\n\n', 'close'])
@@ -135,7 +136,7 @@ describe('a watch over HTTP', () => {
     })
     const raw = await flooding.connect()
     raw.socket.pause().write(`GET ${BASE}/watch HTTP/1.0\r\n\r\n`)
-    await flooding.until(() => polls > 1 && flooding.options.budget.usedBytes === 0)
+    await flooding.until(() => polls > 1 && flooding.options.intake.pools.requests.usedBytes === 0)
     // The sockets buffer a few MiB.
     assert.ok(polls < 30, `${polls} polls`)
     raw.socket.destroy()

@@ -259,7 +259,7 @@ describe('a server with misbehaving clients', () => {
       await until(() => untaken.usedBytes === (at + 1) * (bytes.length - 1) || outcomes.length > 0)
     }
     for (const stream of streams.slice(0, 2)) stream.end(bytes.subarray(-1))
-    await until(() => outcomes.length === 2)
+    await until(() => outcomes.length === 2 && streams[0]!.closed)
     assert.deepEqual(outcomes, ['0 OVERLOADED', '1 OK'])
     assert(intake.bytes.received < 2 * message.length)
     session.destroy()

@@ -35,7 +35,7 @@ describe('the pools of a node', () => {
     assert.equal(first.limit, 10)
   })
 
-  it('hold less than 30% of the default memory together, and less when lowered', () => {
+  it('hold less than a third of the default memory together, and less when lowered', () => {
     for (const share of [1, 1 / 8]) {
       // The quotas of long polls are parts of `requests`.
       const pools = Object.entries(testPools()).filter(
@@ -47,7 +47,7 @@ describe('the pools of a node', () => {
         else pool.hold({ evict: () => assert.fail() }, pool.limit)
       }
       const total = pools.reduce((sum, [, pool]) => sum + pool.usedBytes, 0) / 2 ** 20
-      assert(total > 0.25 * 512 * share && total < 0.3 * 512 * share, `${total} MiB`)
+      assert(total > 0.25 * 512 * share && total < (512 / 3) * share, `${total} MiB`)
     }
   })
 })
