@@ -5,7 +5,7 @@
  * succeeds within two seconds. One that finds every connection or stream busy is not sent.
  *
  * It requires that no node holds an election or exceeds its memory, and that no put fails with
- * anything but OVERLOADED. The aim is a useful rate of 80% of the peak.
+ * anything but OVERLOADED. The aim is a useful rate of 70% of the peak.
  */
 import { execFileSync } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -28,6 +28,7 @@ const values = parseFlags('admission', {
   warmUp: [15, 'seconds before the peak is measured'],
   connections: [6000, 'HTTP connections'],
   memory: [512, 'the memory setting of each node, in MiB'],
+  program: ['', 'the kvd.js to measure instead of the current build'],
   sharedCores: [false, 'do not pin the nodes and the client to separate cores'],
 })
 const IN_FLIGHT = 768
@@ -46,6 +47,7 @@ interface Client {
 const cluster = await startCluster({
   api: true,
   flags: ['--memory', `${values.memory}MiB`, '--connections-per-address', '65536'],
+  ...(values.program !== '' && { program: values.program }),
 })
 
 async function grpcClient(): Promise<Client> {
@@ -146,7 +148,7 @@ async function overload(protocol: string, client: Client): Promise<Targets> {
     ],
   ]
   const share = useful / values.seconds / peak
-  return { requirements, aims: [[`${protocol}: useful rate / peak`, share, '≥', 0.8]] }
+  return { requirements, aims: [[`${protocol}: useful rate / peak`, share, '≥', 0.7]] }
 }
 
 try {

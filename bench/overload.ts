@@ -26,13 +26,14 @@ const values = parseFlags('overload', {
   rounds: [5, 'phases of overload'],
   slowFollowers: [false, 'give less CPU time to the nodes that lead few shards'],
   connections: [1, 'connections of the client'],
+  program: ['', 'the kvd.js to measure instead of the current build'],
 })
 const NODES_CORE = '0'
 const CLIENT_CORE = '1'
 /** A nice value that yields a sixth of the CPU time of other processes. */
 const SLOW_NICENESS = 8
 
-const cluster = await startCluster()
+const cluster = await startCluster(values.program === '' ? {} : { program: values.program })
 const endpoints = cluster.endpoints.join(',')
 
 /** Runs kvbench, and ignores its exit code, which reports failed requests. */
