@@ -37,7 +37,7 @@ const keys: string[] = []
 
 /** Returns the outage in milliseconds, as seen by the SDK and through each surviving gateway. */
 async function outagesOf(fault: (typeof FAULTS)[number]): Promise<number[]> {
-  const infos = await cluster.node(1).admin.listNodes()
+  const infos = await cluster.node(1).admin.list('nodes')
   const victim = cluster.node(infos.toSorted((a, b) => b.leaders! - a.leaders!)[0]!.id!)
   const others = cluster.nodes.filter((node) => node !== victim)
   const gateways = others.map(({ listen }) => new GatewayPuts(listen))

@@ -30,18 +30,18 @@ const { admin } = cluster.node(1)
 
 /** The imbalance of replica counts among the first `count` nodes. */
 async function imbalanceOf(count: number): Promise<number> {
-  const nodes = (await admin.listNodes()).filter(({ id }) => id! <= count)
+  const nodes = (await admin.list('nodes')).filter(({ id }) => id! <= count)
   return imbalance(nodes.map(({ replicas }) => replicas ?? 0))
 }
 
 async function isWhole(): Promise<boolean> {
-  return (await admin.listShards()).every(({ replicas }) => {
+  return (await admin.list('shards')).every(({ replicas }) => {
     return replicas?.length === REPLICAS && replicas.every(({ learner }) => learner !== true)
   })
 }
 
 async function replicaLocations(): Promise<string[]> {
-  const infos = await admin.listShards()
+  const infos = await admin.list('shards')
   return infos.flatMap(({ shard, replicas }) => replicas!.map(({ node }) => `${shard}@${node}`))
 }
 

@@ -180,7 +180,7 @@ async function report(subjects: readonly Subject[], checkout: string): Promise<T
     await eventually(
       'every shard has a leader',
       async () => {
-        const { shards, shardsWithLeader } = await node.admin.status()
+        const { shards, shardsWithLeader } = await node.admin.call('Status')
         return shards > 0 && shardsWithLeader === shards
       },
       SETTLE_MS_MAX,

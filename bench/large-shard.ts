@@ -77,7 +77,7 @@ function engineMib({ data }: ClusterNode): number {
 }
 
 async function holders(): Promise<{ voters: number[]; leader: number }> {
-  const [shard] = await cluster.nodes.find(({ running }) => running)!.admin.listShards()
+  const [shard] = await cluster.nodes.find(({ running }) => running)!.admin.list('shards')
   const voters = shard!.replicas!.filter(({ learner }) => learner !== true)
   return { voters: voters.map(({ node }) => node!), leader: shard!.leader ?? 0 }
 }

@@ -50,7 +50,7 @@ async function load(...flags: readonly string[]): Promise<Summary> {
 
 /** The leader of each shard. Leaders change if Raft is starved of CPU. */
 async function leaders(): Promise<number[]> {
-  return (await cluster.nodes[0]!.admin.listShards()).map(({ leader }) => leader ?? 0)
+  return (await cluster.nodes[0]!.admin.list('shards')).map(({ leader }) => leader ?? 0)
 }
 
 async function slowFollowers(): Promise<void> {

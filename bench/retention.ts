@@ -46,7 +46,9 @@ async function observe(): Promise<void> {
     await pause(EVERY_SECONDS * 1000)
     const disks = cluster.nodes.map(({ data }) => ['kv', 'raft'].map((it) => mibOf(join(data, it))))
     sizes.push(Math.max(...disks.map(([engine]) => engine!)))
-    const { keyspace } = await eventually('usage is known', () => admin.showKeyspace(KEYSPACE))
+    const { keyspace } = await eventually('usage is known', () =>
+      admin.call('ShowKeyspace', { name: KEYSPACE }),
+    )
     historyMib = (keyspace?.historyBytes ?? 0) / MIB
     const disk = disks.map((parts) => parts.map(Math.round).join('+')).join('  ')
     const usage = `live ${shown((keyspace?.bytes ?? 0) / MIB)}, history ${shown(historyMib)}`

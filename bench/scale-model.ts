@@ -94,7 +94,7 @@ async function capacity(
 }
 
 async function isBalanced(cluster: Cluster): Promise<boolean> {
-  const nodes = await cluster.nodes[0]!.admin.listNodes()
+  const nodes = await cluster.nodes[0]!.admin.list('nodes')
   return (
     imbalance(nodes.map(({ replicas }) => replicas ?? 0)) <= SPREAD_MAX &&
     imbalance(nodes.map(({ leaders }) => leaders ?? 0)) <= SPREAD_MAX

@@ -48,7 +48,7 @@ async function lateness(): Promise<ReadonlyMap<number, LagHistogram>> {
 }
 
 async function shards() {
-  const all = await cluster.nodes[0]!.admin.listShards()
+  const all = await cluster.nodes[0]!.admin.list('shards')
   return all.map(({ shard = 0, leader = 0, replicas }) => {
     return { shard: String(shard), leader, holders: (replicas ?? []).map(({ node = 0 }) => node) }
   })

@@ -51,8 +51,8 @@ export async function startOtherBuild(checkout: string, pinLeaders = false): Pro
  */
 async function pinLeadersOf(cluster: Cluster): Promise<void> {
   const { admin, id } = cluster.nodes[0]!
-  for (const { shard } of await admin.listShards()) {
-    await admin.transferLeader({ shard: shard!, to: id })
+  for (const { shard } of await admin.list('shards')) {
+    await admin.call('TransferLeader', { shard: shard!, to: id })
   }
 }
 
@@ -143,18 +143,18 @@ export async function startRingKv(
       isLoaded = true
     },
     restart: async () => {
-      cluster.shards = (await admin.status()).shards
+      cluster.shards = (await admin.call('Status')).shards
       await Promise.all(cluster.nodes.map((node) => node.stop()))
       await cluster.revive()
     },
     kv,
     admin,
     leaders: async () => {
-      const infos = (await admin.listShards()).filter(({ shard }) => shard !== 0)
+      const infos = (await admin.list('shards')).filter(({ shard }) => shard !== 0)
       return cluster.nodes.map(({ id }) => infos.filter(({ leader }) => leader === id).length)
     },
     entries: async () => {
-      const infos = await admin.listShards()
+      const infos = await admin.list('shards')
       return sum(infos.map(({ appliedIndex }) => appliedIndex ?? 0))
     },
     lateness: () => Promise.all(cluster.metricsPorts.map(lagHistogramAt)),

@@ -82,7 +82,7 @@ async function slowAttempts(kv: RingKvClient): Promise<number> {
 /** Appends to one list in a new keyspace, and reads the history size that the cluster reports. */
 async function historyPerAppend({ kv, admin }: RingKvSystem): Promise<Counts['history']> {
   const keyspace = 'history'
-  await admin.createKeyspace({ name: keyspace })
+  await admin.call('CreateKeyspace', { name: keyspace })
   const element = (index: number): string => String(index).padStart(ELEMENT_BYTES, '0')
   const initial = Array.from({ length: LIST_LENGTH }, (_, i) => element(i))
   await eventually('the list is written', () => kv.put('list', initial, { keyspace }))
@@ -90,7 +90,7 @@ async function historyPerAppend({ kv, admin }: RingKvSystem): Promise<Counts['hi
   const sample = await runLoad(append, { inFlight: APPENDERS, count: APPENDS }, APPEND_SECONDS)
   const appends = sample.latencies.totalCount
   await pause(REPORT_MS)
-  const bytes = (await admin.listKeyspaces()).find(({ name }) => name === keyspace)?.historyBytes
+  const bytes = (await admin.list('keyspaces')).find(({ name }) => name === keyspace)?.historyBytes
   if (!bytes) throw new Error('the cluster reports no history for the list')
   return { appends, bytesPerAppend: bytes / appends }
 }

@@ -30,17 +30,17 @@ export async function examine(
   known?: Listings,
   hideKeys = false,
 ): Promise<Cluster> {
-  const status = known?.status ?? (await admin.status())
+  const status = known?.status ?? (await admin.call('Status'))
   const hasPlacement =
     Boolean(status.placementLeader) && !status.problems?.some(({ kind }) => kind === 'no-reports')
   const [nodes, shards, version, backups, imports, tasks, observed] = await Promise.all([
-    known?.nodes ?? admin.listNodes(),
-    known?.shards ?? admin.listShards(),
-    admin.showVersion().catch(unlessOlder),
-    admin.listBackups().catch(unlessOlder),
-    admin.listImports().catch(unlessOlder),
-    hasPlacement ? admin.listTasks().catch(unless('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
-    admin.listSymptoms({ hideKeys }).catch(unlessOlder).catch(timedOut),
+    known?.nodes ?? admin.list('nodes'),
+    known?.shards ?? admin.list('shards'),
+    admin.call('ShowVersion').catch(unlessOlder),
+    admin.list('backups').catch(unlessOlder),
+    admin.call('ListImports').catch(unlessOlder),
+    hasPlacement ? admin.list('tasks').catch(unless('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
+    admin.call('ListSymptoms', { hideKeys }).catch(unlessOlder).catch(timedOut),
   ])
   const cluster = { status, nodes, shards, version, backups, imports, tasks }
   if (observed !== 'timeout') return { ...cluster, observed }

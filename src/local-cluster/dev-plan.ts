@@ -284,7 +284,7 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
   const probes = endpoints.map(async (address) => {
     const admin = new AdminClient([address], { timeoutMs: RESPONSE_TIMEOUT_MS, tls: before })
     try {
-      const { clusterId: other, nodeId } = await admin.status()
+      const { clusterId: other, nodeId } = await admin.call('Status')
       if (other !== clusterId) return
       const pid = contentOf(join(data, `node-${nodeId}`, 'LOCK'))
       const process = pid === undefined ? '' : `, process ${pid}`

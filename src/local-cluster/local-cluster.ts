@@ -81,7 +81,7 @@ export class LocalCluster {
   ): Promise<boolean> {
     if (!this.nodes.every(({ hasData }) => hasData)) return false
     try {
-      const views = await Promise.all(admins.map((admin) => admin.status()))
+      const views = await Promise.all(admins.map((admin) => admin.call('Status')))
       const { nodesUp, nodes, shards, shardsWithLeader } = views[0]!
       progress(
         `${nodesUp} of ${nodes} nodes up, ${shardsWithLeader} of ${shards} shards have a leader`,
@@ -89,7 +89,7 @@ export class LocalCluster {
       if (!views.every((view) => view.nodesUp >= this.nodes.length && isAvailable(view)))
         return false
       // After a restart on different ports, every node must advertise the new addresses.
-      const lists = await Promise.all(admins.map((admin) => admin.listNodes()))
+      const lists = await Promise.all(admins.map((admin) => admin.list('nodes')))
       return lists.every((list) => {
         const addresses = new Set(list.map(({ address }) => address))
         return this.nodes.every(({ plan }) => addresses.has(plan.listen))

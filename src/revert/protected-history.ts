@@ -6,19 +6,17 @@ import type { AdminClient } from '../client/api/admin-client.ts'
 const LIFE_MS = 600_000
 const RENEW_MS = 60_000
 
-type Holds = Pick<AdminClient, 'takeHold' | 'renewHold' | 'releaseHold'>
-
 /**
  * Runs `work` under a protected timestamp at `at`. If the protection lapses, `work` is aborted: a
  * collected tombstone could hide that a key has changed.
  */
 export async function withProtectedHistory(
-  admin: Holds,
+  admin: AdminClient,
   { keyspace, at }: { readonly keyspace: string; readonly at: number },
   abort: AbortController,
   work: () => Promise<void>,
 ): Promise<void> {
-  const hold = await admin.takeHold({
+  const hold = await admin.call('TakeHold', {
     keyspace,
     readAt: at,
     purpose: 'kvctl revert',
@@ -27,7 +25,7 @@ export async function withProtectedHistory(
   const id = hold.id!
   const timer = setInterval(() => {
     // Other errors are transient, and garbage collection pauses while placement is unreachable.
-    admin.renewHold(id, LIFE_MS).catch((error: unknown) => {
+    admin.call('RenewHold', { id, lifeMs: LIFE_MS }).catch((error: unknown) => {
       if (error instanceof RingKvError && error.code === 'NOT_FOUND') abort.abort(error)
     })
   }, RENEW_MS)
@@ -36,6 +34,6 @@ export async function withProtectedHistory(
   } finally {
     clearInterval(timer)
     // It expires by itself if this fails.
-    await admin.releaseHold(id).catch(() => undefined)
+    await admin.call('ReleaseHold', { id }).catch(() => undefined)
   }
 }

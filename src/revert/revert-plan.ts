@@ -52,7 +52,7 @@ export async function scopeOf(
   // Imported lazily, like everything that loads protobuf.
   const { decodePartitionRule } = await import('../client/dispatch/routes.ts')
   const name = kv.core.keyspaceOf({}) || 'default'
-  const info = (await admin.showKeyspace(name)).keyspace!
+  const info = (await admin.call('ShowKeyspace', { name })).keyspace!
   const now = await currentTimestamp(kv, name, prefix)
   const to = parseTime(times.to, now)
   const plannedAt = times.plannedAt === undefined ? now : parseTime(times.plannedAt, now)

@@ -13,7 +13,7 @@ import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 class OlderCluster extends AdminClient {
   symptomsError: ErrorCode = 'UNIMPLEMENTED'
 
-  protected override call<Name extends AdminMethod>(name: Name): Promise<AdminResponse<Name>> {
+  override call<Name extends AdminMethod>(name: Name): Promise<AdminResponse<Name>> {
     const text = 'the replica of shard 1 on node 2 differs from the others at key "planted" of …'
     const responses: Partial<Record<AdminMethod, object>> = {
       Status: { ...STATUS, problems: [{ kind: 'replicas-differ', node: 2, text }] },

@@ -16,6 +16,7 @@ import {
 } from '../../src/cli/kvbench/report.ts'
 import { stepOf } from '../../src/cli/kvbench/ycsb.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import { fakeAdmin } from '../client/fake-admin.ts'
 
 const PLAN: BenchPlan = {
   workload: 'put',
@@ -102,25 +103,25 @@ describe('kvbench', () => {
   })
 
   it('describes a cluster during an upgrade, and one that it may not inspect', async () => {
-    const admin = {
-      status: sinon
-        .stub()
-        .resolves({ version: '2.0', nodes: 3, nodesUp: 2, shards: 1, replicasWanted: 0 }),
-      listNodes: sinon
-        .stub()
-        .resolves([
-          { version: '1.0' },
-          { version: '2.0' },
-          { version: '' },
-          { version: '0.1', state: 'removed' },
-        ]),
-      showVersion: sinon.stub().resolves({ version: 1 }),
-    }
+    const status = sinon
+      .stub()
+      .resolves({ version: '2.0', nodes: 3, nodesUp: 2, shards: 1, replicasWanted: 0 })
+    const nodes = [
+      { version: '1.0' },
+      { version: '2.0' },
+      { version: '' },
+      { version: '0.1', state: 'removed' },
+    ]
+    const admin = fakeAdmin({
+      Status: status,
+      ListNodes: () => ({ nodes }),
+      ShowVersion: () => ({ version: 1 }),
+    })
     assert.equal(
       describeCluster(await clusterFactsOf(admin)),
       'RingKV 2.0 and 1.0, cluster version 1, 3 nodes (2 up), 1 shard',
     )
-    admin.status.rejects(new Error('permission denied'))
+    status.rejects(new Error('permission denied'))
     assert.equal(describeCluster(await clusterFactsOf(admin)), 'unknown: permission denied')
   })
 

@@ -3,9 +3,10 @@ import { EXIT_FAILED, exitCodeOf } from '../../src/base/exit.ts'
 import { timeLeftText, type Task } from '../../src/cli/kvctl/layouts/task.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
 import { waitForTask } from '../../src/cli/kvctl/tasks/task-wait.ts'
+import { fakeAdmin } from '../client/fake-admin.ts'
 
 function waitFor(task: Task): Promise<Task> {
-  const admin = { listTasks: () => Promise.resolve([{ id: 1, ...task }]) }
+  const admin = fakeAdmin({ ListTasks: () => ({ tasks: [{ id: 1, ...task }] }) })
   const session = { admin: () => admin, output: { isTerminal: false } }
   return waitForTask(session as unknown as CliSession, 1)
 }

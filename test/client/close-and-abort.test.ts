@@ -65,7 +65,7 @@ describe('client: close over gRPC', () => {
     const node = await start('own')
     node.hangs.add('DropKeyspace')
     const admin = new AdminClient([node.address], { timeoutMs: 60_000 })
-    const drop = admin.dropKeyspace('a')
+    const drop = admin.call('DropKeyspace', { name: 'a' })
     await until(() => node.executed.length > 0)
     admin.close()
     await assert.rejects(drop, { code: 'OUTCOME_UNKNOWN' })
@@ -75,7 +75,7 @@ describe('client: close over gRPC', () => {
   it('does not send an admin call that was started just before the close', async () => {
     const node = await start('own')
     const admin = new AdminClient([node.address], { timeoutMs: 60_000 })
-    const drop = admin.dropKeyspace('a')
+    const drop = admin.call('DropKeyspace', { name: 'a' })
     admin.close()
     await assert.rejects(drop, { code: 'SHUTTING_DOWN' })
     assert.deepEqual(node.executed, [])

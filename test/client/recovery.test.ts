@@ -73,10 +73,10 @@ describe('client: recovery over gRPC', () => {
   it('retries an admin call with a new token when the old one is invalid', async () => {
     const node = await start('own')
     const admin = closing(new AdminClient([node.address], { ...LOGIN, timeoutMs }))
-    await admin.status()
+    await admin.call('Status')
     node.token = 'second'
     node.accepts = ({ token }) => token === 'second'
-    await admin.dropKeyspace('a')
+    await admin.call('DropKeyspace', { name: 'a' })
     assert.deepEqual(node.executed, ['Login', 'Login', 'DropKeyspace'])
   })
 
@@ -84,18 +84,20 @@ describe('client: recovery over gRPC', () => {
     const other = await start('own')
     const seed = await start('own', { members: [other.address] })
     const admin = closing(new AdminClient([seed.address], { timeoutMs, discover: true }))
-    while (seed.nodeListings === 0) await admin.status()
+    while (seed.nodeListings === 0) await admin.call('Status')
     // Its response follows that of the listing on the same connection.
-    await admin.status()
+    await admin.call('Status')
     seed.kill()
-    await admin.dropKeyspace('a')
+    await admin.call('DropKeyspace', { name: 'a' })
     assert.deepEqual(other.executed, ['DropKeyspace'])
   })
 
   it('reports an admin change as unknown when its node dies after receiving it', async () => {
     const node = await start('own')
     node.hangs.add('DropKeyspace')
-    const drop = closing(new AdminClient([node.address], { timeoutMs })).dropKeyspace('a')
+    const drop = closing(new AdminClient([node.address], { timeoutMs })).call('DropKeyspace', {
+      name: 'a',
+    })
     await until(() => node.executed.length > 0)
     node.kill()
     await assert.rejects(drop, { code: 'OUTCOME_UNKNOWN' })
@@ -106,7 +108,7 @@ describe('client: recovery over gRPC', () => {
     first.hangs.add('DropKeyspace')
     second.failure = new RingKvError('NO_QUORUM', 'placement has no leader')
     const admin = closing(new AdminClient([first.address, second.address], { timeoutMs }))
-    const drop = admin.dropKeyspace('a')
+    const drop = admin.call('DropKeyspace', { name: 'a' })
     await until(() => first.executed.length > 0)
     first.kill()
     await assert.rejects(drop, { code: 'OUTCOME_UNKNOWN', message: /placement has no leader/ })
@@ -122,9 +124,10 @@ describe('client: recovery over gRPC', () => {
       const node = await start('own')
       node.caller = caller
       const admin = closing(new AdminClient([node.address], { timeoutMs, discover: true }))
-      while (node.identityChecks + node.nodeListings === 0) await admin.dropKeyspace('a')
+      while (node.identityChecks + node.nodeListings === 0)
+        await admin.call('DropKeyspace', { name: 'a' })
       // Responses arrive in order, so a listing would be sent before the second of these.
-      for (let round = 0; round < 3; round++) await admin.dropKeyspace('a')
+      for (let round = 0; round < 3; round++) await admin.call('DropKeyspace', { name: 'a' })
       assert.equal(node.nodeListings, listings)
     }
   })
@@ -140,13 +143,13 @@ describe('client: recovery over gRPC', () => {
     const tls = directory.files('client-ada')
     const kv = closing(await connect([node.address], { tls, timeoutMs }))
     const admin = closing(new AdminClient([node.address], { tls, timeoutMs }))
-    await admin.status()
+    await admin.call('Status')
     const expired = readCredentials(tls, Date.now()).serial
     node.accepts = ({ certificateId }) => certificateId?.serial !== expired
     await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
     await directory.store().renew(['client-ada.crt'], DAY_MS)
     const watched = kv.watch({ progress: true }).next()
-    await Promise.all([kv.put('k', 'v'), watched, admin.dropKeyspace('a')])
+    await Promise.all([kv.put('k', 'v'), watched, admin.call('DropKeyspace', { name: 'a' })])
     assert.deepEqual(node.executed.sort(), ['DropKeyspace', 'put', 'watch'])
   })
 })

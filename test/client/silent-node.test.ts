@@ -28,7 +28,7 @@ describe('AdminClient: the first node accepts connections but does not respond',
     const { port } = silent.address() as AddressInfo
     const admin = new AdminClient([`127.0.0.1:${port}`, node.address], { timeoutMs: 4000 })
     try {
-      assert.equal((await admin.status()).clusterId, STATUS.clusterId)
+      assert.equal((await admin.call('Status')).clusterId, STATUS.clusterId)
     } finally {
       admin.close()
     }

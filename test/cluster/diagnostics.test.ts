@@ -1,7 +1,9 @@
 /** The diagnostics calls of the Admin service: merging, partial results and permissions. */
 import assert from 'node:assert/strict'
 import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'
+import { type Lists } from '../../src/client/api/admin-client.ts'
 import type { Client } from '../../src/client/api/client.ts'
+import { readMap } from '../../src/console/server/cluster/snapshot.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { addRole, addUser, login } from '../../src/server/admin/users.ts'
 import { RigAdmin } from './rig/rig-admin.ts'
@@ -35,7 +37,7 @@ describe('diagnostics calls', () => {
     await cluster.time.pass(25_000)
     const total = async (nodes: number[]) => {
       const request = { nodes, names: ['writes', 'p99Ms'], seconds: 60 }
-      const { series, stepMs } = await cluster.waitFor(admin.showHistory(request))
+      const { series, stepMs } = await cluster.waitFor(admin.call('ShowHistory', request))
       const [writes, p99] = series.map(({ values }) => values!) as [number[], number[]]
       assert.equal(writes.length, 6)
       assert.deepEqual(
@@ -45,7 +47,7 @@ describe('diagnostics calls', () => {
       return Math.round(writes.reduce((sum, rate) => sum + (rate || 0), 0) * (stepMs / 1000))
     }
     assert.deepEqual([await total([]), await total([2])], [60, 20])
-    const { nodes } = await cluster.waitFor(admin.listNodeMetrics())
+    const { nodes } = await cluster.waitFor(admin.call('ListNodeMetrics'))
     assert.deepEqual(
       nodes.map(({ node, values }) => [node, values!['replicas']]),
       [
@@ -58,12 +60,12 @@ describe('diagnostics calls', () => {
 
   it('summarize the same shards that they list', async () => {
     await cluster.time.pass(2_000)
-    const mainFields = (shards: Awaited<ReturnType<RigAdmin['listShards']>>) =>
+    const mainFields = (shards: Lists['shards']) =>
       shards.map(({ shard, start, end, leader, replicas }) => {
         return [shard, start, end, leader, replicas!.map(({ node }) => node)]
       })
-    const summaries = await cluster.waitFor(admin.listShardSummaries())
-    assert.deepEqual(mainFields(summaries), mainFields(await cluster.waitFor(admin.listShards())))
+    const { shards: summaries } = await cluster.waitFor(readMap(admin))
+    assert.deepEqual(mainFields(summaries), mainFields(await cluster.waitFor(admin.list('shards'))))
     assert.equal(summaries[0]!.configEpoch, undefined)
   })
 
@@ -82,11 +84,13 @@ describe('diagnostics calls', () => {
     for (let i = 0; i < 100; i++) await cluster.waitFor(kv.get('popular'))
 
     const top = async (order: string) =>
-      (await cluster.waitFor(admin.listHotKeys({ order }))).keys.map(({ key }) => nameOf(key))
+      (await cluster.waitFor(admin.call('ListHotKeys', { order }))).keys.map(({ key }) =>
+        nameOf(key),
+      )
     assert.equal((await top('requests'))[0], 'popular')
     assert.deepEqual(await top('conflicts'), ['contested'])
     assert.deepEqual(await top('lock-waits'), [locked])
-    const { shards, requests } = await cluster.waitFor(admin.listShardLoads())
+    const { shards, requests } = await cluster.waitFor(admin.call('ListShardLoads'))
     assert.equal(
       shards[requests.indexOf(Math.max(...requests))],
       cluster.node(1).shardOf('popular'),
@@ -94,7 +98,7 @@ describe('diagnostics calls', () => {
 
     await cluster.time.pass(30_000)
     assert.deepEqual(await top('requests'), [])
-    const { keys } = await cluster.waitFor(admin.listConflicts())
+    const { keys } = await cluster.waitFor(admin.call('ListConflicts'))
     assert.deepEqual(
       keys.map(({ key, count }) => [nameOf(key), count]),
       [['contested', 1]],
@@ -113,7 +117,9 @@ describe('diagnostics calls', () => {
     await cluster.waitFor(client.put(key, 'value'))
     void client.putAll({ [key]: 'a', [other]: 'b' })
     await cluster.time.until(() => leader.replica.machine.locks.size > 0, 'a lock')
-    const shown = await cluster.waitFor(new RigAdmin(cluster, leader.node).showShard(shard))
+    const shown = await cluster.waitFor(
+      new RigAdmin(cluster, leader.node).call('ShowShard', { shard }),
+    )
     assert.deepEqual(
       shown.locks.map((lock) => [nameOf(lock.key), lock.writes]),
       [[key, 1]],
@@ -126,7 +132,7 @@ describe('diagnostics calls', () => {
   it('name the nodes that are dead or frozen, and need no placement leader', async () => {
     cluster.crash(2)
     cluster.node(3).time.pause()
-    const { nodes, missing } = await cluster.waitFor(admin.listNodeMetrics(), 2_500)
+    const { nodes, missing } = await cluster.waitFor(admin.call('ListNodeMetrics'), 2_500)
     assert.deepEqual(
       nodes.map(({ node }) => node),
       [1],
@@ -135,8 +141,18 @@ describe('diagnostics calls', () => {
       missing.map(({ node }) => node),
       [2, 3],
     )
-    await assert.rejects(cluster.waitFor(admin.showConfig(2)), { code: 'NO_QUORUM' })
-    assert.equal((await cluster.waitFor(admin.showConfig(0)))['nodeId'], '1')
+    await assert.rejects(
+      cluster.waitFor(admin.call('ShowConfig', { node: 2 }).then(({ settings }) => settings)),
+      { code: 'NO_QUORUM' },
+    )
+    assert.equal(
+      (
+        await cluster.waitFor(
+          admin.call('ShowConfig', { node: 0 }).then(({ settings }) => settings),
+        )
+      )['nodeId'],
+      '1',
+    )
   })
 
   it('give the bundle a node that only kvctl can reach, and reject an unknown one', async () => {
@@ -159,13 +175,24 @@ describe('diagnostics calls', () => {
   it('reject unknown nodes, shards, series and orders, and excessive limits', async () => {
     const codeOf = (call: Promise<unknown>) =>
       cluster.waitFor(call.catch((error: unknown) => (error as { code: string }).code))
-    assert.equal(await codeOf(admin.listNodeMetrics([9])), 'NOT_FOUND')
-    assert.equal(await codeOf(admin.listLogLines(9)), 'NOT_FOUND')
-    assert.equal(await codeOf(admin.showShard(99)), 'NOT_FOUND')
-    assert.equal(await codeOf(admin.showHistory({ names: ['constructor'] })), 'INVALID_ARGUMENT')
-    assert.equal(await codeOf(admin.listHotKeys({ order: 'size' })), 'INVALID_ARGUMENT')
-    assert.equal(await codeOf(admin.listHotKeys({ limit: 101 })), 'INVALID_ARGUMENT')
-    assert.equal(await codeOf(admin.showProfile(1, 21)), 'INVALID_ARGUMENT')
+    assert.equal(await codeOf(admin.call('ListNodeMetrics', { nodes: [9] })), 'NOT_FOUND')
+    assert.equal(
+      await codeOf(admin.call('ListLogLines', { node: 9 }).then(({ lines }) => lines)),
+      'NOT_FOUND',
+    )
+    assert.equal(await codeOf(admin.call('ShowShard', { shard: 99 })), 'NOT_FOUND')
+    assert.equal(
+      await codeOf(admin.call('ShowHistory', { names: ['constructor'] })),
+      'INVALID_ARGUMENT',
+    )
+    assert.equal(await codeOf(admin.call('ListHotKeys', { order: 'size' })), 'INVALID_ARGUMENT')
+    assert.equal(await codeOf(admin.call('ListHotKeys', { limit: 101 })), 'INVALID_ARGUMENT')
+    assert.equal(
+      await codeOf(
+        admin.call('ShowProfile', { node: 1, seconds: 21 }).then(({ profile }) => profile),
+      ),
+      'INVALID_ARGUMENT',
+    )
   })
 })
 
@@ -207,11 +234,17 @@ describe('diagnostics calls in a secure cluster', () => {
       [false, ['a:1', 'hidden']],
       [true, ['hidden']],
     ] as const) {
-      assert.deepEqual(names((await cluster.waitFor(ada.listHotKeys({ hideKeys }))).keys), expected)
-      const { requests } = await cluster.waitFor(ada.listSlowRequests({ hideKeys }))
+      assert.deepEqual(
+        names((await cluster.waitFor(ada.call('ListHotKeys', { hideKeys }))).keys),
+        expected,
+      )
+      const { requests } = await cluster.waitFor(ada.call('ListSlowRequests', { hideKeys }))
       assert.deepEqual(names(requests), expected)
     }
-    assert.deepEqual(names((await cluster.waitFor(ada.listConflicts())).keys), ['a:1'])
-    await assert.rejects(cluster.waitFor(ada.listLogLines(1)), { code: 'PERMISSION_DENIED' })
+    assert.deepEqual(names((await cluster.waitFor(ada.call('ListConflicts'))).keys), ['a:1'])
+    await assert.rejects(
+      cluster.waitFor(ada.call('ListLogLines', { node: 1 }).then(({ lines }) => lines)),
+      { code: 'PERMISSION_DENIED' },
+    )
   })
 })

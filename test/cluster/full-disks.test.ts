@@ -133,7 +133,7 @@ describe('disks that are nearly full on most nodes', () => {
     const [a = '', b = '', c = '', d = '', e = '', f = ''] = keysOfShards(cluster).values()
     for (const key of [a, b, c, d, e, f, 'old:1', 'old:2', '{p}1']) await run(kv.put(key, 'x'))
     await run(kv.listAppend('list', ['a', 'b', 'c']))
-    await run(admin.createKeyspace({ name: 'spare' }))
+    await run(admin.call('CreateKeyspace', { name: 'spare' }))
     await run(kv.put('k', 'x', { keyspace: 'spare' }))
     const queue = new WorkQueue(kv, 'mail')
     for (const payload of [1, 2]) await run(queue.enqueue(payload))
@@ -171,8 +171,8 @@ describe('disks that are nearly full on most nodes', () => {
     const left = rows.map(({ key }) => String(key)).filter((key) => !/cursor|floor|mark/.test(key))
     assert.deepEqual(left, ['list'])
 
-    await run(admin.alterKeyspace({ name: 'default', retentionMs: 60_000 }))
-    await run(admin.dropKeyspace('spare'))
+    await run(admin.call('AlterKeyspace', { name: 'default', retentionMs: 60_000 }))
+    await run(admin.call('DropKeyspace', { name: 'spare' }))
     const replicas = cluster.running.flatMap(({ node }) => [...node.store.replicas()])
     const isFreed = (): boolean =>
       replicas.every(({ machine }) =>

@@ -16,6 +16,7 @@ import {
 } from '../../src/server/admin/node-tasks.ts'
 import { changeSettings } from '../../src/server/admin/settings.ts'
 import { listTasks } from '../../src/server/admin/tasks.ts'
+import { fakeAdmin } from '../client/fake-admin.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 interface HostRow {
@@ -62,15 +63,14 @@ describe('commands on all nodes of a host', () => {
   /** Runs `kvctl node … -o json` against node 1, while simulated time passes. */
   async function kvctl<Data>(line: string): Promise<Data> {
     const { node } = cluster.node(1)
-    const admin = {
-      listNodes,
-      listTasks: () => listTasks(node),
-      drainNode: (request: object) => drainNode(node, new wire.DrainNodeRequest(request)),
-      undrainNode: (request: object) => undrainNode(node, new wire.UndrainNodeRequest(request)),
-      evictLeaders: (request: object) => evictLeaders(node, new wire.RestNodeRequest(request)),
-      checkRemoval: async (nodes: number[]) =>
-        (await checkRemoval(node, new wire.CheckRemovalRequest({ nodes }))).problems,
-    }
+    const admin = fakeAdmin({
+      ListNodes: async () => ({ nodes: await listNodes() }),
+      ListTasks: async () => ({ tasks: await listTasks(node) }),
+      DrainNode: (request) => drainNode(node, new wire.DrainNodeRequest(request)),
+      UndrainNode: (request) => undrainNode(node, new wire.UndrainNodeRequest(request)),
+      RestNode: (request) => evictLeaders(node, new wire.RestNodeRequest(request)),
+      CheckRemoval: (request) => checkRemoval(node, new wire.CheckRemovalRequest(request)),
+    })
     let text = ''
     const output = new Output('json', false, (content) => (text += String(content)))
     const session = { admin: () => admin, output, caller: 'ada' } as unknown as CliSession

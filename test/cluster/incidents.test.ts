@@ -154,7 +154,7 @@ describe('kvctl doctor in a simulated cluster', () => {
     backup.time.kill()
     await cluster.time.pass(70_000)
     const { problem } = await diagnosed(['backup-stale', 'backup-protection-aging'], 15)
-    const [{ name }] = (await cluster.waitFor(new RigAdmin(cluster).listBackups())) as [
+    const [{ name }] = (await cluster.waitFor(new RigAdmin(cluster).list('backups'))) as [
       { name: string },
     ]
     assert.ok(problem.includes(name), problem)
@@ -193,7 +193,7 @@ describe('kvctl doctor in a simulated cluster', () => {
     await start({ nodes: 4, settings: { nodeDownAfter: 10_000 } })
     begin()
     cluster.node(4).diskLatencyMs = () => 1_000
-    const { task } = await cluster.waitFor(new RigAdmin(cluster).drainNode({ node: 3 }))
+    const { task } = await cluster.waitFor(new RigAdmin(cluster).call('DrainNode', { node: 3 }))
     cluster.crash(4)
     await cluster.time.pass(30_000)
     const blocked = (await problems()).find(({ kind }) => kind === 'task-blocked')

@@ -29,9 +29,10 @@ async function loaded(seed: number, release = RELEASE) {
   const { meters } = leader.node.stats
   return {
     ...{ cluster, shard, leader, replica, source, target, client, meters },
-    move: () => cluster.waitFor(admin.moveReplica({ shard, from: source.node, to: target.id })),
+    move: () =>
+      cluster.waitFor(admin.call('MoveReplica', { shard, from: source.node, to: target.id })),
     isMoved: () => holders().some(({ node, role }) => node === target.id && role === 'voter'),
-    tasks: async () => JSON.stringify(await cluster.waitFor(admin.listTasks())),
+    tasks: async () => JSON.stringify(await cluster.waitFor(admin.list('tasks'))),
   }
 }
 

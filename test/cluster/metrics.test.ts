@@ -122,7 +122,7 @@ describe('metrics of a cluster', () => {
     }
     await cluster.time.pass(2_000)
     cluster.node(4).diskLatencyMs = () => 1_000
-    await cluster.waitFor(new RigAdmin(cluster).drainNode({ node: 3 }))
+    await cluster.waitFor(new RigAdmin(cluster).call('DrainNode', { node: 3 }))
     assert.deepEqual(await tasks(), { running: 1, blocked: 0 })
     cluster.crash(4)
     await cluster.time.pass(30_000)

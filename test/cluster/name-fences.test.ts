@@ -46,7 +46,7 @@ describe('a node that has missed the change of a name', () => {
     cluster = await RigCluster.started({ nodes: 4, settings: { initialShards: 8, replicas } })
     admin = new RigAdmin(cluster)
     ;[stale, fresh] = [cluster.client(LAGGING), cluster.client(1)]
-    await run(admin.createKeyspace({ name: keyspace }))
+    await run(admin.call('CreateKeyspace', { name: keyspace }))
     await run(stale.ask(put(Buffer.from('old'))))
     assert(cluster.shards.some((shard) => cluster.leader(shard).node.id === LAGGING))
   }
@@ -75,13 +75,16 @@ describe('a node that has missed the change of a name', () => {
     'a restore': loadRestore,
     'a rename': () =>
       Promise.resolve(async () => {
-        assert.equal((await run(admin.renameKeyspace(keyspace, 'old'))).unfenced, false)
-        await run(admin.createKeyspace({ name: keyspace }))
+        assert.equal(
+          (await run(admin.call('RenameKeyspace', { name: keyspace, newName: 'old' }))).unfenced,
+          false,
+        )
+        await run(admin.call('CreateKeyspace', { name: keyspace }))
       }),
     'a drop': () =>
       Promise.resolve(async () => {
-        assert.equal((await run(admin.dropKeyspace(keyspace))).unfenced, false)
-        await run(admin.createKeyspace({ name: keyspace }))
+        assert.equal((await run(admin.call('DropKeyspace', { name: keyspace }))).unfenced, false)
+        await run(admin.call('CreateKeyspace', { name: keyspace }))
       }),
   }
 
@@ -235,7 +238,10 @@ describe('a node that has missed the change of a name', () => {
     const swap = await loadRestore()
     cluster.network.isolate(nodeId(LAGGING))
     await assert.rejects(swap(), { code: 'NO_QUORUM', message: /not confirmed the swap/ })
-    assert.equal((await run(admin.renameKeyspace('old', 'older'))).unfenced, true)
+    assert.equal(
+      (await run(admin.call('RenameKeyspace', { name: 'old', newName: 'older' }))).unfenced,
+      true,
+    )
     withholdMaps()
     cluster.network.heal()
     await cluster.time.pass(5_000)

@@ -121,7 +121,7 @@ describe('a follower far behind', () => {
   it('is a problem in the status from its return until it has the snapshot', async () => {
     const { cluster, shard, leader, follower } = await laggingCluster(9, { snapshotRate: 2 ** 16 })
     const admin = new RigAdmin(cluster, leader)
-    const status = () => cluster.waitFor(admin.status())
+    const status = () => cluster.waitFor(admin.call('Status'))
     const lagging = async () =>
       (await status()).problems.filter(({ kind }) => kind === 'catching-up').map(({ node }) => node)
     await cluster.time.pass(10_000)
@@ -131,7 +131,7 @@ describe('a follower far behind', () => {
     assert.deepEqual(await lagging(), [follower.id])
     await cluster.time.pass(3_000)
     assert.deepEqual(await lagging(), [follower.id])
-    assert.deepEqual(await cluster.waitFor(admin.listOperators()), [])
+    assert.deepEqual(await cluster.waitFor(admin.list('operators')), [])
     await cluster.assertEqualReplicas(shard, PATIENCE_MS)
     await cluster.time.pass(2_000)
     assert.deepEqual(await lagging(), [])

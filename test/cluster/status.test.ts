@@ -48,7 +48,7 @@ describe('the status of a cluster', () => {
     const survivor = cluster.leader(cluster.shards[0]!).node
     for (const { id } of cluster.all) if (id !== survivor.id) cluster.crash(id)
     await cluster.time.pass(25_000)
-    const status = await cluster.waitFor(new RigAdmin(cluster, survivor).status())
+    const status = await cluster.waitFor(new RigAdmin(cluster, survivor).call('Status'))
     assert.equal(status.shardsWithLeader, 0)
   })
 
@@ -66,7 +66,7 @@ describe('the status of a cluster', () => {
         kvctl: [
           sizeIn(SHARDS, map.shards),
           sizeIn(LOADS, loadsOf(map.nodes, map.shards)),
-          sizeIn(KEYSPACES, await cluster.waitFor(admin.listKeyspaces())),
+          sizeIn(KEYSPACES, await cluster.waitFor(admin.list('keyspaces'))),
         ],
         console: [bytes, replicationFactor],
         knowsDisk: nodeRowsOf(snapshot, [])[2]!.diskFreeBytes !== null,

@@ -8,9 +8,9 @@ import { ARCS_MAX, ringOf } from '../../src/console/server/cluster/ring.ts'
 import { healthOf, snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
 import { toleranceOf } from '../../src/console/server/cluster/tolerance.ts'
 import { TrafficHistory } from '../../src/console/server/cluster/traffic.ts'
-import type { AdminReader } from '../../src/console/server/source.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { OPERATOR_REASONS, operatorSteps } from '../../src/placement/state/operator.ts'
+import { fakeAdmin } from '../client/fake-admin.ts'
 
 interface Layout {
   /** One letter per node. */
@@ -69,13 +69,12 @@ describe('console: health', () => {
 describe('console: moves', () => {
   it("has words for each of an operator's steps and reasons, and shows unknown ones", async () => {
     const shown = async (step: string, reason: string) => {
-      const listed = (items: object[]) => () => Promise.resolve(items)
-      const admin = {
-        listTasks: listed([]),
-        listEvents: listed([]),
-        listOperators: listed([{ step, reason }]),
-      }
-      return (await readWork(admin as unknown as AdminReader)).moves[0]!
+      const admin = fakeAdmin({
+        ListTasks: () => ({ tasks: [] }),
+        ListEvents: () => ({ events: [] }),
+        ListOperators: () => ({ operators: [{ step, reason }] }),
+      })
+      return (await readWork(admin)).moves[0]!
     }
     const steps = [
       ...operatorSteps({ kind: 'replace', add: nodeId(1), remove: 0 }),
@@ -95,13 +94,15 @@ describe('console: traffic', () => {
       { start: 10e6, values: [1, NaN, 3] },
       { start: 30e6, values: [4, 5] },
     ]
-    const history = new TrafficHistory({
-      showHistory: ({ seconds }) => {
-        const { start, values } = pages[asked.push(seconds!) - 1]!
-        const series = [{ name: 'reads', values }]
-        return Promise.resolve(new wire.ShowHistoryResponse({ start, stepMs: 10_000, series }))
-      },
-    })
+    const history = new TrafficHistory(
+      fakeAdmin({
+        ShowHistory: ({ seconds }) => {
+          const { start, values } = pages[asked.push(seconds) - 1]!
+          const series = [{ name: 'reads', values }]
+          return Promise.resolve(new wire.ShowHistoryResponse({ start, stepMs: 10_000, series }))
+        },
+      }),
+    )
     await history.read()
     const { times, reads } = await history.read()
     assert.deepEqual({ times, reads }, { times: [10, 20, 30, 40], reads: [1, null, 4, 5] })

@@ -9,6 +9,7 @@ import { snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
 import type { Source } from '../../src/console/server/source.ts'
 import { findingsOfBackup } from '../../src/doctor/backup-findings.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import { fakeAdmin } from '../client/fake-admin.ts'
 import { RigAdmin } from '../cluster/rig/rig-admin.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 
@@ -70,7 +71,7 @@ describe('console: one node', () => {
       const missing = asked.push(seconds === 3600) === 1 ? [{ node: 2 }] : []
       return Promise.resolve(new wire.ShowHistoryResponse({ missing }))
     }
-    const history = new HistoryReader({ showHistory }, ['reads'], [2])
+    const history = new HistoryReader(fakeAdmin({ ShowHistory: showHistory }), ['reads'], [2])
     for (let i = 0; i < 3; i++) await history.read()
     assert.deepEqual(asked, [true, true, false])
   })
@@ -92,7 +93,7 @@ describe('console: backups', () => {
       const limits = { maxAgeMs: 72 * 3600e3, staleAfterMs: 36 * 3600e3 }
       const info = new wire.BackupInfo({ ...healthy, ...limits, ...fields })
       const source = {
-        admin: { listBackups: () => Promise.resolve([info]) },
+        admin: fakeAdmin({ ListBackups: () => ({ backups: [info] }) }),
         hints: new Hints('kvctl'),
         backupFindings: () => findingsOfBackup(info).map(({ kind }) => kind),
       }

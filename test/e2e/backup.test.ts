@@ -38,7 +38,7 @@ describe('kvctl backup and restore', () => {
   before(async () => {
     const client = await cluster.current.connect()
     for (const keyspace of ['saved-a', 'saved-b']) {
-      await cluster.current.node(1).admin.createKeyspace({ name: keyspace })
+      await cluster.current.node(1).admin.call('CreateKeyspace', { name: keyspace })
       const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`)
       await Promise.all(keys.map((key) => client.put(key, randomBytes(1000), { keyspace })))
     }
@@ -48,8 +48,8 @@ describe('kvctl backup and restore', () => {
   after(async () => {
     const { admin } = cluster.current.node(1)
     for (const { name } of await json('backup', 'status')) await json('backup', 'release', name)
-    for (const { name } of await admin.listKeyspaces()) {
-      if (name!.startsWith('saved-')) await admin.dropKeyspace(name!)
+    for (const { name } of await admin.list('keyspaces')) {
+      if (name!.startsWith('saved-')) await admin.call('DropKeyspace', { name: name! })
     }
   })
 
@@ -131,9 +131,12 @@ describe('kvctl backup and restore', () => {
     )
     restore.signal('SIGINT')
     assert.equal((await restore.exit()).code, 130, restore.stderr)
-    await assert.rejects(cluster.current.node(1).admin.showKeyspace('saved-slow'), {
-      code: 'KEYSPACE_UNKNOWN',
-    })
+    await assert.rejects(
+      cluster.current.node(1).admin.call('ShowKeyspace', { name: 'saved-slow' }),
+      {
+        code: 'KEYSPACE_UNKNOWN',
+      },
+    )
     assert.match(await kvctl('restore', '--abort'), /^0: discarded the restore of saved-slow/)
   })
 

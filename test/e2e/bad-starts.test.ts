@@ -123,14 +123,14 @@ describe('a node fails to start', () => {
     ])
     const admin = new AdminClient([stopped.listen], { timeoutMs: 2000 })
     try {
-      const status = await eventually('the foreign node listens', () => admin.status())
+      const status = await eventually('the foreign node listens', () => admin.call('Status'))
       assert.equal(status.clusterId, 'another')
       await eventually('the other nodes consider node 3 down', async () => {
-        const { nodesUp } = await current.node(1).admin.status()
+        const { nodesUp } = await current.node(1).admin.call('Status')
         return nodesUp === 2
       })
       await kv.put('whose', 'still ours')
-      const foreignStatus = await admin.status()
+      const foreignStatus = await admin.call('Status')
       assert.deepEqual([foreignStatus.shards, foreignStatus.shardsWithLeader], [0, 0])
       assert(foreignNode.running)
     } finally {

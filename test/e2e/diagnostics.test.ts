@@ -83,7 +83,7 @@ describe('diagnostics of a secure cluster', () => {
 
   it('hot shows keys as text, and the bundle has no key, value or secret', async () => {
     const { admin } = cluster.node(1)
-    await admin.addUser({ name: 'ada', password: PASSWORD })
+    await admin.call('AddUser', { name: 'ada', password: PASSWORD })
     const tls = { ca: certificates.files('client-admin').ca }
     const ada = await cluster.connect({ tls, user: 'ada', password: PASSWORD })
     await assert.rejects(ada.get(`${PLANTED}-denied`), { code: 'PERMISSION_DENIED' })

@@ -62,7 +62,7 @@ describe('nodes whose disks are nearly full', function () {
     const kv = await current().connect()
     for (let number = 0; number < 50; number++) await kv.put(`key-${number}`, 'v')
     await eventually('node 1 leads no shard', async () => {
-      const nodes = await current().node(2).admin.listNodes()
+      const nodes = await current().node(2).admin.list('nodes')
       return nodes.find(({ id }) => id === 1)!.leaders === 0
     })
     await eventually('status reports the full disk', async () => {

@@ -68,7 +68,7 @@ describe('an invited node', () => {
     try {
       return await eventually(
         `a node responds at ${address}`,
-        async () => (await admin.status()).nodeId,
+        async () => (await admin.call('Status')).nodeId,
       )
     } finally {
       admin.close()
@@ -127,7 +127,7 @@ describe('an invited node', () => {
     await invited.waitForOutput('peer-disconnected')
     await invited.waitForOutput('the cluster rejects this node: this certificate has been revoked')
     const isDown = async () => {
-      const nodes = await cluster.node(1).admin.listNodes()
+      const nodes = await cluster.node(1).admin.list('nodes')
       return nodes.find(({ id }) => id === 4)!.liveness !== 'up'
     }
     await eventually('the other nodes no longer consider it up', isDown, 15_000)

@@ -46,7 +46,7 @@ describe('a joining node', () => {
     try {
       await kv.put('who', address)
       assert.equal((await kv.get('who'))?.value, address)
-      return (await admin.status()).nodeId
+      return (await admin.call('Status')).nodeId
     } finally {
       admin.close()
       await kv.close()
@@ -80,7 +80,7 @@ describe('a joining node', () => {
       await child.waitForOutput(
         `cannot reach the joining node at its advertised address 127.0.0.1:${unused}`,
       )
-      const addresses = (await admin.listNodes()).map(({ address }) => address)
+      const addresses = (await admin.list('nodes')).map(({ address }) => address)
       assert(!addresses.includes(`127.0.0.1:${unused}`))
       // A client that connects before the node has joined gets a retryable error.
       await assert.rejects(RingKv.connect([`127.0.0.1:${own}`], { timeoutMs: 500 }), {

@@ -71,15 +71,15 @@ describe('the runbook', function () {
   async function existing(words: readonly string[]): Promise<string[]> {
     const [what, verb] = words
     if (what === 'node' && verb === 'drain') {
-      const nodes = await cluster.nodes[0]!.admin.listNodes()
+      const nodes = await cluster.nodes[0]!.admin.list('nodes')
       const member = nodes.findLast(({ intent }) => intent === 'member')!
       return [what, verb, `${member.id}`, ...words.slice(3)]
     }
     if (words[2] === '$shard') return words.with(2, '1')
     if (what !== 'shard' || (verb !== 'move' && verb !== 'transfer-leader')) return [...words]
     const { admin } = cluster.nodes[0]!
-    const members = (await admin.listNodes()).filter(({ intent }) => intent === 'member')
-    for (const { shard, leader, replicas } of await admin.listShards()) {
+    const members = (await admin.list('nodes')).filter(({ intent }) => intent === 'member')
+    for (const { shard, leader, replicas } of await admin.list('shards')) {
       const holders = replicas!.map(({ node }) => node)
       const free = members.find(({ id }) => !holders.includes(id))
       const follower = holders.find((node) => node !== leader)

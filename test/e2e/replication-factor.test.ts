@@ -19,7 +19,7 @@ describe('kvctl cluster replicas', function () {
   }
 
   async function replicaCounts(): Promise<number[]> {
-    const shards = await cluster.node(1).admin.listShards()
+    const shards = await cluster.node(1).admin.list('shards')
     return shards.map(({ replicas }) => replicas?.length ?? 0)
   }
 

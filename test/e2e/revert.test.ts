@@ -55,7 +55,7 @@ describe('kvctl revert', () => {
 
     await kvctl([...(summary['undo'] as string).split(' ').slice(1), '--yes'])
     assert.deepEqual(await contents(), ['revert:a=bad', 'revert:b=newer', 'revert:c=bad'])
-    assert.deepEqual(await cluster.current.node(1).admin.listHolds(), [])
+    assert.deepEqual(await cluster.current.node(1).admin.list('holds'), [])
   })
 
   it('refuses a time outside the retention or in the future, and an empty prefix', async () => {

@@ -125,7 +125,7 @@ describe('users of a secure cluster', () => {
       tls: { ca: certificates.files('client-admin').ca },
       token: 'nonsense',
     })
-    await assert.rejects(admin.status(), { code: 'UNAUTHENTICATED' })
+    await assert.rejects(admin.call('Status'), { code: 'UNAUTHENTICATED' })
     admin.close()
   })
 

@@ -268,7 +268,7 @@ describe('web console', () => {
   it('shows the figures, peers and slow requests of one node', async () => {
     const id = await eventually('a write is slow', async () => {
       await kv.put(`${HOSTILE}slow`, MEGABYTE)
-      const { requests } = await admin.listSlowRequests({})
+      const { requests } = await admin.call('ListSlowRequests')
       return requests.find(({ key }) => Buffer.from(key?.key ?? []).includes('slow'))?.node ?? false
     })
     await open('nodes')
@@ -341,8 +341,8 @@ describe('web console', () => {
   it('shows a user with limited permissions only what they may read', async () => {
     await Promise.all([kv.put('public:a', 'visible'), kv.put('private:a', 'secret')])
     const rights = [{ name: 'read', keyspace: 'default', prefix: Buffer.from('public:') }]
-    await admin.addRole({ name: 'public', rights })
-    await admin.addUser({ name: 'guest', roles: ['public'], password: PASSWORD })
+    await admin.call('AddRole', { name: 'public', rights })
+    await admin.call('AddUser', { name: 'guest', roles: ['public'], password: PASSWORD })
     const limited = kvctl(['console'], {
       ...{ RINGKV_USER: 'guest', RINGKV_PASSWORD: PASSWORD, RINGKV_ENDPOINTS: endpoints.join(',') },
       RINGKV_TLS_CA: userFiles(join(directory, 'data')).ca,
@@ -361,7 +361,7 @@ describe('web console', () => {
       await see('PERMISSION_DENIED')
       await assertClean(['light'])
 
-      await admin.changeRole({ name: 'public', grant: [{ name: 'observe' }] })
+      await admin.call('ChangeRole', { name: 'public', grant: [{ name: 'observe' }] })
       await open('data')
       await underLoad(() => rows('Hot keys').getByText('hidden').first().waitFor())
       await open('conflicts')

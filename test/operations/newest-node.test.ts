@@ -67,7 +67,7 @@ onNewest('replicas on this Node.js and on the newest', function () {
       for (const { id } of [cluster.node(1), newest]) {
         await eventually(`node ${id} leads`, async () => {
           if ((await cluster.leaderOf(SHARD)).id === id) return true
-          await newest.admin.transferLeader({ shard: SHARD, to: id })
+          await newest.admin.call('TransferLeader', { shard: SHARD, to: id })
           return false
         })
         results.push(await editDocuments(kv, `led by ${id}`))

@@ -97,7 +97,7 @@ describe('an upgrade from release 0.7.0', function () {
       await cluster.waitUntilHealthy()
     }
     await eventually('every node knows the new cluster version', async () => {
-      const shown = await Promise.all(cluster.nodes.map(({ admin }) => admin.showVersion()))
+      const shown = await Promise.all(cluster.nodes.map(({ admin }) => admin.call('ShowVersion')))
       return shown.every(({ version }) => version === RELEASE.supported.newest)
     })
     await program.progress()

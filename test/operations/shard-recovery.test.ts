@@ -35,7 +35,7 @@ describe('kvctl shard recover', function () {
     const healthy = await recover('--plan')
     assert.equal(healthy.exit.code, 4, healthy.stderr)
     assert.match(healthy.stderr, /has not lost its majority/)
-    const [found] = await cluster.node(1).admin.listShards()
+    const [found] = await cluster.node(1).admin.list('shards')
     const lost = found!.replicas!.slice(0, 2).map(({ node }) => node!)
     for (const node of lost) await cluster.node(node).kill()
     const plan = await eventually(

@@ -84,7 +84,7 @@ describe('an upgrade from the previous release', function () {
     await install(second, kvdProgram())
     await install(third, kvdProgram())
 
-    const { version, held } = await first.admin.showVersion()
+    const { version, held } = await first.admin.call('ShowVersion')
     assert.deepEqual([version, held], [RELEASE.supported.newest - 1, true])
     const { output } = await eventually('every node has reported its version', async () => {
       const result = await kvctl(kvctlProgram(), 'cluster', 'finalize')

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { RingKvError } from '../../src/base/errors.ts'
 import { withProtectedHistory } from '../../src/revert/protected-history.ts'
+import { fakeAdmin } from '../client/fake-admin.ts'
 
 describe('the protected timestamp of a revert', () => {
   afterEach(() => sinon.restore())
@@ -20,12 +21,12 @@ describe('the protected timestamp of a revert', () => {
       await clock.tickAsync(60_000)
       abort.signal.throwIfAborted()
     }
-    const admin = { takeHold, renewHold, releaseHold }
+    const admin = fakeAdmin({ TakeHold: takeHold, RenewHold: renewHold, ReleaseHold: releaseHold })
     await assert.rejects(withProtectedHistory(admin, { keyspace: 'a', at: 5 }, abort, work), {
       code: 'NOT_FOUND',
     })
     sinon.assert.calledOnceWithMatch(takeHold, { keyspace: 'a', readAt: 5 })
-    sinon.assert.calledOnceWithExactly(releaseHold, 7)
+    sinon.assert.calledOnceWithExactly(releaseHold, { id: 7 })
     assert.equal(clock.countTimers(), 0)
   })
 })

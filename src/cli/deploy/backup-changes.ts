@@ -233,7 +233,7 @@ async function prepareCluster(
 
 async function clusterVersionOf(admin: AdminClient): Promise<number> {
   try {
-    return (await withRetries(() => admin.showVersion())).version
+    return (await withRetries(() => admin.call('ShowVersion'))).version
   } catch (error) {
     // The first release has no cluster version.
     if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') return 0
@@ -254,7 +254,7 @@ async function revokePrevious(
   }
   const certificates = revocationsOf(folder, BACKUP_CERTIFICATE, `user ${BACKUP_USER}`, [])
   if (certificates.length === 0) return
-  await withRetries(() => admin.revokeCertificates({ certificates }))
+  await withRetries(() => admin.call('RevokeCertificates', { certificates }))
   notify(`revoked the earlier certificates of ${BACKUP_USER}, since no reachable host has them`)
 }
 

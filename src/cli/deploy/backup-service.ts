@@ -1,7 +1,7 @@
 /** Starts, stops and observes the installed backup service. */
 import { systemClock } from '../../base/clock.ts'
 import { FEATURES } from '../../base/features.ts'
-import { AdminCaller } from '../../client/api/admin-caller.ts'
+import { AdminClient } from '../../client/api/admin-client.ts'
 import { BackupClient } from '../../client/api/backup-client.ts'
 import { backupStep } from '../../deploy/backup/plan.ts'
 import { surveyBackups, type InstalledBackup } from '../../deploy/backup/state.ts'
@@ -127,7 +127,7 @@ async function reportOf(
 ): Promise<Report> {
   if (failure !== undefined) return problem(`failed: ${failure}\n${adviceOn(failure)}`)
   if (unit.state !== 'ready') return problem(`is ${unit.state}`)
-  const client = new BackupClient([new AdminCaller(endpoints, { timeoutMs: CALL_TIMEOUT_MS, tls })])
+  const client = new BackupClient([new AdminClient(endpoints, { timeoutMs: CALL_TIMEOUT_MS, tls })])
   try {
     const backup = (await client.listBackups()).find(({ name }) => name === unit.status)
     if (backup?.problem) return problem(`is broken: ${backup.problem}`)

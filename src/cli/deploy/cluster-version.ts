@@ -15,7 +15,7 @@ const REPORT_TIMEOUT_MS = 30_000
 export async function pinVersion(session: DeploySession): Promise<void> {
   await withAdmin(session, async (admin) => {
     try {
-      await withRetries(() => admin.finalizeVersion({ hold: true }))
+      await withRetries(() => admin.call('FinalizeVersion', { hold: true }))
     } catch (error) {
       // A cluster without version support cannot raise its version, so there is nothing to pin.
       if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
@@ -29,15 +29,15 @@ export async function endUpgrade(session: DeploySession, finalize: boolean): Pro
     if (finalize) {
       const giveUpAt = systemClock.monotonicMs() + REPORT_TIMEOUT_MS
       await until(session, async () => {
-        const { holders } = await withRetries(() => admin.showVersion())
+        const { holders } = await withRetries(() => admin.call('ShowVersion'))
         const isOver = holders.length === 0 || systemClock.monotonicMs() > giveUpAt
         return isOver ? '' : 'waiting for nodes to report their supported versions'
       })
-      const { version } = await withRetries(() => admin.finalizeVersion({ hold: false }))
+      const { version } = await withRetries(() => admin.call('FinalizeVersion', { hold: false }))
       session.notify(`cluster version ${version} is finalized`)
       return
     }
-    const { version, held } = await withRetries(() => admin.showVersion())
+    const { version, held } = await withRetries(() => admin.call('ShowVersion'))
     if (!held) return
     session.notify(
       `the cluster version stays at ${version}, so rollback is still possible; ` +

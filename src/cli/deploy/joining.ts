@@ -1,6 +1,6 @@
 /** Adds nodes to a running cluster. Shared by `scale-out` and `replace`. */
 import { settleInParallel } from '../../base/parallel.ts'
-import type { ClusterAdmin } from '../../deploy/cluster/admin.ts'
+import { type AdminClient } from '../../client/api/admin-client.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitUp } from '../../deploy/cluster/waiting.ts'
 import { membersOf, type Member } from '../../deploy/cluster/members.ts'
@@ -25,7 +25,7 @@ import type { DeploySession } from './session.ts'
 /** Returns the cluster's members. Throws `PlanError` if new nodes would run a different version. */
 export async function servingMembers(
   session: DeploySession,
-  admin: ClusterAdmin,
+  admin: AdminClient,
 ): Promise<readonly Member[]> {
   const members = await membersOf(admin)
   const { version } = session.topology.cluster
@@ -61,7 +61,7 @@ export async function planJoining(
  */
 export async function join(
   session: DeploySession,
-  admin: ClusterAdmin,
+  admin: AdminClient,
   hosts: readonly Host[],
   program: Package,
   gone: readonly number[],

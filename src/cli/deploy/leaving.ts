@@ -2,8 +2,8 @@
  * Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`.
  */
 import { RingKvError } from '../../base/errors.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
-import { withRetries, type ClusterAdmin } from '../../deploy/cluster/admin.ts'
+import { type AdminClient } from '../../client/api/admin-client.ts'
+import { withRetries } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
 import { certificatesToRevoke } from '../../deploy/cluster/revocation.ts'
 import { awaitTask } from '../../deploy/cluster/waiting.ts'
@@ -21,13 +21,13 @@ export const KEEP_CERTIFICATES_OPTION = [
  */
 export async function leave(
   session: DeploySession,
-  admin: ClusterAdmin,
+  admin: AdminClient,
   members: readonly Member[],
   lost: boolean,
 ): Promise<void> {
   const planned = await drainTogether(
     // Safe to retry: a repeated request returns the task that is already running.
-    (request) => withRetries(() => admin.drainNode(request)),
+    (request) => withRetries(() => admin.call('DrainNode', request)),
     members.map(({ id }) => id),
     { remove: true, lost, by: session.user },
   )
@@ -44,14 +44,14 @@ export async function leave(
  */
 export async function revokeCertificates(
   { certificates: folder, notify }: DeploySession,
-  admin: Pick<AdminClient, 'revokeCertificates'>,
+  admin: AdminClient,
   host: string,
   found: readonly string[],
 ): Promise<readonly string[]> {
   const certificates = certificatesToRevoke(folder, host, found)
   if (certificates.length === 0) return []
   try {
-    await withRetries(() => admin.revokeCertificates({ certificates }))
+    await withRetries(() => admin.call('RevokeCertificates', { certificates }))
   } catch (error) {
     if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
     notify(`${host}: its certificates remain valid: ${error.message}`)

@@ -23,7 +23,7 @@ export async function replicasMismatch(session: DeploySession): Promise<string |
 async function factorOf(session: DeploySession): Promise<number | undefined> {
   try {
     const admin = session.admin()
-    const { replicasWanted } = await admin.status().finally(() => admin.close())
+    const { replicasWanted } = await admin.call('Status').finally(() => admin.close())
     return replicasWanted === 0 ? undefined : replicasWanted
   } catch (error) {
     session.notify(`the replication factor was not compared: ${(error as Error).message}`)

@@ -101,7 +101,7 @@ async function reportOf(remote: Remote, host: Host): Promise<HostReport> {
 async function membersOf(session: DeploySession): Promise<readonly Node[]> {
   const admin = session.admin()
   try {
-    return await admin.listNodes()
+    return await admin.list('nodes')
   } catch (error) {
     session.notify((error as Error).message)
     return []

@@ -17,14 +17,12 @@ export type ClusterFacts =
   | { readonly unknown: string }
 
 /** Returns the reason if the cluster does not tell: a user may have access to keys only. */
-export async function clusterFactsOf(
-  admin: Pick<AdminClient, 'status' | 'listNodes' | 'showVersion'>,
-): Promise<ClusterFacts> {
+export async function clusterFactsOf(admin: AdminClient): Promise<ClusterFacts> {
   try {
     const [status, nodes, { version }] = await Promise.all([
-      admin.status(),
-      admin.listNodes(),
-      admin.showVersion(),
+      admin.call('Status'),
+      admin.list('nodes'),
+      admin.call('ShowVersion'),
     ])
     const releases = nodes.flatMap((node) =>
       node.version && node.state !== 'removed' ? [node.version] : [],

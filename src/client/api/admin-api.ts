@@ -127,7 +127,7 @@ export class Admin implements AsyncDisposable {
 
   /** Returns the status of the cluster as seen by the node that responds. */
   async status(): Promise<ClusterStatus> {
-    const status = await this.client.status()
+    const status = await this.client.call('Status')
     const { clusterId, nodeId, version, nodes, nodesUp, shards, shardsWithLeader } = status
     return {
       ...{ clusterId, nodeId, version, nodes, nodesUp, shards, shardsWithLeader },
@@ -139,7 +139,7 @@ export class Admin implements AsyncDisposable {
 
   /** Lists all keyspaces with their usage. */
   async listKeyspaces(): Promise<KeyspaceUsage[]> {
-    return (await this.client.listKeyspaces()).map(usageOf)
+    return (await this.client.list('keyspaces')).map(usageOf)
   }
 
   /**
@@ -147,7 +147,7 @@ export class Admin implements AsyncDisposable {
    * @throws `KEYSPACE_UNKNOWN` if it does not exist.
    */
   async getKeyspace(name: string): Promise<KeyspaceUsage> {
-    return usageOf((await this.client.showKeyspace(name)).keyspace!)
+    return usageOf((await this.client.call('ShowKeyspace', { name })).keyspace!)
   }
 
   /**
@@ -162,7 +162,7 @@ export class Admin implements AsyncDisposable {
       throw invalid(`partition.kind must be one of ${PARTITION_KINDS.join(', ')}`)
     }
     const request = { name, partition: encodePartition(partition), ...encodeRules(rules) }
-    return keyspaceOf(await this.client.createKeyspace(request))
+    return keyspaceOf(await this.client.call('CreateKeyspace', request))
   }
 
   /**
@@ -171,7 +171,7 @@ export class Admin implements AsyncDisposable {
    */
   async alterKeyspace(name: string, rules: KeyspaceRules): Promise<Keyspace> {
     RULE_KEYS.require(rules)
-    return keyspaceOf(await this.client.alterKeyspace({ name, ...encodeRules(rules) }))
+    return keyspaceOf(await this.client.call('AlterKeyspace', { name, ...encodeRules(rules) }))
   }
 
   /**
@@ -180,7 +180,7 @@ export class Admin implements AsyncDisposable {
    * @throws `INVALID_ARGUMENT` for the keyspace `default`.
    */
   async dropKeyspace(name: string): Promise<void> {
-    await this.client.dropKeyspace(name)
+    await this.client.call('DropKeyspace', { name })
   }
 
   /**
@@ -197,7 +197,7 @@ export class Admin implements AsyncDisposable {
       readAt: readTime(at),
       lifeMs: checkUnsigned('lifeMs', lifeMs),
     }
-    return holdOf(await this.client.takeHold(request))
+    return holdOf(await this.client.call('TakeHold', request))
   }
 
   /**
@@ -207,18 +207,21 @@ export class Admin implements AsyncDisposable {
    */
   async renewHold(id: number, lifeMs: number): Promise<Hold> {
     return holdOf(
-      await this.client.renewHold(checkUnsigned('id', id), checkUnsigned('lifeMs', lifeMs)),
+      await this.client.call('RenewHold', {
+        id: checkUnsigned('id', id),
+        lifeMs: checkUnsigned('lifeMs', lifeMs),
+      }),
     )
   }
 
   /** Releases a protected timestamp. Succeeds if it no longer exists. */
   async releaseHold(id: number): Promise<void> {
-    await this.client.releaseHold(checkUnsigned('id', id))
+    await this.client.call('ReleaseHold', { id: checkUnsigned('id', id) })
   }
 
   /** Lists the active protected timestamps. */
   async listHolds(): Promise<Hold[]> {
-    return (await this.client.listHolds()).map(holdOf)
+    return (await this.client.list('holds')).map(holdOf)
   }
 
   /** Closes all connections, which ends the calls in flight. A later call reconnects. */

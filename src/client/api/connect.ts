@@ -100,7 +100,9 @@ export async function connect(
 /** Undefined if the user may not list keyspaces. */
 async function lookUpPolicy(admin: AdminClient, keyspace: string): Promise<Policy | undefined> {
   try {
-    const found = (await admin.listKeyspaces()).find(({ name }) => name === shownKeyspace(keyspace))
+    const found = (await admin.list('keyspaces')).find(
+      ({ name }) => name === shownKeyspace(keyspace),
+    )
     return decodePolicy(found?.policy)
   } catch (error) {
     if (error instanceof RingKvError && error.code === 'PERMISSION_DENIED') return undefined

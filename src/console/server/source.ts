@@ -2,32 +2,19 @@
 import type { Hints } from '../../base/hints.ts'
 import type { AdminClient } from '../../client/api/admin-client.ts'
 import type { Conflict, RingKvClient } from '../../client/index.ts'
+import { type AdminFields, type AdminRead, type AdminResponse } from '../../net/wire/admin-calls.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ConflictWords } from '../../versions/conflict-advice.ts'
 import type { Finding } from '../api/cluster.ts'
 import type { Setup } from '../api/routes.ts'
 
-/** The calls that the console may make. Only `rebalance` could change anything, given a plan id. */
-export type AdminReader = Pick<
-  AdminClient,
-  | 'whoAmI'
-  | 'status'
-  | 'listNodes'
-  | 'listShardSummaries'
-  | 'listTasks'
-  | 'listEvents'
-  | 'listKeyspaces'
-  | 'listNodeMetrics'
-  | 'listShardLoads'
-  | 'listHotKeys'
-  | 'listConflicts'
-  | 'listOperators'
-  | 'listSlowRequests'
-  | 'listBackups'
-  | 'showHistory'
-  | 'showShard'
-  | 'rebalance'
->
+/** The calls that the console may make. Only `Rebalance` could change anything, given a plan id. */
+export interface AdminReader extends Pick<AdminClient, 'list'> {
+  call<Name extends AdminRead | 'Rebalance'>(
+    name: Name,
+    request?: AdminFields<Name>,
+  ): Promise<AdminResponse<Name>>
+}
 
 export type KeyReader = Pick<RingKvClient, 'get' | 'scan' | 'scanPage' | 'history' | 'conflicts'>
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import { type AdminClient } from '../../client/api/admin-client.ts'
 import { readCredentials, type CredentialFiles } from '../../security/credentials.ts'
 import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
 import { lifetimeOf } from '../../security/lifetime.ts'
@@ -22,18 +22,6 @@ export const BACKUP_CERTIFICATE = fileOf({ user: BACKUP_USER })
 
 /** Time for a new user to reach every node, which normally takes a few seconds at most. */
 const PROPAGATION_TIMEOUT_MS = 20_000
-
-export type AccessAdmin = Pick<
-  AdminClient,
-  | 'listUsers'
-  | 'listRoles'
-  | 'addUser'
-  | 'addRole'
-  | 'changeUser'
-  | 'changeRole'
-  | 'dropUser'
-  | 'dropRole'
->
 
 /** Returns undefined if the certificate does not exist yet. */
 export function backupCertificateIn(folder: CertificateFolder): HostCertificate | undefined {
@@ -72,17 +60,17 @@ export async function issueBackupCertificate(
   await (await folder.store()).reissue({ user: BACKUP_USER }, CERTIFICATE_VALIDITY_MS)
 }
 
-export async function hasBackupUser(admin: AccessAdmin): Promise<boolean> {
-  return (await withRetries(() => admin.listUsers())).some(({ name }) => name === BACKUP_USER)
+export async function hasBackupUser(admin: AdminClient): Promise<boolean> {
+  return (await withRetries(() => admin.list('users'))).some(({ name }) => name === BACKUP_USER)
 }
 
 /** Creates what is missing of the user and the role. Throws `PlanError` if either can do more. */
-export function ensureBackupUser(admin: AccessAdmin): Promise<void> {
+export function ensureBackupUser(admin: AdminClient): Promise<void> {
   const name = BACKUP_USER
   const rights = [{ name: 'backup' }]
   return withRetries(async () => {
-    const role = (await admin.listRoles()).find((each) => each.name === name)
-    const user = (await admin.listUsers()).find((each) => each.name === name)
+    const role = (await admin.list('roles')).find((each) => each.name === name)
+    const user = (await admin.list('users')).find((each) => each.name === name)
     const surplus = [
       ...(role?.rights ?? []).flatMap((it) =>
         it.name === 'backup' ? [] : `the permission ${it.name!}`,
@@ -95,11 +83,12 @@ export function ensureBackupUser(admin: AccessAdmin): Promise<void> {
           `${surplus.join(', ')}; revoke that with "kvctl role revoke" or "kvctl user revoke"`,
       )
     }
-    if (role === undefined) await admin.addRole({ name, rights }).catch(unless('ALREADY_EXISTS'))
-    else if (!role.rights?.length) await admin.changeRole({ name, grant: rights })
+    if (role === undefined)
+      await admin.call('AddRole', { name, rights }).catch(unless('ALREADY_EXISTS'))
+    else if (!role.rights?.length) await admin.call('ChangeRole', { name, grant: rights })
     if (user === undefined)
-      await admin.addUser({ name, roles: [name] }).catch(unless('ALREADY_EXISTS'))
-    else if (!user.roles?.length) await admin.changeUser({ name, grant: [name] })
+      await admin.call('AddUser', { name, roles: [name] }).catch(unless('ALREADY_EXISTS'))
+    else if (!user.roles?.length) await admin.call('ChangeUser', { name, grant: [name] })
   })
 }
 
@@ -107,14 +96,11 @@ export function ensureBackupUser(admin: AccessAdmin): Promise<void> {
  * Waits until the given node knows the user and its role; before that, it rejects the service.
  * Gives up on a node that does not respond or stays behind, since systemd restarts the service.
  */
-export async function awaitBackupUser(
-  node: Pick<AccessAdmin, 'listUsers'>,
-  waiter: Waiter,
-): Promise<void> {
+export async function awaitBackupUser(node: AdminClient, waiter: Waiter): Promise<void> {
   const giveUpAt = systemClock.monotonicMs() + PROPAGATION_TIMEOUT_MS
   try {
     await until(waiter, async () => {
-      const user = (await node.listUsers()).find(({ name }) => name === BACKUP_USER)
+      const user = (await node.list('users')).find(({ name }) => name === BACKUP_USER)
       const isKnown = user?.roles?.includes(BACKUP_USER) ?? false
       if (isKnown || systemClock.monotonicMs() > giveUpAt) return ''
       return `waiting for the user ${BACKUP_USER} to reach every node`
@@ -125,12 +111,12 @@ export async function awaitBackupUser(
 }
 
 /** Keeps the role if an administrator has granted it to other users. */
-export function dropBackupUser(admin: AccessAdmin): Promise<void> {
+export function dropBackupUser(admin: AdminClient): Promise<void> {
   return withRetries(async () => {
-    await admin.dropUser(BACKUP_USER).catch(unless('NOT_FOUND'))
-    const role = (await admin.listRoles()).find(({ name }) => name === BACKUP_USER)
+    await admin.call('DropUser', { name: BACKUP_USER }).catch(unless('NOT_FOUND'))
+    const role = (await admin.list('roles')).find(({ name }) => name === BACKUP_USER)
     if (role?.users?.some((user) => user !== BACKUP_USER) === true) return
-    await admin.dropRole(BACKUP_USER).catch(unless('NOT_FOUND'))
+    await admin.call('DropRole', { name: BACKUP_USER }).catch(unless('NOT_FOUND'))
   })
 }
 

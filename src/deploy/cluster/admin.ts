@@ -2,13 +2,6 @@
 import { systemClock, systemScheduler, type Clock, type Scheduler } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
 import { sleep } from '../../base/sleep.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
-
-/** The required subset of the Admin client, which tests can fake. */
-export type ClusterAdmin = Pick<
-  AdminClient,
-  'listNodes' | 'listShards' | 'listTasks' | 'drainNode' | 'rebalance' | 'status'
->
 
 /** The `exit` value in ERROR_TABLE of transient errors. */
 const UNAVAILABLE = 5

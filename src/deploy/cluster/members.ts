@@ -1,5 +1,5 @@
 /** The nodes of a running cluster, matched with those of a topology. */
-import type { ClusterAdmin } from './admin.ts'
+import { type AdminClient } from '../../client/api/admin-client.ts'
 import { withRetries } from './admin.ts'
 import { hostOfAddress } from '../../base/address.ts'
 
@@ -14,14 +14,14 @@ export interface Member {
 }
 
 /** Whether a node of the cluster is or was on this host. */
-export async function isKnown(admin: ClusterAdmin, host: string): Promise<boolean> {
-  const nodes = await withRetries(() => admin.listNodes())
+export async function isKnown(admin: AdminClient, host: string): Promise<boolean> {
+  const nodes = await withRetries(() => admin.list('nodes'))
   return nodes.some(({ address }) => hostOfAddress(address ?? '') === host)
 }
 
 /** Excludes removed nodes. */
-export async function membersOf(admin: ClusterAdmin): Promise<readonly Member[]> {
-  const nodes = await withRetries(() => admin.listNodes())
+export async function membersOf(admin: AdminClient): Promise<readonly Member[]> {
+  const nodes = await withRetries(() => admin.list('nodes'))
   return nodes
     .filter(({ intent }) => intent !== 'removed')
     .map(({ id, address, liveness, version }) => ({

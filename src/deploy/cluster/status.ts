@@ -1,11 +1,11 @@
 /**
  * Combines what a host and the cluster know about a node into the rows of `ringkv-deploy status`.
  */
+import type { Lists } from '../../client/api/admin-client.ts'
 import type { NodeState } from '../plan/host-state.ts'
 import type { Node } from '../topology/topology.ts'
-import type { ClusterAdmin } from './admin.ts'
 
-type Member = Awaited<ReturnType<ClusterAdmin['listNodes']>>[number]
+type Member = Lists['nodes'][number]
 
 export interface Identity {
   /** The member whose data the node has, or else the last one at its address. */

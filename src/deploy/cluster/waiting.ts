@@ -4,7 +4,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
-import { withRetries, type ClusterAdmin } from './admin.ts'
+import { type AdminClient } from '../../client/api/admin-client.ts'
+import { withRetries } from './admin.ts'
 import { membersOf } from './members.ts'
 
 const POLL_INTERVAL_MS = 500
@@ -23,9 +24,9 @@ export interface Waiter {
 }
 
 /** Resolves when the task is done. Throws if it failed, or was cancelled. */
-export async function awaitTask(admin: ClusterAdmin, id: number, waiter: Waiter): Promise<void> {
+export async function awaitTask(admin: AdminClient, id: number, waiter: Waiter): Promise<void> {
   await until(waiter, async () => {
-    const task = (await withRetries(() => admin.listTasks())).find((each) => each.id === id)
+    const task = (await withRetries(() => admin.list('tasks'))).find((each) => each.id === id)
     if (task === undefined || task.state === 'done') return ''
     if (task.state !== 'running') {
       throw new Error(`task ${id} ${task.state ?? 'ended'}: ${task.note ?? ''}`)
@@ -40,10 +41,10 @@ export async function awaitTask(admin: ClusterAdmin, id: number, waiter: Waiter)
 }
 
 /** Resolves when every shard is fully replicated and has a leader. */
-export async function awaitFullyReplicated(admin: ClusterAdmin, waiter: Waiter): Promise<void> {
+export async function awaitFullyReplicated(admin: AdminClient, waiter: Waiter): Promise<void> {
   await until(waiter, async () => {
-    const status = await withRetries(() => admin.status())
-    const shards = await withRetries(() => admin.listShards())
+    const status = await withRetries(() => admin.call('Status'))
+    const shards = await withRetries(() => admin.list('shards'))
     const incomplete = shards.filter(({ replicas }) => {
       const voters = (replicas ?? []).filter(({ learner }) => learner !== true)
       return voters.length < status.replicasWanted || voters.length !== replicas?.length
@@ -56,13 +57,15 @@ export async function awaitFullyReplicated(admin: ClusterAdmin, waiter: Waiter):
 }
 
 /** Rebalances replicas, even if automatic balancing is off, and resolves when they are balanced. */
-export async function awaitBalance(admin: ClusterAdmin, by: string, waiter: Waiter): Promise<void> {
+export async function awaitBalance(admin: AdminClient, by: string, waiter: Waiter): Promise<void> {
   for (;;) {
     await awaitFullyReplicated(admin, waiter)
-    const shown = (await withRetries(() => admin.rebalance({ by }))).planned?.plan ?? ''
+    const shown = (await withRetries(() => admin.call('Rebalance', { by }))).planned?.plan ?? ''
     if (shown === '') return
     // If the plan is out of date, the next iteration fetches a new one.
-    const { planned, changed } = await withRetries(() => admin.rebalance({ apply: shown, by }))
+    const { planned, changed } = await withRetries(() =>
+      admin.call('Rebalance', { apply: shown, by }),
+    )
     const task = planned?.task?.id
     if (!changed && task != null) await awaitTask(admin, task, waiter)
   }
@@ -70,7 +73,7 @@ export async function awaitBalance(admin: ClusterAdmin, by: string, waiter: Wait
 
 /** Resolves when the nodes at these addresses are up. Ignores members with ids in `gone`. */
 export async function awaitUp(
-  admin: ClusterAdmin,
+  admin: AdminClient,
   addresses: readonly string[],
   gone: readonly number[],
   waiter: Waiter,
@@ -89,7 +92,7 @@ export async function awaitUp(
 
 /** Resolves when none of these nodes is live. Throws if one is still live after the timeout. */
 export async function awaitNotLive(
-  admin: ClusterAdmin,
+  admin: AdminClient,
   ids: readonly number[],
   waiter: Waiter,
 ): Promise<void> {

@@ -41,7 +41,7 @@ export async function awaitServing(
 
 async function whatIsMissing(admin: AdminClient, nodes: number): Promise<string> {
   try {
-    const { nodesUp, shards, shardsWithLeader } = await admin.status()
+    const { nodesUp, shards, shardsWithLeader } = await admin.call('Status')
     if (nodesUp < nodes) return `${nodesUp} of ${nodes} nodes are up`
     const isLed = shards > 0 && shardsWithLeader >= shards
     return isLed ? '' : `${shardsWithLeader} of ${shards} shards have a leader`

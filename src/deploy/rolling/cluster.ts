@@ -50,15 +50,15 @@ export function clusterBy(admin: AdminClient, connect: (address: string) => Admi
   return {
     view: () => viewBy(admin),
     async evictLeaders(node, forMs) {
-      await admin.evictLeaders({ node, forMs })
+      await admin.call('RestNode', { node, forMs })
     },
     async transferLeader(node, shard) {
-      await admin.transferLeader({ shard, to: node })
+      await admin.call('TransferLeader', { shard, to: node })
     },
     async applied({ address }) {
       const client = connect(address)
       try {
-        const shards = await client.listShards()
+        const shards = await client.list('shards')
         return new Map(shards.map(({ shard, appliedIndex }) => [shard ?? 0, Number(appliedIndex)]))
       } finally {
         client.close()
@@ -69,10 +69,10 @@ export function clusterBy(admin: AdminClient, connect: (address: string) => Admi
 
 async function viewBy(admin: AdminClient): Promise<ClusterView> {
   const [status, nodes, shards, tasks] = await Promise.all([
-    admin.status(),
-    admin.listNodes(),
-    admin.listShards(),
-    admin.listTasks(),
+    admin.call('Status'),
+    admin.list('nodes'),
+    admin.list('shards'),
+    admin.list('tasks'),
   ])
   return {
     members: nodes

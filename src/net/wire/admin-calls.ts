@@ -7,6 +7,10 @@ import type { Admin } from '../../gen/methods.js'
 
 export type AdminMethod = keyof typeof Admin
 export type AdminRequest<Name extends AdminMethod> = (typeof Admin)[Name]['request']['prototype']
+/** A request as its caller writes it. */
+export type AdminFields<Name extends AdminMethod> = Parameters<
+  (typeof Admin)[Name]['request']['encode']
+>[0]
 export type AdminResponse<Name extends AdminMethod> = (typeof Admin)[Name]['response']['prototype']
 
 /**
@@ -21,13 +25,16 @@ type Permission =
 /** `sampled` = once a minute, because a backup or restore repeats the call. */
 type Auditing = 'never' | 'always' | 'sampled'
 
-interface Row<Needs extends Permission> {
+interface Row<Needs extends Permission, Changes = boolean> {
   readonly permission: Needs
-  readonly changes: boolean
+  readonly changes: Changes
   readonly audit: Auditing
 }
 
-function read<Needs extends Permission>(permission: Needs, audit: Auditing = 'never'): Row<Needs> {
+function read<Needs extends Permission>(
+  permission: Needs,
+  audit: Auditing = 'never',
+): Row<Needs, false> {
   return { permission, changes: false, audit }
 }
 
@@ -123,3 +130,8 @@ export const ADMIN_CALLS = {
   ImportAccess: change('by-request'),
   RenameKeyspace: change('by-request'),
 } satisfies Record<AdminMethod, Row<Permission>>
+
+/** The RPCs that change nothing. */
+export type AdminRead = {
+  [Name in AdminMethod]: (typeof ADMIN_CALLS)[Name]['changes'] extends false ? Name : never
+}[AdminMethod]

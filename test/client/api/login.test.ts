@@ -47,7 +47,7 @@ describe('a login', () => {
     assert.equal(session!.token, 'token of b')
     session!.close()
     const admin = new AdminClient(addresses, { ...LOGIN, timeoutMs: WITHIN_MS })
-    assert.equal((await admin.whoAmI()).user, 'ada')
+    assert.equal((await admin.call('WhoAmI')).user, 'ada')
     admin.close()
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])
   })
@@ -64,7 +64,7 @@ describe('a login', () => {
       isExpectedError,
     )
     const admin = new AdminClient(addresses, { ...LOGIN, timeoutMs: WITHIN_MS })
-    await assert.rejects(admin.whoAmI(), isExpectedError)
+    await assert.rejects(admin.call('WhoAmI'), isExpectedError)
     admin.close()
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])
   })

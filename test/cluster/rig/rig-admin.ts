@@ -28,9 +28,9 @@ export class RigAdmin extends AdminClient {
     this.token = token
   }
 
-  protected override call<Name extends AdminMethod>(
+  override call<Name extends AdminMethod>(
     name: Name,
-    request: object,
+    request: object = {},
   ): Promise<AdminResponse<Name>> {
     return callAdmin(this.node, this.time, name, request, this.token)
   }

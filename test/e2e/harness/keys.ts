@@ -13,7 +13,7 @@ export async function keysIn(
   count: number,
 ): Promise<string[]> {
   const running = cluster.nodes.find((node) => node.running)!
-  const info = (await running.admin.listShards()).find((it) => it.shard === shard)!
+  const info = (await running.admin.list('shards')).find((it) => it.shard === shard)!
   const keys: string[] = []
   for (let number = 0; keys.length < count; number++) {
     const key = `${prefix}${number}`

@@ -74,7 +74,7 @@ export class LoneNode {
   /** Waits until `status` shows a problem of this kind, or no longer does. */
   async waitForProblem(kind: string, isShown = true): Promise<void> {
     await eventually(`status ${isShown ? 'shows' : 'is free of'} "${kind}"`, async () => {
-      const { problems } = await this.admin.status()
+      const { problems } = await this.admin.call('Status')
       return problems.some((problem) => problem.kind === kind) === isShown
     })
   }

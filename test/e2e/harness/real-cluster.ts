@@ -198,7 +198,7 @@ export class Cluster {
     node.start()
     this.nodes.push(node)
     await eventually(`node ${id} has joined`, async () => {
-      const { nodeId, shards } = await node.admin.status()
+      const { nodeId, shards } = await node.admin.call('Status')
       return nodeId === id && shards > 0
     })
     return node
@@ -243,7 +243,7 @@ export class Cluster {
           for (const node of this.nodes) {
             if (!node.running)
               throw new Error(`node ${node.id} exited: ${node.process?.stderr ?? ''}`)
-            const status = await node.admin.status()
+            const status = await node.admin.call('Status')
             seen.set(node.id, JSON.stringify(status))
             if (status.shards !== this.shards || status.shardsWithLeader !== status.shards) return
             if (status.nodesUp !== this.nodes.length) return
@@ -272,7 +272,7 @@ export class Cluster {
   async leaderOf(shard: number): Promise<ClusterNode> {
     return eventually(`shard ${shard} has a running leader`, async () => {
       const liveNodes = this.nodes.filter(({ running }) => running)
-      const responses = await Promise.all(liveNodes.map(({ admin }) => admin.listShards()))
+      const responses = await Promise.all(liveNodes.map(({ admin }) => admin.list('shards')))
       const leaders = responses.map(
         (shards) => shards.find((it) => it.shard === shard)?.leader ?? 0,
       )
@@ -285,7 +285,7 @@ export class Cluster {
   /** Returns the ids of all shards. */
   async shardIds(): Promise<number[]> {
     const running = this.nodes.find((node) => node.running)!
-    return (await running.admin.listShards()).map(({ shard }) => shard ?? 0)
+    return (await running.admin.list('shards')).map(({ shard }) => shard ?? 0)
   }
 
   showLogs(): void {

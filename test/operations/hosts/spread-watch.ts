@@ -45,8 +45,8 @@ export class SpreadWatch {
   }
 
   private async sample(): Promise<void> {
-    const shards = await this.admin.listShards()
-    const nodes = await this.admin.listNodes()
+    const shards = await this.admin.list('shards')
+    const nodes = await this.admin.list('nodes')
     const hosts = new Map(nodes.map(({ id, labels }) => [id, labels?.['host']]))
     for (const { shard, replicas } of shards) {
       const voters = (replicas ?? []).filter(({ learner }) => learner !== true)

@@ -69,15 +69,15 @@ describe('an operation id in the HTTP API', () => {
   it('deduplicates a conditional patch after its keyspace was replaced', async () => {
     const admin = new RigAdmin(api.cluster)
     const path = '/v1/keyspaces/shop/keys/k'
-    await api.waitFor(admin.createKeyspace({ name: 'shop' }))
+    await api.waitFor(admin.call('CreateKeyspace', { name: 'shop' }))
     const headers = {
       ...PATCH,
       'ringkv-operation': await newId(),
       'if-match': await tagAfterPut(path),
     }
     const first = await api.ok(`PATCH ${path}`, { n: 1 }, headers)
-    await api.waitFor(admin.renameKeyspace('shop', 'old'))
-    await api.waitFor(admin.createKeyspace({ name: 'shop' }))
+    await api.waitFor(admin.call('RenameKeyspace', { name: 'shop', newName: 'old' }))
+    await api.waitFor(admin.call('CreateKeyspace', { name: 'shop' }))
     const again = await api.ok(`PATCH ${path}`, { n: 1 }, headers)
     assert.equal(again.json.timestamp, first.json.timestamp)
   })

@@ -86,7 +86,7 @@ describe('connection slots with TLS', () => {
       tls: directory.files('client-ada'),
       timeoutMs: 15_000,
     })
-    await admin.status().finally(() => admin.close())
+    await admin.call('Status').finally(() => admin.close())
     assert.equal(admin.clusterId, 'test')
     assert.equal(await statusOf(second!, KV_SERVICE.Session), status.RESOURCE_EXHAUSTED)
     assert.equal(served, 2)

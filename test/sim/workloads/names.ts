@@ -58,9 +58,11 @@ export class Names implements Workload {
       if (!hasFeature(node.node.cluster.view, 'nameFences')) continue
       const admin = new RigAdmin(world.cluster, node)
       const newName = `${NAME}-${round}`
-      const renamed = await admin.renameKeyspace(NAME, newName).catch((error) => this.failed(error))
+      const renamed = await admin
+        .call('RenameKeyspace', { name: NAME, newName })
+        .catch((error) => this.failed(error))
       if (renamed?.unfenced === false) this.retired.push(newName)
-      await admin.createKeyspace({ name: NAME }).catch((error) => this.failed(error))
+      await admin.call('CreateKeyspace', { name: NAME }).catch((error) => this.failed(error))
     }
   }
 

@@ -13,7 +13,7 @@ import { openStore } from '../../../backup/store/open-store.ts'
 import type { Store } from '../../../backup/store/store.ts'
 import { systemClock, systemScheduler } from '../../../base/clock.ts'
 import { printable, printableLines } from '../../../base/printable.ts'
-import { AdminCaller } from '../../../client/api/admin-caller.ts'
+import { AdminClient } from '../../../client/api/admin-client.ts'
 import { BackupClient } from '../../../client/api/backup-client.ts'
 import { readPrivate } from '../../../security/private-file.ts'
 import * as exit from '../../../base/exit.ts'
@@ -92,7 +92,7 @@ export class Job {
     const { endpoints, adminOptions } = this.session
     const callers = () =>
       endpoints.map((_, first) => {
-        return new AdminCaller(
+        return new AdminClient(
           [...endpoints.slice(first), ...endpoints.slice(0, first)],
           adminOptions,
         )
@@ -102,7 +102,7 @@ export class Job {
 
   /** Asked first, because a denied call would appear in the audit log. */
   async mayObserve(): Promise<boolean> {
-    const { user, roles, rights } = await this.session.admin().whoAmI()
+    const { user, roles, rights } = await this.session.admin().call('WhoAmI')
     return user === '' || roles.includes('root') || rights.some(({ name }) => name === 'observe')
   }
 

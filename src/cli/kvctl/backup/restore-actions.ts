@@ -106,13 +106,13 @@ function targetOf(job: Job): Target {
     },
     async settings() {
       if (!(await job.mayObserve())) return undefined
-      const settings = await session.admin().listSettings()
+      const settings = await session.admin().list('settings')
       return Object.fromEntries(settings.map(({ name, value }) => [name!, value!]))
     },
     async settingsObstacles(settings) {
       const list = Object.entries(settings).map(([name, value]) => ({ name, value }))
       try {
-        await session.admin().changeSettings({ settings: list, plan: true })
+        await session.admin().call('ChangeSettings', { settings: list, plan: true })
       } catch (error) {
         if (hasCode(error, 'INVALID_ARGUMENT', 'UNIMPLEMENTED')) {
           return [`the settings cannot be restored: ${error.message}`]
@@ -124,7 +124,7 @@ function targetOf(job: Job): Target {
     },
     async changeSettings(settings) {
       const list = Object.entries(settings).map(([name, value]) => ({ name, value }))
-      await session.admin().changeSettings({ settings: list })
+      await session.admin().call('ChangeSettings', { settings: list })
     },
   }
 }

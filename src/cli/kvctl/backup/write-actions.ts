@@ -208,7 +208,7 @@ async function expectedRows(job: Job, { context }: Writer): Promise<number | und
   const selected = context.repository.descriptor.keyspaces
   const keyspaces = await job.session
     .admin()
-    .listKeyspaces()
+    .list('keyspaces')
     .catch(() => [])
   return keyspaces
     .filter(({ name }) => selected?.includes(name ?? '') ?? true)

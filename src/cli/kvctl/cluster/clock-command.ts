@@ -35,7 +35,7 @@ Examples:
     .action((flags: AdoptFlags, self: Command) =>
       run(self, async (session) => {
         const apply = flags.apply ?? false
-        printAdopted(session.output, await session.admin().adoptClock(apply))
+        printAdopted(session.output, await session.admin().call('AdoptClock', { apply }))
       }),
     )
 }

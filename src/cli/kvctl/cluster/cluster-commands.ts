@@ -38,7 +38,7 @@ Examples:
   kvctl cluster show --watch       during an upgrade`,
     )
   addView(show, run, async (session) => {
-    const version = await session.admin().showVersion()
+    const version = await session.admin().call('ShowVersion')
     return { print: (output) => printVersion(output, version) }
   })
 }
@@ -63,7 +63,7 @@ is upgraded. Examples:
     .action(({ hold = false, plan = false }: FinalizeFlags, self: Command) =>
       run(self, async (session) => {
         const { output } = session
-        const version = await session.admin().finalizeVersion({ hold, plan })
+        const version = await session.admin().call('FinalizeVersion', { hold, plan })
         if (output.structured) output.data({ applied: !plan, ...dataOf(version) })
         else if (output.format === 'name') output.line(String(version.version))
         else

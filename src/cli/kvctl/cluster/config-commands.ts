@@ -30,7 +30,7 @@ For per-node settings, see "kvd --help". Examples:
   kvctl config show -o wide       include the minimum and maximum`,
     )
   addView(show, run, async (session) => {
-    const rows = await session.admin().listSettings()
+    const rows = await session.admin().list('settings')
     return { print: (output) => output.list({ ...SETTINGS, rows }) }
   })
 }
@@ -50,7 +50,7 @@ Sizes and durations accept units. A change applies to subsequent requests. Examp
     .action((words: readonly string[], { plan = false }: SetFlags, self: Command) =>
       run(self, async (session) => {
         const settings = await Promise.all(words.map((word) => parseSetting(session, word)))
-        const changes = await session.admin().changeSettings({ settings, plan })
+        const { changes } = await session.admin().call('ChangeSettings', { settings, plan })
         printChanges(session.output, changes, plan)
       }),
     )
@@ -67,7 +67,7 @@ async function parseSetting(
   const unit = unitOf(name)
   if (unit === 'bytes') return { name, value: parseBytes(text) }
   if (unit === 'ms') return { name, value: parseDuration(text) }
-  const known = await session.admin().listSettings()
+  const known = await session.admin().list('settings')
   if (known.some((setting) => setting.name === name))
     throw usageError(`${name} must be a number, not "${text}"`)
   throw usageError(

@@ -27,9 +27,9 @@ Examples:
     )
   addView(show, run, async (session) => {
     const admin = session.admin()
-    const status = await admin.status()
-    const nodes = [...(await admin.listNodes())].sort(byId)
-    const shards = await admin.listShards()
+    const status = await admin.call('Status')
+    const nodes = [...(await admin.list('nodes'))].sort(byId)
+    const shards = await admin.list('shards')
     return { print: (output) => printPlacement(output, status, nodes, shards) }
   })
 }

@@ -33,7 +33,7 @@ nothing moves: the command prints the difference and exits with code ${EXIT_CONF
       run(self, async (session) => {
         const { plan = false, apply = '' } = flags
         if (plan === (apply !== '')) throw usageError('specify either --plan or --apply PLAN')
-        const response = await session.admin().rebalance({ apply, by: session.caller })
+        const response = await session.admin().call('Rebalance', { apply, by: session.caller })
         const planned = response.planned ?? {}
         if (response.changed) {
           printDifference(session.output, response)

@@ -32,7 +32,7 @@ and cancelling the task restores the previous number. "kvctl status" shows the c
         const { plan = false, yes = false } = flags
         const replicas = parseCount(count, 'the number of replicas')
         const request = { replicas, plan, lower: yes, by: session.caller }
-        await finishPlanned(session, await session.admin().setReplicas(request), flags)
+        await finishPlanned(session, await session.admin().call('SetReplicas', request), flags)
       }),
     )
 }

@@ -38,8 +38,8 @@ Examples:
   kvctl status -o json          with all problems`,
     )
   addView(status, run, async (session) => {
-    const found = await session.admin().status()
-    const nodes = [...(await session.admin().listNodes())].sort(byId)
+    const found = await session.admin().call('Status')
+    const nodes = [...(await session.admin().list('nodes'))].sort(byId)
     return {
       print: (output) => printStatus(output, found, nodes),
       exitCode: problemsOf(found).length > 0 ? EXIT_UNHEALTHY : undefined,

@@ -2,7 +2,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import type { Hints } from '../../../base/hints.ts'
 import { printable } from '../../../base/printable.ts'
-import type { AdminOptions } from '../../../client/api/admin-caller.ts'
+import type { AdminOptions } from '../../../client/api/admin-client.ts'
 import { AdminClient } from '../../../client/api/admin-client.ts'
 import { connect } from '../../../client/api/connect.ts'
 import { credentialsProvider } from '../../../client/api/tls.ts'
@@ -86,7 +86,7 @@ async function connectKv(admin: AdminClient, options: ConsoleOptions): Promise<R
     return await connect(options.endpoints, { ...settings, connectTimeoutMs: CONNECT_TIMEOUT_MS })
   } catch (error) {
     if (!(error instanceof RingKvError && error.code === 'NO_QUORUM')) throw error
-    const live = (await admin.listNodes()).filter(({ liveness }) => liveness === 'up')
+    const live = (await admin.list('nodes')).filter(({ liveness }) => liveness === 'up')
     if (live.length === 0) throw error
     return connect(
       live.map(({ address }) => address ?? ''),

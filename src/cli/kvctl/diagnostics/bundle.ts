@@ -58,11 +58,13 @@ export class Bundle {
   /** Resolves with the error that prevented any collection, if there is one. */
   async collect(): Promise<RingKvError | undefined> {
     const { admin } = this.options
-    const status = await this.json('status.json', async () => withoutKeys(await admin.status()))
+    const status = await this.json('status.json', async () =>
+      withoutKeys(await admin.call('Status')),
+    )
     if (status === undefined) return this.gaps[0]!.error
     const [nodes, shards] = await Promise.all([
-      this.json('nodes.json', () => admin.listNodes()),
-      this.json('shards.json', () => admin.listShards()),
+      this.json('nodes.json', () => admin.list('nodes')),
+      this.json('shards.json', () => admin.list('shards')),
     ])
     const members = (nodes ?? []).filter(({ intent }) => intent !== 'removed')
     const addresses = new Map(members.map(({ id, address }) => [id ?? 0, address ?? '']))
@@ -71,23 +73,25 @@ export class Bundle {
     const diagnosis = async () => {
       const known = {
         status,
-        nodes: nodes ?? (await admin.listNodes()),
-        shards: shards ?? (await admin.listShards()),
+        nodes: nodes ?? (await admin.list('nodes')),
+        shards: shards ?? (await admin.list('shards')),
       }
       return findingsOf(await examine(admin, known, true))
     }
     await Promise.all([
       this.json('doctor.json', diagnosis),
-      this.json('version.json', () => admin.showVersion()),
-      this.json('settings.json', () => admin.listSettings()),
-      this.json('keyspaces.json', () => admin.listKeyspaces()),
-      this.json('backups.json', () => admin.listBackups()),
-      this.json('maintenance.json', () => admin.listMaintenance()),
-      this.json('tasks.json', () => admin.listTasks()),
-      this.json('operators.json', () => admin.listOperators()),
-      this.json('events.json', () => admin.listEvents()),
-      this.json('slow.json', () => admin.listSlowRequests({ limit: 1_000, hideKeys: true })),
-      this.json('hot.json', () => admin.listHotKeys({ limit: 100, hideKeys: true })),
+      this.json('version.json', () => admin.call('ShowVersion')),
+      this.json('settings.json', () => admin.list('settings')),
+      this.json('keyspaces.json', () => admin.list('keyspaces')),
+      this.json('backups.json', () => admin.list('backups')),
+      this.json('maintenance.json', () => admin.list('windows')),
+      this.json('tasks.json', () => admin.list('tasks')),
+      this.json('operators.json', () => admin.list('operators')),
+      this.json('events.json', () => admin.list('events')),
+      this.json('slow.json', () =>
+        admin.call('ListSlowRequests', { limit: 1_000, hideKeys: true }),
+      ),
+      this.json('hot.json', () => admin.call('ListHotKeys', { limit: 100, hideKeys: true })),
     ])
     const chosen = this.options.nodes.length > 0 ? this.options.nodes : [...addresses.keys()]
     // A node that has no map yet lists no members.
@@ -107,9 +111,10 @@ export class Bundle {
           if (!direct || !(error instanceof RingKvError && error.code === 'NO_QUORUM')) throw error
           return read(direct).catch(() => Promise.reject(error))
         })
-    const config = async (admin: AdminClient) => parsed(await admin.showConfig(node))
+    const config = async (admin: AdminClient) =>
+      parsed((await admin.call('ShowConfig', { node })).settings)
     const history = async (admin: AdminClient) => {
-      const { start, stepMs, series, missing } = await admin.showHistory({ nodes: [node] })
+      const { start, stepMs, series, missing } = await admin.call('ShowHistory', { nodes: [node] })
       const reason = missing[0]?.reason
       if (reason === 'unsupported')
         throw new RingKvError('UNIMPLEMENTED', `node ${node} runs a release that keeps no history`)
@@ -117,7 +122,7 @@ export class Bundle {
       return { start, stepMs, series }
     }
     const log = async (admin: AdminClient) =>
-      (await admin.listLogLines(node)).map((line) => `${line}\n`).join('')
+      (await admin.call('ListLogLines', { node })).lines.map((line) => `${line}\n`).join('')
     await Promise.all([
       this.json(`nodes/${node}/history.json`, either(history)),
       this.json(`nodes/${node}/config.json`, either(config)),

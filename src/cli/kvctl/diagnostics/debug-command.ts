@@ -57,7 +57,11 @@ async function bundle(session: CliSession, flags: BundleFlags): Promise<void> {
   // A read gets a third of the timeout at each node that it tries.
   const timeoutMs = 3 * (session.timeoutMs + seconds * 1000)
   const patient = new AdminClient(session.endpoints, { ...session.adminOptions, timeoutMs })
-  const profile = seconds === 0 ? undefined : (node: number) => patient.showProfile(node, seconds)
+  const profile =
+    seconds === 0
+      ? undefined
+      : (node: number) =>
+          patient.call('ShowProfile', { node, seconds }).then(({ profile }) => profile)
   const admin = session.admin()
   const connectTo = (address: string) =>
     new AdminClient([address], {

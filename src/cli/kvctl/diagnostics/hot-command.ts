@@ -34,7 +34,7 @@ Examples:
   addView(hot, run, async (session) => {
     const { by, limit } = hot.opts<{ by: string; limit: string }>()
     const request = { order: by, limit: parseCount(limit, '--limit') }
-    const found = await session.admin().listHotKeys(request)
+    const found = await session.admin().call('ListHotKeys', request)
     return { print: (output) => printHot(output, found) }
   })
 }

@@ -33,7 +33,7 @@ Examples:
     const { node, limit } = slow.opts<{ node?: string; limit: string }>()
     const nodes = node === undefined ? [] : [parseCount(node, '--node')]
     const request = { nodes, limit: parseCount(limit, '--limit') }
-    const found = await session.admin().listSlowRequests(request)
+    const found = await session.admin().call('ListSlowRequests', request)
     return { print: (output) => printSlow(output, found) }
   })
 }

@@ -38,7 +38,7 @@ locked until you run "kvctl txn decide". Example:
   kvctl txn undecided -o json`,
     )
   addView(undecided, run, async (session) => {
-    const { transactions, silent } = await session.admin().listUndecided()
+    const { transactions, silent } = await session.admin().call('ListUndecided')
     return {
       print: (output) => {
         output.list({ ...UNDECIDED, rows: transactions })
@@ -69,7 +69,7 @@ To preserve atomicity, first check whether its other keys already have their new
           )
         }
         const request = { client, sequence: Number(sequence), commit }
-        const { shards } = await session.admin().decideTransaction(request)
+        const { shards } = await session.admin().call('DecideTransaction', request)
         const { output } = session
         const done = commit ? 'committed' : 'aborted'
         if (output.structured) output.data({ transaction: name, shards, commit })

@@ -92,7 +92,7 @@ function popOfFlags({ pop, count }: ResolveFlags): UnresolvedOperation['pop'] {
 
 /** Operation ids are scoped by user, so any other user would get "aborted". */
 async function checkUser(session: CliSession, expected: string): Promise<void> {
-  const { user } = await session.admin().whoAmI()
+  const { user } = await session.admin().call('WhoAmI')
   // An insecure cluster has no users.
   if (user === expected || user === '') return
   throw usageError(

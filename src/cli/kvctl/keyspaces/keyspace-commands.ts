@@ -51,7 +51,7 @@ Examples:
   kvctl keyspace list -o wide       include the history size`,
     )
   addView(list, run, async (session) => {
-    const rows = await session.admin().listKeyspaces()
+    const rows = await session.admin().list('keyspaces')
     return { print: (output) => output.list({ ...KEYSPACES, rows }) }
   })
 }
@@ -68,7 +68,7 @@ Examples:
   kvctl keyspace show default -o wide       include the usage per shard`,
     )
   addView(show, run, async (session, name) => {
-    const found = await session.admin().showKeyspace(name)
+    const found = await session.admin().call('ShowKeyspace', { name })
     return { print: (output) => printKeyspace(output, found) }
   })
 }
@@ -98,7 +98,7 @@ Example:
       run(self, async (session) => {
         const rules = rulesOf(flags)
         await confirmRetention(session, flags)
-        const created = await session.admin().createKeyspace({
+        const created = await session.admin().call('CreateKeyspace', {
           name,
           partition: encodePartition(parsePartition(flags.partition)),
           ...rules,
@@ -140,7 +140,7 @@ Examples:
           throw usageError('specify what to change: --policy, --retention or --quota')
         }
         await confirmRetention(session, flags)
-        const rows = [await session.admin().alterKeyspace({ name, ...changes })]
+        const rows = [await session.admin().call('AlterKeyspace', { name, ...changes })]
         session.output.list({ ...KEYSPACES, rows })
       }),
     )
@@ -162,8 +162,10 @@ Example:
     .action((name: string, newName: string, _flags: object, self: Command) =>
       run(self, async (session) => {
         // With the id, a call that is repeated on another node succeeds.
-        const { keyspace: found } = await session.admin().showKeyspace(name)
-        const renamed = await session.admin().renameKeyspace(name, newName, found!.id ?? 0)
+        const { keyspace: found } = await session.admin().call('ShowKeyspace', { name })
+        const renamed = await session
+          .admin()
+          .call('RenameKeyspace', { name, newName, id: found!.id ?? 0 })
         if (renamed.unfenced) process.stderr.write(UNFENCED)
         session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name ?? newName }] })
       }),
@@ -187,9 +189,9 @@ The name can be reused immediately; the data is deleted in the background. Examp
     .action((name: string, flags: DropFlags, self: Command) =>
       run(self, async (session) => {
         // Drop by id, in case the name refers to a different keyspace after the confirmation.
-        const { keyspace: found } = await session.admin().showKeyspace(name)
+        const { keyspace: found } = await session.admin().call('ShowKeyspace', { name })
         if (flags.yes !== true) await confirmDrop(session, name)
-        const dropped = await session.admin().dropKeyspace(name, found!.id ?? 0)
+        const dropped = await session.admin().call('DropKeyspace', { name, id: found!.id ?? 0 })
         if (dropped.unfenced) process.stderr.write(UNFENCED)
         const { output } = session
         if (output.structured) output.data(KEYSPACES.data(found!))

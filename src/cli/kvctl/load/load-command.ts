@@ -173,7 +173,7 @@ async function load(
 async function valueLimitOf(session: CliSession): Promise<number | undefined> {
   const settings = await session
     .admin()
-    .listSettings()
+    .list('settings')
     .catch(() => [])
   return settings.find(({ name }) => name === 'valueBytes')?.value ?? undefined
 }

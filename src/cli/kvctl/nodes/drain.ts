@@ -51,7 +51,7 @@ export async function drain(
   const { plan = false, lost = false, wait = false, host } = flags
   const nodes = await selectNodes(session, ids, flags)
   const request = { remove, lost, plan, by: session.caller }
-  const all = await drainTogether((each) => session.admin().drainNode(each), nodes, request)
+  const all = await drainTogether((each) => session.admin().call('DrainNode', each), nodes, request)
   const tasks = all.flatMap(({ task }) => task?.id ?? [])
   const waits = wait && tasks.length > 0
   if (waits) {
@@ -76,7 +76,7 @@ async function awaitListed(
   const giveUpAt = systemClock.monotonicMs() + PROPAGATION_TIMEOUT_MS
   while (systemClock.monotonicMs() < giveUpAt) {
     try {
-      if (!(await session.admin().listNodes()).some(isBehind)) return
+      if (!(await session.admin().list('nodes')).some(isBehind)) return
     } catch (error) {
       if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
     }

@@ -57,9 +57,9 @@ Examples:
           )
         }
         if (list) {
-          session.output.list({ ...INVITATIONS, rows: await session.admin().listInvitations() })
+          session.output.list({ ...INVITATIONS, rows: await session.admin().list('invitations') })
         } else if (withdraw !== undefined) {
-          await session.admin().withdrawInvitation(withdraw)
+          await session.admin().call('WithdrawInvitation', { id: withdraw })
           const { output } = session
           output.line(output.format === 'name' ? withdraw : `OK withdrew ${withdraw}`)
         } else await invite(session, hosts, flags)
@@ -84,7 +84,7 @@ async function invite(
   const packet = await store.issueFor(hosts, YEAR_MS)
   await checkAuthority(session, places, packet.certificate)
   const secret = newSecret()
-  const invitation = await session.admin().inviteNode({
+  const invitation = await session.admin().call('InviteNode', {
     hosts: [...hosts],
     secretHash: Buffer.from(hashOfSecret(secret), 'hex'),
     sealed: encryptPacket(packet, secret),
@@ -143,7 +143,7 @@ function printInvitation(
  */
 async function addressesOf(session: CliSession): Promise<readonly string[]> {
   try {
-    const nodes = await session.admin().listNodes()
+    const nodes = await session.admin().list('nodes')
     const up = nodes.filter(({ liveness, intent }) => liveness === 'up' && intent === 'member')
     const addresses = up.map(({ address }) => address ?? '')
     if (addresses.length > 0) return addresses.slice(0, ADDRESSES_MAX)

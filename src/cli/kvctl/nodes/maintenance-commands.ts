@@ -48,7 +48,7 @@ Run the command again to extend the window. Examples:
         const forMs = Math.round(parseDuration(flags.for))
         if (forMs === 0) throw usageError('--for must be greater than 0')
         const { plan = false } = flags
-        const { nodes } = await session.admin().setMaintenance({ labels, forMs, plan })
+        const { nodes } = await session.admin().call('SetMaintenance', { labels, forMs, plan })
         const suspended = plan ? 'would be suspended' : 'is suspended'
         printNodes(session.output, nodes, plan, `${suspended} for ${flags.for}`)
       }),
@@ -71,7 +71,7 @@ Specify the labels that the window was started with. Examples:
         const { output } = session
         const { plan = false } = flags
         const request = { labels: labelsOf(flags), forMs: 0, plan }
-        const { nodes, nothing } = await session.admin().setMaintenance(request)
+        const { nodes, nothing } = await session.admin().call('SetMaintenance', request)
         if (nothing && !output.structured) output.line('no matching maintenance window')
         else printNodes(output, nodes, plan, plan ? 'would resume' : 'has resumed')
       }),
@@ -89,7 +89,7 @@ Example:
   kvctl maintenance list`,
     )
   addView(list, run, async (session) => {
-    const rows = await session.admin().listMaintenance()
+    const rows = await session.admin().list('windows')
     return { print: (output) => output.list({ ...MAINTENANCE, rows }) }
   })
 }

@@ -39,7 +39,7 @@ Examples:
   )
   addView(list, run, async (session) => {
     const { host, byHost = false } = list.opts<HostFlag & { byHost?: boolean }>()
-    const all = [...(await session.admin().listNodes())].sort(byId)
+    const all = [...(await session.admin().list('nodes'))].sort(byId)
     const nodes = host === undefined ? all : nodesOn(host, all)
     if (byHost) return { print: (output) => output.list({ ...HOSTS, rows: hostsOf(nodes) }) }
     // `-o name` output feeds other commands, which cannot act on a removed node.
@@ -66,11 +66,11 @@ Examples:
   )
   addView(show, run, async (session, argument) => {
     const id = parseCount(argument, 'the node id')
-    const found = (await session.admin().listNodes()).find((each) => each.id === id)
+    const found = (await session.admin().list('nodes')).find((each) => each.id === id)
     if (found === undefined) {
       throw new CliError(EXIT_NOT_FOUND, `node ${id} not found; see "kvctl node list"`)
     }
-    const shards = await session.admin().listShards()
+    const shards = await session.admin().list('shards')
     return { print: (output) => printNode(output, found, shards) }
   })
 }

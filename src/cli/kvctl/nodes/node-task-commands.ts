@@ -67,7 +67,7 @@ async function evictLeaders(
   if (wait) throw usageError('--wait cannot be combined with --for: leaders move within a second')
   const nodes = await selectNodes(session, ids, flags)
   const responses = await Promise.all(
-    nodes.map((node) => session.admin().evictLeaders({ node, forMs, plan })),
+    nodes.map((node) => session.admin().call('RestNode', { node, forMs, plan })),
   )
   const leaders = responses.reduce((sum, response) => sum + response.leaders, 0)
   const shards = leaders === 1 ? '1 shard' : `${leaders} shards`
@@ -107,7 +107,7 @@ async function undrain(
   const { plan = false, host } = flags
   const nodes = await Promise.all(
     (await selectNodes(session, ids, flags)).map(async (node) => {
-      const { task, wasMember } = await session.admin().undrainNode({ node, plan })
+      const { task, wasMember } = await session.admin().call('UndrainNode', { node, plan })
       return { node, task, wasMember }
     }),
   )
@@ -170,7 +170,7 @@ their replicas can be placed elsewhere, run "kvctl node remove ID --plan". Examp
       run(self, async (session) => {
         const { output } = session
         const nodes = await selectNodes(session, ids, flags)
-        const rows = await session.admin().checkRemoval(nodes)
+        const { problems: rows } = await session.admin().call('CheckRemoval', { nodes })
         if (output.structured) {
           output.data({ nodes, safe: rows.length === 0, problems: rows.map(REMOVAL_PROBLEMS.data) })
         } else output.list({ ...REMOVAL_PROBLEMS, rows })

@@ -22,7 +22,7 @@ export async function selectNodes(
     throw usageError('specify either a node id or --host')
   }
   if (host === undefined) return ids.map((id) => parseCount(id, 'the node id'))
-  const nodes = nodesOn(host, await session.admin().listNodes())
+  const nodes = nodesOn(host, await session.admin().list('nodes'))
   const present = nodes.filter(({ intent }) => intent !== 'removed')
   // A host whose nodes were all removed behaves like a removed node.
   return (present.length > 0 ? present : nodes).map(({ id }) => id ?? 0)

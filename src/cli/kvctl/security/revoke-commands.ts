@@ -60,7 +60,9 @@ Examples:
         const named = await Promise.all(files.map((file) => certificatesOfFile(file, certs)))
         const certificates = [...named.flat(), ...flags.serial.map(certificateOf)]
         if (certificates.length === 0) throw usageError('specify certificate files or --serial')
-        await session.admin().revokeCertificates({ certificates, force: flags.force === true })
+        await session
+          .admin()
+          .call('RevokeCertificates', { certificates, force: flags.force === true })
         const { output } = session
         if (output.structured || output.format === 'name') {
           output.list({ ...REVOKED_CERTIFICATES, rows: certificates })
@@ -80,7 +82,7 @@ function addRevoked(cert: Command, run: RunCommand): void {
     .description('list the revoked certificates that have not yet expired')
     .addHelpText('after', '\nExample:\n  kvctl cert revoked -o json')
   addView(revoked, run, async (session) => {
-    const rows = await session.admin().listRevoked()
+    const rows = await session.admin().list('certificates')
     return { print: (output) => output.list({ ...REVOKED_CERTIFICATES, rows }) }
   })
 }

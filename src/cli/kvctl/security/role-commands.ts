@@ -36,7 +36,7 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
     .description('list the roles')
     .addHelpText('after', '\nExample:\n  kvctl role list')
   addView(list, run, async (session) => {
-    const rows = await session.admin().listRoles()
+    const rows = await session.admin().list('roles')
     return { print: (output) => output.list({ ...ROLES, rows }) }
   })
   const show = role
@@ -44,7 +44,7 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
     .description('show the permissions and users of a role (exit code 3 if not found)')
     .addHelpText('after', '\nExample:\n  kvctl role show readers')
   addView(show, run, async (session, name) => {
-    const found = (await session.admin().listRoles()).find((each) => each.name === name)
+    const found = (await session.admin().list('roles')).find((each) => each.name === name)
     if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `role "${name}" not found`)
     return { print: (output) => printRole(output, found) }
   })
@@ -54,7 +54,7 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
     .addHelpText('after', '\nExample:\n  kvctl role add readers')
     .action((name: string, _flags: unknown, self: Command) =>
       run(self, async (session) => {
-        printRole(session.output, await session.admin().addRole({ name }))
+        printRole(session.output, await session.admin().call('AddRole', { name }))
       }),
     )
   role
@@ -63,7 +63,7 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
     .addHelpText('after', '\nExample:\n  kvctl role drop readers')
     .action((name: string, _flags: unknown, self: Command) =>
       run(self, async (session) => {
-        await session.admin().dropRole(name)
+        await session.admin().call('DropRole', { name })
         session.output.line(session.output.format === 'name' ? name : `OK dropped ${name}`)
       }),
     )
@@ -100,7 +100,7 @@ Examples:
       run(self, async (session) => {
         const { keyspace } = self.optsWithGlobals<GlobalOptions>()
         const permissions = names.map((permission) => permissionOf(permission, keyspace, flags))
-        const changed = await session.admin().changeRole({ name, [change]: permissions })
+        const changed = await session.admin().call('ChangeRole', { name, [change]: permissions })
         printRole(session.output, changed)
         for (const warning of changed.warnings) {
           process.stderr.write(`warning: ${printable(warning)}\n`)

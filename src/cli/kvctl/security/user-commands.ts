@@ -44,7 +44,7 @@ Example:
   kvctl whoami`,
     )
   addView(whoami, run, async (session) => {
-    const caller = await session.admin().whoAmI()
+    const caller = await session.admin().call('WhoAmI')
     return { print: (output) => printCaller(output, caller) }
   })
 }
@@ -55,7 +55,7 @@ function addList(user: Command, run: RunCommand): void {
     .description('list the users')
     .addHelpText('after', '\nExample:\n  kvctl user list -o json')
   addView(list, run, async (session) => {
-    const rows = await session.admin().listUsers()
+    const rows = await session.admin().list('users')
     return { print: (output) => output.list({ ...USERS, rows }) }
   })
 }
@@ -66,7 +66,7 @@ function addShow(user: Command, run: RunCommand): void {
     .description('show the roles and authentication methods of a user (exit code 3 if not found)')
     .addHelpText('after', '\nExample:\n  kvctl user show ada')
   addView(show, run, async (session, name) => {
-    const found = (await session.admin().listUsers()).find((each) => each.name === name)
+    const found = (await session.admin().list('users')).find((each) => each.name === name)
     if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `user "${name}" not found`)
     return { print: (output) => printUser(output, found) }
   })
@@ -90,7 +90,9 @@ Examples:
     .action((name: string, flags: AddFlags, self: Command) =>
       run(self, async (session) => {
         const password = flags.password === true ? await readNewPassword(name) : ''
-        const added = await session.admin().addUser({ name, roles: [...flags.role], password })
+        const added = await session
+          .admin()
+          .call('AddUser', { name, roles: [...flags.role], password })
         printUser(session.output, added)
       }),
     )
@@ -111,7 +113,7 @@ Example:
     )
     .action((name: string, _flags: unknown, self: Command) =>
       run(self, async (session) => {
-        await session.admin().dropUser(name)
+        await session.admin().call('DropUser', { name })
         session.output.line(session.output.format === 'name' ? name : `OK dropped ${name}`)
       }),
     )
@@ -140,14 +142,17 @@ Examples:
         const admin = session.admin()
         if (name === undefined) {
           if (flags.none === true) throw usageError('--none requires a user name')
-          const { user } = await admin.whoAmI()
+          const { user } = await admin.call('WhoAmI')
           if (user === '') throw usageError('this cluster is insecure and has no passwords')
           const { old, password } = await readChangedPassword(user)
-          printUser(session.output, await admin.setPassword(user, password, old))
+          printUser(
+            session.output,
+            await admin.call('SetPassword', { name: user, password, oldPassword: old }),
+          )
           return
         }
         const password = flags.none === true ? '' : await readNewPassword(name)
-        printUser(session.output, await admin.setPassword(name, password))
+        printUser(session.output, await admin.call('SetPassword', { name, password }))
       }),
     )
 }
@@ -165,7 +170,10 @@ function addRoleChange(
     .addHelpText('after', `\nExample:\n  ${example}`)
     .action((name: string, roles: string[], _flags: unknown, self: Command) =>
       run(self, async (session) => {
-        printUser(session.output, await session.admin().changeUser({ name, [change]: roles }))
+        printUser(
+          session.output,
+          await session.admin().call('ChangeUser', { name, [change]: roles }),
+        )
       }),
     )
 }

@@ -45,7 +45,7 @@ with code ${EXIT_UNHEALTHY} if replicas differ, and ${ERROR_TABLE.NO_QUORUM.exit
 
 async function finished(session: CliSession, shard: number): Promise<Report> {
   for (let tries = 1; ; tries++) {
-    let report = await session.admin().checkShard({ shard })
+    let report = await session.admin().call('CheckShard', { shard })
     while (report.state === 'running') {
       await pause(POLL_INTERVAL_MS)
       report = await polled(session, report)
@@ -59,7 +59,7 @@ async function polled(session: CliSession, { shard, check }: Report): Promise<Re
   const untilMs = performance.now() + LEADERLESS_MS_MAX
   for (;;) {
     try {
-      return await session.admin().checkShard({ shard, check })
+      return await session.admin().call('CheckShard', { shard, check })
     } catch (error) {
       const isLeaderless = error instanceof RingKvError && error.code === 'NO_QUORUM'
       if (!isLeaderless || performance.now() > untilMs) throw error

@@ -33,7 +33,7 @@ The shard stays available. Automatic rebalancing may move the replica again late
           plan: flags.plan ?? false,
           by: session.caller,
         }
-        await finishPlanned(session, await session.admin().moveReplica(request), flags)
+        await finishPlanned(session, await session.admin().call('MoveReplica', request), flags)
       }),
     )
 }
@@ -57,7 +57,7 @@ The node stays the leader until it stops, fails or must transfer leadership. Exa
         const shard = parseCount(id, 'the shard id')
         const to = parseCount(flags.to, '--to')
         const { plan = false } = flags
-        const { from } = await session.admin().transferLeader({ shard, to, plan })
+        const { from } = await session.admin().call('TransferLeader', { shard, to, plan })
         if (output.structured) output.data({ shard, from, to, applied: !plan })
         else if (output.format === 'name') output.line(String(shard))
         else if (from === to) output.line(`node ${to} already leads shard ${shard}`)

@@ -52,7 +52,7 @@ idempotent. Examples:
             'writes may be lost: review the output of --plan, then add --accept-loss',
           )
         }
-        const response = await session.admin().recoverShard({ shard, plan: !apply })
+        const response = await session.admin().call('RecoverShard', { shard, plan: !apply })
         printRecovery(session.output, response)
         if (!apply) {
           if (response.refusal !== '') throw new CliError(EXIT_CONFLICT, response.refusal)
@@ -69,7 +69,7 @@ idempotent. Examples:
 async function waitFor(session: CliSession, { shard, heir }: Recovery): Promise<void> {
   const untilMs = systemClock.monotonicMs() + WAIT_MS
   for (;;) {
-    const found = (await session.admin().listShards()).find((each) => each.shard === heir)
+    const found = (await session.admin().list('shards')).find((each) => each.shard === heir)
     if ((found?.leader ?? 0) !== 0) return
     if (systemClock.monotonicMs() >= untilMs) {
       throw new CliError(

@@ -38,7 +38,7 @@ Examples:
   kvctl shard list -o name      only the ids`,
     )
   addView(list, run, async (session) => {
-    const rows = [...(await session.admin().listShards())].sort(byStart)
+    const rows = [...(await session.admin().list('shards'))].sort(byStart)
     return { print: (output) => output.list({ ...SHARDS, rows }) }
   })
 }
@@ -56,11 +56,11 @@ Examples:
     )
   addView(show, run, async (session, argument) => {
     const id = parseCount(argument, 'the shard id')
-    const found = (await session.admin().listShards()).find((each) => each.shard === id)
+    const found = (await session.admin().list('shards')).find((each) => each.shard === id)
     if (found === undefined) {
       throw new CliError(EXIT_NOT_FOUND, `shard ${id} not found; see "kvctl shard list"`)
     }
-    const nodes = await session.admin().listNodes()
+    const nodes = await session.admin().list('nodes')
     return { print: (output) => printShard(output, found, nodes) }
   })
 }

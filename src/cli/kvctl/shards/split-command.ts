@@ -51,7 +51,7 @@ share the existing files, and they stay available. Examples:
       run(self, async (session) => {
         const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
         const request = requestOf(id, flags, keyspace ?? '')
-        const split = await session.admin().splitShard(request)
+        const split = await session.admin().call('SplitShard', request)
         if (split.operator != null && flags.wait) await waitFor(session, split.operator)
         printSplit(session.output, split, flags)
       }),
@@ -82,7 +82,7 @@ function numberOf(text: string, least: number, most: number, what: string): numb
 async function waitFor(session: CliSession, { id, child }: wire.OperatorInfo.$Properties) {
   const untilMs = systemClock.monotonicMs() + WAIT_MS
   for (;;) {
-    const shards = await session.admin().listShards()
+    const shards = await session.admin().list('shards')
     if (shards.some(({ shard }) => shard === child)) return
     if (systemClock.monotonicMs() >= untilMs) {
       throw new CliError(

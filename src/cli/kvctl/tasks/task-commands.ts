@@ -29,7 +29,7 @@ shard), oldest first. Examples:
   kvctl events -o json`,
     )
   addView(events, run, async (session) => {
-    const rows = await session.admin().listEvents()
+    const rows = await session.admin().list('events')
     return { print: (output) => output.list({ ...EVENTS, rows }) }
   })
 }
@@ -46,7 +46,7 @@ Examples:
   kvctl task list -o wide       include the requester and times`,
     )
   addView(list, run, async (session) => {
-    const rows = await session.admin().listTasks()
+    const rows = await session.admin().list('tasks')
     return { print: (output) => output.list({ ...TASKS, rows }) }
   })
 }
@@ -105,7 +105,7 @@ task has added are removed again.`,
     .action((id: string, _flags: object, self: Command) =>
       run(self, async (session) => {
         const request = { id: parseCount(id, 'the task id'), by: session.caller }
-        const ended = await session.admin().cancelTask(request)
+        const ended = await session.admin().call('CancelTask', request)
         const { output } = session
         if (output.structured) output.data(TASKS.data(ended))
         else if (output.format === 'name') output.line(TASKS.name(ended))

@@ -42,7 +42,7 @@ export async function waitForTask(session: CliSession, id: number): Promise<Task
 
 /** Throws a `CliError` with `EXIT_NOT_FOUND` if the task does not exist. */
 export async function taskNamed(session: CliSession, id: number): Promise<Task> {
-  const found = (await session.admin().listTasks()).find((task) => task.id === id)
+  const found = (await session.admin().list('tasks')).find((task) => task.id === id)
   if (found !== undefined) return found
   throw new CliError(EXIT_NOT_FOUND, `task ${id} not found; it may have finished long ago`)
 }

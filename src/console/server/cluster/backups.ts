@@ -14,7 +14,7 @@ const STATES: readonly (readonly [string, BackupState])[] = [
 const PROBLEM_LENGTH_MAX = 500
 
 export async function readBackups({ admin, hints, backupFindings }: Source): Promise<Backups> {
-  const infos = (await admin.listBackups()) as BackupInfo[]
+  const infos = (await admin.list('backups')) as BackupInfo[]
   return {
     backups: infos.map((info) => backupOf(info, backupFindings(info))),
     command: hints.command('backup create', ['./backups']),

@@ -41,7 +41,7 @@ export function clusterHandlers(source: Source) {
   const viewMs = (): number => Math.max(VIEW_MS.min, VIEW_MS.perShard * (last?.shards.length ?? 0))
   const allNodesMs = (): number =>
     Math.max(ALL_NODES_MS.min, ALL_NODES_MS.perNode * (last?.nodes.size ?? 0))
-  const user = new Cached(viewMs, () => admin.whoAmI())
+  const user = new Cached(viewMs, () => admin.call('WhoAmI'))
   const snapshot = new Cached(viewMs, async () => {
     const taken = snapshotOf(await readMap(admin))
     last = taken
@@ -51,8 +51,8 @@ export function clusterHandlers(source: Source) {
   const work = new Cached(viewMs, () => readWork(admin))
   const history = new TrafficHistory(admin)
   const traffic = new Cached(allNodesMs, () => history.read())
-  const loads = new Cached(allNodesMs, async () => loadsOf(await admin.listShardLoads()))
-  const metrics = new Cached(allNodesMs, async () => (await admin.listNodeMetrics()).nodes)
+  const loads = new Cached(allNodesMs, async () => loadsOf(await admin.call('ListShardLoads')))
+  const metrics = new Cached(allNodesMs, async () => (await admin.call('ListNodeMetrics')).nodes)
   const hotKeys = new Cached(allNodesMs, () => readHotKeys(admin))
   const conflictedKeys = new Cached(allNodesMs, () => readConflictedKeys(admin))
   const backups = new Cached(allNodesMs, () => readBackups(source))
@@ -76,7 +76,7 @@ export function clusterHandlers(source: Source) {
     return known
   }
 
-  const firstStatus = new Cached(viewMs, () => admin.status())
+  const firstStatus = new Cached(viewMs, () => admin.call('Status'))
   /** No page starts to load before it has the status, so the first does not wait for all shards. */
   const currentStatus = async (): Promise<Snapshot['map']['status'] | undefined> => {
     const status = last === undefined ? firstStatus.get() : undefined
@@ -121,7 +121,7 @@ export function clusterHandlers(source: Source) {
       const id = integerParameter(query, 'shard', 0, 2 ** 32 - 1)
       return mapReply(snapshot.get(), async (taken) => {
         const shard = findShard(taken, id)
-        const shown = await admin.showShard(id).catch(() => undefined)
+        const shown = await admin.call('ShowShard', { shard: id }).catch(() => undefined)
         return shardDetailOf(shard, await currentLoads(), shown)
       })
     },

@@ -9,7 +9,7 @@ const OVERLAP_SECONDS = 30
 
 /** Reads the whole hour once, and afterwards only what is new. */
 export class HistoryReader<Name extends string> {
-  private readonly admin: Pick<AdminReader, 'showHistory'>
+  private readonly admin: Pick<AdminReader, 'call'>
   private readonly names: readonly Name[]
   private readonly nodes: readonly number[]
   /** Values by series name, by time in seconds. */
@@ -18,7 +18,7 @@ export class HistoryReader<Name extends string> {
 
   /** @param nodes the nodes whose series are merged; empty = all */
   constructor(
-    admin: Pick<AdminReader, 'showHistory'>,
+    admin: Pick<AdminReader, 'call'>,
     names: readonly Name[],
     nodes: readonly number[] = [],
   ) {
@@ -31,7 +31,7 @@ export class HistoryReader<Name extends string> {
     const nowMs = systemClock.wallMicros() / 1000
     const elapsed = Math.ceil(Math.max(0, nowMs - this.readAtMs) / 1000)
     const seconds = Math.min(HISTORY_SECONDS, elapsed + OVERLAP_SECONDS)
-    const { start, stepMs, series, missing } = await this.admin.showHistory({
+    const { start, stepMs, series, missing } = await this.admin.call('ShowHistory', {
       names: [...this.names],
       nodes: [...this.nodes],
       seconds,

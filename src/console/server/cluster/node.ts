@@ -98,7 +98,7 @@ function clockDifference(a: NodeRow, b: NodeRow): number | null {
 
 /** @throws RingKvError NO_QUORUM if the node does not report, since an empty list would mislead */
 async function readSlowRequests(admin: AdminReader, id: number): Promise<SlowRequest[]> {
-  const { requests, missing } = await admin.listSlowRequests({
+  const { requests, missing } = await admin.call('ListSlowRequests', {
     nodes: [id],
     limit: SLOW_REQUESTS_SHOWN,
   })

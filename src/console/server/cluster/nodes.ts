@@ -49,7 +49,7 @@ function asRead(error: unknown): never {
 
 /** Without `apply`, the call only plans. */
 export async function previewRebalance({ admin, hints }: Source): Promise<RebalancePlan> {
-  const planned = (await admin.rebalance({}).catch(asRead)).planned ?? {}
+  const planned = (await admin.call('Rebalance').catch(asRead)).planned ?? {}
   const moves = planned.moves ?? []
   return {
     nothing: shortened(planned.nothing ?? ''),

@@ -55,9 +55,9 @@ export function overviewOf(snapshot: Snapshot, problems: readonly string[]): Ove
 
 export async function readWork(admin: AdminReader): Promise<Work> {
   const [tasks, events, operators] = await Promise.all([
-    admin.listTasks(),
-    admin.listEvents(),
-    admin.listOperators().catch(noneIfOlder),
+    admin.list('tasks'),
+    admin.list('events'),
+    admin.list('operators').catch(noneIfOlder),
   ])
   const running = tasks.filter(({ state }) => state === 'running')
   return {

@@ -1,5 +1,6 @@
 /** The nodes and shards at one time, in the form from which the pages are derived. */
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { summarizedShards } from '../../../net/wire/shard-summaries.ts'
 import type { Health, Replica, ShardState } from '../../api/cluster.ts'
 import type { AdminReader, ClusterMap } from '../source.ts'
 
@@ -58,12 +59,13 @@ export interface Snapshot {
 }
 
 export async function readMap(admin: AdminReader): Promise<ClusterMap> {
-  const [status, nodes, shards] = await Promise.all([
-    admin.status(),
-    admin.listNodes(),
-    admin.listShardSummaries(),
+  const [status, nodes, { shards, summaries }] = await Promise.all([
+    admin.call('Status'),
+    admin.list('nodes'),
+    admin.call('ListShards', { summarize: true }),
   ])
-  return { status, nodes, shards }
+  // An older node ignores `summarize`.
+  return { status, nodes, shards: summaries.length > 0 ? summarizedShards(summaries) : shards }
 }
 
 export function snapshotOf(map: ClusterMap): Snapshot {

@@ -8,7 +8,7 @@ const NAMES = ['requests', 'reads', 'writes', 'failures', 'conflicts', 'p50Ms', 
 export class TrafficHistory {
   private readonly history: HistoryReader<(typeof NAMES)[number]>
 
-  constructor(admin: Pick<AdminReader, 'showHistory'>) {
+  constructor(admin: Pick<AdminReader, 'call'>) {
     this.history = new HistoryReader(admin, NAMES)
   }
 

@@ -24,7 +24,7 @@ const MERGED_LENGTH = 4096
 const OUTCOMES = { APPLIED: 'applied', MERGED: 'merged', WON: 'won', LOST: 'lost' } as const
 
 export async function readConflictedKeys(admin: AdminReader): Promise<api.ConflictedKey[]> {
-  const { keys } = await admin.listConflicts(KEYS_SHOWN)
+  const { keys } = await admin.call('ListConflicts', { limit: KEYS_SHOWN })
   return keys.flatMap(({ key, at, count }) => {
     const readable = keyRefOf(key)
     return readable === null ? [] : [{ ...readable, at: at ?? 0, count: count ?? 0 }]

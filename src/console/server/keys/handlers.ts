@@ -17,7 +17,7 @@ export function dataHandlers(source: Source) {
   const { admin, kv, hints } = source
   const keyspaces = new Cached(
     () => KEYSPACES_MS,
-    async () => readKeyspaces(admin, await admin.whoAmI()),
+    async () => readKeyspaces(admin, await admin.call('WhoAmI')),
   )
   return {
     keyspaces: () => keyspaces.get(),

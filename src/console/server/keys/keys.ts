@@ -38,7 +38,7 @@ export async function readKeyspaces(
 ): Promise<api.KeyspaceRow[]> {
   const rowOf = (name: string) => ({ name, readable: readablePrefixes(user, name), usage: null })
   if (!allows(user, 'observe')) return namedKeyspaces(user).map(rowOf)
-  return (await admin.listKeyspaces()).map((info) => ({
+  return (await admin.list('keyspaces')).map((info) => ({
     ...rowOf(info.name ?? ''),
     usage: {
       keys: info.usageUnknown === true ? null : (info.keys ?? 0),
@@ -82,7 +82,7 @@ function clockOf({ context }: Entry): api.ClockEntry[] {
 }
 
 export async function readHotKeys(admin: AdminReader): Promise<api.HotKey[]> {
-  const { keys } = await admin.listHotKeys({ limit: HOT_KEYS_SHOWN })
+  const { keys } = await admin.call('ListHotKeys', { limit: HOT_KEYS_SHOWN })
   return keys.map(({ key, shard, requests, lockWaits, conflicts }) => ({
     ...{ key: keyRefOf(key), shard: shard ?? 0, requests: requests ?? 0 },
     ...{ lockWaits: lockWaits ?? 0, conflicts: conflicts ?? 0 },
