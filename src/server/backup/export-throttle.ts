@@ -9,7 +9,9 @@ import { type Pacer } from '../context/pacer.ts'
 const PAGES_AT_ONCE = 2
 const WAITING_MAX = 256
 /** A page of a busy node has the bytes of this many milliseconds of the export rate. */
-const PAGE_MS = 8
+const PAGE_MS = 4
+/** The least share of the export rate, so that a continuous backup keeps up with heavy writes. */
+const SHARE_MIN = 1 / 2
 
 export class ExportThrottle {
   private readonly pacer: Pacer
@@ -30,8 +32,8 @@ export class ExportThrottle {
   ): Promise<Page> {
     await this.acquire()
     try {
-      const page = await read(this.pacer.stepOf('export', maxBytes, PAGE_MS))
-      await this.pacer.pace('export', page.block.length)
+      const page = await read(this.pacer.stepOf('export', maxBytes, PAGE_MS, SHARE_MIN))
+      await this.pacer.pace('export', page.block.length, SHARE_MIN)
       return page
     } finally {
       this.release()

@@ -17,7 +17,7 @@ export const URGENT_SHARE = 1 / 4
 /** The full rates, per second. The setting `snapshotRate` gives that of snapshots. */
 const RATES = {
   /** Bytes. An idle node exports without a limit. */
-  export: 16 << 20,
+  export: 32 << 20,
   /** Heads. */
   indexBuild: 100_000,
   /** Index rows. */

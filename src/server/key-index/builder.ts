@@ -51,7 +51,8 @@ export async function buildIndex(options: BuilderOptions): Promise<void> {
       ? undefined
       : { ...progress, from: rangeAfter(range, heads.at(-1)!).gte, heads: walked }
     await index.advance(batch, next)
-    if (next !== undefined) await pace(heads.length)
+    // A page with fewer heads has large values, and costs as much.
+    if (next !== undefined) await pace(PAGE.limit)
   }
   if (walked > 0) log('info', 'built the key index', { keys: walked })
 }

@@ -31,10 +31,10 @@ describe('the export throttle', () => {
     )
   })
 
-  it('reads small pages at 16 MiB/s while clients send requests', async () => {
+  it('reads small pages at 32 MiB/s while clients send requests', async () => {
     assert.deepEqual(
       await pagesOf('serving'),
-      [0, 0, 8, 16, 24, 32].map((atMs) => [Math.ceil(16 * MIB * 0.008), atMs]),
+      [0, 0, 5, 9, 13, 17].map((atMs) => [Math.ceil(32 * MIB * 0.004), atMs]),
     )
   })
 })
