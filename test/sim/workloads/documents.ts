@@ -1,11 +1,12 @@
 /**
- * Workload: concurrent edits of documents, by merged puts, patches and `update`. Each edit adds a
+ * Workload: concurrent edits of documents, by merged puts, patches, `update` and offline sessions. Each edit adds a
  * unique item and 1 to a counter, so every committed edit must be in the document exactly once, and
  * in every version the counter equals the number of items [ONCE, DUR]. The keys change every few
  * seconds, so that writers also race to create them.
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
+import type { OfflineSession } from '../../../src/client/offline/offline-session.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
@@ -16,10 +17,12 @@ const PAUSE_MS = 200
 /** How long one key is used. */
 const EPOCH_MS = 3_000
 const EMPTY: Cart = { count: 0, items: [] }
-const RULES = { '/count': 'counter' } as const
+const RULES = { '/count': 'counter', '/editor': 'lww' } as const
 
 interface Cart {
   readonly count: number
+  /** The id of an item that an offline session added. */
+  readonly editor?: number
   readonly items: readonly { readonly id: number; readonly note: string }[]
 }
 
@@ -63,15 +66,22 @@ export class Documents implements Workload {
     const id = ++this.lastId
     // Ten items make the document long enough for deltas.
     const item = { id, note: `é${id}`.padEnd(200, '.') }
-    const added = ({ count, items }: Cart = EMPTY) => ({
-      count: count + 1,
-      items: [...items, item],
+    const added = (cart: Cart = EMPTY): Cart => ({
+      ...cart,
+      count: cart.count + 1,
+      items: [...cart.items, item],
     })
-    const how = choose(worker.random, ['put', 'put', 'patch', 'update'] as const)
+    const how = choose(worker.random, ['put', 'put', 'patch', 'update', 'offline'] as const)
     const known = how === 'put' ? await this.baseOf(worker, key) : undefined
     if (how === 'put' && known === undefined) return
+    const session = how === 'offline' ? await this.edited(worker, key, item) : undefined
+    if (how === 'offline' && session === undefined) return
     const timeoutMs = worker.timeoutMs()
     const edit = async (client: Client): Promise<void> => {
+      if (session !== undefined) {
+        await session.commit(client, { timeoutMs, merge: RULES })
+        return
+      }
       if (how === 'update') {
         idsOf(key, await client.update<Cart>(key, added, { timeoutMs }))
         return
@@ -84,13 +94,37 @@ export class Documents implements Workload {
       assert(idsOf(key, value!).has(id), `${key}: the result of adding ${id} lacks it`)
       this.lastWritten.set(`${worker.process} ${key}`, { cart: value!, context })
     }
-    const ended = await worker.ask(`${how} ${id} into ${key}`, timeoutMs, () => edit(worker.client))
+    // An offline commit is followed by a read with the same timeout.
+    const limitMs = how === 'offline' ? 2 * timeoutMs : timeoutMs
+    const ended = await worker.ask(`${how} ${id} into ${key}`, limitMs, () => edit(worker.client))
     if (ended.type === 'fail' && isConflict(ended.error)) {
-      const reason = ended.error.details.conflicts[0]?.reason ?? 'BASE_GONE'
-      assert.match(reason, /BASE_GONE|UNKNOWN_CONTEXT/, `${key}: ${ended.error.message}`)
+      const { reason = 'BASE_GONE', fields } = ended.error.details.conflicts[0] ?? {}
+      // The order of two offline edits may be unknown.
+      const expected = how === 'offline' && fields ? /^\/editor$/ : /BASE_GONE|UNKNOWN_CONTEXT/
+      const found = fields?.map(({ path }) => path).join() ?? reason
+      assert.match(found, expected, `${key}: ${ended.error.message}`)
     }
     const outcome = await worker.resolved(ended)
     if (outcome !== 'fail') this.edits.set(id, { key, isCertain: outcome === 'ok' })
+  }
+
+  /** A session with two edits of the key, the later of which has the rule `lww`. */
+  private async edited(
+    worker: Worker,
+    key: string,
+    item: Cart['items'][number],
+  ): Promise<OfflineSession | undefined> {
+    const wallMicros = (): number => this.world.cluster.time.nowMs * 1000
+    let session!: OfflineSession
+    const read = await worker.ask(`fetch ${key}`, 2_000, () => {
+      session = worker.client.offlineSession({ wallMicros })
+      return session.fetch(worker.client, [key], { timeoutMs: 2_000 })
+    })
+    if (read.type !== 'ok') return undefined
+    session.patch(key, patchOf(item))
+    await this.world.pause(worker.random.integer(0, 300))
+    session.mergePatch(key, { editor: item.id })
+    return session
   }
 
   /** The result of the worker's last write, or else a read that ages a little. */
@@ -116,8 +150,9 @@ function patchOf(item: Cart['items'][number]) {
 }
 
 /** Also asserts that the version is consistent. */
-function idsOf(key: string, { count, items }: Cart): Set<number> {
+function idsOf(key: string, { count, items, editor }: Cart): Set<number> {
   const ids = new Set(items.map(({ id }) => id))
+  assert(editor === undefined || ids.has(editor), `${key}: the editor ${editor} added no item`)
   assert(
     ids.size === items.length && count === ids.size,
     `${key}: count ${count} of ${items.map(({ id }) => id).join()}`,
