@@ -237,6 +237,7 @@ describe('an offline edit under the rule lww', () => {
     await edit('tablet', { state: 'tablet' })
     await edit('office', { views: 1 })
     await cluster.time.pass(90_000)
+    await edit('office', { views: 2 })
     assert.deepEqual(await commit('tablet'), ['/state'])
   })
 })
