@@ -50,6 +50,7 @@ describe('the commit of a transaction', () => {
     'a scan': (tx) => void tx.scan({ partitionOf: 'text', limit: 0 }),
     'a read with then': (tx) => void tx.getInt('text').then(ignore).then(ignore),
     'a read with catch': (tx) => void tx.getInt('text').catch(ignore),
+    'a read with finally': (tx) => void tx.getInt('text').finally(ignore),
     'an async callback': (tx) => ['text', 'x'].forEach(async (key) => await tx.getInt(key)),
   }
   const afterwards: Record<string, (tx: Transaction) => Promise<unknown> | undefined> = {
@@ -89,6 +90,7 @@ describe('the commit of a transaction', () => {
         await assert.rejects(async () => await tx.getInt('text'))
         await tx.getList('text').catch(ignore)
         await Promise.allSettled([tx.getInt('text')])
+        await tx.getInt('text').finally(ignore).catch(ignore)
         await late.then(ignore).catch(ignore)
         tx.put('caught', 1n)
         await Promise.all([tx.get(''), tx.listLength('text')]).catch(ignore)

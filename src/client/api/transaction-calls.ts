@@ -53,6 +53,16 @@ class CallPromise<Result> extends Promise<Result> {
     return derived
   }
 
+  /** The built-in method passes both handlers to `then`, although it does not handle the failure. */
+  override finally(onSettled?: (() => void) | null): Promise<Result> {
+    const call = this.#call
+    if (call === undefined) return super.finally(onSettled)
+    const { isAwaited } = call
+    const derived = super.finally(onSettled)
+    call.isAwaited = isAwaited
+    return derived instanceof CallPromise ? derived.belongTo(call) : derived
+  }
+
   /** Keeps a rejection that the transaction reports from being reported as unhandled too. */
   silence(): void {
     if (!this.#hasHandler) markHandled(this)
