@@ -34,7 +34,7 @@ export interface AccessControlOptions {
   /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly nowMs: () => number
   /** Undefined = the cluster is insecure. */
-  readonly secrets: Secrets | undefined
+  readonly secrets?: Secrets | undefined
   /**
    * Is notified of revoked certificates, and remembers revocations from before the last restart.
    */

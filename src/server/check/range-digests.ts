@@ -5,7 +5,6 @@
  *
  * The requester polls until the digest is ready. A job that is no longer polled is abandoned.
  */
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { KeyspaceId, ShardId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
@@ -24,11 +23,10 @@ import {
   reachedEnd,
   rowBytes,
   scanPages,
-  type Engine,
   type EngineReader,
   type Row,
 } from '../../storage/engine.ts'
-import { type Pacer } from '../context/pacer.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import { rowLimitAfter } from '../snapshot/page-limit.ts'
 
 /** Rows and bytes decoded in one step, which takes well under a millisecond. */
@@ -53,14 +51,9 @@ interface Job {
 /** Checks heads that were read from an engine snapshot against the key index in that snapshot. */
 export type IndexVerifier = (snapshot: EngineReader, heads: readonly Row[]) => Promise<void>
 
-export interface RangeDigestsOptions {
+export interface RangeDigestsOptions extends NodeContext {
   /** Called in the turn in which the snapshot is taken. Returns undefined if there is no index. */
   readonly indexVerifier: (keyspace: KeyspaceId) => IndexVerifier | undefined
-  readonly engine: Pick<Engine, 'get' | 'snapshot'>
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly pacer: Pick<Pacer, 'pace'>
-  readonly fatal: (error: unknown) => void
 }
 
 export class RangeDigests {

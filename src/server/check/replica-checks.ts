@@ -10,7 +10,6 @@
  * alarm names, and the shard is then checked again. Alarms follow the leader: a node that has lost
  * leadership asks the new leader to run a check, and then clears its own alarm.
  */
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
 import type {
@@ -21,10 +20,10 @@ import type {
   ReplicaAlarm,
   ReplicaDifference,
 } from '../../net/peer/check-codec.ts'
-import type { Transport } from '../../net/peer/transport.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { CheckProgressTable } from './check-progress.ts'
 import type { RangeDigests } from './range-digests.ts'
@@ -37,22 +36,17 @@ const SCHEDULE_INTERVAL_MICROS = 10_000_000
 /** The fractional parts of multiples of the golden ratio are spread evenly over [0, 1). */
 const GOLDEN_RATIO = 0.618_033_988_749_895
 
-export interface ReplicaChecksOptions {
-  readonly self: NodeId
-  readonly clock: Clock
-  readonly scheduler: Scheduler
+export interface ReplicaChecksOptions extends NodeContext {
   /** Cluster time in microseconds. */
   readonly now: () => number
   /** Interval between checks of one shard, in milliseconds; 0 = only on request. */
   readonly everyMs: number
   readonly settings: () => ShardSettings
-  readonly transport: Pick<Transport, 'digest' | 'checkReplicas'>
   readonly digests: RangeDigests
   readonly replicas: () => Iterable<KvReplica>
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   readonly leaderOf: (shard: ShardId) => NodeId | undefined
   readonly alarm: (message: string, fields: Record<string, unknown>) => void
-  readonly fatal: (error: unknown) => void
 }
 
 export class ReplicaChecks {

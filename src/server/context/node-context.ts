@@ -16,16 +16,15 @@ import type { NodeLoad } from './node-load.ts'
 import { type Pacer } from './pacer.ts'
 import type { Ticker } from './ticker.ts'
 
-export interface NodeContext {
+export interface NodeContext extends NodeEnvironment {
   readonly self: NodeId
   readonly config: NodeConfig
-  readonly environment: NodeEnvironment
   /** This node's cached copy of the cluster map. */
   readonly cluster: ClusterState
-  /**
-   * The storage engine, with large values resolved on read. `environment.engine` is the raw one.
-   */
+  /** The storage engine, with large values resolved on read. */
   readonly engine: Engine
+  /** The storage engine, with rows as they are stored. */
+  readonly rawEngine: Engine
   readonly keyIndex: KeyIndex
   readonly transport: Transport
   readonly meters: Meters

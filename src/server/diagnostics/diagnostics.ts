@@ -38,19 +38,19 @@ export class Diagnostics {
   constructor(context: NodeContext, sources: DiagnosticsSources) {
     this.context = context
     this.sources = sources
-    this.load = new LoadWindows(context.environment.clock, sources.store)
+    this.load = new LoadWindows(context.clock, sources.store)
     this.symptoms = new Symptoms(context, { ...sources, load: this.load })
   }
 
   everySecond(): void {
-    const { scheduler, fatal } = this.context.environment
+    const { scheduler, fatal } = this.context
     runSliced(scheduler, this.load.everySecond(), () => undefined, fatal)
     this.symptoms.everySecond()
   }
 
   /** The result is empty if this release does not know the subject. */
   async inspect(request: Inspection): Promise<InspectionResult> {
-    const { cluster, environment } = this.context
+    const { cluster } = this.context
     const { history, slow, hot, conflicts, shard, symptoms, profile } = request
     if (history) return { history: this.history(history) }
     if (slow) return { slow: { requests: this.slowRequests(slow.limit ?? 0) } }
@@ -65,15 +65,15 @@ export class Diagnostics {
       const ofPeers = symptoms.ofPeers === true ? this.symptoms.ofPeers() : []
       return { symptoms: { symptoms: [...(await this.finish(this.symptoms.own())), ...ofPeers] } }
     }
-    if (request.log) return { log: { lines: [...(environment.recentLog?.() ?? [])] } }
+    if (request.log) return { log: { lines: [...(this.context.recentLog?.() ?? [])] } }
     if (request.config) return { config: { settings: this.settings() } }
-    if (profile && environment.profile)
-      return { profile: { profile: await environment.profile(profile.seconds ?? 0) } }
+    if (profile && this.context.profile)
+      return { profile: { profile: await this.context.profile(profile.seconds ?? 0) } }
     return {}
   }
 
   private finish<Result>(work: Sliced<Result>): Promise<Result> {
-    return resultOfSliced(this.context.environment.scheduler, work)
+    return resultOfSliced(this.context.scheduler, work)
   }
 
   private history(request: wire.InspectHistory.$Properties): wire.HistoryPoints.$Properties {

@@ -63,19 +63,19 @@ export class Symptoms {
   }
 
   private updateOnsets(): void {
-    const { config, environment } = this.context
+    const { config } = this.context
     const { time, heartbeats } = this.sources.peers
     const { diskFull, diskStalled, stopping } = heartbeats.localHealth
     const flags = {
       clock: time.isSkewed,
       'disk-full': diskFull,
       'disk-stalled': diskStalled,
-      memory: environment.resources().memoryBytes > config.memory,
+      memory: this.context.resources().memoryBytes > config.memory,
       stopping,
     }
     const kinds = [
       ...Object.entries(flags).flatMap(([kind, isSet]) => (isSet ? kind : [])),
-      ...(environment.alarms?.() ?? []).map(({ kind }) => kind),
+      ...(this.context.alarms?.() ?? []).map(({ kind }) => kind),
     ]
     this.onsets = new Map(kinds.map((kind) => [kind, this.onsets.get(kind) ?? this.nowMs]))
   }
@@ -111,7 +111,7 @@ export class Symptoms {
   }
 
   private get nowMs(): number {
-    return this.context.environment.clock.monotonicMs()
+    return this.context.clock.monotonicMs()
   }
 
   /** Converts an earlier monotonic time to cluster time. */

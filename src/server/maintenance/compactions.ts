@@ -11,13 +11,11 @@
  * The count of collected bytes is not persisted. What a restart forgets is below the threshold for
  * a compaction, and the next compaction reclaims it.
  */
-import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Segment } from '../../base/ids.ts'
 import { segmentBounds } from '../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
-import type { Engine } from '../../storage/engine.ts'
-import type { NodeLog } from '../../base/node-log.ts'
+import type { NodeContext } from '../context/node-context.ts'
 
 const CHECK_INTERVAL_MS = 20_000
 /** A shard is compacted once its collected bytes reach this fraction of its remaining bytes. */
@@ -42,12 +40,8 @@ interface Machine extends Pick<ShardMachine, 'segment' | 'collectedBytes' | 'usa
   readonly garbage: { readonly isDue: boolean }
 }
 
-interface CompactionsOptions {
-  readonly engine: Pick<Engine, 'compact'>
-  readonly clock: Clock
+interface CompactionsOptions extends Pick<NodeContext, 'engine' | 'clock' | 'log' | 'fatal'> {
   readonly replicas: () => Iterable<{ readonly machine: Machine }>
-  readonly log: NodeLog
-  readonly fatal: (error: unknown) => void
 }
 
 export class Compactions {

@@ -11,7 +11,6 @@
  * the old state machine then has no effect, and the garbage lists still record what is left to
  * delete.
  */
-import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
@@ -21,9 +20,8 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import type { Sweep } from '../../shard/state/garbage.ts'
 import { partOfGarbageList } from '../../shard/state/garbage-lists.ts'
 import { shardTableBounds, underShard } from '../../shard/rows/keys.ts'
-import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
-import { type Pacer } from '../context/pacer.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import { KEYS_PER_READ } from '../replica/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
@@ -35,14 +33,11 @@ const LISTS_MAX = 32
 /** For the pacer, a deleted row costs the size of its key plus this many bytes. */
 const ROW_BYTES = 64
 
-export interface GcWorkerOptions extends GcPointsOptions {
-  readonly engine: Pick<Engine, 'iterate' | 'multiGet' | 'write'>
-  readonly scheduler: Scheduler
-  readonly pacer: Pick<Pacer, 'pace'>
+export interface GcWorkerOptions
+  extends Pick<NodeContext, 'engine' | 'scheduler' | 'pacer' | 'fatal'>, GcPointsOptions {
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Called when the shard's state machine has rows for the next engine batch. */
   readonly markDirty: (shard: ShardId) => void
-  readonly fatal: (error: unknown) => void
 }
 
 export class GcWorker {

@@ -53,7 +53,7 @@ export class IndexWorker {
       () => (this.isRunning = false),
       (error: unknown) => {
         const isStopping = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-        if (!isStopping) this.context.environment.fatal(error)
+        if (!isStopping) this.context.fatal(error)
       },
     )
   }
@@ -86,7 +86,7 @@ export class IndexWorker {
    * index need not have the keyspace's keys. A sweep then looks for extra rows.
    */
   verifier(keyspace: KeyspaceId): IndexVerifier | undefined {
-    const { keyIndex, environment } = this.context
+    const { keyIndex } = this.context
     if (!keyIndex.serves(keyspace)) return undefined
     this.isThoroughWanted = true
     let isDamaged = false
@@ -96,15 +96,14 @@ export class IndexWorker {
       const tokens = await snapshot.multiGet(rows.map((row) => indexKey(row.segment, row)))
       isDamaged = rows.some(({ token }, at) => tokens[at]?.readUInt32BE() !== token)
       if (!isDamaged || !keyIndex.isComplete) return
-      environment.log('error', 'the key index lacks a key, and is rebuilt', { keyspace })
+      this.context.log('error', 'the key index lacks a key, and is rebuilt', { keyspace })
       keyIndex.rebuild()
       this.tick()
     }
   }
 
   private nextJob(): Promise<void> | undefined {
-    const { keyIndex: index, environment } = this.context
-    const { engine, clock, scheduler, log } = environment
+    const { keyIndex: index, rawEngine: engine, clock, scheduler, log } = this.context
     if (index.build !== undefined) {
       return buildIndex({
         index,
@@ -123,8 +122,7 @@ export class IndexWorker {
 
   private async sweep(isThorough: boolean): Promise<void> {
     const { store, driver } = this
-    const { keyIndex: index, environment } = this.context
-    const { engine, clock } = environment
+    const { keyIndex: index, rawEngine: engine, clock } = this.context
     const marks = index.staleMarks
     const startMs = clock.monotonicMs()
     if (isThorough) this.isThoroughWanted = false
@@ -152,9 +150,9 @@ export class IndexWorker {
   }
 
   private async compact(): Promise<void> {
-    const { keyIndex, environment } = this.context
+    const { keyIndex } = this.context
     keyIndex.deletedRows = 0
-    await environment.engine.compact(INDEX_BOUNDS.gte, INDEX_BOUNDS.lt)
+    await this.context.rawEngine.compact(INDEX_BOUNDS.gte, INDEX_BOUNDS.lt)
   }
 
   private isPurged(keyspace: KeyspaceId): boolean {
@@ -166,8 +164,8 @@ export class IndexWorker {
   }
 
   private isDiskShort(): boolean {
-    const { environment, config } = this.context
-    return environment.resources().diskFreeBytes < config.diskReserve * RESERVE_FACTOR
+    const { config } = this.context
+    return this.context.resources().diskFreeBytes < config.diskReserve * RESERVE_FACTOR
   }
 
   private keyCount(): number {

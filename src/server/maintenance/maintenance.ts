@@ -37,29 +37,31 @@ export class Maintenance {
   private readonly purge: KeyspacePurge
 
   constructor(context: NodeContext, { peers, driver, store, router }: MaintenanceDependencies) {
-    const { self, config, cluster, engine, transport, pacer } = context
-    const { clock, scheduler, log, fatal } = context.environment
+    const { config, cluster, engine, log } = context
     const replicaOf = (shard: ShardId): KvReplica | undefined => store.replica(shard)
     const replicas = (): IterableIterator<KvReplica> => store.replicas()
     this.store = store
     this.sizes = new ShardSizes(engine, replicaOf)
     this.gc = new GcWorker({
-      ...{ engine, scheduler, pacer, replicaOf, fatal },
+      ...context,
+      replicaOf,
       clock: peers.clock,
       monotonic: peers.time,
       settings: () => cluster.shardSettings,
       protectedTimestamps: () => cluster.view.protectedTimestamps,
       markDirty: (shard) => driver.markDirty(shard),
     })
-    this.compactions = new Compactions({ clock, engine, replicas, log, fatal })
+    this.compactions = new Compactions({ ...context, replicas })
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
     this.index = new IndexWorker(context, store, driver)
     this.digests = new RangeDigests({
-      ...{ engine, clock, scheduler, pacer, fatal },
+      ...context,
       indexVerifier: (keyspace) => this.index.verifier(keyspace),
     })
     this.checks = new ReplicaChecks({
-      ...{ self, clock, scheduler, transport, replicas, replicaOf, fatal },
+      ...context,
+      replicas,
+      replicaOf,
       now: () => peers.clock.peek(),
       everyMs: config.replicaCheckEvery,
       settings: () => cluster.shardSettings,

@@ -56,38 +56,42 @@ export class ClusterMembership {
   private readonly bootstrapper: Bootstrapper
 
   constructor(context: NodeContext, dependencies: MembershipDependencies) {
-    const { self, config, environment, cluster, transport } = context
-    const { clock, scheduler, release, secrets, log, fatal } = environment
+    const { config, cluster } = context
     const { peers, store, router } = dependencies
     this.context = context
     this.dependencies = dependencies
     this.initialMembers = initialPlacementNodes(config)
     this.publisher = new MapPublisher(cluster, () => this.placementService.leaderHints())
     this.placementService = new PlacementService({
-      ...{ self, config, store, router, transport, cluster, peers, release, secrets, log },
+      ...context,
+      store,
+      router,
+      peers,
       publisher: this.publisher,
       hinted: (hints) => this.applyLeaderHints(hints),
       lastLeader: () => this.statusReporter.confirmedLeader,
     })
     this.placement = new PlacementClient({
-      ...{ self, store, cluster, transport, clock, scheduler, peers },
+      ...context,
+      store,
+      peers,
       members: () => this.placementNodes,
       service: this.placementService,
       lastLeader: () => this.statusReporter.placementLeader,
     })
     this.versionGuard = new VersionGuard({
-      ...{ release, scheduler, fatal },
+      ...context,
       currentVersion: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
       save: async (version) => {
-        await environment.saveVersion(version)
+        await context.saveVersion(version)
         if (version.number < FEATURES.keyIndex.since) return
         context.keyIndex.enable()
         dependencies.maintenance.index.tick()
       },
     })
     this.joinService = new JoinService({
-      ...{ self, cluster, transport, scheduler, peers },
-      clusterId: config.clusterId,
+      ...context,
+      peers,
       placement: this.placement,
     })
     this.mapFreshness = this.createMapFreshness()
@@ -120,7 +124,7 @@ export class ClusterMembership {
 
   /** Keeps the replicas out of elections after a long downtime. Call before they are restored. */
   checkDowntime(): void {
-    const logs = [...this.context.environment.raftLog.shardLogs()]
+    const logs = [...this.context.raftLog.shardLogs()]
     if (logs.some(({ shard }) => shard !== PLACEMENT_SHARD)) this.mapFreshness.checkAtStartup()
   }
 
@@ -140,11 +144,11 @@ export class ClusterMembership {
    * @returns false if another data directory is registered; the caller must then ignore the change
    */
   mapChanged(): boolean {
-    const { self, cluster, environment } = this.context
+    const { self, cluster } = this.context
     this.versionGuard.mapChanged()
     const registered = cluster.view.node(self)?.identity ?? ''
-    if (registered === '' || registered === environment.identity) return true
-    environment.fatal(this.registration.foreignDirectoryError())
+    if (registered === '' || registered === this.context.identity) return true
+    this.context.fatal(this.registration.foreignDirectoryError())
     return false
   }
 
@@ -181,35 +185,32 @@ export class ClusterMembership {
   }
 
   private createMapFreshness(): MapFreshness {
-    const { config, environment } = this.context
+    const { config } = this.context
     const { peers, driver } = this.dependencies
     return new MapFreshness({
-      clock: environment.clock,
+      clock: this.context.clock,
       downAfterMs: config.nodeDownAfter,
-      savedMs: environment.contacts.currentAtMs,
+      savedMs: this.context.contacts.currentAtMs,
       save: (atMs) => peers.addressBook.setMapCurrentAt(atMs),
       changed: (isCurrent) => {
         driver.setPassive(!isCurrent)
         const message = isCurrent
           ? 'the cluster map is current; local replicas take part in elections again'
           : 'this node was offline; local replicas stay out of elections until its cluster map is current'
-        environment.log('info', message, {})
+        this.context.log('info', message, {})
       },
     })
   }
 
   private createMapFeed(): MapFeed {
-    const { self, cluster, transport, environment } = this.context
+    const { self, cluster } = this.context
     const { peers, store } = this.dependencies
     const sources = new PlacementSearch(
       () => this.placementNodes.filter((node) => node !== self),
       () => [...peers.nodes],
     )
     return new MapFeed({
-      cluster,
-      transport,
-      clock: environment.clock,
-      scheduler: environment.scheduler,
+      ...this.context,
       nextSource: () => sources.next(),
       isMember: (node) => this.placementNodes.includes(node),
       isOwnSource: () => (store.placement?.machine.version ?? -1) >= cluster.view.version,
@@ -218,37 +219,34 @@ export class ClusterMembership {
   }
 
   private createRegistration(): Registration {
-    const { self, config, cluster, environment } = this.context
-    const { identity, bootId, bootCounter, release, clock, resources, log, fatal } = environment
+    const { self, cluster } = this.context
     const { peers, store, maintenance } = this.dependencies
     return new Registration({
-      ...{ self, config, identity, bootId, bootCounter, release, clock, resources, log, fatal },
+      ...this.context,
       peerHeartbeats: peers.heartbeats,
-      mapVersion: () => cluster.view.version,
       alarms: () => [
         ...maintenance.checks.alarms(),
         ...maintenance.index.alarms(),
         ...store.alarms(),
         ...catchUpAlarms(
           [...store.replicas(), ...(store.placement ? [store.placement] : [])],
-          (shard) => environment.raftLog.shard(shard).firstIndex(),
+          (shard) => this.context.raftLog.shard(shard).firstIndex(),
           cluster.view.clusterVersion.number,
         ),
-        ...processAlarms(environment, self),
+        ...processAlarms(this.context, self),
       ],
     })
   }
 
   private createStatusReporter(): StatusReporter {
-    const { self, cluster, transport } = this.context
-    const { clock, scheduler } = this.context.environment
+    const { cluster, clock } = this.context
     const { peers, store, maintenance } = this.dependencies
     const candidates = new PlacementSearch(
       () => this.placementNodes,
       () => [...peers.nodes],
     )
     return new StatusReporter({
-      ...{ self, clock, scheduler, transport },
+      ...this.context,
       nextCandidate: () => candidates.next(),
       knownLeader: () => store.placement?.leaderNode,
       handleLocally: (report) => this.placementService.handleStatusReport(report),
@@ -266,17 +264,15 @@ export class ClusterMembership {
   }
 
   private createBootstrapper(): Bootstrapper {
-    const { self, config, transport } = this.context
-    const { identity, scheduler, log, fatal } = this.context.environment
+    const { self, config, transport, log, fatal } = this.context
     const { initialMembers, registration } = this
     // If the placement group starts with one member, only the other nodes can detect that it has
     // lost its disk.
     const consulted =
       initialMembers.length > 1 ? initialMembers : config.members.map(({ node }) => nodeId(node))
     return new Bootstrapper({
+      ...this.context,
       others: consulted.filter((node) => node !== self),
-      identity,
-      scheduler,
       query: (node) =>
         transport.reportStatus(node, { ...registration.describe(), shards: [], full: false }),
       onConfirmed: () => void this.dependencies.store.bootstrapPlacement().catch(fatal),

@@ -4,14 +4,13 @@
  * node id.
  */
 import { messageOf } from '../../base/message-of.ts'
-import type { Scheduler } from '../../base/clock.ts'
 import { NO_CONTACTS } from '../../base/contacts.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { rangeProblem } from '../../base/release.ts'
 import { PROTOCOL, protocolProblem } from '../../base/version.ts'
-import type { JoinResponse, JoinRequest, Transport } from '../../net/peer/transport.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { JoinResponse, JoinRequest } from '../../net/peer/transport.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { PlacementClient } from './placement-client.ts'
 import { ADDRESS_UNREACHABLE } from './rejections.ts'
@@ -19,13 +18,8 @@ import { ADDRESS_UNREACHABLE } from './rejections.ts'
 /** Well below the timeout of the join request, so that the joining node learns the reason. */
 const PROBE_TIMEOUT_MS = 2_000
 
-export interface JoinServiceOptions {
-  readonly self: NodeId
-  readonly clusterId: string
-  readonly cluster: ClusterState
+export interface JoinServiceOptions extends NodeContext {
   readonly placement: Pick<PlacementClient, 'propose'>
-  readonly transport: Pick<Transport, 'exchangeContacts'>
-  readonly scheduler: Scheduler
   readonly peers: Pick<Peers, 'clock' | 'addressBook' | 'isReachable'>
 }
 
@@ -38,7 +32,8 @@ export class JoinService {
 
   /** Never rejects. Idempotent: a repeated request gets the same node id. */
   async handle(request: JoinRequest): Promise<JoinResponse> {
-    const { clusterId, peers } = this.options
+    const { peers } = this.options
+    const { clusterId } = this.options.config
     const problem = this.validate(request)
     if (problem !== undefined) return problem
     if (request.listening) {
@@ -64,7 +59,7 @@ export class JoinService {
   }
 
   private validate({ clusterId, protocol, speaks, identity, addresses }: JoinRequest) {
-    const own = this.options.clusterId
+    const own = this.options.config.clusterId
     if (clusterId !== '' && clusterId !== own) {
       return rejected('UNAUTHENTICATED', `this is cluster ${own}, not ${clusterId}`)
     }

@@ -3,11 +3,10 @@
  * local or remote, and retries during an election. A command's reply comes from the leader, but its
  * effect reaches this node's cluster map slightly later; `waitForMap` waits for that.
  */
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
-import { RejectedByPeer, type ClusterReports, type Transport } from '../../net/peer/transport.ts'
+import { RejectedByPeer, type ClusterReports } from '../../net/peer/transport.ts'
 import {
   decodeReply,
   encodeCommand,
@@ -15,7 +14,7 @@ import {
   type PlacementReply,
 } from '../../placement/commands/command.ts'
 import { decodeWork, type PlacementWork } from '../../placement/scheduler/placement-work.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementService } from './placement-service.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
@@ -26,16 +25,11 @@ const RETRY_MS = 50
 /** Timeout for fetching the node and shard reports from the placement leader. */
 const REPORTS_TIMEOUT_MS = 1_000
 
-export interface PlacementClientOptions {
-  readonly self: NodeId
+export interface PlacementClientOptions extends NodeContext {
   /** The nodes that hold the placement group; empty if none is known. */
   readonly members: () => readonly NodeId[]
   readonly store: Store
   readonly service: PlacementService
-  readonly cluster: ClusterState
-  readonly transport: Transport
-  readonly clock: Clock
-  readonly scheduler: Scheduler
   /** The placement leader according to the response to the last status report. */
   readonly lastLeader: () => NodeId | undefined
   readonly peers: Pick<Peers, 'isReachable'>

@@ -6,54 +6,41 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
-import type { Release } from '../../base/release.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
 import { unknownRequest, VERSION } from '../../base/version.ts'
-import type { NodeConfig } from '../../config/config.ts'
 import type {
   ClusterReports,
   StatusReportResponse,
   MapUpdate,
   StatusReport,
   PlacementResponse,
-  Transport,
 } from '../../net/peer/transport.ts'
-import type { Secrets } from '../../security/secrets.ts'
 import { decodeCommand, encodeReply } from '../../placement/commands/command.ts'
 import { waitingFor } from '../../placement/scheduler/waiting.ts'
 import { encodeWork, placementWork } from '../../placement/scheduler/placement-work.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import type { MapPublisher } from '../cluster/map-feed.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import { PlacementController, type PlacementVerdict } from '../control/controller.ts'
 import type { PlacementReplica, ProposalOutcome } from '../control/placement-replica.ts'
 import type { SendSplit } from '../control/split-operators.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 
 /** Longer than a shard leader waits for locks before it abandons a split. */
 const SPLIT_TIMEOUT_MS = 4_000
 
-export interface PlacementServiceOptions {
-  readonly self: NodeId
-  readonly config: NodeConfig
+export interface PlacementServiceOptions extends NodeContext {
   readonly peers: Pick<Peers, 'clock' | 'time' | 'suspends' | 'isLive'>
   readonly store: Store
   readonly router: ShardRouter
-  readonly transport: Pick<Transport, 'changeMembers' | 'probe'>
-  readonly cluster: ClusterState
   readonly publisher: MapPublisher
   /** Called when status reports have revealed new shard leaders. */
   readonly hinted: (hints: readonly LeaderHint[]) => void
   /** The placement leader, if it has confirmed its leadership to this node directly. */
   readonly lastLeader: () => NodeId | undefined
-  readonly release: Release
-  /** Undefined in an insecure cluster. */
-  readonly secrets: Secrets | undefined
-  readonly log: NodeLog
 }
 
 export class PlacementService {

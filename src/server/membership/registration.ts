@@ -2,36 +2,19 @@
  * This node's registration with the placement group: builds the node's description for status
  * reports, and tracks whether the cluster accepts or rejects the node.
  */
-import type { Clock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
-import type { NodeId } from '../../base/ids.ts'
-import type { Release } from '../../base/release.ts'
 import { PROTOCOL, VERSION } from '../../base/version.ts'
-import type { Config } from '../../config/config.ts'
 import type { StatusReport, NodeRejection } from '../../net/peer/transport.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
-import type { Resources } from '../context/environment.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import { fatalForMember } from './rejections.ts'
 
 /** Interval at which an unchanged rejection is logged again. */
 const REPEAT_LOG_MS = 600_000
 
-export interface RegistrationOptions {
-  readonly self: NodeId
-  readonly config: Config
-  /** The id of the data directory. */
-  readonly identity: string
-  readonly bootId: string
-  readonly bootCounter: number
-  readonly release: Release
-  readonly clock: Clock
+export interface RegistrationOptions extends Omit<NodeContext, 'alarms'> {
   readonly peerHeartbeats: Pick<PeerHeartbeats, 'localHealth'>
-  readonly resources: () => Resources
   readonly alarms: () => StatusReport['alarms']
-  readonly mapVersion: () => number
-  readonly log: NodeLog
-  readonly fatal: (error: FatalError) => void
 }
 
 export class Registration {
@@ -66,7 +49,7 @@ export class Registration {
       memoryLimitBytes: config.memory,
       healthFlags: peerHeartbeats.localHealth,
       alarms: alarms(),
-      mapVersion: this.options.mapVersion(),
+      mapVersion: this.options.cluster.view.version,
     }
   }
 

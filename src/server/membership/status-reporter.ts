@@ -6,7 +6,7 @@
  * An unanswered report does not delay the next one, because the RPC timeout is as long as the
  * silence that makes a node suspect.
  */
-import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
+import type { Timer } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { nextTurn } from '../../base/sleep.ts'
 import { SHARDS_PER_SLICE } from '../../base/sliced.ts'
@@ -17,8 +17,8 @@ import {
   type StatusReport,
   type NodeRejection,
   type ShardReport,
-  type Transport,
 } from '../../net/peer/transport.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { ShardLoads } from './shard-loads.ts'
 import type { ShardSizes } from '../maintenance/shard-sizes.ts'
@@ -34,11 +34,10 @@ const SHARDS_PER_GUESS_MAX = 256
 
 const NO_USAGE = { usage: [], changesAt: Infinity }
 
-export interface StatusReporterOptions {
-  readonly self: NodeId
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly transport: Pick<Transport, 'reportStatus'>
+export interface StatusReporterOptions extends Pick<
+  NodeContext,
+  'self' | 'clock' | 'scheduler' | 'transport'
+> {
   /** The next node to try in the search for the placement leader; undefined if none is known. */
   readonly nextCandidate: () => NodeId | undefined
   /** The placement leader according to the local placement replica. */

@@ -4,19 +4,16 @@
  * of the version late is safe: a node stops at a log entry that it cannot evaluate, before it
  * applies it.
  */
-import type { Scheduler } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
-import { rangeProblem, type ClusterVersion, type Release } from '../../base/release.ts'
+import { rangeProblem, type ClusterVersion } from '../../base/release.ts'
 import { FULL_DISK_RETRY_MS, isDiskFull } from '../../storage/file-system.ts'
+import type { NodeContext } from '../context/node-context.ts'
 
-export interface VersionGuardOptions {
-  readonly release: Release
-  readonly scheduler: Scheduler
+export interface VersionGuardOptions extends Pick<NodeContext, 'release' | 'scheduler' | 'fatal'> {
   /** The cluster version in the latest map; undefined while this node has no map. */
   readonly currentVersion: () => ClusterVersion | undefined
   /** Persists the version, unless a newer one is stored. */
   readonly save: (version: ClusterVersion) => Promise<void>
-  readonly fatal: (error: unknown) => void
 }
 
 export class VersionGuard {

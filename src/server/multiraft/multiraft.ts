@@ -19,14 +19,13 @@ const ENGINE_WRITE_DELAY_MS = 2_000
 
 /** @param owner resolved on use, because the store is built on top of the driver */
 export function createRaftDriver(
-  { self, config, environment, engine, transport, ticker, meters }: NodeContext,
+  context: NodeContext,
   peers: Peers,
   owner: () => ReplicaOwner,
 ): RaftDriver {
-  const { clock, scheduler, raftLog, fatal } = environment
+  const { config } = context
   return new RaftDriver({
-    ...{ self, engine, transport, ticker, clock, scheduler, raftLog, fatal },
-    meters,
+    ...context,
     peerHeartbeats: peers.heartbeats,
     electionTicks: raftTicks(config).electionTicks,
     hibernateAfterIntervals: Math.ceil(config.raftHibernateAfter / config.raftHeartbeat),

@@ -12,14 +12,13 @@
  * committed entries go to the apply loop (apply-pump.ts).
  */
 import { assert } from '../../base/assert.ts'
+import type { Clock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
-import type { RaftEnvelope, HealthFlags, Transport } from '../../net/peer/transport.ts'
+import type { RaftEnvelope, HealthFlags } from '../../net/peer/transport.ts'
 import type { ElectionCause } from '../../raft/index.ts'
 import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.ts'
-import type { Engine } from '../../storage/engine.ts'
-import type { Ticker } from '../context/ticker.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
 import { areSameFlags, isHealthy } from '../peers/peer-health.ts'
 import { ApplyPump } from './apply-pump.ts'
@@ -41,14 +40,13 @@ export interface Election {
   readonly previousLeader: NodeId | undefined
 }
 
-export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallerOptions {
+export interface RaftDriverOptions
+  extends
+    Pick<NodeContext, 'self' | 'engine' | 'scheduler' | 'ticker' | 'transport'>,
+    LogWriterOptions,
+    SnapshotInstallerOptions {
   readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly transport: Pick<Transport, 'sendRaft'>
-  readonly engine: Engine
-  readonly self: NodeId
   readonly peerHeartbeats: PeerHeartbeats
-  readonly ticker: Pick<Ticker, 'catchUp' | 'expedite'>
   /** The election timeout, in ticks. */
   readonly electionTicks: number
   /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */

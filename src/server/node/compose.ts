@@ -82,7 +82,16 @@ export class ComposedNode implements Subsystems {
     const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
     const context: NodeContext = {
-      ...{ self, config, environment, cluster, transport, ticker, load, pacer, keyIndex },
+      ...environment,
+      self,
+      config,
+      cluster,
+      transport,
+      ticker,
+      load,
+      pacer,
+      keyIndex,
+      rawEngine: environment.engine,
       engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
       meters,
       pools: this.pools,

@@ -42,9 +42,9 @@ export class LeaderFitness {
    * Updates this node's health flags, and evicts its leaders if needed. Call a few times a second.
    */
   update(): void {
-    const { self, cluster, environment } = this.context
+    const { self, cluster } = this.context
     const { heartbeats, time, clock } = this.peers
-    this.diskSpace.update(environment.resources().diskFreeBytes)
+    this.diskSpace.update(this.context.resources().diskFreeBytes)
     const { isShort } = this.diskSpace
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
     const resting = isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
@@ -69,7 +69,7 @@ export class LeaderFitness {
   }
 
   private logDiskSpace(isShort: boolean): void {
-    const { resources, log } = this.context.environment
+    const { resources, log } = this.context
     const { diskReserve } = this.context.config
     const fields = { diskFreeBytes: resources().diskFreeBytes, diskReserve }
     if (isShort) {

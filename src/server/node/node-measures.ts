@@ -32,7 +32,7 @@ export interface MeasuredNode {
 }
 
 export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<NodeMeasures> {
-  const { config, environment, cluster } = context
+  const { config, cluster } = context
   const { peers, store, requests, hasLeader } = node
   const { view } = cluster
   const records = view.nodes().filter(({ intent }) => intent !== 'removed')
@@ -45,7 +45,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
   }
   const members = records.filter(({ intent }) => intent === 'member').length
   const votersWanted = Math.min(store.placement?.machine.cluster?.replicas ?? 0, members)
-  const { diskFreeBytes, diskTotalBytes, memoryBytes } = environment.resources()
+  const { diskFreeBytes, diskTotalBytes, memoryBytes } = context.resources()
   return {
     ...(yield* countReplicas(store.replicas())),
     ...(yield* countShards(view.shards, { upNodes, votersWanted, hasLeader })),
@@ -56,7 +56,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     sessions: requests.gateway.sessionCount,
     watches: requests.gateway.watchCount,
     watchLagSeconds: requests.gateway.watchLagMs() / 1000,
-    logBytes: environment.raftLog.totalBytes,
+    logBytes: context.raftLog.totalBytes,
     cacheBytes: store.cacheBytes,
     keyIndexRatio: node.maintenance.index.progress,
     memoryLimitBytes: config.memory,

@@ -37,13 +37,13 @@ export class NodeStats {
   private ticks = { count: 0, lateMs: 0 }
 
   constructor(context: NodeContext, sources: NodeStatsSources) {
-    const { self, meters, environment, load } = context
+    const { self, meters, load } = context
     const { peers, store, requests } = sources
     this.context = context
     this.sources = sources
     this.meters = meters
-    this.overloadLog = new OverloadLog(environment.log)
-    this.history = new MetricsHistory(meters, environment.clock.monotonicMs(), this.cpuMs)
+    this.overloadLog = new OverloadLog(context.log)
+    this.history = new MetricsHistory(meters, context.clock.monotonicMs(), this.cpuMs)
     this.leaders = {
       self,
       router: requests.router,
@@ -61,7 +61,7 @@ export class NodeStats {
   /** The node's part of a scrape. With many shards it takes several turns of the event loop. */
   async measure(): Promise<Pick<Measurement, 'meters' | 'node' | 'keyspaces'>> {
     const { store, peers } = this.sources
-    const { scheduler } = this.context.environment
+    const { scheduler } = this.context
     const node = await resultOfSliced(scheduler, this.measureNode())
     const { view } = this.context.cluster
     const sums = sumKeyspaces(view, store.replicas(), peers.time.wallMicros())
@@ -77,7 +77,7 @@ export class NodeStats {
   /** Adds a sample to the history when cluster time has entered a new interval. */
   private sampleHistory(): void {
     const { time } = this.sources.peers
-    const { clock, log, scheduler } = this.context.environment
+    const { clock, log, scheduler } = this.context
     const at = Math.floor(time.wallMicros() / INTERVAL_MICROS) * INTERVAL_MICROS
     const previous = this.intervalStart
     if (!time.known || at === previous) return
@@ -131,7 +131,7 @@ export class NodeStats {
   }
 
   private get cpuMs(): number {
-    return this.context.environment.resources().cpuMs ?? 0
+    return this.context.resources().cpuMs ?? 0
   }
 
   private measureNode(): Sliced<NodeMeasures> {

@@ -36,36 +36,34 @@ export class RequestPath {
   readonly meters: Meters
 
   constructor(context: NodeContext, peers: Peers, store: Store) {
-    const { self, config, environment, cluster, transport, meters } = context
-    const { clock, scheduler, random, log } = environment
+    const { self, config, cluster, meters, clock, scheduler, log } = context
     const { time } = peers
     const slowMs = config.slowRequest === 0 ? Infinity : config.slowRequest
     this.slow = new SlowRequests((fields) => log('warn', 'slow request', fields))
     this.meters = meters
     const router = new ShardRouter({
-      ...{ self, clock, scheduler, random, transport, cluster },
+      ...context,
       local: store,
       leaderChanged: (shard) => this.routes.leaderChanged(shard),
       isReachable: (node) => peers.monitor(node),
     })
     this.router = router
     this.forwarded = new ForwardHandler({
-      ...{ self, clock, scheduler, transport },
+      ...context,
       shards: store,
       reportFromMs: slowMs * REPORTED_SHARE,
       leaderOf: (shard) => router.leaderOf(shard),
       isReachable: (node) => peers.isReachable(node),
     })
     this.transactions = new TransactionRunner({
-      ...{ clock, scheduler, random, router },
+      ...context,
+      router,
       onViolation: (message) => log('error', message),
     })
     this.access = new AccessControl({
-      cluster,
+      ...context,
       clusterId: config.clusterId,
       nowMs: () => clock.wallMicros() / 1000,
-      secrets: environment.secrets,
-      certificates: environment.certificates,
       changed: (users) => this.gateway.permissionsChanged(users),
     })
     this.access.denials.listen(({ action }) => {
@@ -88,9 +86,8 @@ export class RequestPath {
     }
     this.gateway = new Gateway(
       {
-        cluster,
+        ...context,
         router,
-        meters,
         access: this.access,
         transactions: this.transactions,
         commitBacklog: store.commitBacklog,
@@ -100,9 +97,8 @@ export class RequestPath {
         timeGuessed: () => time.guessed,
         monotonic: time,
         requestTimeoutMs: config.requestTimeout,
-        pools: context.pools,
         clusterId: config.clusterId,
-        clientId: environment.gatewayId,
+        clientId: context.gatewayId,
         onBug: (error) => log('error', 'a request failed with an internal error', { error }),
       },
       this.routes,

@@ -11,8 +11,8 @@
  * Idle peers get a heartbeat only every few intervals, so that a large or idle cluster stays cheap.
  */
 import type { NodeId } from '../../base/ids.ts'
-import type { PeerHeartbeat, HealthFlags, Transport } from '../../net/peer/transport.ts'
-import type { Ticker } from '../context/ticker.ts'
+import type { PeerHeartbeat, HealthFlags } from '../../net/peer/transport.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import { HeartbeatOutbox } from './heartbeat-outbox.ts'
 import type { LeaderAnnouncer } from './leader-announcer.ts'
@@ -39,10 +39,10 @@ export interface RaftPayload {
   receive(from: NodeId, heartbeat: PeerHeartbeat, hasRestarted: boolean): void
 }
 
-export interface PeerHeartbeatsOptions {
-  readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
-  readonly ticker: Pick<Ticker, 'catchUp' | 'expedite' | 'extendWait'>
-  readonly bootId: string
+export interface PeerHeartbeatsOptions extends Pick<
+  NodeContext,
+  'transport' | 'ticker' | 'bootId'
+> {
   readonly peers: ReadonlySet<NodeId>
   /** Ticks per heartbeat interval. */
   readonly heartbeatTicks: number

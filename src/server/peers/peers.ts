@@ -55,29 +55,26 @@ export class Peers {
   private ticks = 0
 
   constructor(context: NodeContext, listener: PeersListener) {
-    const { self, config, environment, cluster, transport, ticker } = context
-    const { bootId, bootCounter, contacts: stored, log, fatal } = environment
+    const { self, config, cluster, bootId, bootCounter, contacts: stored, log } = context
     this.context = context
     this.listener = listener
     this.addressBook = new AddressBook({
       self: { node: self, address: config.advertise, bootCounter },
       stored,
-      persist: environment.saveContacts,
+      persist: context.saveContacts,
       onAddress: (node, address) => this.add(node, address),
       isRemoved: (node) => this.isRemoved(node),
     })
     this.discovery = new PeerDiscovery({
+      ...context,
       address: config.advertise,
       seeds: config.join,
       stored,
       addressBook: this.addressBook,
-      transport,
       peers: this,
-      fatal,
     })
     const time = new ClusterClock({
-      clock: environment.clock,
-      self,
+      ...context,
       others: () => this.known,
       maxOffsetMicros: () => cluster.limits.clockMaxAheadMicros,
       shiftMicros: () => cluster.view.settings.clockShiftMs * 1000,
@@ -86,17 +83,15 @@ export class Peers {
     })
     this.time = time
     this.clock = new HybridClock(time)
-    this.suspends = new SuspendDetector(environment.clock)
+    this.suspends = new SuspendDetector(context.clock)
     this.clockMonitor = new ClockMonitor({ self, time, clock: this.clock, listener, log })
     this.announcements = new LeaderAnnouncer({
       bootId,
       onAnnouncement: (leader, shards, terms) => listener.leadersAnnounced(leader, shards, terms),
     })
     this.heartbeats = new PeerHeartbeats({
+      ...context,
       ...raftTicks(config),
-      transport,
-      ticker,
-      bootId,
       peers: this.known,
       clockSync: time,
       announcements: this.announcements,

@@ -15,7 +15,6 @@
 import { messageOf } from '../../base/message-of.ts'
 import { assert } from '../../base/assert.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
-import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import {
   PLACEMENT_SHARD,
@@ -26,20 +25,16 @@ import {
 } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
 import { retryAfterMsOf } from '../../net/wire/error-codec.ts'
-import type { Random } from '../../base/random.ts'
-import type { Meters } from '../../metrics/meters.ts'
-import type { SnapshotSource, Transport } from '../../net/peer/transport.ts'
+import type { SnapshotSource } from '../../net/peer/transport.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
 import { metaKey, stagedMetaKey, TABLE } from '../../shard/rows/keys.ts'
 import { decodeMeta } from '../../shard/state/meta-row.ts'
 import { decodeChunk, metaUnder, replicaRanges } from '../../shard/snapshot.ts'
-import type { Engine } from '../../storage/engine.ts'
 import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
-import type { KeyIndex } from '../key-index/key-index.ts'
 import type { Replica } from '../multiraft/replica.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import {
   CHECK_INTERVAL_MS,
   IncomingSnapshot,
@@ -89,19 +84,15 @@ interface PartialTransfer {
   readonly chunks: number
 }
 
-export interface SnapshotReceiverOptions extends IncomingOptions {
-  readonly engine: Engine
-  readonly keyIndex: Pick<KeyIndex, 'addRowFor'>
-  readonly clock: Clock
-  readonly random: Random
-  readonly meters: Pick<Meters, 'snapshots' | 'snapshotBytes'>
-  readonly transport: Pick<Transport, 'fetchSnapshot'>
+export interface SnapshotReceiverOptions
+  extends
+    Pick<NodeContext, 'engine' | 'keyIndex' | 'clock' | 'random' | 'meters' | 'transport' | 'log'>,
+    IncomingOptions {
   readonly room: DiskRoom
   readonly deleted: RangesDeleted
   readonly newSegment: () => Segment
   /** Passes the message, with the fetched snapshot, to the Raft core. */
   readonly step: (shard: ShardId, message: Message) => void
-  readonly log: NodeLog
 }
 
 export class SnapshotReceiver {

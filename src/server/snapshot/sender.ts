@@ -14,16 +14,14 @@
  * A snapshot that is larger than the follower's free disk space is not sent. The offer then times
  * out, which paces the attempts. See refusals.ts for a follower that stays without room.
  */
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
-import type { Meters } from '../../metrics/meters.ts'
+import type { ReplicaId, ShardId } from '../../base/ids.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { SnapshotRequest, SnapshotSource } from '../../net/peer/transport.ts'
 import type { Snapshot } from '../../raft/index.ts'
-import type { Engine } from '../../storage/engine.ts'
 import { isVoting } from '../../shard/descriptor.ts'
-import { URGENT_SHARE, type Pacer } from '../context/pacer.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import { URGENT_SHARE } from '../context/pacer.ts'
 import { followerKey, type CatchUp, type CatchUps } from './catch-ups.ts'
 import { noRoomText } from './disk-room.ts'
 import { Refusals } from './refusals.ts'
@@ -81,18 +79,15 @@ interface RetainedTransfer {
   readonly sinceMs: number
 }
 
-export interface SnapshotSenderOptions {
-  readonly self: NodeId
-  readonly engine: Engine
+export interface SnapshotSenderOptions extends Pick<
+  NodeContext,
+  'self' | 'engine' | 'clock' | 'scheduler' | 'meters' | 'pacer'
+> {
   readonly driver: RaftDriver
   readonly peers: Pick<Peers, 'isLive'>
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly meters: Meters
   readonly catchUps: CatchUps
   /** Maximum number of concurrent transfers. */
   readonly concurrentMax: number
-  readonly pacer: Pacer
   /** The least fraction of the rate that the pacer must leave, because the log is filling up. */
   readonly shareMin: () => number
   readonly replica: (shard: ShardId) => KvReplica | undefined

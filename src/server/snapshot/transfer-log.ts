@@ -7,11 +7,9 @@
  * at which the rest of the allowance outlasts the transfers. The entries that the node receives as
  * a follower cannot be slowed: if they use up the allowance, the transfer is aborted.
  */
-import type { Clock } from '../../base/clock.ts'
 import type { ShardId } from '../../base/ids.ts'
-import type { NodeLog } from '../../base/node-log.ts'
-import type { RaftLog } from '../../storage/raft-log.ts'
 import { PAGE_BYTES } from '../../storage/wal-format.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { CatchUp, CatchUps } from './catch-ups.ts'
 
@@ -22,11 +20,9 @@ const ASSUMED_BYTES_PER_SECOND = 64 << 20
 /** Unused credit for writes accumulates for this long, in seconds. */
 const BURST_SECONDS = 0.25
 
-export interface TransferLogOptions {
-  readonly raftLog: Pick<RaftLog, 'bytesOverBudget' | 'liveBytes'>
+export interface TransferLogOptions extends Pick<NodeContext, 'raftLog' | 'clock' | 'log'> {
   readonly truncator: Pick<LogTruncator, 'enforceBudget'>
   readonly catchUps: Pick<CatchUps, 'all'>
-  readonly clock: Pick<Clock, 'monotonicMs'>
   /** The allowance on a disk with enough space, in bytes. */
   readonly allowanceBytes: number
   /** Free disk space above the reserve. */
@@ -35,7 +31,6 @@ export interface TransferLogOptions {
   readonly bytesPerSecond: number
   /** Ends a catch-up and its transfer. */
   readonly abort: (catchUp: CatchUp) => void
-  readonly log: NodeLog
 }
 
 export class TransferLog {

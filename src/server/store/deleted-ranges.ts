@@ -3,22 +3,18 @@
  * space until a compaction meets it, and RocksDB starts none where nothing is written any more.
  * The queue is not persisted: what a restart forgets waits for an ordinary compaction.
  */
-import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { KeyBounds } from '../../shard/rows/keys.ts'
-import type { Engine } from '../../storage/engine.ts'
+import type { NodeContext } from '../context/node-context.ts'
 
 /** A smaller deletion is not worth rewriting the neighboring tables, in bytes. */
 const BYTES_MIN = 32 << 20
 /** Time for the engine snapshots of reads to close, and between attempts, in milliseconds. */
 const DELAY_MS = 5_000
 
-export interface DeletedRangesOptions {
-  readonly engine: Pick<Engine, 'compact'>
-  readonly clock: Pick<Clock, 'monotonicMs'>
+export interface DeletedRangesOptions extends Pick<NodeContext, 'engine' | 'clock' | 'fatal'> {
   /** When the oldest open snapshot transfer started, in monotonic time; Infinity = none is open. */
   readonly oldestTransferMs: () => number
-  readonly fatal: (error: unknown) => void
 }
 
 export class DeletedRanges {

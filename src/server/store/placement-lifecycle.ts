@@ -11,9 +11,7 @@
  * It is destroyed like any other replica (replica-removal.ts).
  */
 import { assert } from '../../base/assert.ts'
-import type { Clock } from '../../base/clock.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../base/ids.ts'
-import type { Release } from '../../base/release.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type { RaftEnvelope } from '../../net/peer/transport.ts'
 import { recoveryEpochOf } from '../../placement/state/recovery-epoch.ts'
@@ -23,11 +21,9 @@ import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import { NO_MEMBERS, NONE, type RawNode } from '../../raft/index.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import { confStateOf } from '../../shard/membership.ts'
-import type { Engine } from '../../storage/engine.ts'
-import type { RaftLog } from '../../storage/raft-log.ts'
 import type { ShardLog } from '../../storage/shard-log.ts'
 import type { LogPosition } from '../../storage/wal-records.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import { PlacementReplica } from '../control/placement-replica.ts'
 import { recoveredReplicaId } from './placement-recovery.ts'
 import { decodePlacementRow, type PlacementRow } from '../control/placement-row.ts'
@@ -35,7 +31,6 @@ import { checkShardLog, logOfShardMissing } from '../multiraft/log-check.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { NodeConditions } from '../replica/node-conditions.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { CREATING_MESSAGE_TYPES, INITIAL_POSITION } from './replica-lifecycle.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
@@ -44,22 +39,10 @@ import type { Replicas } from './replicas.ts'
 
 const EMPTY_POSITION: LogPosition = { index: 0, term: 0 }
 
-export interface PlacementLifecycleOptions extends RaftCoreOptions {
-  readonly config: NodeConfig
-  readonly self: NodeId
-  /** The id of the data directory. */
-  readonly identity: string
-  readonly monotonic: Clock
-  readonly engine: Engine
-  readonly raftLog: RaftLog
+export interface PlacementLifecycleOptions extends NodeContext, RaftCoreOptions {
   readonly driver: RaftDriver
-  readonly cluster: ClusterState
   readonly conditions: Pick<NodeConditions, 'isTimeKnown' | 'isLive' | 'mayLead'>
   readonly placementChanged: (delta: MapDelta) => void
-  /** This software's release, with the cluster versions that it supports. */
-  readonly release: Release
-  readonly log: NodeLog
-  readonly fatal: (error: unknown) => void
 }
 
 export class PlacementLifecycle {
@@ -82,7 +65,7 @@ export class PlacementLifecycle {
     this.replicas = replicas
     this.logTruncator = logTruncator
     this.removal = removal
-    this.earlyMessages = new EarlyMessages(options.monotonic)
+    this.earlyMessages = new EarlyMessages(options.clock)
   }
 
   /**
@@ -159,11 +142,11 @@ export class PlacementLifecycle {
     await this.startLog(member.replica, INITIAL_POSITION)
     this.isCreating = false
     const { raft } = this.start(undefined, false)
-    const { driver, monotonic, self } = this.options
+    const { driver, clock, self } = this.options
     // One initial member campaigns at once, so that the group does not wait for an election
     // timeout.
     if (this.initialDescriptor().replicas[0]?.node !== self) return
-    raft.campaign(monotonic.monotonicMs())
+    raft.campaign(clock.monotonicMs())
     driver.touch(PLACEMENT_SHARD)
   }
 

@@ -2,7 +2,7 @@
 import type { ReplicaId } from '../../base/ids.ts'
 import type { SeededRandom } from '../../base/random.ts'
 import type { TraceSink } from '../../base/trace.ts'
-import type { Config } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/config.ts'
 import { RawNode, type LogStorage } from '../../raft/index.ts'
 import { raftTicks } from '../context/raft-ticks.ts'
 
@@ -10,7 +10,7 @@ import { raftTicks } from '../context/raft-ticks.ts'
 const SHORT_CAMPAIGNS = 4
 
 export interface RaftCoreOptions {
-  readonly config: Config
+  readonly config: NodeConfig
   readonly random: SeededRandom
   readonly trace: TraceSink
 }

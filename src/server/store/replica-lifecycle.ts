@@ -13,18 +13,15 @@
  * replica that has never voted or acknowledged an entry.
  */
 import { assert } from '../../base/assert.ts'
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import {
   replicaId,
   segment,
-  type NodeId,
   type ReplicaId,
   type Segment,
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
 import { nextTurn } from '../../base/sleep.ts'
-import type { NodeConfig } from '../../config/config.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { RaftEnvelope } from '../../net/peer/transport.ts'
 import {
@@ -45,17 +42,16 @@ import { confStateOf } from '../../shard/membership.ts'
 import { metaKey } from '../../shard/rows/keys.ts'
 import type { HeadCacheBudget } from '../../shard/state/head-cache-budget.ts'
 import { decodeMeta } from '../../shard/state/meta-row.ts'
-import type { Engine, Row } from '../../storage/engine.ts'
-import type { LogItem, RaftLog } from '../../storage/raft-log.ts'
+import type { Row } from '../../storage/engine.ts'
+import type { LogItem } from '../../storage/raft-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import { checkShardLog, logOfShardMissing, rowsOfShardMissing } from '../multiraft/log-check.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { TableReader } from '../multiraft/table-reader.ts'
 import type { ReplicaEnvironment } from '../replica/environment.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import { sweepSegments, type RangesDeleted } from '../snapshot/segment-garbage.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { convertToReplacement } from './replacement-rows.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
@@ -73,20 +69,9 @@ export const CREATING_MESSAGE_TYPES: ReadonlySet<MessageType> = new Set([
   'MsgVote',
 ])
 
-export interface ReplicaLifecycleOptions extends RaftCoreOptions {
-  readonly config: NodeConfig
-  readonly self: NodeId
-  /** The id of the data directory. */
-  readonly identity: string
-  readonly monotonic: Clock
-  readonly scheduler: Scheduler
-  readonly engine: Engine
-  readonly raftLog: RaftLog
+export interface ReplicaLifecycleOptions extends NodeContext, RaftCoreOptions {
   readonly driver: RaftDriver
-  readonly cluster: ClusterState
   readonly deleted: RangesDeleted
-  readonly log: NodeLog
-  readonly fatal: (error: unknown) => void
 }
 
 export class ReplicaLifecycle {
@@ -116,7 +101,7 @@ export class ReplicaLifecycle {
     this.environment = environment
     this.caches = caches
     this.removal = removal
-    this.earlyMessages = new EarlyMessages(options.monotonic)
+    this.earlyMessages = new EarlyMessages(options.clock)
   }
 
   /**
@@ -531,8 +516,8 @@ export class ReplicaLifecycle {
   }
 
   private campaign({ shard, raft }: KvReplica): void {
-    const { driver, monotonic } = this.options
-    raft.campaign(monotonic.monotonicMs())
+    const { driver, clock } = this.options
+    raft.campaign(clock.monotonicMs())
     driver.touch(shard)
   }
 }

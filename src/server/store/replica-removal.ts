@@ -14,24 +14,19 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import { metaKey, stagedMetaKey } from '../../shard/rows/keys.ts'
 import { replicaRanges } from '../../shard/snapshot.ts'
 import { decodeMeta } from '../../shard/state/meta-row.ts'
-import type { Engine } from '../../storage/engine.ts'
-import type { RaftLog } from '../../storage/raft-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
+import type { NodeContext } from '../context/node-context.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import { PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import type { RangesDeleted } from '../snapshot/segment-garbage.ts'
 import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 import type { Replicas } from './replicas.ts'
 
-export interface ReplicaRemovalOptions {
-  readonly engine: Engine
-  readonly raftLog: RaftLog
+export interface ReplicaRemovalOptions extends Pick<NodeContext, 'engine' | 'raftLog' | 'log'> {
   readonly driver: RaftDriver
   readonly deleted: RangesDeleted
-  readonly log: NodeLog
 }
 
 export class ReplicaRemoval {

@@ -85,21 +85,19 @@ export class Store extends Replicas implements ReplicaOwner {
   private restored = false
 
   constructor(context: NodeContext, dependencies: StoreDependencies) {
-    const { self, config, cluster, engine, keyIndex, transport, meters } = context
-    const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
-    const { release, resources, fatal } = context.environment
+    const { self, config, cluster, clock: monotonic, raftLog, release, resources } = context
     const { peers, driver, conditions, emit, propose } = dependencies
     super(driver)
     const options: Store['options'] = {
-      ...{ self, config, cluster, engine, driver, conditions },
-      ...{ identity, monotonic, scheduler, random, raftLog, release, fatal },
+      ...context,
+      driver,
+      conditions,
       trace: silentTrace,
-      log: context.environment.log,
       placementChanged: (delta) => cluster.apply(delta),
       deleted: (ranges, bytes) => this.deletedRanges.add(ranges, bytes),
     }
     this.options = options
-    this.keyIndex = keyIndex
+    this.keyIndex = context.keyIndex
     this.watched = new WatchedShards(context.pools)
     this.caches = new HeadCacheBudget(config.cacheHeads)
     this.logTruncator = new LogTruncator(raftLog)
@@ -107,10 +105,11 @@ export class Store extends Replicas implements ReplicaOwner {
     this.snapshots = this.createSender(context, peers, catchUps)
     this.transferLog = this.createTransferLog(context, catchUps)
     this.deletedRanges = new DeletedRanges({
-      ...{ engine, fatal, clock: monotonic },
+      ...context,
       oldestTransferMs: () => this.snapshots.oldestTransferMs,
     })
     this.receiver = new SnapshotReceiver({
+      ...context,
       room: new DiskRoom({
         freeBytes: () => freeBytesOf(resources()),
         reserveBytes: config.diskReserve,
@@ -120,26 +119,24 @@ export class Store extends Replicas implements ReplicaOwner {
         },
       }),
       deleted: options.deleted,
-      ...{ engine, keyIndex, scheduler, transport, meters },
-      clock: monotonic,
-      random: random.fork(),
+      random: context.random.fork(),
       isUnresponsive: (node) => peers.isUnresponsive(node),
       newSegment: () => this.lifecycle.newSegment(),
       step: (shard, message) => driver.step(shard, message),
-      log: options.log,
     })
     const environment = {
-      ...{ self, engine, keyIndex, monotonic, conditions, fatal, clock: peers.clock, emit, meters },
-      ...{
-        logTruncator: this.logTruncator,
-        transferLog: this.transferLog,
-        snapshots: this.snapshots,
-        watched: this.watched,
-        exportSearches: new ExportSearches(),
-        commitBacklog: this.commitBacklog,
-        hotKeys: this.hotKeys,
-      },
-      pools: context.pools,
+      ...context,
+      monotonic,
+      conditions,
+      clock: peers.clock,
+      emit,
+      logTruncator: this.logTruncator,
+      transferLog: this.transferLog,
+      snapshots: this.snapshots,
+      watched: this.watched,
+      exportSearches: new ExportSearches(),
+      commitBacklog: this.commitBacklog,
+      hotKeys: this.hotKeys,
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
@@ -155,15 +152,17 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   private createSender(
-    { self, config, environment, pacer, meters }: NodeContext,
+    context: NodeContext,
     peers: StoreDependencies['peers'],
     catchUps: CatchUps,
   ): SnapshotSender {
-    // Rows are sent as they are stored, so this is the raw engine.
-    const { engine, clock, scheduler, raftLog } = environment
+    const { config, raftLog } = context
     return new SnapshotSender({
-      ...{ self, peers, engine, clock, scheduler, meters, catchUps },
-      pacer,
+      ...context,
+      // Rows are sent as they are stored.
+      engine: context.rawEngine,
+      peers,
+      catchUps,
       driver: this.options.driver,
       concurrentMax: config.snapshotConcurrent,
       shareMin: () => this.transferLog.pressure,
@@ -172,10 +171,11 @@ export class Store extends Replicas implements ReplicaOwner {
     })
   }
 
-  private createTransferLog({ config, environment }: NodeContext, catchUps: CatchUps): TransferLog {
-    const { raftLog, clock, resources, log, logAllowance } = environment
+  private createTransferLog(context: NodeContext, catchUps: CatchUps): TransferLog {
+    const { config, resources, logAllowance } = context
     return new TransferLog({
-      ...{ raftLog, clock, catchUps, log },
+      ...context,
+      catchUps,
       truncator: this.logTruncator,
       allowanceBytes: logAllowance ?? LOG_ALLOWANCE_FACTOR * config.logMax,
       spareBytes: () => freeBytesOf(resources()) - config.diskReserve,
@@ -321,7 +321,7 @@ export class Store extends Replicas implements ReplicaOwner {
 
   /** Advances the watches of the shards that this node leads. Call at every tick of the node. */
   tickWatches(): void {
-    this.watched.tick(this.options.monotonic.monotonicMs())
+    this.watched.tick(this.options.clock.monotonicMs())
   }
 
   /**
