@@ -59,6 +59,11 @@ interface Protocol {
   stall(): () => void
 }
 
+async function discard(items: AsyncIterable<unknown>): Promise<void> {
+  const iterator = items[Symbol.asyncIterator]()
+  while ((await iterator.next()).done !== true) continue
+}
+
 function framed(message: Uint8Array): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(5), message])
   bytes.writeUInt32BE(message.length, 1)
@@ -85,7 +90,7 @@ async function sessions(address: string): Promise<Protocol> {
     get: (key) => kv.get(key),
     scan: (prefix, limit, timeoutMs) => kv.scanPage({ prefix, limit, timeoutMs }),
     watch: async (prefix, signal) => {
-      for await (const _ of kv.watch({ prefix, signal }));
+      await discard(kv.watch({ prefix, signal }))
     },
     stall: () => {
       const requests = unreadGets().map((get, at) => ({ id: at + 1, get }))
@@ -121,7 +126,7 @@ function http(port: number): Protocol {
   const send = async (path: string, init: RequestInit = {}): Promise<void> => {
     const response = await fetch(`http://127.0.0.1:${port}${base}${path}`, init)
     if (!response.ok) throw Object.assign(new Error(path), await response.json())
-    for await (const _ of response.body ?? []);
+    if (response.body !== null) await discard(response.body)
   }
   const headers = { 'content-type': 'application/octet-stream' }
   return {
@@ -151,9 +156,9 @@ async function measure(phase: string): Promise<void> {
     while (!signal.aborted) {
       const code = await operation().then(
         () => 'OK',
-        (error: { code?: string }) => String(error.code ?? error),
+        (error: unknown) => String((error as { code?: string | number }).code ?? 'no code'),
       )
-      if (signal.aborted) return
+      if (signal.aborted as boolean) return
       own[code] = (own[code] ?? 0) + 1
       if (code === 'OK') continue
       if (code !== 'OVERLOADED' && !name.includes('impatient')) failures++
@@ -200,7 +205,7 @@ async function measure(phase: string): Promise<void> {
   })
 }
 
-/** Restarts the nodes without their indexes. A disk near its reserve keeps the build from ending. */
+/** Restarts the nodes without their indexes. A disk near its reserve pauses the build. */
 async function startIndexBuild(): Promise<void> {
   await Promise.all(cluster.nodes.map((node) => node.stop()))
   for (const node of cluster.nodes) {

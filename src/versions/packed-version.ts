@@ -14,7 +14,6 @@ import { listLength } from './types/list.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
 import {
   areSimpleFlags,
-  flagsOf,
   readVersion,
   TIMESTAMP_END,
   withEditedSince,

@@ -52,7 +52,10 @@ export async function readBody(
       upload.evict = () => refuse(tooManyOpen())
       const received = (chunk: Buffer): void => {
         const needed = size + chunk.length
-        if (needed > bytesMax) return refuse(tooLarge(bytesMax))
+        if (needed > bytesMax) {
+          refuse(tooLarge(bytesMax))
+          return
+        }
         if (needed > body.length) {
           const capacity = Math.min(declared || bytesMax, Math.max(needed, 2 * size))
           body = Buffer.concat([body.subarray(0, size)], capacity)

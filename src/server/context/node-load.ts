@@ -11,7 +11,7 @@ export type LoadLevel =
   /** Hardly any request has arrived for a second. */
   | 'idle'
   | 'serving'
-  /** The node serves requests, and in the last second its event loop lagged or its disk was slow. */
+  /** Serving, and in the last second the node's event loop lagged or its disk was slow. */
   | 'strained'
   /** The node refuses calls for lack of processor time, or did so a moment ago. */
   | 'overloaded'

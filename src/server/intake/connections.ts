@@ -48,7 +48,7 @@ export class Connection {
   unreadBytes = 0
   /** The receive window of the connection as a whole; 0 = the initial one. */
   windowBytes = 0
-  /** HTTP only: the response that is being served or was served last, and the requests behind it. */
+  /** HTTP only: the current or last response, and the requests behind it. */
   response: ServerResponse | undefined = undefined
   pipelined = 0
 

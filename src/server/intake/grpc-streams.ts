@@ -65,7 +65,7 @@ export class GrpcStreams {
   readonly windows: ReceiveWindows
   /** The response to a call that is refused for lack of time or memory. */
   readonly refusal: Record<string, unknown>
-  /** The calls that lack their first message, and whether they have stalled since the last check. */
+  /** The calls that lack their first message, and whether each was silent since the last check. */
   readonly incomplete = new Map<IncomingStream, boolean>()
   private readonly options: GrpcStreamOptions
   private readonly stallCheck: Timer
@@ -247,7 +247,7 @@ class IncomingStream implements WaitingCall, Evictable {
     this.account()
   }
 
-  /** `OVERLOADED` promises that the request had no effect, so it must not have reached a handler. */
+  /** `OVERLOADED` promises that the request had no effect, so no handler may have seen it. */
   evict(): void {
     const isUnhandled = this.state === 'waiting' || !this.hasMessage
     if (isUnhandled && this.body !== undefined && !this.stream.headersSent) this.refuse()

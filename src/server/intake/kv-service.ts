@@ -44,7 +44,7 @@ const WRITE_METHODS = Object.fromEntries(
   ]),
 ) as Record<Capitalize<WriteKind>, Bodies>
 
-/** For each method but the session, the fields of `Request` and `Response` that its messages stand for. */
+/** The fields of `Request` and `Response` that the messages of each method stand for. */
 export const METHODS = {
   ...WRITE_METHODS,
   Get: ['get', 'get'],

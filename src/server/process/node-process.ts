@@ -5,7 +5,13 @@
  */
 import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
-import { logVerbosity, setLogVerbosity, type Server, type ServerCredentials } from '@grpc/grpc-js'
+import {
+  logVerbosity,
+  setLogVerbosity,
+  type Server,
+  type ServerCredentials,
+  type ServerOptions,
+} from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -233,12 +239,7 @@ async function createAndStartNode(
     if (auditLog !== undefined) auditNetEvent(auditLog.audit, event)
     logNetEvent(log, event)
   }
-  const serverOptions = {
-    ...SERVER_OPTIONS,
-    'grpc.max_concurrent_streams': config.connectionMaxStreams,
-    interceptors: [clusterIdInterceptor(config.clusterId)],
-  }
-  const server = new IsolatingServer(serverOptions, netLog)
+  const server = new IsolatingServer(serverOptionsOf(config), netLog)
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
     log('error', 'cannot store the list of revoked certificates', { reason: messageOf(error) })
   })
@@ -342,6 +343,14 @@ async function createAndStartNode(
       else void node.prepareShutdown(0)
       return stopped
     },
+  }
+}
+
+function serverOptionsOf({ connectionMaxStreams, clusterId }: NodeConfig): ServerOptions {
+  return {
+    ...SERVER_OPTIONS,
+    'grpc.max_concurrent_streams': connectionMaxStreams,
+    interceptors: [clusterIdInterceptor(clusterId)],
   }
 }
 

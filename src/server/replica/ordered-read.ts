@@ -49,7 +49,10 @@ export function serveOrdered(
   }
 
   const readPage = (): void => {
-    if (call.isAbandoned === true) return call.onReadOutcome(abandoned())
+    if (call.isAbandoned === true) {
+      call.onReadOutcome(abandoned())
+      return
+    }
     if (!environment.pools.reads.admits(stable, () => isolated(readPage))) return
     const shards = stable.flatMap((replica) => {
       const isOpen = !replica.isClosed && !replica.raft.isRetired

@@ -3,7 +3,7 @@
  * its caller is gone.
  *
  * A page from several shards holds their rows until the slowest has responded. It therefore waits
- * for room in the `scans` pool, and is charged an estimate at first, and more if its rows exceed it.
+ * for room in the `scans` pool, and is charged an estimate, or its rows if they exceed that.
  */
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
