@@ -3,7 +3,7 @@
  * RocksDB. Every run does the same work.
  */
 import { SeededRandom } from '../../src/base/random.ts'
-import { pauseAfterLossMs } from '../../src/client/api/transaction-backoff.ts'
+import { pauseAfterLossMs } from '../../src/client/api/transactions/transaction-backoff.ts'
 import { isSdkWorkload, type BenchPlan, type Workload } from '../../src/cli/kvbench/plan.ts'
 import { defaultInitialShards } from '../../src/config/initial-shards.ts'
 import { submit } from '../../src/cli/kvbench/runner.ts'

@@ -2,7 +2,7 @@
 import { backoffMs } from '../base/backoff.ts'
 import { RingKvError, type ErrorCode } from '../base/errors.ts'
 import { SeededRandom } from '../base/random.ts'
-import type { AdminTransport } from '../client/api/backup-client.ts'
+import type { AdminTransport } from '../client/api/admin/backup-client.ts'
 import { checkInterrupted, sleep, type Runtime } from './runtime.ts'
 
 /** How long one call is retried, in milliseconds. */

@@ -23,7 +23,7 @@ import {
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
-import { AdminClient } from '../client/api/admin-client.ts'
+import { AdminClient } from '../client/api/admin/admin-client.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
 import { handleOutputErrors } from './kvctl/output/output-errors.ts'

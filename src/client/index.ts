@@ -8,8 +8,8 @@
  * console.log((await kv.get('greeting'))?.value)
  * ```
  */
-import type { Admin } from './api/admin-api.ts'
-import type { connect, connectAdmin } from './api/connect.ts'
+import type { Admin } from './api/admin/admin-api.ts'
+import type { connect, connectAdmin } from './api/connection/connect.ts'
 
 /** The entry point of the SDK. gRPC is slow to load, so it is imported at the first connect. */
 export const RingKv = {
@@ -22,14 +22,14 @@ export const RingKv = {
    * @throws `UNAUTHENTICATED` if the password or certificate is rejected.
    * @throws `INVALID_ARGUMENT` for a malformed address or option.
    */
-  connect: async (...args) => (await import('./api/connect.ts')).connect(...args),
+  connect: async (...args) => (await import('./api/connection/connect.ts')).connect(...args),
   /**
    * Creates an admin client for keyspaces, protected timestamps and cluster status, given the
    * addresses (`host:port`) of some nodes. It connects at its first call.
    * @throws `INVALID_ARGUMENT` for a malformed address or option.
    */
   connectAdmin: async (...args: Parameters<typeof connectAdmin>): Promise<Admin> =>
-    (await import('./api/connect.ts')).connectAdmin(...args),
+    (await import('./api/connection/connect.ts')).connectAdmin(...args),
 } as const satisfies { readonly connect: typeof connect; readonly connectAdmin: unknown }
 
 export type { Client as RingKvClient, IncrementResult, ListResult } from './api/client.ts'
@@ -42,20 +42,24 @@ export type {
   KeyspaceRules,
   KeyspaceUsage,
   NewKeyspace,
-} from './api/admin-api.ts'
+} from './api/admin/admin-api.ts'
 export type { PartitionRule } from '../base/token.ts'
-export type { Transaction, TransactionRead, TransactionScan } from './api/transaction.ts'
-export type { TransactOptions } from './api/transact.ts'
+export type {
+  Transaction,
+  TransactionRead,
+  TransactionScan,
+} from './api/transactions/transaction.ts'
+export type { TransactOptions } from './api/transactions/transact.ts'
 export type {
   OneShot,
   OneShotOptions,
   OneShotResult,
   OperationResult,
-} from './api/transact-once.ts'
-export type { LockedKey } from './api/wanted-keys.ts'
-export type { Compare, Operation, Relation, WriteOperation } from './api/operations.ts'
+} from './api/transactions/transact-once.ts'
+export type { LockedKey } from './api/transactions/wanted-keys.ts'
+export type { Compare, Operation, Relation, WriteOperation } from './api/writes/operations.ts'
 export type { Entry, KeyedEntry, WriteResult } from './wire/entries.ts'
-export type { DeleteRangeOptions, DeleteRangeResult } from './api/delete-range.ts'
+export type { DeleteRangeOptions, DeleteRangeResult } from './api/writes/delete-range.ts'
 export type {
   ListEditOptions,
   ListPopOptions,
@@ -63,13 +67,13 @@ export type {
   ListRangeOptions,
   ListWaitOptions,
   PopEnd,
-} from './api/list-options.ts'
-export type { ListPart } from './api/lists.ts'
-export type { BatchEntry } from './api/batch.ts'
-export type { ScanOptions } from './api/scan.ts'
-export type { ScanRange } from './api/scan-request.ts'
-export type { ScanPageOptions, ScanPageResult } from './api/scan-page.ts'
-export type { DeletePrefixOptions, DeletePrefixResult } from './api/delete-prefix.ts'
+} from './api/options/list-options.ts'
+export type { ListPart } from './api/writes/lists.ts'
+export type { BatchEntry } from './api/writes/batch.ts'
+export type { ScanOptions } from './api/reads/scan.ts'
+export type { ScanRange } from './api/reads/scan-request.ts'
+export type { ScanPageOptions, ScanPageResult } from './api/reads/scan-page.ts'
+export type { DeletePrefixOptions, DeletePrefixResult } from './api/writes/delete-prefix.ts'
 export { orderedKey, type KeyPart } from './wire/ordered-key.ts'
 export type {
   UncoveredRange,
@@ -77,7 +81,7 @@ export type {
   WatchEvent,
   WatchOptions,
   WatchProgress,
-} from './api/watch.ts'
+} from './api/reads/watch.ts'
 export type { KeyInput } from './wire/keys.ts'
 export type {
   AnyValue,
@@ -90,8 +94,8 @@ export type {
   ValueType,
 } from './wire/values.ts'
 export { json, Json, type JsonData, type JsonDocument, type JsonObject } from './wire/documents.ts'
-export type { PatchOperation, PatchOptions } from './api/document-options.ts'
-export type { Reading, UpdateOptions } from './api/edit-loop.ts'
+export type { PatchOperation, PatchOptions } from './api/options/document-options.ts'
+export type { Reading, UpdateOptions } from './api/writes/edit-loop.ts'
 export type {
   ActorOption,
   AdminConnectOptions,
@@ -106,8 +110,8 @@ export type {
   PutOptions,
   ReadOptions,
   WriteOptions,
-} from './api/options.ts'
-export type { Resolution } from './api/resolve.ts'
+} from './api/options/options.ts'
+export type { Resolution } from './api/writes/resolve.ts'
 export {
   OfflineSession,
   type FetchOptions,
@@ -139,8 +143,8 @@ export type { FailOptions, Job } from './recipes/job.ts'
 export type { ProcessOptions } from './recipes/queue-worker.ts'
 export type { SignalOptions, WaitOptions } from './recipes/arguments.ts'
 export { isLeaseLost } from './recipes/lease-lost.ts'
-export type { ConflictHistory, ConflictsOptions } from './api/conflict-history.ts'
-export type { HistoryOptions, KeyHistory, KeyVersion } from './api/history.ts'
+export type { ConflictHistory, ConflictsOptions } from './api/reads/conflict-history.ts'
+export type { HistoryOptions, KeyHistory, KeyVersion } from './api/reads/history.ts'
 export {
   isConflict,
   isOutcomeUnknown,

@@ -1,6 +1,6 @@
 /** `kvctl doctor` rules for backups and unfinished restores. */
 import { isoTime } from '../base/clock.ts'
-import type { BackupInfo } from '../client/api/backup-client.ts'
+import type { BackupInfo } from '../client/api/admin/backup-client.ts'
 import type { wire } from '../net/wire/protobuf.ts'
 import { counted } from '../syntax/counted.ts'
 import { finding, type Cluster, type Finding } from './finding.ts'

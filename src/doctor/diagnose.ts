@@ -3,7 +3,7 @@
  * rules.
  */
 import { RingKvError, type ErrorCode } from '../base/errors.ts'
-import type { AdminClient } from '../client/api/admin-client.ts'
+import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import { backupFindings } from './backup-findings.ts'
 import { SEVERITIES, type Cluster, type Finding } from './finding.ts'
 import { livenessFindings } from './liveness-findings.ts'

@@ -280,7 +280,7 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
   const before = isSecure(data) ? tls : undefined
   const running = new Map<string, string>()
   if (endpoints.length === 0) return running
-  const { AdminClient } = await import('../client/api/admin-client.ts')
+  const { AdminClient } = await import('../client/api/admin/admin-client.ts')
   const probes = endpoints.map(async (address) => {
     const admin = new AdminClient([address], { timeoutMs: RESPONSE_TIMEOUT_MS, tls: before })
     try {

@@ -1,7 +1,7 @@
 /** Starts and stops the nodes of a local cluster. A dead node is reported, not restarted. */
 import { realClock, realScheduler } from '../base/real-time.ts'
 import { CliError, EXIT_FAILED } from '../base/exit.ts'
-import type { AdminClient } from '../client/api/admin-client.ts'
+import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import type { wire } from '../net/wire/protobuf.ts'
 import { DevNode, type Inherited, type NodeExit } from './dev-node.ts'
 import { markRemoved, type DevPlan } from './dev-plan.ts'
@@ -48,7 +48,7 @@ export class LocalCluster {
 
   /** Reports its progress in `status.text`. */
   async waitUntilReady(status: { text: string }): Promise<void> {
-    const { AdminClient } = await import('../client/api/admin-client.ts')
+    const { AdminClient } = await import('../client/api/admin/admin-client.ts')
     const { nodes, tls, clusterId } = this.plan
     const options = { timeoutMs: 2000, tls, clusterId }
     const admins = nodes.map(({ listen }) => new AdminClient([listen], options))

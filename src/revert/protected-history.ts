@@ -1,6 +1,6 @@
 /** Keeps a keyspace's history from garbage collection while a revert reads it. */
 import { RingKvError } from '../base/errors.ts'
-import type { AdminClient } from '../client/api/admin-client.ts'
+import type { AdminClient } from '../client/api/admin/admin-client.ts'
 
 /** Lifetime of the protected timestamp, which bounds how long it outlives a killed kvctl. */
 const LIFE_MS = 600_000

@@ -5,7 +5,7 @@
  */
 import { RingKvError, type ErrorCode } from '../base/errors.ts'
 import { inParallel } from '../base/parallel.ts'
-import { transactOnce } from '../client/api/transact-once.ts'
+import { transactOnce } from '../client/api/transactions/transact-once.ts'
 import type { KeyedEntry, Operation, RingKvClient } from '../client/index.ts'
 import { typedValue } from '../client/wire/values.ts'
 import { valueBytes } from '../versions/value-codec.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { withRetries } from '../../src/backup/cluster.ts'
 import { RingKvError } from '../../src/base/errors.ts'
-import type { AdminTransport } from '../../src/client/api/backup-client.ts'
+import type { AdminTransport } from '../../src/client/api/admin/backup-client.ts'
 import { hastyRuntime } from './support.ts'
 
 describe('a call of a backup or restore', () => {

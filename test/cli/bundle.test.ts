@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
 import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'
 import { diagnose } from '../../src/doctor/diagnose.ts'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import type { AdminMethod, AdminResponse } from '../../src/net/wire/admin-calls.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 

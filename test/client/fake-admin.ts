@@ -1,4 +1,4 @@
-import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import type { AdminMethod } from '../../src/net/wire/admin-calls.ts'
 
 /** An admin client whose calls go to these functions. */

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../src/base/random.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
 import { Client } from '../../src/client/api/client.ts'
 import { Dispatcher } from '../../src/client/dispatch/dispatcher.ts'
-import { resolveConnectOptions, type ConnectOptions } from '../../src/client/api/options.ts'
+import { resolveConnectOptions, type ConnectOptions } from '../../src/client/api/options/options.ts'
 import type {
   OpenSession,
   Receiver,

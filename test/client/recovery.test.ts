@@ -1,8 +1,8 @@
 /** The client outlives its seed addresses, its token and its certificate. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
-import { connect } from '../../src/client/api/connect.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
+import { connect } from '../../src/client/api/connection/connect.ts'
 import { TlsServerCredentials } from '../../src/net/grpc/tls.ts'
 import { readCredentials } from '../../src/security/credentials.ts'
 import { until } from '../net/support.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { serveFixture, STATUS } from '../cli/admin-fixture.ts'
 
 describe('AdminClient: the first node accepts connections but does not respond', () => {

@@ -1,7 +1,7 @@
 /** Backup and restore in a secure cluster: users, feature gates and audit records. */
 import assert from 'node:assert/strict'
 import { Metadata } from '@grpc/grpc-js'
-import { BackupClient } from '../../src/client/api/backup-client.ts'
+import { BackupClient } from '../../src/client/api/admin/backup-client.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { changeRules } from '../../src/server/admin/access-rules.ts'
 import { Audit } from '../../src/server/admin/audit.ts'

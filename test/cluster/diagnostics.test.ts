@@ -1,7 +1,7 @@
 /** The diagnostics calls of the Admin service: merging, partial results and permissions. */
 import assert from 'node:assert/strict'
 import { Bundle } from '../../src/cli/kvctl/diagnostics/bundle.ts'
-import { type Lists } from '../../src/client/api/admin-client.ts'
+import { type Lists } from '../../src/client/api/admin/admin-client.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { readMap } from '../../src/console/server/cluster/snapshot.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'

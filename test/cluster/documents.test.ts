@@ -1,9 +1,9 @@
 /** JSON documents through the SDK, on three nodes. */
 import assert from 'node:assert/strict'
 import { RELEASE } from '../../src/base/release.ts'
-import { BackupClient } from '../../src/client/api/backup-client.ts'
+import { BackupClient } from '../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../src/client/api/client.ts'
-import type { AnyOperation } from '../../src/client/api/operations.ts'
+import type { AnyOperation } from '../../src/client/api/writes/operations.ts'
 import { describeConflict, json, OfflineSession } from '../../src/client/index.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../src/placement/state/keyspaces.ts'

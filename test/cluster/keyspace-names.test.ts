@@ -7,7 +7,7 @@ import { releaseAt } from './rig/releases.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster, type RigOptions } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
-import { BackupClient } from '../../src/client/api/backup-client.ts'
+import { BackupClient } from '../../src/client/api/admin/backup-client.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../src/placement/state/keyspaces.ts'
 import { rigTransport } from './rig/rig-backup.ts'
 

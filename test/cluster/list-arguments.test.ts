@@ -1,7 +1,7 @@
 /** The errors for arguments of the wrong type or form in list methods and scans. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
-import type { Transaction } from '../../src/client/api/transaction.ts'
+import type { Transaction } from '../../src/client/api/transactions/transaction.ts'
 import { releaseAt } from './rig/releases.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'

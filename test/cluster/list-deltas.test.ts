@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../src/base/ids.ts'
 import { RELEASE } from '../../src/base/release.ts'
-import { BackupClient } from '../../src/client/api/backup-client.ts'
+import { BackupClient } from '../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../src/placement/state/keyspaces.ts'

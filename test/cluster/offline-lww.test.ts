@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
 import { RELEASE } from '../../src/base/release.ts'
-import { BackupClient } from '../../src/client/api/backup-client.ts'
+import { BackupClient } from '../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { isConflict, OfflineSession, type MergeRules } from '../../src/client/index.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../src/placement/state/keyspaces.ts'

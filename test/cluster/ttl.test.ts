@@ -1,7 +1,7 @@
 /** Relative and absolute expiry on every write path. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
-import type { Operation } from '../../src/client/api/operations.ts'
+import type { Operation } from '../../src/client/api/writes/operations.ts'
 import type { wire } from '../../src/net/wire/protobuf.ts'
 import { releaseAt } from './rig/releases.ts'
 import type { RigClient } from './rig/rig-client.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { FATAL_EXIT_CODES, type FatalKind } from '../../src/base/errors.ts'
 import type { Child } from './harness/child.ts'
 import { useCluster } from './harness/cluster.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { copyFileSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import { Child, killAll } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import { RingKv } from '../../src/client/index.ts'
 import { FATAL_EXIT_CODES, type FatalKind } from '../../src/base/errors.ts'
 import { Child, killAll } from './harness/child.ts'

@@ -1,7 +1,7 @@
 /** Tests authentication and role-based access control (RBAC) through kvctl and the SDK. */
 import assert from 'node:assert/strict'
-import { AdminClient } from '../../src/client/api/admin-client.ts'
-import type { LoginOptions } from '../../src/client/api/login-options.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
+import type { LoginOptions } from '../../src/client/api/connection/login-options.ts'
 import { RingKv } from '../../src/client/index.ts'
 import { signToken } from '../../src/security/access-token.ts'
 import { CertificateSandbox, DAY_MS } from '../security/support.ts'

@@ -5,7 +5,7 @@
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
 import type { NetEvent } from '../../src/net/grpc/net-log.ts'
-import type { VersionedContext } from '../../src/net/wire/list-codec.ts'
+import type { VersionedContext } from '../../src/server/gateway/codec/list-codec.ts'
 import { keyspaceId } from '../../src/base/ids.ts'
 import type { Limits } from '../../src/shard/messages/command.ts'
 

@@ -1,5 +1,5 @@
 /** Compares what a restore of one moment would load with what the cluster's leaders read at it. */
-import type { BackupClient } from '../../client/api/backup-client.ts'
+import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
 import type { RowTotals } from '../../versions/row-block.ts'
 import { ScanDigest } from '../../versions/scan-digest.ts'

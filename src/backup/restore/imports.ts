@@ -4,7 +4,7 @@
  * follows, so that only the same request inherits the moment.
  */
 import { createHash } from 'node:crypto'
-import type { BackupClient } from '../../client/api/backup-client.ts'
+import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 
 export type ClusterFacts = Awaited<ReturnType<BackupClient['listImports']>>
 

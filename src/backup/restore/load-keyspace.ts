@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import { MalformedBytes } from '../../base/bytes.ts'
 import { type RateLimit } from '../../base/rate-limit.ts'
-import type { BackupClient, ImportInfo } from '../../client/api/backup-client.ts'
+import type { BackupClient, ImportInfo } from '../../client/api/admin/backup-client.ts'
 import { RowCursor, RowTally } from '../../versions/row-block.ts'
 import type { Version } from '../../versions/version.ts'
 import { damagedFile } from '../errors.ts'

@@ -1,5 +1,5 @@
 /** The request, the target and the plan of a restore. */
-import type { BackupClient } from '../../client/api/backup-client.ts'
+import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import type { KeyspaceSource, Moment } from './moment.ts'
 
 export interface RestoreRequest {

@@ -1,6 +1,6 @@
 /** Sends rows to a hidden keyspace in large blocks, several at a time. */
 import { type RateLimit } from '../../base/rate-limit.ts'
-import type { BackupClient } from '../../client/api/backup-client.ts'
+import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 
 const BLOCK_BYTES = 2 * 2 ** 20
 

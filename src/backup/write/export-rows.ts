@@ -1,7 +1,7 @@
 /** Copies the rows or the changes of one keyspace from the cluster into data files. */
 import { inParallel } from '../../base/parallel.ts'
 import { type RateLimit } from '../../base/rate-limit.ts'
-import { ringRanges, type BackupClient } from '../../client/api/backup-client.ts'
+import { ringRanges, type BackupClient } from '../../client/api/admin/backup-client.ts'
 import type { DataFile } from '../repository/manifest.ts'
 import type { Span } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'

@@ -1,5 +1,5 @@
 /** Opens or creates the repository of a backup, and checks that it fits the cluster. */
-import type { BackupClient } from '../../client/api/backup-client.ts'
+import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import { BackupError } from '../errors.ts'
 import type { EncryptionKey } from '../repository/encryption-key.ts'
 import { DESCRIPTOR_PATH } from '../repository/paths.ts'

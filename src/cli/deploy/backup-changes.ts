@@ -1,7 +1,7 @@
 /** Makes the backup service follow the topology, for the commands that change a cluster. */
 import { RingKvError } from '../../base/errors.ts'
 import { FEATURES } from '../../base/features.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { backupFiles } from '../../deploy/backup/files.ts'
 import * as identity from '../../deploy/backup/identity.ts'
 import {

@@ -1,8 +1,8 @@
 /** Starts, stops and observes the installed backup service. */
 import { systemClock } from '../../base/clock.ts'
 import { FEATURES } from '../../base/features.ts'
-import { AdminClient } from '../../client/api/admin-client.ts'
-import { BackupClient } from '../../client/api/backup-client.ts'
+import { AdminClient } from '../../client/api/admin/admin-client.ts'
+import { BackupClient } from '../../client/api/admin/backup-client.ts'
 import { backupStep } from '../../deploy/backup/plan.ts'
 import { surveyBackups, type InstalledBackup } from '../../deploy/backup/state.ts'
 import { until } from '../../deploy/cluster/waiting.ts'

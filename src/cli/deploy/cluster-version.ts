@@ -3,7 +3,7 @@
  */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { until } from '../../deploy/cluster/waiting.ts'
 import type { DeploySession } from './session.ts'

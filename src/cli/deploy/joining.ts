@@ -1,6 +1,6 @@
 /** Adds nodes to a running cluster. Shared by `scale-out` and `replace`. */
 import { settleInParallel } from '../../base/parallel.ts'
-import { type AdminClient } from '../../client/api/admin-client.ts'
+import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitUp } from '../../deploy/cluster/waiting.ts'
 import { membersOf, type Member } from '../../deploy/cluster/members.ts'

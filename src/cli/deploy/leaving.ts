@@ -2,7 +2,7 @@
  * Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { type AdminClient } from '../../client/api/admin-client.ts'
+import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
 import { certificatesToRevoke } from '../../deploy/cluster/revocation.ts'

@@ -1,6 +1,6 @@
 /** `ringkv-deploy scale-in`: decommissions nodes and then deletes them from their hosts. */
 import type { Command } from 'commander'
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { membersOf } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'

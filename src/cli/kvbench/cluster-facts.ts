@@ -1,6 +1,6 @@
 /** The version and size of the cluster under test, which a result means little without. */
 import { messageOf } from '../../base/message-of.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { counted } from '../../syntax/counted.ts'
 
 export type ClusterFacts =

@@ -1,6 +1,6 @@
 /** The parameters and results of a benchmark run. They are plain data, exchanged with workers. */
-import type { LoginOptions } from '../../client/api/login-options.ts'
-import type { ClientFiles } from '../../client/api/tls.ts'
+import type { LoginOptions } from '../../client/api/connection/login-options.ts'
+import type { ClientFiles } from '../../client/api/connection/tls.ts'
 
 /** The workloads whose requests kvbench builds itself (workloads.ts). */
 export const WORKLOADS = [

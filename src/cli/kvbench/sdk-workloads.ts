@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Random } from '../../base/random.ts'
 import type { ClientCore } from '../../client/api/client-core.ts'
-import { transactOnce } from '../../client/api/transact-once.ts'
+import { transactOnce } from '../../client/api/transactions/transact-once.ts'
 import type { RingKvClient, Transaction } from '../../client/index.ts'
 import { patchShared, putAndGet } from './document-workloads.ts'
 import { keyPicker, pairPicker } from './keys.ts'

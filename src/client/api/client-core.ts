@@ -11,15 +11,15 @@ import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
 import { onAbort, reasonOf } from './abort.ts'
 import { failedCall } from './caller-stack.ts'
-import { gatedOption } from './gated-options.ts'
-import { keyspaceOr } from './operations.ts'
+import { gatedOption } from './options/gated-options.ts'
+import { keyspaceOr } from './writes/operations.ts'
 import {
   checkTimeout,
   encodeConsistency,
   type CallOptions,
   type ClientDefaults,
   type ReadOptions,
-} from './options.ts'
+} from './options/options.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 
 /** One request to send. */

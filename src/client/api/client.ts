@@ -9,20 +9,32 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { batchPut, getMany, type BatchEntry } from './batch.ts'
+import { batchPut, getMany, type BatchEntry } from './writes/batch.ts'
 import { ClientCore, type PolicyLookup } from './client-core.ts'
-import { readConflicts, type ConflictHistory, type ConflictsOptions } from './conflict-history.ts'
-import { deletePrefix, type DeletePrefixOptions, type DeletePrefixResult } from './delete-prefix.ts'
-import { deleteRange, type DeleteRangeOptions, type DeleteRangeResult } from './delete-range.ts'
+import {
+  readConflicts,
+  type ConflictHistory,
+  type ConflictsOptions,
+} from './reads/conflict-history.ts'
+import {
+  deletePrefix,
+  type DeletePrefixOptions,
+  type DeletePrefixResult,
+} from './writes/delete-prefix.ts'
+import {
+  deleteRange,
+  type DeleteRangeOptions,
+  type DeleteRangeResult,
+} from './writes/delete-range.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import {
   patchRequest,
   type GivenPatch,
   type PatchOperation,
   type PatchOptions,
-} from './document-options.ts'
+} from './options/document-options.ts'
 import type { JsonData, JsonDocument } from '../wire/documents.ts'
-import { readWithContext, update, type Reading, type UpdateOptions } from './edit-loop.ts'
+import { readWithContext, update, type Reading, type UpdateOptions } from './writes/edit-loop.ts'
 import {
   decodeRow,
   decodeWritten,
@@ -35,7 +47,7 @@ import {
   type WriteResult,
 } from '../wire/entries.ts'
 import type { UnresolvedOperation } from '../wire/errors.ts'
-import { readHistory, type HistoryOptions, type KeyHistory } from './history.ts'
+import { readHistory, type HistoryOptions, type KeyHistory } from './reads/history.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import {
   checkListOptions,
@@ -45,9 +57,9 @@ import {
   type ListPopOptions,
   type ListRangeOptions,
   type ListWaitOptions,
-} from './list-options.ts'
-import { LIST_OPTIONS, popElements, readListPart, waitForElement } from './lists.ts'
-import { deleteRequest, incrementRequest, listRequest, putRequest } from './operations.ts'
+} from './options/list-options.ts'
+import { LIST_OPTIONS, popElements, readListPart, waitForElement } from './writes/lists.ts'
+import { deleteRequest, incrementRequest, listRequest, putRequest } from './writes/operations.ts'
 import {
   actorOf,
   anyReplicaOf,
@@ -60,20 +72,20 @@ import {
   type PutOptions,
   type ReadOptions,
   type WriteOptions,
-} from './options.ts'
-import { OPTIONS } from './option-keys.ts'
-import { resolveOperation, type Resolution } from './resolve.ts'
-import { scanPage, type ScanPageOptions, type ScanPageResult } from './scan-page.ts'
-import { hasMisplacedCursor, scan, type ScanOptions } from './scan.ts'
+} from './options/options.ts'
+import { OPTIONS } from './options/option-keys.ts'
+import { resolveOperation, type Resolution } from './writes/resolve.ts'
+import { scanPage, type ScanPageOptions, type ScanPageResult } from './reads/scan-page.ts'
+import { hasMisplacedCursor, scan, type ScanOptions } from './reads/scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
-import { transact, type TransactOptions } from './transact.ts'
+import { transact, type TransactOptions } from './transactions/transact.ts'
 import {
   transactOnce,
   type OneShot,
   type OneShotOptions,
   type OneShotResult,
-} from './transact-once.ts'
-import type { Transaction } from './transaction.ts'
+} from './transactions/transact-once.ts'
+import type { Transaction } from './transactions/transaction.ts'
 import { OfflineSession, type OfflineOptions } from '../offline/offline-session.ts'
 import type {
   AnyValueInput,
@@ -83,7 +95,7 @@ import type {
   Value,
   ValueInput,
 } from '../wire/values.ts'
-import { watch, type WatchEvent, type WatchOptions } from './watch.ts'
+import { watch, type WatchEvent, type WatchOptions } from './reads/watch.ts'
 
 /** The result of `increment`. */
 export interface IncrementResult extends WriteResult {

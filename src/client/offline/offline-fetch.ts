@@ -3,10 +3,10 @@
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
-import { inParts, KEYS_PER_REQUEST } from '../api/batch.ts'
+import { inParts, KEYS_PER_REQUEST } from '../api/writes/batch.ts'
 import type { ClientCore } from '../api/client-core.ts'
 import type { WireRow } from '../wire/entries.ts'
-import type { CallOptions } from '../api/options.ts'
+import type { CallOptions } from '../api/options/options.ts'
 import { decodeValue, typedValue } from '../wire/values.ts'
 import type { OfflineVersion } from './offline-key.ts'
 

@@ -6,7 +6,7 @@ import { peekContext } from '../../versions/context.ts'
 import { toUtf8 } from '../../versions/json/text.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ClientCore } from '../api/client-core.ts'
-import type { CallOptions } from '../api/options.ts'
+import type { CallOptions } from '../api/options/options.ts'
 
 const VERSIONS_PER_PAGE = 100
 

@@ -14,8 +14,8 @@ import { peekContext } from '../../versions/context.ts'
 import type { Edit } from '../../versions/edit.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Policy, VectorClock } from '../../versions/version.ts'
-import type { MergeRules } from '../api/options.ts'
-import { edited as editedValue } from '../api/overlay.ts'
+import type { MergeRules } from '../api/options/options.ts'
+import { edited as editedValue } from '../api/transactions/overlay.ts'
 import { extended, textOf, type Trail } from './offline-trail.ts'
 
 /** The version of a key as it was read. */

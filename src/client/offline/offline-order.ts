@@ -21,7 +21,7 @@ import { parseRules } from '../../versions/json/rules.ts'
 import { mergeValues } from '../../versions/merge.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../versions/vector-clock.ts'
 import type { ClientCore } from '../api/client-core.ts'
-import type { CallOptions, MergeRules } from '../api/options.ts'
+import type { CallOptions, MergeRules } from '../api/options/options.ts'
 import { readVersions } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import {

@@ -22,13 +22,13 @@ import type { Policy, WriteOutcome } from '../../versions/version.ts'
 import type { Client } from '../api/client.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
 import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../wire/keys.ts'
-import { documentEdit, encodeRules, type PatchOperation } from '../api/document-options.ts'
+import { documentEdit, encodeRules, type PatchOperation } from '../api/options/document-options.ts'
 import type { JsonData } from '../wire/documents.ts'
 import { expectJson } from '../wire/entries.ts'
-import { KnownKeys } from '../api/known-keys.ts'
-import { expiryAfter } from '../api/operations.ts'
-import { encodePolicy, invalid, type CallOptions, type MergeRules } from '../api/options.ts'
-import type { OneShotResult } from '../api/transact-once.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
+import { expiryAfter } from '../api/writes/operations.ts'
+import { encodePolicy, invalid, type CallOptions, type MergeRules } from '../api/options/options.ts'
+import type { OneShotResult } from '../api/transactions/transact-once.ts'
 import {
   checkElements,
   checkTexts,

@@ -7,7 +7,7 @@ import { keyText } from '../../base/ids.ts'
 import { counterOf } from '../../versions/vector-clock.ts'
 import type { VectorClock } from '../../versions/version.ts'
 import type { ClientCore } from '../api/client-core.ts'
-import type { CallOptions } from '../api/options.ts'
+import type { CallOptions } from '../api/options/options.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import { clockOf, doubtfulDates, type OfflineKeyState, type OfflineVersion } from './offline-key.ts'
 

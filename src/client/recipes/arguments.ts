@@ -1,8 +1,8 @@
 /** The options that locks and queues share, and the checks of their arguments. */
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { KnownKeys } from '../api/known-keys.ts'
-import type { Transaction } from '../api/transaction.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
 
 /** The longest lease, in milliseconds: one day. */
 export const LEASE_MS_MAX = 86_400_000

@@ -1,6 +1,6 @@
 /** Leader election: a lock whose holder publishes a value; see docs/guide/locks.md. */
 import type { Client } from '../api/client.ts'
-import { interruptible, type Interruption } from '../api/interruptible.ts'
+import { interruptible, type Interruption } from '../api/reads/interruptible.ts'
 import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
 import type { KeyInput } from '../wire/keys.ts'
 import { acquire } from './acquire.ts'

@@ -7,8 +7,8 @@
  */
 import type { Timer } from '../../base/clock.ts'
 import { messageOf } from '../../base/message-of.ts'
-import type { Compare } from '../api/operations.ts'
-import type { Transaction } from '../api/transaction.ts'
+import type { Compare } from '../api/writes/operations.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
 import { checkTransaction } from './arguments.ts'
 import { LeaseLost } from './lease-lost.ts'
 import type { Holder, LockKey } from './lock-key.ts'

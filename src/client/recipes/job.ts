@@ -3,9 +3,9 @@
  * job is acknowledged at most once, and never by a worker that has lost it to another.
  */
 import { truncated, wellFormed } from '../../base/text.ts'
-import { KnownKeys } from '../api/known-keys.ts'
-import type { AnyOperation } from '../api/operations.ts'
-import type { Transaction } from '../api/transaction.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
+import type { AnyOperation } from '../api/writes/operations.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
 import {

@@ -1,6 +1,6 @@
 /** Distributed locks; see docs/guide/locks.md. */
 import type { Client } from '../api/client.ts'
-import { KnownKeys } from '../api/known-keys.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
 import type { KeyInput } from '../wire/keys.ts'
 import { acquire } from './acquire.ts'
 import {

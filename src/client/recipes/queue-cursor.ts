@@ -10,7 +10,7 @@
  * the cursor finds the first of them. The cursor may move there. Jobs that get below it in
  * other ways are found by a sweep (queue-sweep.ts).
  */
-import type { Operation } from '../api/operations.ts'
+import type { Operation } from '../api/writes/operations.ts'
 import { expectInt, expectString } from '../wire/entries.ts'
 import type { QueueContext } from './queue-keys.ts'
 

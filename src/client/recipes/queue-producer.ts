@@ -7,7 +7,7 @@
  * job's time, and so conflicts only with a floor that passes it.
  */
 import { RingKvError } from '../../base/errors.ts'
-import type { Transaction } from '../api/transaction.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
 import { expectInt } from '../wire/entries.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
 

@@ -1,6 +1,6 @@
 /** The loop of `WorkQueue.process`. */
 import { onAbort } from '../api/abort.ts'
-import { KnownKeys } from '../api/known-keys.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../wire/errors.ts'
 import { checkCount, checkFunction, checkOptions } from './arguments.ts'
 import { failureText } from './failure-text.ts'

@@ -2,8 +2,8 @@
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Client } from '../api/client.ts'
-import { KnownKeys } from '../api/known-keys.ts'
-import type { Transaction } from '../api/transaction.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
 import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
 import {
   checkCount,

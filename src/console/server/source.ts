@@ -1,6 +1,6 @@
 /** What the console needs from the program that runs it. */
 import type { Hints } from '../../base/hints.ts'
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import type { Conflict, RingKvClient } from '../../client/index.ts'
 import { type AdminFields, type AdminRead, type AdminResponse } from '../../net/wire/admin-calls.ts'
 import type { wire } from '../../net/wire/protobuf.ts'

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { type AdminClient } from '../../client/api/admin-client.ts'
+import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { readCredentials, type CredentialFiles } from '../../security/credentials.ts'
 import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
 import { lifetimeOf } from '../../security/lifetime.ts'

@@ -1,5 +1,5 @@
 /** The nodes of a running cluster, matched with those of a topology. */
-import { type AdminClient } from '../../client/api/admin-client.ts'
+import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from './admin.ts'
 import { hostOfAddress } from '../../base/address.ts'
 

@@ -1,7 +1,7 @@
 /**
  * Combines what a host and the cluster know about a node into the rows of `ringkv-deploy status`.
  */
-import type { Lists } from '../../client/api/admin-client.ts'
+import type { Lists } from '../../client/api/admin/admin-client.ts'
 import type { NodeState } from '../plan/host-state.ts'
 import type { Node } from '../topology/topology.ts'
 

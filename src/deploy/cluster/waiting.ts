@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
-import { type AdminClient } from '../../client/api/admin-client.ts'
+import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from './admin.ts'
 import { membersOf } from './members.ts'
 

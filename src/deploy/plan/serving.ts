@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { messageOf } from '../../base/message-of.ts'
 import { systemClock } from '../../base/clock.ts'
-import { AdminClient } from '../../client/api/admin-client.ts'
+import { AdminClient } from '../../client/api/admin/admin-client.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
 
 const POLL_INTERVAL_MS = 500

@@ -1,5 +1,5 @@
 /** The view of the cluster, and the admin operations, that a rolling restart needs. */
-import type { AdminClient } from '../../client/api/admin-client.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 
 export interface Member {
   readonly id: number

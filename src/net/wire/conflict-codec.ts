@@ -8,17 +8,18 @@ import type { Read } from '../../shard/messages/request.ts'
 import type { RejectedWrite } from '../../txn/types.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
-import type {
-  ConflictExplanation,
-  ConflictingField,
-  ConflictSide,
-  VectorClock,
+import {
+  type ConflictExplanation,
+  type ConflictingField,
+  type ConflictSide,
+  type VectorClock,
+  type WriteOutcome,
 } from '../../versions/version.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
+import { encodePolicy } from './policy-codec.ts'
 import { wire } from './protobuf.ts'
 import { keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
 import { encodeValue } from './value-codec.ts'
-import { encodeOutcome, encodePolicy } from './write-codec.ts'
 
 /** Returns the display name of a keyspace. */
 export type KeyspaceNames = (keyspace: KeyspaceId) => string
@@ -127,4 +128,8 @@ function encodeClock({ actors, counters, dropped }: VectorClock): wire.VectorClo
   const byActor = Object.create(null) as Record<string, number>
   actors.forEach((actor, at) => (byActor[actor] = counters[at]!))
   return { counters: byActor, dropped }
+}
+
+export function encodeOutcome(outcome: WriteOutcome): wire.WriteOutcome {
+  return wire.WriteOutcome[`WRITE_OUTCOME_${outcome}`]
 }

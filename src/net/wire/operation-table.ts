@@ -40,6 +40,16 @@ export const OPERATIONS = {
 export type OperationName = keyof typeof OPERATIONS
 export const OPERATION_NAMES = Object.keys(OPERATIONS) as OperationName[]
 
+export const READ_KINDS = ['get', 'listLength', 'listRange'] as const
+export type ReadKind = (typeof READ_KINDS)[number]
+export type WriteKind = Exclude<NonNullable<wire.Operation['kind']>, ReadKind>
+
+/** The fields of `wire.Operation`, reads first. */
+export const OPERATION_KINDS = [
+  ...new Set([...READ_KINDS, ...Object.values(OPERATIONS).map(({ request }) => request)]),
+]
+export const WRITE_KINDS = OPERATION_KINDS.slice(READ_KINDS.length) as WriteKind[]
+
 export const RELATIONS = {
   '=': wire.Compare.Relation.RELATION_EQUAL,
   '!=': wire.Compare.Relation.RELATION_NOT_EQUAL,

@@ -7,7 +7,7 @@ import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
 import { bytesOf } from '../../net/wire/request-context.ts'
-import { endOfPrefix } from '../../net/wire/scan-bounds.ts'
+import { endOfPrefix } from './scan-bounds.ts'
 import {
   EVERY_KEYSPACE,
   type ClusterPermission,

@@ -6,10 +6,9 @@
  */
 import { keyBytes } from '../../base/ids.ts'
 import type { RequestKind } from '../../metrics/request-meters.ts'
-import { OPERATIONS } from '../../net/wire/operation-table.ts'
-import { OPERATION_KINDS, READS } from '../../net/wire/operations.ts'
+import { OPERATION_KINDS, OPERATIONS, READ_KINDS } from '../../net/wire/operation-table.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { scanBounds } from '../../net/wire/scan-bounds.ts'
+import { scanBounds } from './scan-bounds.ts'
 import type { Authorizer } from './authorizer.ts'
 
 type RequestBody = NonNullable<wire.Request['body']>
@@ -32,7 +31,11 @@ const firstOfKeys = ({ keys }: { keys?: KeyRef[] | null }) => keys?.[0]
 const SINGLE_KEY = Object.fromEntries(
   Object.values(OPERATIONS).map(({ request, metric }): [string, RequestSpec<KeyRef>] => [
     request,
-    { metric, firstKey: ownKey, authorize: request in READS ? checkRead : checkEdit },
+    {
+      metric,
+      firstKey: ownKey,
+      authorize: READ_KINDS.some((kind) => kind === request) ? checkRead : checkEdit,
+    },
   ]),
 ) as Record<(typeof OPERATIONS)[keyof typeof OPERATIONS]['request'], RequestSpec<KeyRef>>
 

@@ -7,10 +7,10 @@ import { RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
+import { decodePolicy, encodePolicy } from '../../net/wire/policy-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import { invalid, unknownKeyspace } from '../../net/wire/request-context.ts'
-import { decodePolicy, encodePolicy } from '../../net/wire/write-codec.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import {
   DEFAULT_KEYSPACE_SPEC,

@@ -1,7 +1,7 @@
 /** Converts the gateway's responses to the JSON of response-schemas.ts. */
 import type { z } from 'zod'
+import { decodePolicy } from '../../net/wire/policy-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { decodePolicy } from '../../net/wire/write-codec.ts'
 import { RawJson } from './json-writer.ts'
 import { jsonOfKey, jsonOfList, jsonOfValue, opaqueText } from './notation.ts'
 import type * as schemas from './response-schemas.ts'

@@ -40,3 +40,6 @@ export function progressIntervalMs(watchers: number): number {
 
 /** A response that is not acknowledged in this many milliseconds stops counting in its pool. */
 export const ACKNOWLEDGE_MS = 1_000
+
+/** The longest progress interval of a watch, and its default, in milliseconds. */
+export const PROGRESS_INTERVAL_MS_MAX = 30_000

@@ -8,7 +8,8 @@ import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, runInScope } from '../../base/request-scope.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
-import { decodeBounds, LENGTH_ONLY } from '../../net/wire/list-codec.ts'
+import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'
+import { WRITE_KINDS, type WriteKind } from '../../net/wire/operation-table.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
@@ -17,7 +18,7 @@ import type {
   SessionHandler,
   SessionRequester,
 } from '../../net/session/request-handler.ts'
-import { WRITE_KINDS, WRITES, type WriteKind } from '../../net/wire/operations.ts'
+import { WRITES } from './codec/operations.ts'
 import { REQUESTS } from '../access/request-table.ts'
 import { GatewayContext, type GatewayOptions } from './shared/context.ts'
 import { GatewayConflicts } from './read/conflicts.ts'

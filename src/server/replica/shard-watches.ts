@@ -17,7 +17,6 @@
 import { RangeIndex } from '../../base/range-index.ts'
 import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import type { Timestamp } from '../../base/ids.ts'
-import { PROGRESS_INTERVAL_MS_MAX } from '../../net/wire/watch-codec.ts'
 import { bytesOfChange, type Change, type ChangesFilter } from '../../shard/reads/changes.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
 import { readRowOf } from '../../shard/reads/read-rows.ts'
@@ -28,6 +27,7 @@ import {
   CANCEL_BYTES,
   firstResponseNumber,
   LONG_POLL_MS,
+  PROGRESS_INTERVAL_MS_MAX,
   progressIntervalMs,
 } from '../calls/watch-protocol.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { systemClock } from '../../../src/base/clock.ts'
-import { connect } from '../../../src/client/api/connect.ts'
+import { connect } from '../../../src/client/api/connection/connect.ts'
 import { ElapsedClock } from '../../../src/client/dispatch/elapsed-clock.ts'
 import { useGrpcNodes } from '../grpc-node.ts'
 

@@ -4,7 +4,7 @@ import { decodeValue, encodeValue, type Value } from '../../../src/client/wire/v
 import { endOfPrefix, toKey } from '../../../src/client/wire/keys.ts'
 import { keyOfBytes, keyOfText } from '../../../src/base/ids.ts'
 import { plainReason } from '../../../src/client/wire/reasons.ts'
-import { readTime, resolveConnectOptions } from '../../../src/client/api/options.ts'
+import { readTime, resolveConnectOptions } from '../../../src/client/api/options/options.ts'
 
 const scalar = fc.oneof(
   fc.string({ unit: 'binary' }),

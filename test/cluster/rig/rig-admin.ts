@@ -1,7 +1,7 @@
 /** The Admin service of a simulated node, and the admin client on top of it. */
 import { Metadata } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { AdminClient } from '../../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { withBearerToken } from '../../../src/net/grpc/caller.ts'
 import { ADMIN_SERVICE } from '../../../src/net/grpc/services.ts'
 import type { AdminMethod, AdminResponse } from '../../../src/net/wire/admin-calls.ts'

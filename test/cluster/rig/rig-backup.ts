@@ -6,7 +6,7 @@ import {
   type AdminTransport,
   type BackupClient,
   type ExportQuery,
-} from '../../../src/client/api/backup-client.ts'
+} from '../../../src/client/api/admin/backup-client.ts'
 import { ADMIN_SERVICE, type Method } from '../../../src/net/grpc/services.ts'
 import type { AdminMethod, AdminResponse } from '../../../src/net/wire/admin-calls.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'

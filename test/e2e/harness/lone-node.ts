@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AdminClient } from '../../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { Child, killAll } from './child.ts'
 import { eventually } from './eventually.ts'
 import { freePorts } from './ports.ts'

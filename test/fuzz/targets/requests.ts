@@ -2,32 +2,40 @@
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { decodeConflictsRead } from '../../../src/net/wire/conflict-codec.ts'
-import { decodeDeleteRange } from '../../../src/net/wire/delete-range-codec.ts'
-import { decodePatch, decodeRules, decodeValueOf } from '../../../src/net/wire/document-codec.ts'
+import { decodeDeleteRange } from '../../../src/server/gateway/codec/delete-range-codec.ts'
+import {
+  decodePatch,
+  decodeRules,
+  decodeValueOf,
+} from '../../../src/server/gateway/codec/document-codec.ts'
 import {
   decodeClientId,
   decodeHeader,
   decodeOperationId,
 } from '../../../src/net/wire/operation-id-codec.ts'
+import { decodePolicy } from '../../../src/net/wire/policy-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { decodeBatchGet, decodeGet, decodeScan } from '../../../src/net/wire/read-codec.ts'
+import {
+  decodeBatchGet,
+  decodeGet,
+  decodeScan,
+} from '../../../src/server/gateway/codec/read-codec.ts'
 import { decodeChecked, UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import {
   decodeCommit,
   decodeResolveKeys,
   decodeTransact,
-} from '../../../src/net/wire/transaction-codec.ts'
-import { decodeReservedKeys } from '../../../src/net/wire/reservation-codec.ts'
+} from '../../../src/server/gateway/codec/transaction-codec.ts'
+import { decodeReservedKeys } from '../../../src/server/gateway/codec/reservation-codec.ts'
 import { decodeScalars, decodeValue } from '../../../src/net/wire/value-codec.ts'
-import { decodeBounds, decodePop } from '../../../src/net/wire/list-codec.ts'
-import { decodeWatch } from '../../../src/net/wire/watch-codec.ts'
+import { decodeBounds, decodePop } from '../../../src/server/gateway/codec/list-codec.ts'
+import { decodeWatch } from '../../../src/server/gateway/codec/watch-codec.ts'
 import {
   decodeDelete,
   decodeIncrement,
   decodeListEdit,
-  decodePolicy,
   decodePut,
-} from '../../../src/net/wire/write-codec.ts'
+} from '../../../src/server/gateway/codec/write-codec.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import { TEST_CONTEXT as OLDER_CONTEXT } from '../../net/support.ts'
 import { FakeSession } from '../fake-session.ts'

@@ -7,7 +7,7 @@ import {
   decodeRow,
   decodeWritten,
 } from '../../../src/client/wire/entries.ts'
-import { decodeElements, decodeListPart } from '../../../src/client/api/lists.ts'
+import { decodeElements, decodeListPart } from '../../../src/client/api/writes/lists.ts'
 import { decodeError } from '../../../src/client/wire/errors.ts'
 import { decodeValue } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'

@@ -1,6 +1,6 @@
 /** Rows of the key index, and cursors of scans in key order. */
 import { keyOfText, keyspaceId, segment, timestamp } from '../../../src/base/ids.ts'
-import { decodeKeyCursor, encodeKeyCursor } from '../../../src/net/wire/key-cursor.ts'
+import { decodeKeyCursor, encodeKeyCursor } from '../../../src/server/gateway/codec/key-cursor.ts'
 import { decodeIndexRow, indexKey } from '../../../src/shard/rows/index-rows.ts'
 import { CHECKSUM_START, checksumOf, sumBytes } from '../../../src/versions/checksum.ts'
 import { oneOf, type Target } from '../target.ts'

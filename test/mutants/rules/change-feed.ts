@@ -110,15 +110,15 @@ export const CHANGE_FEED: MutantGroup = {
       where: 'src/server/gateway/watch/client-watch.ts',
       find: 'isOfPartition?.(key) ?? true',
       put: 'key.length > 0',
-      caughtBy: { tests: ['test/cluster/watch-options.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/watch/watch-options.test.ts'] },
     },
     {
       name: 'ignored-watch-option-accepted',
       rule: 'the SDK discards the response of a node that ignored a watch option',
-      where: 'src/client/api/watch.ts',
+      where: 'src/client/api/reads/watch.ts',
       find: '    checkConfirmed(this.request, response)\n',
       put: '',
-      caughtBy: { tests: ['test/client/watch.test.ts'] },
+      caughtBy: { tests: ['test/client/api/reads/watch.test.ts'] },
     },
     {
       name: 'revert-overwrites-newer-write',

@@ -51,7 +51,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'commit-ignores-reads-in-flight',
       rule: 'a commit waits for the reads in flight',
-      where: 'src/client/api/transaction-calls.ts',
+      where: 'src/client/api/transactions/transaction-calls.ts',
       find: 'this.open.read > 0 || this.hasEnded',
       put: 'this.hasEnded',
       caughtBy: { tests: [CALLS] },
@@ -59,7 +59,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'commit-ignores-late-failure',
       rule: 'a call that fails after the function has returned fails the commit',
-      where: 'src/client/api/transaction-calls.ts',
+      where: 'src/client/api/transactions/transaction-calls.ts',
       find: ' ?? this.held[0]',
       put: '',
       caughtBy: { tests: [CALLS] },
@@ -67,7 +67,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'commit-ignores-early-failure',
       rule: 'a call that has failed without await fails the commit',
-      where: 'src/client/api/transaction-calls.ts',
+      where: 'src/client/api/transactions/transaction-calls.ts',
       find: 'if (onValue && onError) this.#call',
       put: 'if (onValue || onError) this.#call',
       caughtBy: { tests: [CALLS] },
@@ -75,7 +75,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'ended-transaction-buffers-write',
       rule: 'a write on a finished transaction fails',
-      where: 'src/client/api/transaction.ts',
+      where: 'src/client/api/transactions/transaction.ts',
       find: '    if (this.calls.hasEnded) throw ended()\n',
       put: '',
       caughtBy: { tests: [CALLS] },
@@ -83,7 +83,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'read-back-ignores-merge',
       rule: 'reading back a write returns the result of its merge',
-      where: 'src/client/api/overlay.ts',
+      where: 'src/client/api/transactions/overlay.ts',
       find: "return 'version' in evaluation ? evaluation.version : this.apply(operation, current)",
       put: 'return this.apply(operation, current)',
       caughtBy: { tests: [READ_BACK] },
@@ -91,7 +91,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'read-back-is-not-pinned',
       rule: 'a transaction commits the merge that it has read back, whatever rules the cluster has',
-      where: 'src/client/api/transaction.ts',
+      where: 'src/client/api/transactions/transaction.ts',
       find: 'each.pinned ?? each.operation',
       put: 'each.operation',
       caughtBy: { tests: [READ_BACK] },
@@ -99,7 +99,7 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'reads-share-an-object',
       rule: 'each read in a transaction returns its own copy',
-      where: 'src/client/api/transaction.ts',
+      where: 'src/client/api/transactions/transaction.ts',
       find: 'return entry && copyEntry(entry)',
       put: 'return entry',
       caughtBy: { tests: ['test/cluster/shared-objects.test.ts'] },

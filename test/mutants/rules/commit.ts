@@ -191,7 +191,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/server/gateway/txn/transaction-plan.ts',
       find: "  if (resent && !isReadOnly(transaction)) return { kind: 'resolve' }\n",
       put: '',
-      caughtBy: { tests: ['test/cluster/resent-transactions.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/txn/resent-transactions.test.ts'] },
     },
     {
       name: 'replaced-keyspace-denies-a-commit',

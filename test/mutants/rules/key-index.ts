@@ -1,8 +1,8 @@
 /** The key index, and scans in key order across partitions. */
 import type { MutantGroup } from '../mutant.ts'
 
-const INDEX = { tests: ['test/cluster/key-index.test.ts'] }
-const SCANS = { tests: ['test/cluster/ordered-scans.test.ts'] }
+const INDEX = { tests: ['test/server/key-index/key-index.test.ts'] }
+const SCANS = { tests: ['test/server/gateway/read/ordered-scans.test.ts'] }
 
 export const KEY_INDEX: MutantGroup = {
   title: 'Key index',
@@ -117,7 +117,7 @@ export const KEY_INDEX: MutantGroup = {
       where: 'src/server/gateway/read/ordered-merge.ts',
       find: 'completeTo !== undefined && !this.isBeyond(completeTo)',
       put: 'completeTo !== undefined',
-      caughtBy: { tests: ['test/server/gateway/ordered-merge.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/read/ordered-merge.test.ts'] },
     },
     {
       name: 'uncovered-tokens-not-requested',

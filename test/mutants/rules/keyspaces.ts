@@ -153,7 +153,7 @@ export const KEYSPACES: MutantGroup = {
       where: 'src/server/gateway/read/scan-coordinator.ts',
       find: '      if (!this.page.isOfPartition(row.key)) continue\n',
       put: '',
-      caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/read/scan-coordinator.test.ts'] },
     },
     {
       name: 'scan-parts-overlap',
@@ -161,7 +161,7 @@ export const KEYSPACES: MutantGroup = {
       where: 'src/server/gateway/read/scan-coordinator.ts',
       find: 'const coveredEnd = Math.min(shardEnd, this.until)',
       put: 'const coveredEnd = shardEnd',
-      caughtBy: { tests: ['test/server/gateway/scan-coordinator.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/read/scan-coordinator.test.ts'] },
     },
     {
       name: 'range-delete-crosses-partition',
@@ -174,7 +174,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'commit-ignores-recreated-keyspace',
       rule: 'a commit fails validation if a keyspace that it read was dropped and recreated',
-      where: 'src/net/wire/transaction-codec.ts',
+      where: 'src/server/gateway/codec/transaction-codec.ts',
       find: 'if (!keyspaceId || keyspaceOf(context, keyspace).id === keyspaceId) continue',
       put: 'if (keyspaceOf(context, keyspace).id >= 0) continue',
       caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
@@ -182,7 +182,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'scan-continues-in-recreated-keyspace',
       rule: 'a scan does not continue in a recreated keyspace of the same name',
-      where: 'src/net/wire/read-codec.ts',
+      where: 'src/server/gateway/codec/read-codec.ts',
       find: 'if (version !== CURSOR_VERSION_BARE && reader.varint() !== keyspace) {',
       put: 'if (version !== CURSOR_VERSION_BARE && reader.varint() < 0) {',
       caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },

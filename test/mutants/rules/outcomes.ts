@@ -27,7 +27,7 @@ export const OUTCOMES_GROUP: MutantGroup = {
     {
       name: 'late-enqueue-resolves-committed',
       rule: 'the SDK checks the branch of a conditional write where the cluster does not',
-      where: 'src/client/api/resolve.ts',
+      where: 'src/client/api/writes/resolve.ts',
       find: "if (!hasWritten) return { outcome: 'aborted' }",
       put: 'void hasWritten',
       caughtBy: { tests: [CONDITIONAL] },
@@ -67,7 +67,7 @@ export const OUTCOMES_GROUP: MutantGroup = {
     {
       name: 'batch-resolves-whole-deletion',
       rule: 'a deletion that stopped early is never resolved as committed',
-      where: 'src/client/api/resolve.ts',
+      where: 'src/client/api/writes/resolve.ts',
       find: 'isDecided && operation.partial === true',
       put: 'isDecided && false',
       caughtBy: { tests: [CONDITIONAL] },

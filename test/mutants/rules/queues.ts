@@ -1,8 +1,8 @@
 /** Pops and waits of lists. */
 import type { MutantGroup } from '../mutant.ts'
 
-const POP = 'test/cluster/list-pop.test.ts'
-const WAIT = 'test/cluster/list-wait.test.ts'
+const POP = 'test/server/gateway/lists/list-pop.test.ts'
+const WAIT = 'test/server/gateway/lists/list-wait.test.ts'
 const APPLY = 'test/shard/pop.test.ts'
 
 export const QUEUES: MutantGroup = {
@@ -44,7 +44,7 @@ export const QUEUES: MutantGroup = {
     {
       name: 'transactional-pop-not-validated',
       rule: 'a pop or range read in an interactive transaction adds its key to the read set',
-      where: 'src/client/api/transaction-reads.ts',
+      where: 'src/client/api/transactions/transaction-reads.ts',
       find: 'if (!isKnown) this.keys',
       put: 'if (isKnown) this.keys',
       caughtBy: { tests: [POP] },
@@ -52,7 +52,7 @@ export const QUEUES: MutantGroup = {
     {
       name: 'pop-before-version-7',
       rule: 'no pop is logged while a replica may be unable to apply it',
-      where: 'src/net/wire/list-codec.ts',
+      where: 'src/server/gateway/codec/list-codec.ts',
       find: "  requireFeature(context.view, 'listQueues', 'a pop')\n",
       put: '',
       caughtBy: { tests: [POP] },

@@ -5,7 +5,7 @@ const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const READS = 'test/server/replica/leader-reads.test.ts'
 const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
 const SUSPEND = 'test/cluster/suspend.test.ts'
-const READ_ONLY = 'test/cluster/read-only-transactions.test.ts'
+const READ_ONLY = 'test/server/gateway/txn/read-only-transactions.test.ts'
 
 export const READS_GROUP: MutantGroup = {
   title: 'Reads',

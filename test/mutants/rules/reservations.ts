@@ -3,7 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const TABLE = 'test/txn/reservations.test.ts'
 const LEADER = 'test/server/replica/reservations.test.ts'
-const CLUSTER = 'test/cluster/reservations.test.ts'
+const CLUSTER = 'test/server/gateway/txn/reservations.test.ts'
 
 export const RESERVATIONS_GROUP: MutantGroup = {
   title: 'Reservations',
@@ -78,7 +78,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       where: 'src/server/gateway/txn/key-acquisition.ts',
       find: '(this.found.get(shard)?.readAt ?? -1) < changedAt',
       put: '!this.found.has(shard)',
-      caughtBy: { tests: ['test/server/gateway/key-acquisition.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/txn/key-acquisition.test.ts'] },
     },
     {
       name: 'reservation-repeated-without-waiting',
@@ -86,7 +86,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       where: 'src/server/gateway/txn/one-shot-reservations.ts',
       find: 'waitLeftMs(context, deadlineMs) > 0',
       put: 'this.nowMs < deadlineMs',
-      caughtBy: { tests: ['test/server/gateway/one-shot-reservations.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/txn/one-shot-reservations.test.ts'] },
     },
     {
       name: 'logged-commit-turned-away',
@@ -115,7 +115,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'snapshot-moved-without-validation',
       rule: 'a locking read moves the read timestamp only after it has validated the earlier reads',
-      where: 'src/client/api/transaction-reads.ts',
+      where: 'src/client/api/transactions/transaction-reads.ts',
       find: '    await this.read({ commit }, name, () => undefined)\n',
       put: '',
       caughtBy: {
@@ -126,7 +126,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'snapshot-moved-under-a-read',
       rule: 'a locking read does not move the read timestamp while another read is in flight',
-      where: 'src/client/api/transaction-reads.ts',
+      where: 'src/client/api/transactions/transaction-reads.ts',
       find: 'if (this.inFlight > 0) {',
       put: 'if (this.inFlight < 0) {',
       caughtBy: { tests: [CLUSTER] },

@@ -2,9 +2,9 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const PAGE = 'src/shard/reads/scan.ts'
-const IN_TRANSACTION = 'src/client/api/transaction-scan.ts'
+const IN_TRANSACTION = 'src/client/api/transactions/transaction-scan.ts'
 const PAGE_TESTS = { tests: ['test/shard/reads/scan.test.ts'] }
-const CLUSTER_TESTS = { tests: ['test/cluster/scans.test.ts'] }
+const CLUSTER_TESTS = { tests: ['test/server/gateway/read/scans.test.ts'] }
 const VALIDATION_TESTS = { tests: ['test/shard/reads/validation.test.ts'] }
 
 export const SCANS: MutantGroup = {
@@ -37,15 +37,15 @@ export const SCANS: MutantGroup = {
     {
       name: 'reverse-scan-not-confirmed',
       rule: 'the SDK rejects the response of a node that ignored the direction of a scan',
-      where: 'src/client/api/scan-request.ts',
+      where: 'src/client/api/reads/scan-request.ts',
       find: 'if (request.reverse !== true || response?.reverse === true) return',
       put: 'if (request.reverse !== true || response?.reverse !== null) return',
-      caughtBy: { tests: ['test/client/scan.test.ts'] },
+      caughtBy: { tests: ['test/client/api/reads/scan.test.ts'] },
     },
     {
       name: 'cursor-changes-direction',
       rule: 'a cursor continues a scan only in its own direction',
-      where: 'src/net/wire/read-codec.ts',
+      where: 'src/server/gateway/codec/read-codec.ts',
       find: 'if (reverse !== (version === CURSOR_VERSION_REVERSE)) {',
       put: 'if (!reverse && version === CURSOR_VERSION_REVERSE) {',
       caughtBy: CLUSTER_TESTS,

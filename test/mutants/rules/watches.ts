@@ -1,10 +1,10 @@
 /** Watches: resolved timestamps, catch-up from history, and resume tokens. */
 import type { MutantGroup } from '../mutant.ts'
 
-const WATCH = 'test/cluster/watch.test.ts'
+const WATCH = 'test/server/gateway/watch/watch.test.ts'
 const CHANGES = 'test/cluster/changes.test.ts'
-const DUPLICATES = 'test/cluster/watch-duplicates.test.ts'
-const MANY = 'test/cluster/watch-many.test.ts'
+const DUPLICATES = 'test/server/gateway/watch/watch-duplicates.test.ts'
+const MANY = 'test/server/gateway/watch/watch-many.test.ts'
 const WATCHER = 'test/server/replica/shard-watcher.test.ts'
 
 export const WATCHES_GROUP: MutantGroup = {
@@ -130,7 +130,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/server/gateway/watch/shard-poller.ts',
       find: 'if (isStarting) this.at = this.takenUpTo = fallbackStart',
       put: 'if (isStarting) this.takenUpTo = fallbackStart',
-      caughtBy: { tests: ['test/cluster/watch-start.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/watch/watch-start.test.ts'] },
     },
     {
       name: 'token-before-all-ranges-started',
@@ -146,7 +146,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/server/node/request-path.ts',
       find: 'monotonic: time,',
       put: 'monotonic: clock,',
-      caughtBy: { tests: ['test/cluster/watch-start.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/watch/watch-start.test.ts'] },
     },
   ],
 }

@@ -3,7 +3,7 @@
  * requests, and exits with an error instead if any check has failed.
  */
 import { createInterface } from 'node:readline'
-import { AdminClient } from '../../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { RingKv } from '../../../src/client/index.ts'
 import { SteadyLoad } from '../../e2e/harness/steady-load.ts'
 import { SpreadWatch } from './spread-watch.ts'

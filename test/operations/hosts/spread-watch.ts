@@ -1,7 +1,7 @@
 /** Polls the shard map, and records every shard whose voters are on fewer than three hosts. */
 import assert from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { AdminClient } from '../../../src/client/api/admin-client.ts'
+import type { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { eventually } from '../../e2e/harness/eventually.ts'
 
 const HOSTS_MIN = 3

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { Metadata, status, type Client, type sendUnaryData } from '@grpc/grpc-js'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
-import { AdminClient } from '../../../src/client/api/admin-client.ts'
+import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import { IsolatingServer } from '../../../src/net/grpc/isolating-server.ts'
 import { ADMIN_SERVICE, INTERNAL_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'

@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../../src/base/errors.ts'
 import { DEFAULT_KEYSPACE, keyBytes } from '../../../src/base/ids.ts'
-import { BackupClient, type AdminTransport } from '../../../src/client/api/backup-client.ts'
+import { BackupClient, type AdminTransport } from '../../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'
 import { exportAll, liveAt, opened, rigTransport, totalsOf } from '../../cluster/rig/rig-backup.ts'

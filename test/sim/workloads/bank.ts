@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
-import type { Consistency } from '../../../src/client/api/options.ts'
+import type { Consistency } from '../../../src/client/api/options/options.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
 import { retryUntilOk, startWorkers, type Worker, type Ended, type Workload } from './workload.ts'

@@ -5,7 +5,7 @@
  * updated by blind increments, so a moving guest reads nothing but the scanned range.
  */
 import assert from 'node:assert/strict'
-import type { Transaction } from '../../../src/client/api/transaction.ts'
+import type { Transaction } from '../../../src/client/api/transactions/transaction.ts'
 import type { World } from '../world.ts'
 import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 

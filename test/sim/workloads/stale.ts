@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict'
 import type { KeyedEntry } from '../../../src/client/wire/entries.ts'
-import type { ReadOptions } from '../../../src/client/api/options.ts'
+import type { ReadOptions } from '../../../src/client/api/options/options.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
 import { startWorkers, type Worker, type Workload } from './workload.ts'

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { ClientCrashed, type ClientProcess } from '../client-process.ts'
-import type { WatchChange, WatchEvent } from '../../../src/client/api/watch.ts'
+import type { WatchChange, WatchEvent } from '../../../src/client/api/reads/watch.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
 import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'

@@ -10,7 +10,7 @@ import { compareWithCluster, type Comparison } from '../../../backup/restore/com
 import { protectionName } from '../../../backup/write/writer.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable } from '../../../base/printable.ts'
-import type { BackupInfo } from '../../../client/api/backup-client.ts'
+import type { BackupInfo } from '../../../client/api/admin/backup-client.ts'
 import type { RowTotals } from '../../../versions/row-block.ts'
 import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import { counted } from '../../../syntax/counted.ts'

@@ -4,11 +4,11 @@ import { isIP } from 'node:net'
 import { dirname } from 'node:path'
 import type { Command } from 'commander'
 import { addressProblem, hostOfAddress } from '../../../base/address.ts'
-import type { AdminOptions } from '../../../client/api/admin-client.ts'
-import { AdminClient } from '../../../client/api/admin-client.ts'
+import type { AdminOptions } from '../../../client/api/admin/admin-client.ts'
+import { AdminClient } from '../../../client/api/admin/admin-client.ts'
 import type { RingKvClient } from '../../../client/index.ts'
-import type { LoginOptions } from '../../../client/api/login-options.ts'
-import type { ClientFiles } from '../../../client/api/tls.ts'
+import type { LoginOptions } from '../../../client/api/connection/login-options.ts'
+import type { ClientFiles } from '../../../client/api/connection/tls.ts'
 import { isSecure, userFiles } from '../../../local-cluster/dev-certificates.ts'
 import { usageError } from '../../../base/exit.ts'
 import { kvctlHints } from './hints.ts'
@@ -85,7 +85,7 @@ export class CliSession {
     const { keyspace, actor } = this.options
     // Imported lazily, since many commands need no connection, and not through the SDK's index,
     // which loads modules that kvctl does not use.
-    const { connect } = await import('../../../client/api/connect.ts')
+    const { connect } = await import('../../../client/api/connection/connect.ts')
     this.kvClient ??= await connect(this.endpoints, {
       timeoutMs: this.timeoutMs,
       connectTimeoutMs: connectTimeoutFor(this.endpoints, this.timeoutMs),

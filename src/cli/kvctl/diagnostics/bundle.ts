@@ -5,7 +5,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { inParallel } from '../../../base/parallel.ts'
 import { printableJson } from '../../../base/printable.ts'
-import type { AdminClient } from '../../../client/api/admin-client.ts'
+import type { AdminClient } from '../../../client/api/admin/admin-client.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { examine, findingsOf } from '../../../doctor/diagnose.ts'
 import type { AddFile } from './archive.ts'

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
 import { VERSION } from '../../../base/version.ts'
-import { AdminClient } from '../../../client/api/admin-client.ts'
+import { AdminClient } from '../../../client/api/admin/admin-client.ts'
 import { CliError, EXIT_FAILED, exitCodeOf, usageError } from '../../../base/exit.ts'
 import type { CliSession, RunCommand } from '../common/session.ts'
 import type { Output } from '../output/output.ts'

@@ -1,6 +1,6 @@
 /** `kvctl load --dry-run`: a target that stores nothing, and shows how the first rows were read. */
 import { systemClock } from '../../../base/clock.ts'
-import { expiryAfter, expiryMicros } from '../../../client/api/operations.ts'
+import { expiryAfter, expiryMicros } from '../../../client/api/writes/operations.ts'
 import type { KeyInput, PutOptions } from '../../../client/index.ts'
 import { toKey } from '../../../client/wire/keys.ts'
 import { checkTexts, type AnyValue } from '../../../client/wire/values.ts'

@@ -1,5 +1,5 @@
 /** The state of backups, as their writers have reported it to the cluster. */
-import type { BackupInfo } from '../../../client/api/backup-client.ts'
+import type { BackupInfo } from '../../../client/api/admin/backup-client.ts'
 import type { Backup, Backups, BackupState } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
 import type { Source } from '../source.ts'

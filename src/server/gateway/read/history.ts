@@ -5,9 +5,9 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { encodePolicy } from '../../../net/wire/policy-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { decodeGet, encodeRow } from '../../../net/wire/read-codec.ts'
-import { encodePolicy } from '../../../net/wire/write-codec.ts'
+import { decodeGet, encodeRow } from '../codec/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'

@@ -5,9 +5,9 @@
  * the page is returned as it is.
  */
 import { TOKEN_END, type Key } from '../../../base/ids.ts'
-import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
-import { encodeRow } from '../../../net/wire/read-codec.ts'
-import { rangeAfterKey, type KeyRange } from '../../../net/wire/scan-bounds.ts'
+import { encodeKeyCursor } from '../codec/key-cursor.ts'
+import { encodeRow } from '../codec/read-codec.ts'
+import { rangeAfterKey, type KeyRange } from '../../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'

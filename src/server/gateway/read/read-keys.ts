@@ -5,7 +5,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
-import type { PointRead } from '../../../net/wire/read-codec.ts'
+import type { PointRead } from '../codec/read-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'

@@ -9,7 +9,7 @@
 import type { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
-import type { PointRead } from '../../../net/wire/read-codec.ts'
+import type { PointRead } from '../codec/read-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowsBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'

@@ -13,7 +13,7 @@ import {
   encodeRow,
   type PointRead,
   type ScanPage,
-} from '../../../net/wire/read-codec.ts'
+} from '../codec/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { absentContext } from '../../../versions/context.ts'

@@ -21,7 +21,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
-import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
+import { encodeKeyCursor } from '../codec/key-cursor.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -30,7 +30,7 @@ import {
   SCAN_ROWS_DEFAULT,
   type ScanPage,
   type ScanPosition,
-} from '../../../net/wire/read-codec.ts'
+} from '../codec/read-codec.ts'
 import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../routing/replies.ts'

@@ -1,7 +1,7 @@
 /** Where a scan continues after a page, and what its caller is told if it cannot. */
 import { RingKvError } from '../../../base/errors.ts'
 import { TOKEN_END, type Key } from '../../../base/ids.ts'
-import type { ScanPage, ScanPosition } from '../../../net/wire/read-codec.ts'
+import type { ScanPage, ScanPosition } from '../codec/read-codec.ts'
 import { insideRange } from '../../../txn/locks.ts'
 
 /** Byte limit of a page, and of one shard's reply. The last row may exceed it. */

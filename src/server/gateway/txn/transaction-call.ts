@@ -15,7 +15,7 @@ import {
   encodeTransactOutcome,
   returnedResults,
   type TransactOutcome,
-} from '../../../net/wire/transaction-codec.ts'
+} from '../codec/transaction-codec.ts'
 import type { Participant, RequestFacts } from '../../../txn/types.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import { resultsBytes } from '../../calls/row-bytes.ts'

@@ -13,7 +13,7 @@
  *   versions at one point in time.
  */
 import { timestamp, type Timestamp, type Token } from '../../../base/ids.ts'
-import type { TransactOutcome } from '../../../net/wire/transaction-codec.ts'
+import type { TransactOutcome } from '../codec/transaction-codec.ts'
 import { evaluateCompare } from '../../../shard/evaluation/compare.ts'
 import type { Command, Compare, TransactOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'

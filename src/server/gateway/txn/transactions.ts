@@ -5,7 +5,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
-import { decodePop } from '../../../net/wire/list-codec.ts'
+import { decodePop } from '../codec/list-codec.ts'
 import { decodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -19,7 +19,7 @@ import {
   decodeResolveKeys,
   decodeTransact,
   encodeTransactOutcome,
-} from '../../../net/wire/transaction-codec.ts'
+} from '../codec/transaction-codec.ts'
 import { encodeValue } from '../../../net/wire/value-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import { validateReads } from './read-only-validation.ts'

@@ -5,8 +5,8 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import type { TransactOutcome } from '../../../net/wire/transaction-codec.ts'
-import type { Written } from '../../../net/wire/write-codec.ts'
+import type { TransactOutcome } from '../codec/transaction-codec.ts'
+import type { Written } from '../codec/write-codec.ts'
 import { revealsVersion } from '../../../shard/evaluation/operations.ts'
 import type { TransactOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'

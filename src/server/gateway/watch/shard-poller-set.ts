@@ -8,7 +8,7 @@
  */
 import type { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
-import type { ResolvedRange, Watch } from '../../../net/wire/watch-codec.ts'
+import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { ShardPoller, type PollerOwner } from './shard-poller.ts'

@@ -9,7 +9,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
-import type { ResolvedRange, Watch } from '../../../net/wire/watch-codec.ts'
+import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import type { Read, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
 import { CANCEL_BYTES, isUniqueResponseNumber, LONG_POLL_MS } from '../../calls/watch-protocol.ts'

@@ -3,7 +3,7 @@
  * has the functions that compare and merge watch positions.
  */
 import type { RingKvError } from '../../../base/errors.ts'
-import type { ResolvedRange } from '../../../net/wire/watch-codec.ts'
+import type { ResolvedRange } from '../codec/watch-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 
 export interface WatchSource {

@@ -15,7 +15,7 @@
  */
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
-import type { ResolvedRange, Watch } from '../../../net/wire/watch-codec.ts'
+import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
 import { NOTHING_WRITTEN, ShardPollerSet, type PollerPool } from './shard-poller-set.ts'
 import type { ClientWatch } from './client-watch.ts'

@@ -8,7 +8,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { PLACEMENT_SHARD, timestamp, type Key } from '../../../base/ids.ts'
-import type { DeleteRange } from '../../../net/wire/delete-range-codec.ts'
+import type { DeleteRange } from '../codec/delete-range-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'

@@ -3,12 +3,12 @@
  * deletes.
  */
 import { hasFeature } from '../../../base/features.ts'
-import { decodeDeleteRange } from '../../../net/wire/delete-range-codec.ts'
+import { decodeDeleteRange } from '../codec/delete-range-codec.ts'
 import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf, invalid } from '../../../net/wire/request-context.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import { decodePut, encodeWriteResult, type Written } from '../../../net/wire/write-codec.ts'
+import { decodePut, encodeWriteResult, type Written } from '../codec/write-codec.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { revealsVersion } from '../../../shard/evaluation/operations.ts'
 import type { Command, WriteOperation } from '../../../shard/messages/command.ts'

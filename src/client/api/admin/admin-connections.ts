@@ -1,0 +1,291 @@
+/**
+ * The gRPC layer of AdminClient: one connection per contacted node, cluster id verification, and
+ * password login.
+ */
+import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
+import { realClock, realScheduler } from '../../../base/real-time.ts'
+import { VERSION } from '../../../base/version.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { dial } from '../../../net/grpc/channel.ts'
+import { isSecure } from '../../../net/grpc/grpc-internals.ts'
+import { clusterOfNode, expectCluster } from '../../../net/grpc/cluster-id.ts'
+import type { Connection } from '../../../net/grpc/connection.ts'
+import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../../net/grpc/services.ts'
+import { withBearerToken } from '../../../net/grpc/caller.ts'
+import type { AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
+import { ERROR_TRAILER } from '../../../net/wire/error-codec.ts'
+import { wire } from '../../../net/wire/protobuf.ts'
+import { ClusterPin, SEEDS_AT_ONCE } from '../../dispatch/cluster-pin.ts'
+import { closedError, decodeError } from '../../wire/errors.ts'
+import { plainReason } from '../../wire/reasons.ts'
+import { checkLogin, type LoginOptions } from '../connection/login-options.ts'
+import {
+  credentialsProvider,
+  type ClientFiles,
+  type CredentialsProvider,
+} from '../connection/tls.ts'
+
+const WINDOW_BYTES = 1 << 20
+const TIMEOUT_REASON = 'no response before the deadline'
+
+/**
+ * The call did not reach a usable node. `cause` is set if the node was too overloaded to log the
+ * caller in, or belongs to another cluster.
+ */
+export class Unreachable extends Error {
+  /**
+   * The error to report if no node succeeds. An error from the expected cluster is more informative
+   * than a cluster mismatch.
+   */
+  preferredTo(earlier: RingKvError | undefined): RingKvError | undefined {
+    const cause = this.cause as RingKvError | undefined
+    return earlier === undefined || earlier.code === 'WRONG_CLUSTER' ? (cause ?? earlier) : earlier
+  }
+}
+
+/** The request was sent but no response arrived, so the node may have executed it. */
+export class NoResponse extends Unreachable {}
+
+interface Link {
+  readonly connection: Connection
+  readonly credentials: ChannelCredentials
+  /** Resolves when the node is known to belong to the expected cluster. */
+  readonly verified: Promise<void>
+  /** Number of calls in flight on the link. A replaced link is closed after the last one. */
+  calls: number
+}
+
+export class AdminConnections {
+  readonly cluster: ClusterPin
+  /** The current link to each address. */
+  private readonly links = new Map<string, Link>()
+  /** All open links, including replaced ones. */
+  private readonly open = new Set<Link>()
+  private readonly getCredentials: CredentialsProvider
+  private readonly login: LoginOptions
+  private token: string
+  /** Monotonic time at which to log in again. */
+  private reloginAtMs = Infinity
+  private closed = false
+
+  /** Throws the errors of `credentialsProvider` and `ClusterPin`. */
+  constructor(
+    tls: ClientFiles | undefined,
+    login: LoginOptions,
+    cluster: ClusterPin | string | undefined,
+  ) {
+    checkLogin(login)
+    this.cluster = cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, realScheduler)
+    this.getCredentials = credentialsProvider(tls)
+    this.login = login
+    this.token = login.token ?? ''
+    if (login.password !== undefined) this.reloginAtMs = 0
+  }
+
+  get isClosed(): boolean {
+    return this.closed
+  }
+
+  /** At first contact, dials several seeds in parallel so that they vote on the cluster id. */
+  contact(seeds: readonly string[]): void {
+    if (this.closed || this.cluster.id !== undefined || this.links.size > 0) return
+    const distinct = [...new Set(seeds)]
+    this.cluster.beginVote(distinct.length)
+    for (const address of distinct.slice(0, SEEDS_AT_ONCE)) this.linkTo(address)
+  }
+
+  /**
+   * Exchanges the password for a token.
+   * @throws Unreachable, and RingKvError UNAUTHENTICATED
+   */
+  async logIn(
+    address: string,
+    timeoutMs: number,
+    connectTimeoutMs: number,
+  ): Promise<AdminResponse<'Login'>> {
+    const { user, password } = this.login
+    const request = { user, password }
+    const response = await this.callNode(
+      address,
+      'Login',
+      request,
+      timeoutMs,
+      connectTimeoutMs,
+    ).catch((error: unknown) => {
+      if (error instanceof NoResponse) throw new Unreachable(error.message)
+      const isBusy = error instanceof RingKvError && error.code === 'OVERLOADED'
+      throw isBusy ? new Unreachable(error.message, { cause: error }) : error
+    })
+    this.token = response.token
+    this.reloginAtMs = realClock.monotonicMs() + response.lifeMs / 2
+    return response
+  }
+
+  /**
+   * @param connectTimeoutMs the part of `timeoutMs` within which the node must accept a new
+   *   connection
+   * @throws Unreachable, or the RingKvError that the node returns
+   */
+  async call<Name extends AdminMethod>(
+    address: string,
+    name: Name,
+    request: object,
+    timeoutMs: number,
+    connectTimeoutMs: number,
+  ): Promise<AdminResponse<Name>> {
+    const endMs = realClock.monotonicMs() + timeoutMs
+    const leftMs = (): number => Math.max(1, endMs - realClock.monotonicMs())
+    const logsIn = realClock.monotonicMs() >= this.reloginAtMs
+    if (logsIn) await this.logIn(address, timeoutMs, connectTimeoutMs)
+    try {
+      return await this.callNode(address, name, request, leftMs(), connectTimeoutMs)
+    } catch (error) {
+      const isTokenInvalid = error instanceof RingKvError && error.code === 'UNAUTHENTICATED'
+      if (!isTokenInvalid || this.login.password === undefined) throw error
+      this.reloginAtMs = 0
+      if (logsIn) throw error
+      // The token was revoked, and the request was not executed.
+      return await this.call(address, name, request, leftMs(), connectTimeoutMs)
+    }
+  }
+
+  /** Closes all connections; calls in flight fail. Later calls dial again. */
+  disconnect(): void {
+    for (const link of this.open) link.connection.destroy()
+    this.open.clear()
+    this.links.clear()
+  }
+
+  /** Calls in flight fail immediately, and so do later ones. */
+  close(): void {
+    this.closed = true
+    this.disconnect()
+    this.cluster.close()
+  }
+
+  private linkTo(address: string): Link {
+    const credentials = this.getCredentials()
+    const known = this.links.get(address)
+    if (known?.credentials === credentials && !known.connection.wasInterrupted) return known
+    const connection = dial(address, credentials, WINDOW_BYTES)
+    const verified = this.verify(address, connection, isSecure(credentials))
+    const link = { connection, credentials, verified, calls: 0 }
+    verified.catch(() => this.drop(address, link))
+    this.links.set(address, link)
+    this.open.add(link)
+    if (known !== undefined) this.closeIfUnused(address, known)
+    return link
+  }
+
+  /** gRPC caches a connection failure and would fail later calls too, so the next call redials. */
+  private drop(address: string, link: Link): void {
+    if (this.links.get(address) === link) this.links.delete(address)
+    this.closeIfUnused(address, link)
+  }
+
+  private closeIfUnused(address: string, link: Link): void {
+    if (link.calls > 0 || this.links.get(address) === link) return
+    link.connection.destroy()
+    this.open.delete(link)
+  }
+
+  private async verify(address: string, connection: Connection, hasTls: boolean): Promise<void> {
+    let id: string | undefined
+    try {
+      id = await clusterOfNode(connection, await sessionHeaders(connection), hasTls)
+    } catch (error) {
+      this.cluster.unreachable(address)
+      throw error
+    }
+    if (this.closed) throw new Unreachable(closedError().message)
+    await this.cluster.admit(address, id).catch((error: unknown) => {
+      throw new Unreachable((error as Error).message, { cause: error })
+    })
+  }
+
+  private async callNode<Name extends AdminMethod>(
+    address: string,
+    name: Name,
+    request: object,
+    timeoutMs: number,
+    connectTimeoutMs: number,
+  ): Promise<AdminResponse<Name>> {
+    if (this.closed) throw new Unreachable(closedError().message)
+    const deadline = realClock.wallMicros() / 1000 + timeoutMs
+    const link = this.linkTo(address)
+    const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminResponse<Name>>
+    link.calls++
+    try {
+      await within(Math.min(connectTimeoutMs, timeoutMs), link.verified)
+      if (!this.open.has(link)) throw new Unreachable('the connection was closed')
+      const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : this.token)
+      return await new Promise((resolve, reject) => {
+        link.connection.makeUnaryRequest(
+          method.path,
+          method.requestSerialize,
+          method.responseDeserialize,
+          request,
+          expectCluster(metadata, this.cluster.id),
+          { deadline },
+          (error, response) => {
+            if (error === null) resolve(response!)
+            else if (this.open.has(link)) reject(asClientError(error))
+            else reject(new NoResponse('the connection was closed'))
+          },
+        )
+      })
+    } catch (error) {
+      if (error instanceof Unreachable) this.drop(address, link)
+      throw error
+    } finally {
+      link.calls--
+      this.closeIfUnused(address, link)
+    }
+  }
+}
+
+/**
+ * Returns the response headers of an empty session, which name the node's cluster. A node sends
+ * them immediately and requires no permission.
+ * @throws Unreachable
+ */
+function sessionHeaders(connection: Connection): Promise<Metadata> {
+  const { path, requestSerialize, responseDeserialize } = KV_SERVICE.Session
+  const call = connection.makeBidiStreamRequest(path, requestSerialize, responseDeserialize)
+  return new Promise((resolve, reject) => {
+    call.on('metadata', resolve)
+    call.on('status', () => resolve(new Metadata()))
+    call.on('error', ({ code, details }: ServiceError) => {
+      if (code !== status.UNIMPLEMENTED) reject(new Unreachable(plainReason(details)))
+    })
+    call.resume()
+    call.end()
+  })
+}
+
+/** @throws Unreachable if `step` takes longer than `timeoutMs` */
+function within(timeoutMs: number, step: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = realScheduler.after(timeoutMs, () => reject(new Unreachable(TIMEOUT_REASON)))
+    step.finally(() => timer.cancel()).then(resolve, reject)
+  })
+}
+
+function asClientError(error: ServiceError): Error {
+  const [encoded] = error.metadata.get(ERROR_TRAILER)
+  if (encoded !== undefined && typeof encoded !== 'string') {
+    const cause = decodeError(wire.Error.decode(encoded))
+    return cause.code === 'WRONG_CLUSTER' ? new Unreachable(cause.message, { cause }) : cause
+  }
+  const isReset = error.code === status.CANCELLED || error.details.includes('RST_STREAM')
+  if (error.code === status.UNAVAILABLE || isReset)
+    return new NoResponse(plainReason(error.details))
+  if (error.code === status.DEADLINE_EXCEEDED) return new NoResponse(TIMEOUT_REASON)
+  if (error.code === status.UNIMPLEMENTED) {
+    return new RingKvError(
+      'UNIMPLEMENTED',
+      `this server does not support the request: upgrade it to RingKV ${VERSION} or newer`,
+    )
+  }
+  return new RingKvError('INTERNAL', `the call failed: ${error.details}`)
+}

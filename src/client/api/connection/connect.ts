@@ -1,0 +1,184 @@
+/** `connect` and `connectAdmin`: the composition root of the client. */
+import { uptime } from 'node:os'
+import { addressProblem } from '../../../base/address.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { realClock, realScheduler } from '../../../base/real-time.ts'
+import { sessionDialer } from '../../../net/session/session-client.ts'
+import type { Policy } from '../../../versions/version.ts'
+import { shownKeyspace } from '../../wire/keys.ts'
+import { onAbort } from '../abort.ts'
+import { Admin } from '../admin/admin-api.ts'
+import { AdminClient } from '../admin/admin-client.ts'
+import { Client } from '../client.ts'
+import { SessionToken } from './session-token.ts'
+import { checkLogin } from './login-options.ts'
+import { OPTIONS } from '../options/option-keys.ts'
+import { credentialsProvider } from './tls.ts'
+import { diagnoseTlsError } from './tls-diagnosis.ts'
+import { ClusterPin } from '../../dispatch/cluster-pin.ts'
+import { Dispatcher } from '../../dispatch/dispatcher.ts'
+import { ElapsedClock } from '../../dispatch/elapsed-clock.ts'
+import {
+  decodePolicy,
+  invalid,
+  resolveConnectOptions,
+  type AdminConnectOptions,
+  type ConnectOptions,
+} from '../options/options.ts'
+import { randomClientId, randomJitter } from '../../dispatch/random.ts'
+
+/** Time that one node gets to accept a session, in milliseconds. */
+const SESSION_TIMEOUT_MS = 3000
+
+/**
+ * Connects to a cluster, given the addresses (`host:port`) of some of its nodes. The other nodes
+ * are discovered. Resolves when the first node has responded.
+ * @throws `NO_QUORUM` if no node responds within `connectTimeoutMs`.
+ * @throws `WRONG_CLUSTER` if only nodes of another cluster respond, or the addresses belong to
+ *   different clusters.
+ * @throws `UNAUTHENTICATED` if the password or certificate is rejected.
+ * @throws `INVALID_ARGUMENT` for a malformed address or option. An error about a `tls` file names
+ *   the file.
+ */
+export async function connect(
+  addresses: readonly string[],
+  options: ConnectOptions = {},
+): Promise<Client> {
+  checkAddresses(addresses)
+  OPTIONS.connect.warn(options)
+  const defaults = resolveConnectOptions(options)
+  const { signal } = options
+  signal?.throwIfAborted()
+  const getCredentials = credentialsProvider(options.tls)
+  const seeds = [...new Set(addresses)]
+  const cluster = new ClusterPin(options.clusterId, realScheduler)
+  const { connectTimeoutMs } = defaults
+  const context = { cluster, signal }
+  const login = await SessionToken.begin(seeds, options.tls, options, connectTimeoutMs, context)
+  cluster.beginVote(seeds.length)
+  const dispatcher = new Dispatcher({
+    clock: realClock,
+    elapsed: new ElapsedClock(realClock, () => uptime() * 1000),
+    scheduler: realScheduler,
+    random: randomJitter(),
+    openSession: sessionDialer({
+      scheduler: realScheduler,
+      get credentials() {
+        return getCredentials()
+      },
+      connectTimeoutMs: SESSION_TIMEOUT_MS,
+      login,
+      cluster,
+    }),
+    seeds,
+    cluster,
+    actor: defaults.actor,
+    clientId: randomClientId(),
+  })
+  dispatcher.onClose(() => {
+    login?.close()
+    cluster.close()
+  })
+  if (login !== undefined) {
+    login.knownAddresses = () => [...dispatcher.openAddresses(), ...dispatcher.routes.addresses()]
+  }
+  try {
+    await firstSession(dispatcher, cluster, addresses, connectTimeoutMs, signal)
+  } catch (error) {
+    dispatcher.close()
+    if (!(error instanceof RingKvError) || error.code !== 'NO_QUORUM') throw error
+    throw await diagnoseTlsError(error, addresses, options.tls)
+  }
+  const { user, password, token, tls } = options
+  const { timeoutMs } = defaults
+  const admin = { user, password, token, tls, timeoutMs, clusterId: dispatcher.clusterId }
+  return new Client(dispatcher, defaults, (keyspace) =>
+    lookUpPolicy(new AdminClient(dispatcher.openAddresses(), admin), keyspace),
+  )
+}
+
+/** Undefined if the user may not list keyspaces. */
+async function lookUpPolicy(admin: AdminClient, keyspace: string): Promise<Policy | undefined> {
+  try {
+    const found = (await admin.list('keyspaces')).find(
+      ({ name }) => name === shownKeyspace(keyspace),
+    )
+    return decodePolicy(found?.policy)
+  } catch (error) {
+    if (error instanceof RingKvError && error.code === 'PERMISSION_DENIED') return undefined
+    throw error
+  } finally {
+    admin.close()
+  }
+}
+
+/** Creates an admin client, which connects at its first call. */
+export function connectAdmin(
+  addresses: readonly string[],
+  options: AdminConnectOptions = {},
+): Admin {
+  checkAddresses(addresses)
+  OPTIONS.connectAdmin.warn(options)
+  checkLogin(options)
+  const { timeoutMs } = resolveConnectOptions(options)
+  return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))
+}
+
+/** Throws `INVALID_ARGUMENT` unless `addresses` is a non-empty array of valid addresses. */
+function checkAddresses(addresses: unknown): void {
+  if (!Array.isArray(addresses) || addresses.length === 0) {
+    throw invalid('addresses must be an array of at least one host:port')
+  }
+  for (const address of addresses) {
+    const problem = addressProblem(String(address))
+    if (problem !== undefined) {
+      throw invalid(`"${String(address)}" is not a valid address: ${problem}`)
+    }
+  }
+}
+
+function firstSession(
+  dispatcher: Dispatcher,
+  cluster: ClusterPin,
+  addresses: readonly string[],
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted()
+    const stop = (): void => {
+      timer.cancel()
+      unsubscribe?.()
+    }
+    const fail = (error: Error): void => {
+      stop()
+      reject(error)
+    }
+    const timer = realScheduler.after(timeoutMs, () => {
+      fail(dispatcher.clusterMismatch('any') ?? unreachable(dispatcher, addresses, timeoutMs))
+    })
+    const unsubscribe = signal && onAbort(signal, () => fail(signal.reason as Error))
+    dispatcher.onForeign(() => {
+      const mismatch = cluster.tie ?? dispatcher.clusterMismatch('all')
+      if (mismatch !== undefined) fail(mismatch)
+    })
+    dispatcher.whenOpen(() => {
+      stop()
+      resolve()
+    })
+  })
+}
+
+function unreachable(
+  dispatcher: Dispatcher,
+  addresses: readonly string[],
+  timeoutMs: number,
+): RingKvError {
+  const reasons = dispatcher.connectionFailures()
+  return new RingKvError(
+    'NO_QUORUM',
+    `could not reach any of ${addresses.join(', ')} within ${timeoutMs} ms` +
+      (reasons.length > 0 ? ` (${reasons.join('; ')})` : '') +
+      '. Check that the cluster is running at these addresses',
+  )
+}

@@ -1,0 +1,86 @@
+/** Patches and merge rules of documents, with their validation and wire encoding. */
+import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { DocumentEdit } from '../../../versions/edit.ts'
+import { parseJson } from '../../../versions/json/canonicalize.ts'
+import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
+import { parseRules } from '../../../versions/json/rules.ts'
+import { documentText, isDocument } from '../../wire/documents.ts'
+import { invalid, type MergeRules, type WriteOptions } from './options.ts'
+
+/**
+ * One operation of a JSON Patch (RFC 6902). `path` and `from` are JSON Pointers, such as
+ * `/items/0/qty`. `increment` adds to an integer, `include` appends an element that an array lacks,
+ * and `exclude` removes every equal element. These three treat a missing member as 0 or `[]`.
+ */
+export type PatchOperation =
+  | {
+      readonly op: 'add' | 'replace' | 'test' | 'include' | 'exclude'
+      readonly path: string
+      readonly value: unknown
+    }
+  | { readonly op: 'remove'; readonly path: string }
+  | { readonly op: 'move' | 'copy'; readonly from: string; readonly path: string }
+  | { readonly op: 'increment'; readonly path: string; readonly value: number | bigint }
+
+/** Options of `patch` and `mergePatch`. */
+export interface PatchOptions extends WriteOptions {
+  /**
+   * Do not return the new document, which costs more than the patch itself if the document is
+   * large. Default: false.
+   */
+  readonly omitValue?: boolean
+}
+
+/** The key of an option of a put that only `OfflineSession` sets. */
+export const EDIT_TIMES = Symbol('edit times')
+
+export interface EditTimesOption {
+  readonly [EDIT_TIMES]?: wire.EditTimes.$Properties
+}
+
+/** A patch of either kind, as a program gives it. */
+export interface GivenPatch {
+  readonly op: DocumentEdit['op']
+  readonly patch: unknown
+}
+
+export function patchRequest(
+  keyspace: string,
+  key: Key,
+  given: GivenPatch,
+  { omitValue }: Pick<PatchOptions, 'omitValue'>,
+): wire.PatchRequest.$Properties {
+  const text = patchText(given, keyText(key))
+  const patch = given.op === 'patch' ? { jsonPatch: text } : { mergePatch: text }
+  return { keyspace, key: keyBytes(key), ...patch, omitValue: omitValue === true }
+}
+
+/** The patch as the server will apply it. Throws `INVALID_ARGUMENT` as the server would. */
+export function documentEdit(given: GivenPatch, keyName: string): DocumentEdit {
+  const text = patchText(given, keyName)
+  if (given.op === 'patch') return { op: 'patch', steps: parsePatch(text) }
+  return { op: 'mergePatch', patch: parseJson(text) }
+}
+
+export function patchText({ op, patch }: GivenPatch, keyName: string): string {
+  // RFC 7396 would replace the document with the array, which is hardly ever the intention.
+  if (op === 'mergePatch' && !isDocument(patch)) {
+    throw invalid('a merge patch must be an object or json(value); for operations, use patch')
+  }
+  return documentText(
+    patch,
+    () => `the patch for "${keyName}"`,
+    op === 'patch' ? PATCH_ENVELOPE : 0,
+  )
+}
+
+/** Throws `INVALID_ARGUMENT` as the server would. */
+export function encodeRules(rules: MergeRules): wire.MergeRule.$Properties[] {
+  if (!isDocument(rules)) {
+    throw invalid('merge must be an object of rules by path, such as { "/qty": "counter" }')
+  }
+  const pairs = Object.entries<string>(rules)
+  parseRules(pairs)
+  return pairs.map(([path, rule]) => ({ path, rule }))
+}

@@ -1,0 +1,93 @@
+/**
+ * Detects misspelled keys in the objects that JavaScript callers pass. In a transaction an ignored
+ * key changes what is written (`if` instead of `compare` makes it unconditional), so there it is an
+ * error. Elsewhere it is a warning, once per process, to stay compatible with programs that pass
+ * extra keys.
+ */
+import { types } from 'node:util'
+import { closestMatch } from 'leven'
+import { RingKvError } from '../../../base/errors.ts'
+import { quoted } from '../../../base/printable.ts'
+import { describeValue } from '../../../base/describe-value.ts'
+
+/** The keys of any alternative of a union. */
+type KeyOf<Shape> = Shape extends unknown ? keyof Shape & string : never
+
+const TYPOS_MAX = 2
+/** Bounds the memory for a caller that passes data as options. */
+const WARNINGS_MAX = 100
+
+/** Maps names used by other stores to the RingKV names to suggest. */
+const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    ...{ if: ['compare'], when: ['compare'], condition: ['compare'], conditions: ['compare'] },
+    ...{ success: ['then'], failure: ['else'], otherwise: ['else'], type: ['op'], op: ['is'] },
+    ...{ relation: ['is'], equals: ['value'], version: ['timestamp'], amount: ['by'] },
+    ...{ value: ['by', 'elements'], values: ['elements'], expires: ['expiry'] },
+  }),
+)
+
+/** Keys that several kinds of objects share. */
+export const RANGE_KEYS = { prefix: 1, start: 1, end: 1 }
+
+const warned = new Set<string>()
+
+export class KnownKeys<Shape> {
+  private readonly what: string
+  private readonly keys: ReadonlySet<string>
+
+  /** @param keys the compiler checks that they are exactly those of `Shape` */
+  constructor(what: string, keys: Readonly<Record<KeyOf<Shape>, unknown>>) {
+    this.what = what
+    this.keys = new Set(Object.keys(keys))
+  }
+
+  /** Throws `INVALID_ARGUMENT` for an unknown key. */
+  require(object: object): void {
+    for (const key in object) {
+      if (this.isUnknown(object, key)) throw new RingKvError('INVALID_ARGUMENT', this.problem(key))
+    }
+  }
+
+  warn(object: object): void {
+    for (const key in object) {
+      if (!this.isUnknown(object, key) || warned.size >= WARNINGS_MAX) continue
+      const name = `${this.what} ${key}`
+      if (warned.has(name)) continue
+      warned.add(name)
+      process.emitWarning(`RingKV ignores an unknown option: ${this.problem(key)}`, {
+        code: 'RINGKV_UNKNOWN_OPTION',
+      })
+    }
+  }
+
+  /** A copy for a call that reads its options later, when the program may have reused them. */
+  copy<Given extends object>(object: Given): Given {
+    const copy: Record<string, unknown> = { ...(object as object) }
+    for (const key of this.keys) {
+      if (key in object) copy[key] = copyOption((object as Record<string, unknown>)[key])
+    }
+    return copy as Given
+  }
+
+  private isUnknown(object: object, key: string): boolean {
+    return !this.keys.has(key) && (object as Record<string, unknown>)[key] !== undefined
+  }
+
+  private problem(key: string): string {
+    const known = [...this.keys]
+    const lower = key.toLowerCase()
+    const likely =
+      SYNONYMS.get(lower)?.find((name) => this.keys.has(name)) ??
+      known.find((name) => [lower, `${lower}ms`].includes(name.toLowerCase())) ??
+      closestMatch(key, known, { maxDistance: TYPOS_MAX })
+    const advice = likely === undefined ? `use ${known.join(', ')}` : `did you mean "${likely}"?`
+    return `${quoted(describeValue(key))} is not a key of ${this.what}; ${advice}`
+  }
+}
+
+function copyOption(value: unknown): unknown {
+  if (typeof value !== 'object') return value
+  if (types.isUint8Array(value)) return new Uint8Array(value)
+  return types.isDate(value) ? structuredClone(value) : value
+}

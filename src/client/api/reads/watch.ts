@@ -1,0 +1,399 @@
+/**
+ * Watches, implemented as long polls. Each request carries a resume token, so if the connection
+ * breaks or the node fails, the client can continue on another node.
+ *
+ * A watch without `from` starts at its first response. In case that response is lost, or no node is
+ * reachable, the client records the time of its first attempt. Retries start from that time, not
+ * from their own "now".
+ */
+import { inspect, types } from 'node:util'
+import { backoffMs } from '../../../base/backoff.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { CANCEL_TOKEN } from '../../../net/wire/watch-cancel.ts'
+import { onAbort } from '../abort.ts'
+import { withCallerStack } from '../caller-stack.ts'
+import type { ClientCore } from '../client-core.ts'
+import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../../wire/entries.ts'
+import { toKey, type KeyInput } from '../../wire/keys.ts'
+import { interruptible, type Interruption } from './interruptible.ts'
+import { checkTimestamp, invalid } from '../options/options.ts'
+import { boundBytes } from './scan-request.ts'
+
+/**
+ * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
+ * them, the whole keyspace is watched, or the whole partition of `partitionOf`.
+ */
+export interface WatchOptions {
+  /** The keyspace to watch. Default: the `keyspace` option of `connect`. */
+  readonly keyspace?: string
+  /** Watch only this key. */
+  readonly key?: KeyInput
+  /** Watch only keys with this prefix. */
+  readonly prefix?: KeyInput
+  /** Inclusive lower bound of the watched keys. Default: none. */
+  readonly start?: KeyInput
+  /** Exclusive upper bound of the watched keys. Default: none. */
+  readonly end?: KeyInput
+  /**
+   * Watch only the partition of this key, which involves a single shard. Cannot be combined with
+   * `key`. Default: all partitions.
+   */
+  readonly partitionOf?: KeyInput
+  /**
+   * Where to start: the resume `token` of an event, or a timestamp in microseconds, such as that of
+   * a write, after which changes are delivered. A number that is evidently in seconds or
+   * milliseconds is rejected. Default: now.
+   */
+  readonly from?: Uint8Array | number
+  /**
+   * Also deliver `progress` events with the resolved timestamp, about once a second. Default:
+   * true if `progressIntervalMs` is set, otherwise false.
+   */
+  readonly progress?: boolean
+  /**
+   * How often idle shards advance the resolved timestamp, from 1,000 to 30,000 ms. Each time costs
+   * a log entry in every idle shard that the watch covers. Default: 30,000.
+   */
+  readonly progressIntervalMs?: number
+  /** Ends the watch, which then throws the signal's reason. */
+  readonly signal?: AbortSignal
+}
+
+/** A new version of a key. Expiry produces no event: each version carries its `expiry`. */
+export interface WatchChange<V = KeyedEntry['value']> extends Omit<KeyedEntry, 'value'> {
+  /** Whether the key was written or deleted. */
+  readonly type: 'put' | 'delete'
+  /** The new value; `undefined` if the key was deleted. */
+  readonly value: V | undefined
+  /**
+   * A resume token, which may be persisted. A watch started `from` it misses nothing after this
+   * event; the event itself may be delivered again.
+   */
+  readonly token: Uint8Array
+}
+
+/** A progress event: every change at or below `resolved` has been delivered. */
+export interface WatchProgress {
+  /** Distinguishes progress events from changes. */
+  readonly type: 'progress'
+  /** The resolved timestamp, in microseconds; 0 if not known yet. */
+  readonly resolved: number
+  /** A resume token for this position, which may be persisted and passed as `from`. */
+  readonly token: Uint8Array
+  /**
+   * The ranges whose shard has no reachable leader, at most 100; absent if there are none. Changes
+   * in other ranges are still delivered.
+   */
+  readonly uncovered?: readonly UncoveredRange[]
+}
+
+/** A token range whose changes are delayed until its shard has a leader again. */
+export interface UncoveredRange {
+  /** Id of the shard that owns the range. */
+  readonly shard: number
+  /** First ring position of the range, inclusive. */
+  readonly start: number
+  /** Ring position at which the range ends, exclusive. */
+  readonly end: number
+  /** Changes in the range after this timestamp (microseconds) may not have been delivered yet. */
+  readonly resolved: number
+}
+
+/** An event of `watch`, distinguished by `type`. */
+export type WatchEvent<V = KeyedEntry['value']> = WatchChange<V> | WatchProgress
+
+interface PollResult {
+  readonly changes: readonly Omit<WatchChange, 'token'>[]
+  readonly token: Uint8Array
+  readonly resolved: number
+  readonly uncovered: readonly UncoveredRange[]
+  /** The options that the node has understood. */
+  readonly ofPartition: boolean
+  readonly progressIntervalMs: number
+}
+
+/** Timeout of one poll, in milliseconds. Longer than a node keeps an idle poll open. */
+const POLL_TIMEOUT_MS = 20_000
+/**
+ * How long nodes may reject a watch as OVERLOADED before it fails with that error: before its first
+ * response, and after it.
+ */
+const OVERLOAD_AT_START_MS = 5_000
+const OVERLOAD_MS = 30_000
+const CANCEL_MS = 2_000
+/** Also the minimum time between two progress events. */
+const PROGRESS_INTERVAL_MS_MIN = 1_000
+const PROGRESS_INTERVAL_MS_MAX = 30_000
+const RETRY_BASE_MS = 50
+const RETRY_MAX_MS = 1_000
+/**
+ * How far the node that reported the time may be ahead of a leader, unless the cluster reports
+ * more. It covers the default settings, because nodes before 0.8.0 report nothing.
+ */
+const SKEW_MICROS_MIN = 2_000_000
+const NO_BYTES = new Uint8Array(0)
+
+/** See `RingKvClient.watch`. */
+export function watch(
+  core: ClientCore,
+  options: WatchOptions,
+): AsyncGenerator<WatchEvent, void, undefined> {
+  return interruptible((interruption) => eventsOf(core, options, interruption))
+}
+
+async function* eventsOf(
+  core: ClientCore,
+  options: WatchOptions,
+  interruption: Interruption,
+): AsyncGenerator<WatchEvent, void, undefined> {
+  const poll = new Poll(core, watchRequest(core, options), interruption)
+  try {
+    interruption.follow(options.signal)
+    const { dispatcher } = core
+    let progressDueMs = -Infinity
+    /** The latest progress, if it came too soon after the last progress event. */
+    let deferred: WatchEvent | undefined
+    for (;;) {
+      const before = poll.token
+      const response = poll.next()
+      // The next response may take a whole long poll, so deferred progress does not wait for it.
+      if (deferred !== undefined && !(await settlesBy(core, response, progressDueMs))) {
+        interruption.check()
+        progressDueMs = dispatcher.nowMs() + PROGRESS_INTERVAL_MS_MIN
+        yield deferred
+      }
+      const { changes, token, resolved, uncovered } = await response
+      for (const change of changes) {
+        interruption.check()
+        yield { ...change, token: before.slice() }
+      }
+      interruption.check()
+      if (!(options.progress ?? options.progressIntervalMs !== undefined)) continue
+      const gaps = uncovered.length > 0 ? { uncovered } : {}
+      const event: WatchEvent = { type: 'progress', resolved, token: token.slice(), ...gaps }
+      deferred = dispatcher.nowMs() < progressDueMs ? event : undefined
+      if (deferred !== undefined) continue
+      progressDueMs = dispatcher.nowMs() + PROGRESS_INTERVAL_MS_MIN
+      yield event
+    }
+  } catch (error) {
+    if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
+  } finally {
+    interruption.end()
+  }
+}
+
+/** Waits until `promise` settles or the deadline passes, and returns whether it has settled. */
+function settlesBy(
+  { dispatcher }: ClientCore,
+  promise: Promise<unknown>,
+  deadlineMs: number,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const delayMs = Math.max(0, deadlineMs - dispatcher.nowMs())
+    const timer = dispatcher.scheduler.after(delayMs, () => resolve(false))
+    const settled = (): void => {
+      timer.cancel()
+      resolve(true)
+    }
+    promise.then(settled, settled)
+  })
+}
+
+/** The long-poll loop of one watch. */
+class Poll {
+  token: Uint8Array
+  private readonly core: ClientCore
+  private readonly request: Request
+  private readonly interruption: Interruption
+  /** Start timestamp for a retry, or for a first attempt that must wait for a connection. */
+  private readonly retryFrom: number
+  private from: number
+  private node: string | undefined
+  private isEstablished = false
+
+  constructor(core: ClientCore, request: Request, interruption: Interruption) {
+    const { dispatcher } = core
+    this.core = core
+    this.request = request
+    this.interruption = interruption
+    this.token = request.token
+    const skew = Math.max(SKEW_MICROS_MIN, dispatcher.routes.maxSkewMicros)
+    this.retryFrom = Math.max(0, dispatcher.clusterClock.now() - skew)
+    const waits = request.from === 0 && dispatcher.openAddresses().length === 0
+    this.from = waits ? this.retryFrom : request.from
+    onAbort(interruption.signal, () => this.cancel())
+  }
+
+  /** Retries until a node responds, or until an error is permanent. */
+  async next(): Promise<PollResult> {
+    const { core, interruption } = this
+    const { dispatcher } = core
+    const overloadLimitMs = this.isEstablished ? OVERLOAD_MS : OVERLOAD_AT_START_MS
+    let overloadedSinceMs: number | undefined
+    for (let failures = 0; ;) {
+      interruption.check()
+      const sentMs = dispatcher.nowMs()
+      // The dispatcher retries OVERLOADED until the deadline, so that must not be far away.
+      const mayBeRejected = overloadedSinceMs !== undefined || (failures === 0 && !this.startsNow)
+      const isBrief = !this.isEstablished && mayBeRejected
+      try {
+        return await this.poll(sentMs + (isBrief ? OVERLOAD_AT_START_MS : POLL_TIMEOUT_MS))
+      } catch (error) {
+        interruption.check()
+        const isFinal = !isRetryable(error) || dispatcher.isClosed
+        const isOverloaded = !isFinal && error.code === 'OVERLOADED'
+        // A node that rejects a watch does not keep it.
+        if (isFinal || isOverloaded) this.node = undefined
+        overloadedSinceMs = isOverloaded ? (overloadedSinceMs ?? sentMs) : undefined
+        if (isFinal || dispatcher.nowMs() - (overloadedSinceMs ?? Infinity) >= overloadLimitMs)
+          throw error
+      }
+      if (this.from === 0) this.from = this.retryFrom
+      const pauseMs = backoffMs(++failures, RETRY_BASE_MS, RETRY_MAX_MS, dispatcher.random)
+      await core.pause(pauseMs, interruption.signal)
+    }
+  }
+
+  /** The next request starts at "now", so the dispatcher must not resend it. */
+  private get startsNow(): boolean {
+    return this.token.length === 0 && this.from === 0
+  }
+
+  private async poll(deadlineMs: number): Promise<PollResult> {
+    const { core, token, from } = this
+    this.node = nodeFor(core, this.node)
+    const kind = this.startsNow ? 'once' : 'read'
+    const response = await core.invoke(
+      { kind, request: { watch: { ...this.request, token, from } }, node: this.node },
+      deadlineMs,
+      this.interruption.signal,
+      decodePollResult,
+    )
+    checkConfirmed(this.request, response)
+    this.token = response.token
+    this.isEstablished = true
+    return response
+  }
+
+  /** Frees the watch at its node. Best effort: a node also forgets a watch that is not polled. */
+  private cancel(): void {
+    const { core, node } = this
+    const { dispatcher } = core
+    if (node === undefined || !dispatcher.openAddresses().includes(node)) return
+    const request = { watch: { ...this.request, token: CANCEL_TOKEN } }
+    const ignore = (): void => undefined
+    core
+      .invoke({ kind: 'once', request, node }, dispatcher.nowMs() + CANCEL_MS, undefined, ignore)
+      .catch(ignore)
+  }
+}
+
+type Request = wire.WatchRequest.$Properties & {
+  readonly token: Uint8Array
+  readonly from: number
+}
+
+function watchRequest(core: ClientCore, options: WatchOptions): Request {
+  const { key, prefix, start, end, partitionOf, from } = options
+  const chosen = [key, prefix, start ?? end].filter((one) => one !== undefined)
+  if (chosen.length > 1) throw invalid('a watch takes only one of key, prefix, or start and end')
+  if (key !== undefined && partitionOf !== undefined) {
+    throw invalid('a watch takes a key or partitionOf, not both')
+  }
+  const isToken = types.isUint8Array(from)
+  const isTimestamp = typeof from === 'number' && Number.isSafeInteger(from) && from > 0
+  if (from !== undefined && !isTimestamp && !isToken) {
+    throw invalid(
+      `from must be a token (bytes), or a number of whole microseconds, not ${inspect(from)}`,
+    )
+  }
+  // On the wire an empty token means no token, so the watch would start now.
+  if (isToken && from.length === 0) {
+    throw invalid('the token is empty: omit it to start now, or pass the token of an event')
+  }
+  if (isToken && Buffer.compare(from, CANCEL_TOKEN) === 0) {
+    throw invalid('the token was not issued by a watch')
+  }
+  return {
+    keyspace: core.keyspaceOf(options),
+    key: key === undefined ? NO_BYTES : keyBytes(toKey(key)),
+    prefix: boundBytes(prefix, 'the prefix'),
+    start: boundBytes(start, 'start'),
+    end: boundBytes(end, 'end'),
+    token: isToken ? from : NO_BYTES,
+    from: typeof from === 'number' ? checkTimestamp('from', from) : 0,
+    watch: core.dispatcher.nextWatch(),
+    ...(partitionOf === undefined
+      ? {}
+      : { partitionOf: keyBytes(toKey(partitionOf, 'partitionOf')) }),
+    ...progressRequest(options),
+  }
+}
+
+function progressRequest({ progressIntervalMs: ms }: WatchOptions): Partial<Request> {
+  if (ms === undefined) return {}
+  if (Number.isInteger(ms) && ms >= PROGRESS_INTERVAL_MS_MIN && ms <= PROGRESS_INTERVAL_MS_MAX)
+    return { progressIntervalMs: ms }
+  throw invalid(
+    `progressIntervalMs must be a whole number from ${PROGRESS_INTERVAL_MS_MIN} to ${PROGRESS_INTERVAL_MS_MAX}, not ${inspect(ms)}`,
+  )
+}
+
+/**
+ * An older node ignores the options that it does not know, and would send other keys' events.
+ * @throws RingKvError UNIMPLEMENTED
+ */
+function checkConfirmed(request: Request, response: PollResult): void {
+  const isIgnored =
+    (request.partitionOf !== undefined && !response.ofPartition) ||
+    (request.progressIntervalMs ?? 0) !== response.progressIntervalMs
+  if (!isIgnored) return
+  throw new RingKvError(
+    'UNIMPLEMENTED',
+    'a watch of a partition or with a progress interval requires RingKV 0.6.0 on every node',
+  )
+}
+
+/**
+ * Returns the node that has this watch's state while it is reachable, and otherwise a random one.
+ */
+function nodeFor({ dispatcher }: ClientCore, node: string | undefined): string | undefined {
+  const addresses = dispatcher.openAddresses()
+  if (node !== undefined && addresses.includes(node)) return node
+  if (addresses.length === 0) return undefined
+  return addresses[dispatcher.random.integer(0, addresses.length - 1)]
+}
+
+function decodePollResult({
+  watch: response,
+}: {
+  watch?: wire.WatchResponse.$Properties | null
+}): PollResult {
+  return {
+    changes: (response?.events ?? []).map(changeOf),
+    token: new Uint8Array(response?.token ?? []),
+    resolved: response?.resolved ?? 0,
+    ofPartition: response?.ofPartition ?? false,
+    progressIntervalMs: response?.progressIntervalMs ?? 0,
+    uncovered: (response?.uncovered ?? []).map(({ shard, start, end, resolved }) => ({
+      shard: shard ?? 0,
+      start: start ?? 0,
+      end: end ?? 0,
+      resolved: resolved ?? 0,
+    })),
+  }
+}
+
+function changeOf(row: WireRow): Omit<WatchChange, 'token'> {
+  const deleted = row.value === undefined || row.value === null
+  const entry = decodeKeyedRow(row)
+  return deleted ? { ...entry, type: 'delete', value: undefined } : { ...entry, type: 'put' }
+}
+
+/** Whether the same request may succeed later, or on another node. */
+function isRetryable(error: unknown): error is RingKvError {
+  return error instanceof RingKvError && (error.retry !== 'no' || error.code === 'DEADLINE')
+}

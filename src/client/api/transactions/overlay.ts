@@ -1,0 +1,235 @@
+/**
+ * Read-your-writes inside a transaction: applies its buffered writes of a key to the version that
+ * it read, by the rules that the shard uses.
+ *
+ * The result of a merge depends on the release of the cluster and on the history that it retains.
+ * A write with a context that has been read back is therefore _pinned_: it commits together with an
+ * operation that makes the result the one that was read. The shard still evaluates the write
+ * itself, and logs or rejects the conflict. The key is in the read set, so the result cannot hide a
+ * later version.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyText, timestamp, type Timestamp } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
+import type { Edit } from '../../../versions/edit.ts'
+import { blindVersion, evaluateWrite, type Evaluation } from '../../../versions/evaluate.ts'
+import { parseJson } from '../../../versions/json/canonicalize.ts'
+import { parsePatch } from '../../../versions/json/patch-steps.ts'
+import { parseRules } from '../../../versions/json/rules.ts'
+import { asList, notAList, popList } from '../../../versions/list-access.ts'
+import { editedVersion, editValue } from '../../../versions/operations.ts'
+import type { Scalar, Value } from '../../../versions/value.ts'
+import type { Version } from '../../../versions/version.ts'
+import type { IncomingWrite, WriteInput } from '../../../versions/write-input.ts'
+import { copyValue, decodeValue, encodeValue, typedValue, untypedValue } from '../../wire/values.ts'
+import type { Entry } from '../../wire/entries.ts'
+import { readMergeInputs, versionOf } from './merge-inputs.ts'
+import { decodePolicy, encodePolicy } from '../options/options.ts'
+import type { FetchedRow } from './reservation.ts'
+import type { TransactionReads } from './transaction-reads.ts'
+import type { KeyName } from './wanted-keys.ts'
+
+type Operation = wire.Operation.$Properties
+/** A put or a delete. */
+type Overwrite = wire.PutRequest.$Properties
+
+/** A write in its encoded form, which shares nothing with the program's arguments. */
+export interface BufferedWrite {
+  readonly operation: Operation
+  /** The key's version after this write, once it has been read back. */
+  result?: Promise<Version | undefined>
+  /** The operations to commit in its place. */
+  pinned?: readonly Operation[]
+}
+
+const NEVER = timestamp(0)
+
+/** The buffered writes of one key. */
+export class Overlay {
+  readonly name: KeyName
+  readonly writes: BufferedWrite[] = []
+  private readonly reads: TransactionReads
+  private readonly actor: string
+
+  constructor(name: KeyName, reads: TransactionReads, actor: string) {
+    this.name = name
+    this.reads = reads
+    this.actor = actor
+  }
+
+  /** Reads the key with its writes applied. Throws as the shard would if an edit does not apply. */
+  async read(): Promise<Entry | undefined> {
+    const { writes } = this
+    // A blind write makes the stored version irrelevant, unless a later write compares with it.
+    const blind = writes.findLastIndex(({ operation }) => isBlind(operation))
+    const needsRow = blind < 0 || writes.slice(blind).some(({ operation }) => compares(operation))
+    const count = writes.length
+    let version = needsRow ? versionOf(await this.reads.point(this.name)) : undefined
+    for (const write of writes.slice(Math.max(0, blind), count)) {
+      // Only the result of a comparison is kept, because it decides what is committed.
+      if (!compares(write.operation)) version = this.apply(write.operation, version)
+      else version = await (write.result ??= this.compare(write, version))
+    }
+    // The program may have written the key while a read was in flight.
+    if (writes.length > count) return this.read()
+    if (version?.value === undefined) return undefined
+    const value = copyValue(untypedValue(version.value))
+    return { value, context: new Uint8Array(0), timestamp: 0, author: '', expiry: version.expiry }
+  }
+
+  private apply(operation: Operation, current: Version | undefined): Version | undefined {
+    const at = this.timeAfter(current)
+    const incarnation = ''
+    const keyName = keyText(this.name.key)
+    const overwrite = overwriteOf(operation)
+    if (overwrite !== undefined) {
+      const { value, expiry } = this.incoming(overwrite)
+      return blindVersion(current, value, expiry, at, incarnation, '')
+    }
+    const { listPop, increment } = operation
+    const value = listPop
+      ? popped(keyName, current?.value, listPop)
+      : edited(keyName, current?.value, editOf(operation))
+    const expiry = increment?.ttlMicros ? timestamp(at + increment.ttlMicros) : NEVER
+    return value === undefined
+      ? current
+      : editedVersion(current, value, at, incarnation, '', expiry)
+  }
+
+  /** Evaluates a write with a context or own dots, and pins its result. */
+  private async compare(
+    write: BufferedWrite,
+    current: Version | undefined,
+  ): Promise<Version | undefined> {
+    const { operation } = write
+    const request = overwriteOf(operation)!
+    const incoming = this.incoming(request)
+    const given = decodePolicy(request.onConflict)
+    const seen = typeof incoming.context === 'string' ? CONTEXT_OF_NOTHING : incoming.context
+    const head = await this.reads.point(this.name)
+    const input: WriteInput = {
+      current,
+      incoming,
+      policy: 'abort',
+      writeTimestamp: this.timeAfter(current),
+      incarnation: (peekContext(head.context) ?? seen).incarnation,
+      // The shard enforces its limits when it evaluates the write.
+      clockActors: Infinity,
+      clockMaxAheadMicros: Infinity,
+      valueByteLimit: Infinity,
+      gcPoint: NEVER,
+      base: 'unfetched',
+    }
+    let evaluation = evaluateWrite(input)
+    if (evaluation.kind === 'need-base' || isResolvable(evaluation)) {
+      const { base, policy } = await readMergeInputs(
+        this.reads.context,
+        this.name,
+        seen.timestamp,
+        given,
+      )
+      evaluation = evaluateWrite({ ...input, policy, base })
+      const withPolicy = { ...request, onConflict: encodePolicy(policy) }
+      write.pinned = [
+        operation.put ? { put: withPolicy } : { delete: withPolicy },
+        ...this.pin(request, evaluation, head),
+      ]
+    }
+    // A rejected write reads back as it was given, and the commit explains the rejection.
+    return 'version' in evaluation ? evaluation.version : this.apply(operation, current)
+  }
+
+  /** The operation that must follow a conflicting write for `evaluation` to be its result. */
+  private pin(request: Overwrite, evaluation: Evaluation, head: FetchedRow): Operation[] {
+    const target = { keyspace: request.keyspace!, key: request.key! }
+    if (evaluation.kind === 'conflict') {
+      // This has no effect after a rejection, and conflicts if the shard has accepted the write.
+      const guard = { ...target, context: head.context, onConflict: encodePolicy('abort') }
+      return head.context.length > 0 ? [{ delete: guard }] : []
+    }
+    if (evaluation.kind !== 'write' || evaluation.outcome !== 'MERGED') return []
+    const { value, expiry } = evaluation.version
+    if (value === undefined) return [{ delete: target }]
+    const ttl = request.ttlMicros ? { ttlMicros: request.ttlMicros } : {}
+    const encoded = encodeValue(untypedValue(value), this.name.key)
+    return [{ put: { ...target, value: encoded, expiry, ...ttl } }]
+  }
+
+  private incoming(request: Overwrite): IncomingWrite {
+    const { context, merge } = request
+    return {
+      value: valueOf(request.value),
+      expiry: timestamp(request.expiry ?? 0),
+      keepExpiry: request.keepExpiry === true,
+      context: context ? (peekContext(context) ?? 'invalid') : 'none',
+      ownDots: request.ownDots ?? [],
+      actor: this.actor,
+      ifAbsent: request.ifAbsent === true,
+      author: '',
+      mergeRules: merge ? parseRules(merge.map(({ path, rule }) => [path!, rule!])) : undefined,
+    }
+  }
+
+  private timeAfter(version: Version | undefined): Timestamp {
+    const now = this.reads.context.core.dispatcher.clusterClock.now()
+    return timestamp(Math.max(now, (version?.timestamp ?? 0) + 1))
+  }
+}
+
+/** Whether another policy than `abort` could accept the write. */
+function isResolvable(evaluation: Evaluation): boolean {
+  return evaluation.kind === 'conflict' && evaluation.explanation.reason === 'POLICY_ABORT'
+}
+
+function overwriteOf(operation: Operation): Overwrite | undefined {
+  return operation.put ?? operation.delete ?? undefined
+}
+
+/** Whether the shard compares the write with the versions that its writer has seen. */
+function compares(operation: Operation): boolean {
+  const request = overwriteOf(operation)
+  return Boolean(request?.context) || Boolean(request?.ownDots?.length)
+}
+
+/** Whether the result of a write does not depend on the stored version. */
+function isBlind(operation: Operation): boolean {
+  const request = overwriteOf(operation)
+  return request !== undefined && request.ifAbsent !== true && !compares(operation)
+}
+
+function valueOf(encoded: wire.Value.$Properties | null | undefined): Value | undefined {
+  return typeof encoded?.json === 'string'
+    ? parseJson(encoded.json)
+    : typedValue(decodeValue(encoded))
+}
+
+function editOf({ increment, patch, listAppend, listPrepend, listRemove }: Operation): Edit {
+  if (increment) return { op: 'increment', by: increment.by! }
+  if (patch?.jsonPatch) return { op: 'patch', steps: parsePatch(patch.jsonPatch) }
+  if (patch) return { op: 'mergePatch', patch: parseJson(patch.mergePatch!) }
+  const { elements } = (listAppend ?? listPrepend ?? listRemove)!
+  const op = listAppend ? 'append' : listPrepend ? 'prepend' : 'remove'
+  return { op, elements: elements!.map(valueOf) as Scalar[] }
+}
+
+/** The rest of the list; undefined if the pop takes nothing. */
+function popped(
+  keyName: string,
+  value: Value | undefined,
+  { back, count }: wire.ListPopRequest.$Properties,
+): Value | undefined {
+  const list = asList(value)
+  if (list !== undefined) return popList(list, { back: back!, count: count! }).rest
+  throw new RingKvError('TYPE_MISMATCH', `key "${keyName}": ${notAList('pop', value!)}`)
+}
+
+/**
+ * The value after an edit. Throws as the server would, except that only the server knows the value
+ * size limit.
+ */
+export function edited(keyName: string, value: Value | undefined, edit: Edit): Value {
+  const result = editValue(value, edit, Infinity)
+  if (result.kind === 'edited') return result.value
+  throw new RingKvError(result.code, `key "${keyName}": ${result.message}`)
+}

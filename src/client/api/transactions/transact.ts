@@ -1,0 +1,209 @@
+/**
+ * The retry loop of an interactive transaction. The first attempt is optimistic, unless the program
+ * names keys to lock. Each later one first reserves the keys that the lost attempts used.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyOfBytes } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { isOutcomeUnknown, type OperationKey } from '../../wire/errors.ts'
+import { withCallerStack } from '../caller-stack.ts'
+import type { ClientCore } from '../client-core.ts'
+import { operationKeys } from '../writes/operations.ts'
+import { actorOf, type ActorOption, type CallOptions } from '../options/options.ts'
+import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
+import { TransactionCalls, type Failure } from './transaction-calls.ts'
+import { TransactionReads } from './transaction-reads.ts'
+import {
+  abortedInDoubt,
+  pauseBeforeRetry,
+  resolveDoubt,
+  starved,
+  starvedOr,
+} from './transaction-retries.ts'
+import { Transaction } from './transaction.ts'
+import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
+
+/** Options of `transact`. */
+export interface TransactOptions extends CallOptions, ActorOption {
+  /**
+   * Keys to reserve before `body` runs, at most 1,024. Transactions that lock the same key take
+   * turns, oldest first. Needs the `write` permission on the keys. Default: none.
+   */
+  readonly lock?: readonly LockedKey[]
+}
+
+type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
+
+const NO_USES: readonly KeyUse[] = []
+/**
+ * After this many attempts have held up other writers for long and still lost, reserving is not
+ * expected to help.
+ */
+const LONG_LOSSES_MAX = 2
+const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
+
+/** Runs `body` until an attempt commits; see `RingKvClient.transact`. */
+export async function transact<Result>(
+  core: ClientCore,
+  body: Body<Result>,
+  options: TransactOptions,
+): Promise<Result> {
+  const { lock, signal } = options
+  const actor = actorOf(options)
+  const deadlineMs = core.deadline(options)
+  // Older transactions go first. The age is kept across attempts to prevent starvation.
+  const context = { core, age: core.dispatcher.clusterClock.now(), deadlineMs, signal }
+  const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
+  let wanted = locked
+  let longLosses = 0
+  let hasLapsed = false
+  let lost: RingKvError | undefined
+  for (let attempt = 1; ; attempt++) {
+    const sinceMs = core.dispatcher.nowMs()
+    const reads = new TransactionReads(context)
+    const calls = new TransactionCalls(core.dispatcher.scheduler)
+    const transaction = new Transaction(core, reads, calls, actor)
+    let bodyResult: BodyResult<Result>
+    try {
+      const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
+      bodyResult = refusal ?? (await runBody(transaction, calls, body))
+      lost = await finishAttempt(context, transaction, reads.reservation, bodyResult)
+    } catch (error) {
+      throw starvedOr(error, lost, attempt)
+    } finally {
+      reads.end()
+    }
+    if (lost === undefined) {
+      if (bodyResult.error !== undefined) throw bodyResult.error.thrown
+      return bodyResult.result as Result
+    }
+    const { reservation } = reads
+    if (reservation?.hasGivenUp === true) throw starved(lost, attempt, '')
+    if (reservation?.hasLastedLong === true) longLosses++
+    hasLapsed ||= reservation?.wasLost === true
+    if (hasLapsed) lost = new RingKvError('RETRY', `${lost.message}; ${LAPSED}`)
+    wanted = longLosses < LONG_LOSSES_MAX ? merged([...wanted, ...transaction.uses()]) : locked
+    // The queue of a reservation does what a backoff would.
+    if (attempt > 1 || wanted.length === 0 || !canReserve(core)) {
+      await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal)
+    }
+  }
+}
+
+/**
+ * Returns the error that ends the attempt before its body, if any. Keys that the program did not
+ * name must not add a way to fail, so the attempt goes on without them if they are rejected.
+ */
+async function reserveFirst(
+  reads: TransactionReads,
+  wanted: readonly KeyUse[],
+): Promise<BodyResult<never> | undefined> {
+  try {
+    await reads.reserveFirst(wanted)
+    return undefined
+  } catch (thrown) {
+    const explicit = wanted.filter(({ isExplicit }) => isExplicit)
+    const isRejected = thrown instanceof RingKvError && thrown.retry === 'no'
+    if (!isRejected || explicit.length === wanted.length)
+      return { result: undefined, error: { thrown } }
+    return explicit.length === 0 ? undefined : reserveFirst(reads, explicit)
+  }
+}
+
+interface BodyResult<Result> {
+  readonly result: Result | undefined
+  readonly error: Failure | undefined
+}
+
+async function runBody<Result>(
+  transaction: Transaction,
+  calls: TransactionCalls,
+  body: Body<Result>,
+): Promise<BodyResult<Result>> {
+  try {
+    const result = await body(transaction)
+    const error = await calls.drain()
+    withCallerStack(error?.thrown)
+    return { result, error }
+  } catch (thrown) {
+    calls.end()
+    return { result: undefined, error: { thrown } }
+  }
+}
+
+/** Finishes one attempt. Returns the reason to retry, or `undefined` if `bodyResult` is final. */
+async function finishAttempt(
+  context: TransactionContext,
+  transaction: Transaction,
+  reservation: Reservation | undefined,
+  bodyResult: BodyResult<unknown>,
+): Promise<RingKvError | undefined> {
+  const thrown = bodyResult.error?.thrown
+  if (thrown instanceof RingKvError && thrown.retry !== 'no') {
+    if (thrown.retry === 'new-id') return thrown
+    throw thrown
+  }
+  // Even a decision to throw is based on the reads, so it is valid only if they are still current.
+  const request = transaction.commitRequest(bodyResult.error === undefined)
+  const { reads, ranges, writes } = request
+  if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return undefined
+  request.age = context.age
+  try {
+    await commit(context, request, reservation)
+    return undefined
+  } catch (error) {
+    if (error instanceof RingKvError && error.retry === 'new-id') return error
+    if (bodyResult.error !== undefined) return undefined
+    throw error
+  }
+}
+
+async function commit(
+  { core, deadlineMs, signal }: TransactionContext,
+  request: wire.CommitRequest.$Properties,
+  reservation: Reservation | undefined,
+): Promise<void> {
+  const keys = commitKeys(request)
+  const first = keys[0]!
+  // The remaining keys were read, so nodes have already done work for this attempt.
+  const completes = reservation !== undefined || keys.length > (request.writes?.length ?? 0)
+  if (request.writes?.length === 0) {
+    // A read-only commit is idempotent, so it is retried like a read.
+    const key = keyOfBytes(first.key)
+    const confirm = { request: { commit: request }, keyspace: first.keyspace, key, completes }
+    await core.invoke({ ...confirm, kind: 'read' }, deadlineMs, signal, () => undefined)
+    return
+  }
+  const header = reservation?.headerForCommit() ?? core.newHeader(deadlineMs)
+  try {
+    await core.invoke(
+      {
+        kind: 'transaction',
+        request: { commit: { ...request, header } },
+        header,
+        keyspace: first.keyspace,
+        key: keyOfBytes(first.key),
+        keys,
+        completes,
+      },
+      deadlineMs,
+      signal,
+      () => reservation?.committed(keys),
+    )
+  } catch (error) {
+    if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
+    const { outcome } = await resolveDoubt(core, error, deadlineMs, signal)
+    core.dispatcher.ids.acknowledge(header.id)
+    if (outcome === 'aborted') throw abortedInDoubt()
+  }
+}
+
+function commitKeys(request: wire.CommitRequest.$Properties): OperationKey[] {
+  const { reads, ranges, writes } = request
+  const keys = operationKeys(writes ?? [])
+  for (const { keyspace, key } of reads ?? []) keys.push({ keyspace: keyspace!, key: key! })
+  for (const { keyspace, partitionOf } of ranges ?? []) {
+    keys.push({ keyspace: keyspace!, key: partitionOf! })
+  }
+  return keys
+}

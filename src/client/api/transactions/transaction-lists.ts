@@ -1,0 +1,111 @@
+/**
+ * Pops and partial reads of lists in an interactive transaction. They fetch only the elements that
+ * they return, and add the key to the read set. A list that the transaction has already written is
+ * read whole, because its buffered writes must be overlaid.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes, type Key } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { toKey, type KeyInput } from '../../wire/keys.ts'
+import type { Scalar } from '../../wire/values.ts'
+import { KnownKeys } from '../options/known-keys.ts'
+import {
+  LENGTH_ONLY,
+  listBoundsOf,
+  popOf,
+  rangeRequest,
+  type ListPositions,
+  type PopEnd,
+} from '../options/list-options.ts'
+import type { ListPart } from '../writes/lists.ts'
+import type { AnyWriteOperation } from '../writes/operations.ts'
+
+interface InKeyspace {
+  readonly keyspace?: string
+}
+
+const LENGTH_KEYS = new KnownKeys<InKeyspace>('a read in a transaction', { keyspace: 1 })
+const RANGE_KEYS = new KnownKeys<InKeyspace & ListPositions>('a range read in a transaction', {
+  keyspace: 1,
+  start: 1,
+  end: 1,
+})
+const POP_KEYS = new KnownKeys<InKeyspace & PopEnd>('a pop in a transaction', {
+  keyspace: 1,
+  from: 1,
+})
+
+/** What the list operations need from their transaction. */
+export interface ListHost {
+  keyspaceOf(options: InKeyspace): string
+  /** The number of buffered writes of the key. */
+  writesOf(keyspace: string, key: Key): number
+  /** Reads at the transaction's snapshot, and adds the key to the read set. */
+  readRange(keyspace: string, key: Key, range: wire.ListRangeRequest.$Properties): Promise<ListPart>
+  getList(key: KeyInput, options: InKeyspace): Promise<readonly Scalar[] | undefined>
+  write(operation: AnyWriteOperation): void
+}
+
+export async function lengthIn(
+  host: ListHost,
+  key: KeyInput,
+  options: InKeyspace,
+): Promise<number> {
+  LENGTH_KEYS.require(options)
+  return (await readPart(host, host.keyspaceOf(options), toKey(key), LENGTH_ONLY)).length
+}
+
+export async function rangeIn(
+  host: ListHost,
+  key: KeyInput,
+  options: InKeyspace & ListPositions,
+): Promise<readonly Scalar[]> {
+  RANGE_KEYS.require(options)
+  return (await readPart(host, host.keyspaceOf(options), toKey(key), options)).elements
+}
+
+export async function popIn(
+  host: ListHost,
+  keyInput: KeyInput,
+  wanted: number,
+  options: InKeyspace & PopEnd,
+): Promise<Scalar[]> {
+  POP_KEYS.require(options)
+  const keyspace = host.keyspaceOf(options)
+  const key = toKey(keyInput)
+  const { back, count } = popOf(options, wanted)
+  for (;;) {
+    const writes = host.writesOf(keyspace, key)
+    const { elements } = await readPart(
+      host,
+      keyspace,
+      key,
+      back ? { start: -count } : { end: count },
+    )
+    // A concurrent step of the same transaction, such as another pop, has changed the list.
+    if (host.writesOf(keyspace, key) !== writes) continue
+    const from = back ? 'back' : 'front'
+    if (elements.length > 0) host.write({ op: 'pop', keyspace, key: keyBytes(key), from, count })
+    return back ? elements.toReversed() : [...elements]
+  }
+}
+
+async function readPart(
+  host: ListHost,
+  keyspace: string,
+  key: Key,
+  positions: ListPositions,
+): Promise<ListPart> {
+  const { start, end } = listBoundsOf(positions)
+  if (host.writesOf(keyspace, key) === 0) {
+    try {
+      const part = await host.readRange(keyspace, key, rangeRequest(keyspace, key, positions))
+      if (host.writesOf(keyspace, key) === 0) return part
+    } catch (error) {
+      // The whole read fails in the same way, but also adds the key to the read set.
+      if (!(error instanceof RingKvError) || error.code !== 'TYPE_MISMATCH') throw error
+    }
+  }
+  const list = (await host.getList(keyBytes(key), { keyspace })) ?? []
+  return { length: list.length, elements: list.slice(start, end) }
+}

@@ -1,0 +1,185 @@
+/**
+ * A scan inside an interactive transaction. It merges the stored rows with the transaction's own
+ * writes in scan order, and reads no further than its limit requires. The result depends only on
+ * the keys up to the last returned row, so only that part of the range joins the read set.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes, keyOfBytes, keyString, type Key } from '../../../base/ids.ts'
+import { partitionOf } from '../../../base/token.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { decodePartitionRule } from '../../dispatch/routes.ts'
+import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.ts'
+import { boundsOf, toKey } from '../../wire/keys.ts'
+import { checkNumber, invalid } from '../options/options.ts'
+import { checkOrder, isReverse } from '../reads/scan-request.ts'
+import { warnIfDisjoint } from '../reads/scan-warnings.ts'
+import type { ScanOptions } from '../reads/scan.ts'
+
+/** Maximum number of stored rows that one scan may read. */
+const ROWS_MAX = 1000
+const NO_RULE =
+  'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
+  "the transaction's own writes: upgrade the server"
+
+type Page = wire.ScanResponse.$Properties
+type Options = Pick<ScanOptions, 'prefix' | 'start' | 'end' | 'partitionOf' | 'limit' | 'reverse'>
+
+/** The transaction's view of the scanned keyspace. */
+interface Source {
+  /** Reads a page at the transaction's snapshot timestamp. */
+  readPage(request: wire.ScanRequest.$Properties): Promise<Page>
+  /** The keys that have buffered writes. */
+  writtenKeys(): Key[]
+  /** Reads a key with the buffered writes applied. */
+  get(key: Key): Promise<Entry | undefined>
+}
+
+interface Range {
+  readonly partitionKey: Key
+  readonly start: Key
+  /** Exclusive; empty = unbounded. */
+  readonly end: Key
+  readonly reverse: boolean
+}
+
+/** @throws `KEY_INVALID` if `partitionOf` is missing or is not a key. */
+export function partitionKeyOf(options: Options | null | undefined): Key {
+  if (options?.partitionOf !== undefined) return toKey(options.partitionOf, 'partitionOf')
+  throw new RingKvError(
+    'KEY_INVALID',
+    'partitionOf is required: a scan in a transaction reads one partition; ' +
+      "pass any key of it, as in tx.scan({ partitionOf: '{user1}' })",
+  )
+}
+
+/** Returns the rows, and the range for the commit to validate. */
+export async function scanInTransaction(
+  partitionKey: Key,
+  options: Options,
+  source: Source,
+): Promise<{ readonly rows: KeyedEntry[]; readonly range: wire.ReadRange.$Properties }> {
+  const range = { partitionKey, ...boundsOf(options), reverse: isReverse(options) }
+  const limit = limitOf(options)
+  // Each own write may hide one stored row.
+  const pageRows = Math.min(limit + keysInside(source, range).length, ROWS_MAX)
+  const hasPrefix = options.prefix !== undefined
+  const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
+  const first = await source.readPage(request)
+  const stored = new StoredRows(source, request, first)
+  const rows = await merge(stored, ownKeys(source, range, first), source, range, limit)
+  if (rows.length === 0 && hasPrefix && first.partition)
+    warnIfDisjoint(range.start, partitionKey, decodePartitionRule(first.partition))
+  const covered = rows.length < limit ? range : upTo(range, keyOfBytes(rows.at(-1)!.keyBytes))
+  const { readAt = 0, keyspaceId = 0 } = first
+  return { rows, range: { ...encodeRange(covered), rows: stored.taken, readAt, keyspaceId } }
+}
+
+/** The stored rows of a scan, fetched page by page on demand. */
+class StoredRows {
+  /** The keys and version timestamps of the rows that the scan has passed. */
+  readonly taken: wire.ReadKey.$Properties[] = []
+  private readonly source: Source
+  private readonly request: wire.ScanRequest.$Properties
+  /** The rest of the current page, last row first. */
+  private rows: KeyedEntry[] = []
+  private cursor = new Uint8Array(0)
+
+  constructor(source: Source, request: wire.ScanRequest.$Properties, first: Page) {
+    this.source = source
+    this.request = request
+    this.accept(first)
+  }
+
+  /** The next row; undefined at the end of the range. */
+  async peek(): Promise<KeyedEntry | undefined> {
+    while (this.rows.length === 0 && this.cursor.length > 0) {
+      this.accept(await this.source.readPage({ ...this.request, cursor: this.cursor }))
+    }
+    return this.rows.at(-1)
+  }
+
+  /** Passes the row that `peek` returned. */
+  take(): KeyedEntry {
+    if (this.taken.length === ROWS_MAX) {
+      throw new RingKvError(
+        'TXN_TOO_LARGE',
+        `a scan inside a transaction may see at most ${ROWS_MAX} rows; narrow its range or set a limit`,
+      )
+    }
+    const row = this.rows.pop()!
+    this.taken.push({ key: row.keyBytes.slice(), timestamp: row.timestamp })
+    return row
+  }
+
+  private accept(page: Page): void {
+    checkOrder(this.request, page)
+    this.rows = (page.rows ?? []).map(decodeKeyedRow).reverse()
+    this.cursor = new Uint8Array(page.cursor ?? [])
+  }
+}
+
+/** @param own the keys with buffered writes, in ascending order */
+async function merge(
+  stored: StoredRows,
+  own: readonly Key[],
+  source: Source,
+  { reverse }: Range,
+  limit: number,
+): Promise<KeyedEntry[]> {
+  const rows: KeyedEntry[] = []
+  const pending = reverse ? [...own] : own.toReversed()
+  while (rows.length < limit) {
+    const next = await stored.peek()
+    const storedKey = next && keyOfBytes(next.keyBytes)
+    const key = pending.at(-1)
+    const isStoredFirst =
+      storedKey !== undefined &&
+      (key === undefined || (reverse ? storedKey > key : storedKey < key))
+    if (isStoredFirst) rows.push(stored.take())
+    else if (key === undefined) break
+    else {
+      pending.pop()
+      if (storedKey === key) stored.take()
+      const entry = await source.get(key)
+      if (entry !== undefined) rows.push({ ...entry, key: keyString(key), keyBytes: keyBytes(key) })
+    }
+  }
+  return rows
+}
+
+/**
+ * The written keys in the range, in ascending order. Partition membership uses the rule returned
+ * with the rows, because the client's cached rule may be stale.
+ */
+function ownKeys(source: Source, range: Range, { partition }: Page): Key[] {
+  const keys = keysInside(source, range)
+  if (keys.length === 0) return keys
+  if (!partition) throw new RingKvError('UNIMPLEMENTED', NO_RULE)
+  const rule = decodePartitionRule(partition)
+  const wanted = partitionOf(range.partitionKey, rule)
+  return keys.filter((key) => partitionOf(key, rule) === wanted).sort()
+}
+
+function keysInside(source: Source, { start, end }: Range): Key[] {
+  return source.writtenKeys().filter((key) => key >= start && (end === '' || key < end))
+}
+
+/** The part of the range that a scan has covered when it stops at `last`, inclusive. */
+function upTo(range: Range, last: Key): Range {
+  return range.reverse ? { ...range, start: last } : { ...range, end: `${last}\0` as Key }
+}
+
+function encodeRange({
+  partitionKey,
+  start,
+  end,
+}: Range): Record<'partitionOf' | 'start' | 'end', Uint8Array> {
+  return { partitionOf: keyBytes(partitionKey), start: keyBytes(start), end: keyBytes(end) }
+}
+
+function limitOf({ limit }: Options): number {
+  if (limit === undefined) return Infinity
+  checkNumber('the limit of a scan in a transaction', limit)
+  if (Number.isInteger(limit) && limit > 0 && limit <= ROWS_MAX) return limit
+  throw invalid(`the limit of a scan in a transaction must be from 1 to ${ROWS_MAX}, not ${limit}`)
+}

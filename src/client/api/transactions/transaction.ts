@@ -1,0 +1,411 @@
+/**
+ * An interactive transaction with client-side optimistic concurrency control. Reads are served from
+ * one snapshot (transaction-reads.ts), with the transaction's own writes overlaid. Writes are
+ * buffered until the commit, which sends the read set (for validation) and the writes in one
+ * request. Before that the server keeps only reservations, which expire, so an abandoned
+ * transaction needs no cleanup.
+ */
+import { keyText } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { ClientCore } from '../client-core.ts'
+import {
+  copyEntry,
+  expectInt,
+  expectJson,
+  expectList,
+  expectString,
+  type Entry,
+  type KeyedEntry,
+} from '../../wire/entries.ts'
+import { toKey, type KeyInput, type KeyRange } from '../../wire/keys.ts'
+import type { JsonData } from '../../wire/documents.ts'
+import type { PatchOperation } from '../options/document-options.ts'
+import { KnownKeys, RANGE_KEYS } from '../options/known-keys.ts'
+import {
+  checkListOptions,
+  checkPopMany,
+  type ListPositions,
+  type PopEnd,
+} from '../options/list-options.ts'
+import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
+import { encodeOperation, type AnyWriteOperation } from '../writes/operations.ts'
+import {
+  flagOf,
+  invalid,
+  type CallOptions,
+  type IncrementOptions,
+  type OverwriteOptions,
+  type PutOptions,
+} from '../options/options.ts'
+import { Overlay, type BufferedWrite } from './overlay.ts'
+import type { TransactionCalls } from './transaction-calls.ts'
+import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
+import type { TransactionReads } from './transaction-reads.ts'
+import { pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
+import type { AnyValueInput, Scalar, ScalarInput, Value } from '../../wire/values.ts'
+
+const READ_KEYS = new KnownKeys<TransactionRead>('a read in a transaction', {
+  keyspace: 1,
+  forUpdate: 1,
+})
+const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
+  ...RANGE_KEYS,
+  keyspace: 1,
+  partitionOf: 1,
+  limit: 1,
+  reverse: 1,
+})
+const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
+
+/** Selects a keyspace. In an `OfflineSession`, the default is the session's keyspace. */
+interface KeyspaceOption {
+  /** The keyspace to use. Default: the `keyspace` option of `connect`. */
+  readonly keyspace?: string
+}
+
+/** Options of a point read in a transaction. */
+export interface TransactionRead extends KeyspaceOption {
+  /**
+   * Wait for a reservation of the key, and read its newest version. Other writers then wait for
+   * this transaction. Needs the `write` permission on the key. Default: false.
+   */
+  readonly forUpdate?: boolean
+}
+
+/**
+ * Options of `Transaction.scan`. Without `prefix`, `start` and `end`, the whole partition is
+ * scanned.
+ */
+export interface TransactionScan extends KeyspaceOption, KeyRange {
+  /** Any key of the partition to scan. The key need not exist. */
+  readonly partitionOf: KeyInput
+  /**
+   * Stop after this many rows, from 1 to 1,000. The commit then validates the range only as far as
+   * the last row. Default: no limit.
+   */
+  readonly limit?: number
+  /** Return the rows in descending key order. Needs cluster version 7. Default: false. */
+  readonly reverse?: boolean
+}
+
+/**
+ * The handle that `transact` passes to its `body`. Reads see one snapshot plus the transaction's
+ * own writes. Writes are buffered and sent at commit, so the write methods are synchronous, and
+ * errors that depend on stored values are thrown by `transact`.
+ *
+ * The commit waits for calls in flight, and fails if one fails that `body` has not awaited. Using
+ * the handle after that throws `INVALID_ARGUMENT`.
+ */
+export class Transaction {
+  private readonly core: ClientCore
+  private readonly reads: TransactionReads
+  private readonly calls: TransactionCalls
+  private readonly actor: string
+  private readonly overlays = new Map<string, Overlay>()
+  private readonly writes: BufferedWrite[] = []
+
+  /** @internal Created by `RingKvClient.transact`. */
+  constructor(core: ClientCore, reads: TransactionReads, calls: TransactionCalls, actor: string) {
+    this.actor = actor
+    this.core = core
+    this.reads = reads
+    this.calls = calls
+  }
+
+  // ---- reads ------------------------------------------------------------------------------------
+
+  /**
+   * Reads a key from the transaction's snapshot, including its own writes. Returns `undefined` if
+   * the key has no value. An entry written by this transaction has timestamp 0 and an empty
+   * context, and the value that will be committed, including the result of a merge.
+   */
+  get<V = Value>(keyInput: KeyInput, options?: TransactionRead): Promise<Entry<V> | undefined>
+  get<_V = Value>(keyInput: KeyInput, options?: TransactionRead): Promise<Entry | undefined>
+  get(keyInput: KeyInput, options: TransactionRead = {}): Promise<Entry | undefined> {
+    return this.call(() => this.entry(keyInput, options))
+  }
+
+  /**
+   * Like `get`, but returns only the value, which must be an integer.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  getInt(key: KeyInput, options: TransactionRead = {}): Promise<bigint | undefined> {
+    return this.call(() => this.value(key, options, expectInt))
+  }
+
+  /**
+   * Like `get`, but returns only the value, which must be a string.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  getString(key: KeyInput, options: TransactionRead = {}): Promise<string | undefined> {
+    return this.call(() => this.value(key, options, expectString))
+  }
+
+  /**
+   * Like `get`, but returns only the value, which must be a list.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  getList(key: KeyInput, options: TransactionRead = {}): Promise<readonly Scalar[] | undefined> {
+    return this.call(() => this.value(key, options, expectList))
+  }
+
+  /**
+   * Like `get`, but returns only the root of the value, which must be a document.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
+  getJson<Root = JsonData>(
+    key: KeyInput,
+    options: TransactionRead = {},
+  ): Promise<Root | undefined> {
+    return this.call(() => this.value(key, options, expectJson)) as Promise<Root | undefined>
+  }
+
+  /** See `RingKvClient.listLength`. The commit verifies that the list has not changed. */
+  listLength(key: KeyInput, options: KeyspaceOption = {}): Promise<number> {
+    return this.call(async () => {
+      checkListOptions('listLength', options)
+      return lengthIn(this.listHost(), key, withoutCallOptions(options))
+    })
+  }
+
+  /** See `RingKvClient.listRange`. The commit verifies that the list has not changed. */
+  listRange(
+    key: KeyInput,
+    options: KeyspaceOption & ListPositions = {},
+  ): Promise<readonly Scalar[]> {
+    return this.call(async () => {
+      checkListOptions('listRange', options)
+      return rangeIn(this.listHost(), key, withoutCallOptions(options))
+    })
+  }
+
+  /**
+   * Returns the first or last element of a list, and buffers its removal; see
+   * `RingKvClient.listPop`. It does not wait. The commit verifies that the list has not changed.
+   */
+  listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
+    return this.call(async () => {
+      checkListOptions('listPop', options)
+      return (await popIn(this.listHost(), key, 1, withoutCallOptions(options)))[0]
+    })
+  }
+
+  /** Like `listPop`, but takes up to `count` elements. */
+  listPopMany(
+    key: KeyInput,
+    count: number,
+    options: KeyspaceOption & PopEnd = {},
+  ): Promise<Scalar[]> {
+    return this.call(async () => {
+      checkPopMany(count, options)
+      return popIn(this.listHost(), key, count, withoutCallOptions(options))
+    })
+  }
+
+  /** Like `get` for several keys; returns one result per key in the given order. */
+  getMany<V = Value>(
+    keys: readonly KeyInput[],
+    options?: TransactionRead,
+  ): Promise<(Entry<V> | undefined)[]>
+  getMany<_V = Value>(
+    keys: readonly KeyInput[],
+    options?: TransactionRead,
+  ): Promise<(Entry | undefined)[]>
+  getMany(
+    keys: readonly KeyInput[],
+    options: TransactionRead = {},
+  ): Promise<(Entry | undefined)[]> {
+    return this.call(() => Promise.all(keys.map((key) => this.entry(key, options))))
+  }
+
+  /**
+   * Returns rows of one partition in key order, including the transaction's own writes. The commit
+   * verifies that no row in the range was added, changed or removed, so there are no phantoms.
+   * @throws `TXN_TOO_LARGE` if the scan has to read more than 1,000 rows.
+   */
+  scan<V = Value>(options: TransactionScan): Promise<KeyedEntry<V>[]>
+  scan<_V = Value>(options: TransactionScan): Promise<KeyedEntry[]>
+  scan(options: TransactionScan): Promise<KeyedEntry[]> {
+    return this.call(async () => {
+      // The copy is an object even if a JavaScript caller passes no options.
+      SCAN_KEYS.require(withoutCallOptions({ ...options }))
+      const key = partitionKeyOf(options)
+      const keyspace = this.core.keyspaceOf(options)
+      const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
+        scanInTransaction(key, options, {
+          readPage,
+          writtenKeys: () =>
+            [...this.overlays.values()].flatMap(({ name }) =>
+              name.keyspace === keyspace ? [name.key] : [],
+            ),
+          get: (written) => this.read({ keyspace, key: written }),
+        }),
+      )
+      return rows
+    })
+  }
+
+  // ---- writes: buffered until commit ------------------------------------------------------------
+
+  /**
+   * Buffers a put; see `RingKvClient.put`.
+   * @throws `INVALID_ARGUMENT`, synchronously, for an invalid argument.
+   */
+  put(
+    key: KeyInput,
+    value: AnyValueInput,
+    options: Omit<PutOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
+  ): void {
+    this.write({ ...options, op: 'put', key, value })
+  }
+
+  /** Buffers a delete; see `RingKvClient.delete`. */
+  delete(
+    key: KeyInput,
+    options: Omit<OverwriteOptions, 'timeoutMs' | 'signal' | 'actor'> = {},
+  ): void {
+    this.write({ ...options, op: 'delete', key })
+  }
+
+  /** Buffers an addition of `by` (default 1) to the key's integer. A missing key counts as 0. */
+  increment(
+    key: KeyInput,
+    by: bigint | number = 1n,
+    options: KeyspaceOption & Pick<IncrementOptions, 'ttlMs'> = {},
+  ): void {
+    this.write({ ...options, op: 'increment', key, by })
+  }
+
+  /** Buffers an append of elements to the key's list. */
+  listAppend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
+    this.write({ ...options, op: 'append', key, elements, omitValue: true })
+  }
+
+  /** Buffers an insertion of elements, in the given order, at the front of the key's list. */
+  listPrepend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
+    this.write({ ...options, op: 'prepend', key, elements, omitValue: true })
+  }
+
+  /** Buffers the removal of every element that equals one of `elements` from the key's list. */
+  listRemove(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
+    this.write({ ...options, op: 'remove', key, elements, omitValue: true })
+  }
+
+  /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
+  patch(key: KeyInput, operations: readonly PatchOperation[], options: KeyspaceOption = {}): void {
+    this.write({ ...options, op: 'patch', key, patch: operations, omitValue: true })
+  }
+
+  /** Buffers a JSON Merge Patch of the key's document; see `RingKvClient.mergePatch`. */
+  mergePatch(key: KeyInput, changes: object, options: KeyspaceOption = {}): void {
+    this.write({ ...options, op: 'mergePatch', key, patch: changes, omitValue: true })
+  }
+
+  // ---- for the runner and the recipes -----------------------------------------------------------
+
+  /**
+   * @internal Runs a step that consists of calls on this transaction. The commit waits for it, as
+   * for those calls.
+   */
+  track<Result>(step: () => Promise<Result>): Promise<Result> {
+    return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('step', step())
+  }
+
+  /** @internal Builds the commit request. Without writes it only validates the reads. */
+  commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
+    const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []
+    const request = { reads: [...this.reads.keys], ranges: [...this.reads.ranges], writes }
+    return this.actor === '' ? request : { ...request, actor: this.actor }
+  }
+
+  /** @internal The keys that this attempt has used, for the next one to reserve. */
+  uses(): KeyUse[] {
+    const written = [...this.overlays.values()].map(({ name }) => {
+      return { ...name, reads: false, writes: true, isExplicit: false }
+    })
+    return [...written, ...this.reads.uses()]
+  }
+
+  // ---- details ----------------------------------------------------------------------------------
+
+  private call<Result>(read: () => Promise<Result>): Promise<Result> {
+    return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
+  }
+
+  private async entry(key: KeyInput, options: TransactionRead): Promise<Entry | undefined> {
+    READ_KEYS.require(withoutCallOptions(options))
+    const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
+    if (flagOf('forUpdate', options.forUpdate)) await this.reads.lock(name)
+    return this.read(name)
+  }
+
+  private async value<Typed>(
+    key: KeyInput,
+    options: TransactionRead,
+    expect: (keyName: string, value: Value) => Typed,
+  ): Promise<Typed | undefined> {
+    const entry = await this.entry(key, options)
+    return entry && expect(keyText(toKey(key)), entry.value)
+  }
+
+  /** Each read returns its own copy, which the program may change. */
+  private async read(name: KeyName): Promise<Entry | undefined> {
+    const id = pointId(name)
+    if (!this.overlays.has(id)) {
+      const { entry } = await this.reads.point(name)
+      // The program may have written the key while the read was in flight.
+      if (!this.overlays.has(id)) return entry && copyEntry(entry)
+    }
+    return this.overlays.get(id)!.read()
+  }
+
+  private write(input: AnyWriteOperation): void {
+    if (this.calls.hasEnded) throw ended()
+    const given = withoutCallOptions(input)
+    const { defaults, dispatcher } = this.core
+    const write = { operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock) }
+    this.writes.push(write)
+    this.overlayOf({ keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }).writes.push(
+      write,
+    )
+  }
+
+  private overlayOf(name: KeyName): Overlay {
+    const id = pointId(name)
+    let overlay = this.overlays.get(id)
+    if (overlay === undefined) {
+      overlay = new Overlay(name, this.reads, this.actor || this.core.defaults.actor)
+      this.overlays.set(id, overlay)
+    }
+    return overlay
+  }
+
+  private listHost(): ListHost {
+    return {
+      keyspaceOf: (options) => this.core.keyspaceOf(options),
+      writesOf: (keyspace, key) =>
+        this.overlays.get(pointId({ keyspace, key }))?.writes.length ?? 0,
+      readRange: (keyspace, key, range) => this.reads.listRange({ keyspace, key }, range),
+      getList: (key, options) => this.value(key, options, expectList),
+      write: (operation) => this.write(operation),
+    }
+  }
+}
+
+function ended(): Error {
+  return invalid(
+    'this transaction has ended, so the call is not part of it: use it only inside the function ' +
+      'of transact, and await everything that uses it',
+  )
+}
+
+/**
+ * Programs pass one options object to plain calls and to the steps of a transaction. Its timeout
+ * and signal do not change what a step reads or writes, so they cause only a warning.
+ */
+function withoutCallOptions<Options extends object>(options: Options): Options {
+  if (!('timeoutMs' in options || 'signal' in options)) return options
+  const { timeoutMs, signal, ...rest } = options as CallOptions
+  STEP_KEYS.warn({ timeoutMs, signal })
+  return rest as Options
+}

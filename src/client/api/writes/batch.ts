@@ -1,0 +1,217 @@
+/**
+ * Multi-key reads and writes. Reads are grouped by the node that leads the keys' shards. Each write
+ * is a separate request, and all are in flight concurrently.
+ */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes, type Key } from '../../../base/ids.ts'
+import type { ClientCore } from '../client-core.ts'
+import { PUT_KEYS } from '../../../net/wire/operation-table.ts'
+import { KnownKeys } from '../options/known-keys.ts'
+import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../../wire/entries.ts'
+import { isOutcomeUnknown } from '../../wire/errors.ts'
+import { toKey, type KeyInput } from '../../wire/keys.ts'
+import { putRequest } from './operations.ts'
+import {
+  actorField,
+  anyReplicaOf,
+  readTime,
+  type PutOptions,
+  type ReadOptions,
+  type WriteOptions,
+} from '../options/options.ts'
+import type { AnyValueInput, ValueInput } from '../../wire/values.ts'
+
+/** Maximum keys per request, which bounds frame size and a node's event loop latency. */
+export const KEYS_PER_REQUEST = 256
+
+/** One put of `batchPut`: a key, a value and the put's own options. */
+export interface BatchEntry<V = ValueInput> extends Omit<
+  PutOptions,
+  'timeoutMs' | 'signal' | 'keyspace' | 'actor'
+> {
+  /** The key to write. */
+  readonly key: KeyInput
+  /** The value to write. */
+  readonly value: V
+}
+
+const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
+  key: 1,
+  value: 1,
+  ...PUT_KEYS,
+})
+
+interface RequestedKey {
+  readonly key: Key
+  /** Index of the key's result in the array returned to the caller. */
+  readonly position: number
+}
+
+/** See `RingKvClient.getMany`. */
+export async function getMany(
+  core: ClientCore,
+  keys: readonly KeyInput[],
+  options: ReadOptions,
+): Promise<(Entry | undefined)[]> {
+  const keyspace = core.keyspaceOf(options)
+  const deadlineMs = core.deadline(options)
+  const results = new Array<Entry | undefined>(keys.length).fill(undefined)
+  const anyReplica = anyReplicaOf(options)
+  const read = (group: readonly RequestedKey[], time: ReadOptions): Promise<number> => {
+    const wanted = { keyspace, keys: group.map(({ key }) => keyBytes(key)), at: readTime(time.at) }
+    const request = { batchGet: { ...wanted, ...core.consistency(time) } }
+    return core.invoke(
+      { kind: 'read', request, keyspace, key: group[0]!.key, anyReplica },
+      deadlineMs,
+      options.signal,
+      ({ batchGet }) => {
+        const rows = batchGet?.rows ?? []
+        group.forEach(({ position }, index) => {
+          results[position] = decodeRow(rows[index])
+        })
+        return batchGet?.readAt ?? 0
+      },
+    )
+  }
+  const isOneSnapshot = anyReplica && options.at === undefined
+  const readInParts = async (
+    group: readonly RequestedKey[],
+    options: ReadOptions,
+  ): Promise<number> => {
+    let time = options
+    let readAt = 0
+    await inParts(group, async (part) => {
+      readAt = await read(part, time)
+      if (isOneSnapshot) time = { at: readAt, consistency: 'snapshot' }
+    })
+    return readAt
+  }
+  const groups = groupByLeader(core, keyspace, toKeys(keys))
+  let time = options
+  // All groups must read one snapshot, so the first response fixes the timestamp. Otherwise each
+  // group would pick its own.
+  if (isOneSnapshot && groups.length > 1) {
+    time = { at: await readInParts(groups.shift()!, options), consistency: 'snapshot' }
+  }
+  await Promise.all(groups.map((group) => readInParts(group, time)))
+  return results
+}
+
+/**
+ * Fetches all `wanted` items. Value sizes are not known in advance, so if the response would be too
+ * large, the request is split in halves, which are fetched sequentially.
+ */
+export async function inParts<Item>(
+  wanted: readonly Item[],
+  fetch: (part: readonly Item[]) => Promise<void>,
+): Promise<void> {
+  try {
+    await fetch(wanted)
+  } catch (error) {
+    const isTooLarge = error instanceof RingKvError && error.code === 'ANSWER_TOO_LARGE'
+    if (!isTooLarge || wanted.length === 1) throw error
+    const half = wanted.length >> 1
+    await inParts(wanted.slice(0, half), fetch)
+    await inParts(wanted.slice(half), fetch)
+  }
+}
+
+function toKeys(keys: readonly KeyInput[]): Key[] {
+  return keys.map((key) => toKey(key))
+}
+
+function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[]): RequestedKey[][] {
+  const open = new Map<string | undefined, RequestedKey[]>()
+  const groups: RequestedKey[][] = []
+  keys.forEach((key, position) => {
+    const address = core.dispatcher.routes.addressOf(keyspace, key)
+    let group = open.get(address)
+    if (group === undefined || group.length >= KEYS_PER_REQUEST) {
+      group = []
+      open.set(address, group)
+      groups.push(group)
+    }
+    group.push({ key, position })
+  })
+  return groups
+}
+
+/**
+ * See `RingKvClient.batchPut`. Every put is a separate request with its own id, so each is retried
+ * independently; the session batches them into frames.
+ */
+export async function batchPut(
+  core: ClientCore,
+  entries: readonly BatchEntry<AnyValueInput>[],
+  options: WriteOptions,
+): Promise<(WriteResult | RingKvError)[]> {
+  const keyspace = core.keyspaceOf(options)
+  const deadlineMs = core.deadline(options)
+  const { clusterClock } = core.dispatcher
+  const actor = actorField(options)
+  // Build all requests before sending any, so that one bad argument cannot leave half a batch
+  // written.
+  const puts = entries.map((entry) => {
+    ENTRY_KEYS.warn(entry)
+    const key = toKey(entry.key)
+    return { key, put: putRequest(keyspace, key, entry.value, entry, clusterClock) }
+  })
+  const lastOfKey = new Map<Key, Promise<WriteResult>>()
+  const writes = puts.map(({ key, put }) => {
+    const send = (): Promise<WriteResult> => {
+      const header = core.newHeader(deadlineMs)
+      return core.invoke(
+        { kind: 'write', request: { put: { ...put, ...actor, header } }, header, keyspace, key },
+        deadlineMs,
+        options.signal,
+        ({ written }) => decodeWritten(written!),
+      )
+    }
+    const earlier = lastOfKey.get(key)
+    const write = earlier === undefined ? send() : sendAfter(earlier, send)
+    lastOfKey.set(key, write)
+    return write
+  })
+  const settled = await Promise.allSettled(writes)
+  // Throwing the signal's reason implies that nothing was written, so throw it only if that is
+  // true.
+  const mayHaveWritten = settled.some(
+    (result) => result.status === 'fulfilled' || isOutcomeUnknown(result.reason),
+  )
+  return settled.map((result) => {
+    if (result.status === 'fulfilled') return result.value
+    if (result.reason instanceof RingKvError) return result.reason
+    if (!mayHaveWritten || options.signal?.aborted !== true) throw result.reason
+    const notWritten = new RingKvError(
+      'DEADLINE',
+      'the call was aborted; this put did not take effect',
+    )
+    return Object.assign(notWritten, { cause: result.reason as unknown })
+  })
+}
+
+/**
+ * Puts of the same key are sent sequentially, so that the last one wins even if an earlier one is
+ * retried.
+ */
+async function sendAfter(
+  earlier: Promise<WriteResult>,
+  send: () => Promise<WriteResult>,
+): Promise<WriteResult> {
+  try {
+    await earlier
+  } catch (error) {
+    if (isOutcomeUnknown(error) || error instanceof NotSent) throw new NotSent()
+  }
+  return send()
+}
+
+class NotSent extends RingKvError {
+  constructor() {
+    super('DEADLINE', NOT_SENT)
+  }
+}
+
+const NOT_SENT =
+  'this put was not sent: an earlier put of the same key in the batch has an unknown outcome ' +
+  'and could overwrite it'

@@ -1,0 +1,82 @@
+/** The two ways to edit a value safely: a read that always has a context, and `update`. */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes } from '../../../base/ids.ts'
+import { decodeValue, type AnyValueInput, type Value } from '../../wire/values.ts'
+import type { Entry } from '../../wire/entries.ts'
+import { toKey, type KeyInput } from '../../wire/keys.ts'
+import type { ClientCore } from '../client-core.ts'
+import {
+  anyReplicaOf,
+  invalid,
+  readTime,
+  type ReadOptions,
+  type WriteOptions,
+} from '../options/options.ts'
+import { transact } from '../transactions/transact.ts'
+
+/** The result of `read`. A key that never had a value has the timestamp 0. */
+export type Reading<V = Value> = Entry<V | undefined>
+
+/** Options of `update`. */
+export interface UpdateOptions extends WriteOptions {
+  /** Time to live of the new value, in milliseconds. Default: the key keeps its expiry. */
+  readonly ttlMs?: number
+}
+
+/** See `RingKvClient.read`. */
+export function readWithContext(
+  core: ClientCore,
+  keyInput: KeyInput,
+  options: ReadOptions,
+): Promise<Reading> {
+  const keyspace = core.keyspaceOf(options)
+  const key = toKey(keyInput)
+  const time = { at: readTime(options.at), ...core.consistency(options) }
+  const get = { keyspace, key: keyBytes(key), ...time, contextIfMissing: true }
+  return core.invoke(
+    { kind: 'read', request: { get }, keyspace, key, anyReplica: anyReplicaOf(options) },
+    core.deadline(options),
+    options.signal,
+    (response) => {
+      const row = response.get?.row
+      if (!row?.context?.length) {
+        const message = 'the context of a missing key needs nodes of release 0.9.0 or newer'
+        throw new RingKvError('UNIMPLEMENTED', message)
+      }
+      const value = decodeValue(row.value)
+      return {
+        value,
+        context: new Uint8Array(row.context),
+        timestamp: row.timestamp ?? 0,
+        author: row.author ?? '',
+        expiry: value === undefined ? 0 : (row.expiry ?? 0),
+      }
+    },
+  )
+}
+
+/**
+ * See `RingKvClient.update`. It is a transaction on one key, so contending callers take turns and
+ * leave nothing in the conflict log.
+ */
+export function update<V>(
+  core: ClientCore,
+  keyInput: KeyInput,
+  change: (value: V | undefined) => V | Promise<V>,
+  { ttlMs, ...options }: UpdateOptions,
+): Promise<V> {
+  const keyspace = core.keyspaceOf(options)
+  const key = keyBytes(toKey(keyInput))
+  return transact(
+    core,
+    async (transaction) => {
+      const entry = await transaction.get<V>(key, { keyspace })
+      const value = await change(entry?.value)
+      if (value === undefined) throw invalid('the function of update must return the new value')
+      const expiry = ttlMs === undefined ? { expiry: entry?.expiry ?? 0 } : { ttlMs }
+      transaction.put(key, value as AnyValueInput, { keyspace, ...expiry })
+      return value
+    },
+    options,
+  )
+}

@@ -1,0 +1,100 @@
+/** Decodes JSON documents, merge rules, edit times and patches. */
+import { RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
+import { keyText, type Key } from '../../../base/ids.ts'
+import type { WriteOperation } from '../../../shard/messages/command.ts'
+import type { DocumentEdit } from '../../../versions/edit.ts'
+import { parseJson } from '../../../versions/json/canonicalize.ts'
+import {
+  EDIT_TIMES_BYTES_MAX,
+  fieldsBytes,
+  type EditTimes,
+} from '../../../versions/json/field-order.ts'
+import { parsePatch } from '../../../versions/json/patch-steps.ts'
+import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
+import { toUtf8 } from '../../../versions/json/text.ts'
+import { textBytesWithin } from '../../../versions/types/json.ts'
+import type { Value } from '../../../versions/value.ts'
+import type { VersionedContext } from './list-codec.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { invalid, keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
+import { decodeValue } from '../../../net/wire/value-codec.ts'
+
+/** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
+const PATCH_SPARE_BYTES = 64 * 1024
+
+/**
+ * A value of any type, for a put or a condition on `key`.
+ * @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT, VALUE_TOO_LARGE
+ */
+export function decodeValueOf(
+  context: VersionedContext,
+  key: Key,
+  value: wire.Value.$Properties | null | undefined,
+): Value {
+  const text = value?.json
+  if (text === null || text === undefined) return decodeValue(value)
+  requireFeature(context.view, 'documents', 'a JSON document')
+  return forKey(key, () => parseJson(text, { bytes: textBytesWithin(context.limits.valueBytes) }))
+}
+
+/** @throws RingKvError INVALID_ARGUMENT */
+export function decodeRules(
+  value: Value,
+  rules: readonly wire.MergeRule.$Properties[],
+): PathRule[] {
+  if (value.type !== 'json') throw invalid('only a JSON document can have merge rules')
+  return parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
+}
+
+/** @throws RingKvError INVALID_ARGUMENT */
+export function decodeEditTimes(
+  { value, ownDots }: { readonly value: Value; readonly ownDots: readonly number[] },
+  times: wire.EditTimes.$Properties,
+): EditTimes {
+  const since = times.since ?? 0
+  if (value.type !== 'json' || since === 0 || since > (ownDots.at(-1) ?? 0)) {
+    throw invalid('edit times need a document, and a `since` from 1 to the last own dot')
+  }
+  const fields = (times.fields ?? []).map(({ location, theirs, mineIsLater }) => ({
+    location: toUtf8(location ?? ''),
+    theirs: theirs ?? 0,
+    mineIsLater: mineIsLater === true,
+  }))
+  if (fieldsBytes(fields) > EDIT_TIMES_BYTES_MAX) {
+    throw invalid(`the fields of edit times have at most ${EDIT_TIMES_BYTES_MAX} bytes`)
+  }
+  return { since, fields }
+}
+
+/** @throws RingKvError */
+export function decodePatch(
+  context: VersionedContext,
+  request: wire.PatchRequest.$Properties,
+): WriteOperation {
+  requireFeature(context.view, 'documents', 'a patch')
+  const keyspace = keyspaceOf(context, request.keyspace).id
+  const key = keyOf(context, request.key)
+  const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES
+  const edit = { ...forKey(key, () => decodeEdit(request, bytes)), keyspace, key }
+  return request.omitValue === true ? { ...edit, omitValue: true } : edit
+}
+
+function decodeEdit(
+  { jsonPatch, mergePatch }: wire.PatchRequest.$Properties,
+  bytes: number,
+): DocumentEdit {
+  if (typeof jsonPatch === 'string') return { op: 'patch', steps: parsePatch(jsonPatch, bytes) }
+  if (typeof mergePatch !== 'string') throw invalid('a patch needs json_patch or merge_patch')
+  return { op: 'mergePatch', patch: parseJson(mergePatch, { bytes }) }
+}
+
+/** Prefixes the error of `parse` with the key, because a request can have many. */
+function forKey<Parsed>(key: Key, parse: () => Parsed): Parsed {
+  try {
+    return parse()
+  } catch (error) {
+    if (!(error instanceof RingKvError)) throw error
+    throw new RingKvError(error.code, `key "${keyText(key)}": ${error.message}`)
+  }
+}

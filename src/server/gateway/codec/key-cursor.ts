@@ -1,0 +1,98 @@
+/**
+ * The cursor of a scan in key order. It names no shard, so it survives splits and works on any
+ * node. Applications hand it to their own users, so every part of it is checked.
+ *
+ * The checksum detects damage, not forgery. A forged key can only narrow the range of the request,
+ * and a forged timestamp reads history that the request's user may read anyway.
+ */
+import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import {
+  keyOfText,
+  timestamp,
+  type Key,
+  type KeyspaceId,
+  type Timestamp,
+} from '../../../base/ids.ts'
+import {
+  CHECKSUM_START,
+  checksumOf,
+  sumBytes,
+  sumLatin1,
+  sumU32,
+} from '../../../versions/checksum.ts'
+import { invalid } from '../../../net/wire/request-context.ts'
+
+/** Cursors of ring-order scans have the versions 1 to 4. */
+export const KEY_CURSOR_VERSION = 5
+const CHECKSUM_BYTES = 4
+const RESTART = 'start again without a cursor'
+
+/** What a cursor is valid for. */
+export interface CursorScope {
+  readonly clusterId: string
+  readonly keyspace: KeyspaceId
+  readonly reverse: boolean
+  /** The request's prefix, start, end and partition. */
+  readonly bounds: readonly Key[]
+}
+
+export interface KeyCursor {
+  /** The last key that earlier pages cover. */
+  readonly key: Key
+  readonly at: Timestamp
+}
+
+export function encodeKeyCursor(scope: CursorScope, { key, at }: KeyCursor): Buffer {
+  const writer = new ByteWriter(64).u8(KEY_CURSOR_VERSION)
+  writer.u32be(hashOf([keyOfText(scope.clusterId)])).varint(scope.keyspace)
+  writer.bool(scope.reverse).u32be(hashOf(scope.bounds)).varint(at).rawLatin1(key)
+  return writer.u32be(checksumOfBytes(writer.view())).finish()
+}
+
+/** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN */
+export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCursor {
+  try {
+    const body = bytes.subarray(0, Math.max(bytes.length - CHECKSUM_BYTES, 0))
+    const isIntact = new ByteReader(bytes, body.length).u32be() === checksumOfBytes(body)
+    const reader = new ByteReader(body)
+    if (!isIntact || reader.u8() !== KEY_CURSOR_VERSION) throw new MalformedBytes('checksum')
+    checkScope(scope, reader)
+    const at = timestamp(reader.varint())
+    const key = reader.rawLatin1(reader.remaining) as Key
+    if (at === 0 || key === '') throw new MalformedBytes('no position')
+    return { key, at }
+  } catch (error) {
+    if (!(error instanceof MalformedBytes)) throw error
+    throw invalid(
+      `the cursor is damaged, or was not issued by a scan in key order: pass it unchanged, or ${RESTART}`,
+    )
+  }
+}
+
+function checkScope(scope: CursorScope, reader: ByteReader): void {
+  if (reader.u32be() !== hashOf([keyOfText(scope.clusterId)]))
+    throw invalid(`the cursor was issued by another cluster: ${RESTART}`)
+  if (reader.varint() !== scope.keyspace) {
+    throw new RingKvError(
+      'KEYSPACE_UNKNOWN',
+      `the cursor belongs to another keyspace, or to one that has been replaced since: ${RESTART}`,
+    )
+  }
+  if (reader.bool() !== scope.reverse)
+    throw invalid(`the cursor was issued by a scan in the opposite direction: ${RESTART}`)
+  if (reader.u32be() !== hashOf(scope.bounds)) {
+    throw invalid(
+      `the cursor was issued by a scan of other keys: repeat that scan's prefix, start, end and partition, or ${RESTART}`,
+    )
+  }
+}
+
+function hashOf(parts: readonly Key[]): number {
+  const add = (sum: number, part: Key): number => sumLatin1(sumU32(sum, part.length), part)
+  return checksumOf(parts.reduce(add, CHECKSUM_START))
+}
+
+function checksumOfBytes(bytes: Uint8Array): number {
+  return checksumOf(sumBytes(CHECKSUM_START, bytes, bytes.length))
+}

@@ -1,0 +1,159 @@
+/**
+ * Decodes single-key writes and encodes their results. Every decoder throws a `RingKvError`
+ * (KEYSPACE_UNKNOWN, KEY_INVALID, VALUE_TOO_LARGE or INVALID_ARGUMENT) for input that no shard
+ * would accept.
+ */
+import { hasFeature, requireFeature } from '../../../base/features.ts'
+import { timestamp, type OperationId } from '../../../base/ids.ts'
+import type { WriteOperation } from '../../../shard/messages/command.ts'
+import type { WriteResult } from '../../../txn/types.ts'
+import type { ListEdit } from '../../../versions/edit.ts'
+import { expiryProblem } from '../../../versions/expiry.ts'
+import { valueBytes } from '../../../versions/value-codec.ts'
+import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
+import { decodeEditTimes, decodeRules, decodeValueOf } from './document-codec.ts'
+import type { VersionedContext } from './list-codec.ts'
+import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
+import { decodePolicy } from '../../../net/wire/policy-codec.ts'
+import { wire } from '../../../net/wire/protobuf.ts'
+import {
+  bytesOf,
+  checkValueSize,
+  invalid,
+  keyOf,
+  keyspaceOf,
+} from '../../../net/wire/request-context.ts'
+import type { RequestContext } from '../../../net/wire/request-context.ts'
+import { decodeScalars, encodeValue } from '../../../net/wire/value-codec.ts'
+
+type Put = Extract<WriteOperation, { op: 'put' }>
+
+const NO_DOTS: readonly number[] = []
+
+/**
+ * Maximum own dots per write, which limits the offline commits of one key between two reads of it.
+ * It bounds the list that a shard must search.
+ */
+const OWN_DOTS_MAX = 1024
+
+/** @throws RingKvError */
+export function decodePut(
+  context: VersionedContext,
+  request: wire.PutRequest.$Properties,
+): WriteOperation {
+  const keyspace = keyspaceOf(context, request.keyspace).id
+  const key = keyOf(context, request.key)
+  const value = decodeValueOf(context, key, request.value)
+  checkValueSize(context, key, valueBytes(value))
+  let put: Put = {
+    op: 'put',
+    keyspace,
+    key,
+    value,
+    expiry: timestamp(request.expiry ?? 0),
+    context: bytesOf(request.context),
+    ownDots: decodeOwnDots(request.ownDots),
+    policy: decodePolicy(request.onConflict),
+    ifAbsent: request.ifAbsent ?? false,
+  }
+  if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
+  if (request.editTimes && hasFeature(context.view, 'fieldMerges')) {
+    put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
+  }
+  const problem = expiryProblem(put.expiry)
+  if (problem !== undefined) throw invalid(problem)
+  const ttlMicros = request.ttlMicros ?? 0
+  if (request.keepExpiry !== true) return ttlMicros === 0 ? put : withTtl(context, put, ttlMicros)
+  if (ttlMicros !== 0 || put.ownDots.length === 0) {
+    throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
+  }
+  return hasFeature(context.view, 'relativeTtls') ? { ...put, keepExpiry: true } : put
+}
+
+/** An older cluster falls back on the absolute expiry that the client computed. */
+function withTtl({ view }: VersionedContext, put: Put, ttlMicros: number): Put {
+  if (hasFeature(view, 'relativeTtls')) return { ...put, expiry: timestamp(0), ttlMicros }
+  if (put.expiry === 0) requireFeature(view, 'relativeTtls', 'ttl_micros without an expiry')
+  return put
+}
+
+/** @throws RingKvError */
+export function decodeDelete(
+  context: RequestContext,
+  request: wire.DeleteRequest.$Properties,
+): WriteOperation {
+  return {
+    op: 'delete',
+    keyspace: keyspaceOf(context, request.keyspace).id,
+    key: keyOf(context, request.key),
+    context: bytesOf(request.context),
+    ownDots: decodeOwnDots(request.ownDots),
+    policy: decodePolicy(request.onConflict),
+  }
+}
+
+/** @throws RingKvError */
+export function decodeIncrement(
+  context: VersionedContext,
+  request: wire.IncrementRequest.$Properties,
+): WriteOperation {
+  const increment = {
+    op: 'increment',
+    keyspace: keyspaceOf(context, request.keyspace).id,
+    key: keyOf(context, request.key),
+    // Zero is not on the wire, and the generated default is a number.
+    by: BigInt(request.by ?? 0),
+  } as const
+  if (!request.ttlMicros) return increment
+  requireFeature(context.view, 'documents', 'an increment with a TTL')
+  return { ...increment, ttlMicros: request.ttlMicros }
+}
+
+/** @throws RingKvError */
+export function decodeListEdit(
+  context: VersionedContext,
+  op: ListEdit['op'],
+  request: wire.ListRequest.$Properties,
+): WriteOperation {
+  const keyspace = keyspaceOf(context, request.keyspace).id
+  const key = keyOf(context, request.key)
+  const elements = decodeScalars(request.elements)
+  checkValueSize(context, key, valueBytes({ type: 'list', value: elements }))
+  const edit = { op, keyspace, key, elements }
+  return request.omitValue === true && hasFeature(context.view, 'listQueues')
+    ? { ...edit, omitValue: true }
+    : edit
+}
+
+function decodeOwnDots(dots: readonly number[] | null | undefined): readonly number[] {
+  if (dots === null || dots === undefined || dots.length === 0) return NO_DOTS
+  if (dots.length > OWN_DOTS_MAX) {
+    throw invalid(
+      `${dots.length} own dots, more than the limit of ${OWN_DOTS_MAX}; ` +
+        'read the key again and continue from that version',
+    )
+  }
+  for (let i = 1; i < dots.length; i++) {
+    if (dots[i]! <= dots[i - 1]!) throw invalid('own dots must be increasing')
+  }
+  return dots
+}
+
+/** A write's result with the context of its version, if the writer may have that. */
+export interface Written extends WriteResult {
+  readonly context?: Uint8Array | undefined
+}
+
+/** `generatedId` is the id that the gateway generated because the request had none. */
+export function encodeWriteResult(
+  result: Written,
+  generatedId?: OperationId,
+): wire.WriteResponse.$Properties {
+  return {
+    outcome: encodeOutcome(result.outcome),
+    timestamp: result.timestamp,
+    value: result.value === undefined ? null : encodeValue(result.value),
+    id: generatedId === undefined ? null : encodeOperationId(generatedId),
+    context: result.context ?? null,
+  }
+}

@@ -1,0 +1,94 @@
+/** Multi-key reads and writes. */
+import assert from 'node:assert/strict'
+import type { RingKvError } from '../../../../src/base/errors.ts'
+import type { WriteResult } from '../../../../src/client/index.ts'
+import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { FakeCluster, outcomeOf } from '../../fake-cluster.ts'
+
+const APPLIED = { written: { outcome: wire.WriteOutcome.WRITE_OUTCOME_APPLIED, timestamp: 1 } }
+const { CONSISTENCY_SNAPSHOT, CONSISTENCY_STALE } = wire.Consistency
+
+const entries = ['a1', 'b1', 'a2', 'a3'].map((value) => ({ key: value[0]!, value }))
+
+describe('client: a batch with several puts of one key', () => {
+  it('sends each put after the previous one, even if that is rejected and retried', async () => {
+    const cluster = new FakeCluster(['a:1', 'b:2'])
+    const arrived: string[] = []
+    cluster.behaviour = ({ request, reply, reject }) => {
+      const value = request.put!.value!.string!
+      arrived.push(value)
+      if (value === 'a1' && arrived.filter((one) => one === 'a1').length < 3) reject('OVERLOADED')
+      else reply(APPLIED)
+    }
+    const { result } = await outcomeOf(
+      cluster.time,
+      (await cluster.client()).batchPut(entries),
+      5_000,
+    )
+    assert.equal(result!.length, 4)
+    assert.deepEqual(
+      arrived.filter((value) => value !== 'b1'),
+      ['a1', 'a1', 'a1', 'a2', 'a3'],
+    )
+  })
+
+  it('continues after a put that fails permanently', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    cluster.behaviour = ({ request, reply, reject }) => {
+      if (request.put!.value!.string === 'a1') reject('QUOTA_EXCEEDED')
+      else reply(APPLIED)
+    }
+    const { result } = await outcomeOf(
+      cluster.time,
+      (await cluster.client()).batchPut(entries),
+      1_000,
+    )
+    assert.equal((result![0] as RingKvError).code, 'QUOTA_EXCEEDED')
+    assert.equal((result![3] as WriteResult).outcome, 'APPLIED')
+  })
+
+  it('sends no further put after one with an unknown outcome', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    cluster.behaviour = ({ request, reply }) => {
+      if (request.put!.value!.string !== 'a1') reply(APPLIED)
+    }
+    const kv = await cluster.client()
+    const { result } = await outcomeOf(
+      cluster.time,
+      kv.batchPut(entries, { timeoutMs: 1_000 }),
+      10_000,
+    )
+    const codes = result!.map((one) => (one as RingKvError).code)
+    assert.deepEqual(codes, ['OUTCOME_UNKNOWN', undefined, 'DEADLINE', 'DEADLINE'])
+    assert.match((result![2] as RingKvError).message, /was not sent/)
+  })
+})
+
+describe('client: a non-strict getMany', () => {
+  for (const consistency of ['snapshot', 'stale'] as const) {
+    it(`reads one snapshot, at the timestamp of the first response (${consistency})`, async () => {
+      const cluster = new FakeCluster(['a:1'])
+      cluster.behaviour = ({ request, reply }) => {
+        const { keys, at } = request.batchGet!
+        const readAt = at === 0 ? 1000 + cluster.arrivals.length : at!
+        reply({ batchGet: { rows: keys!.map((key) => ({ key })), readAt } })
+      }
+      const keys = Array.from({ length: 600 }, (_, i) => `key-${i}`)
+      const kv = await cluster.client()
+      await outcomeOf(cluster.time, kv.getMany(keys, { consistency }), 100)
+      const asked = cluster.arrivals.map(({ request }) => request.batchGet!)
+      assert.deepEqual(
+        asked.map(({ at }) => at),
+        [0, 1001, 1001],
+      )
+      assert.deepEqual(
+        asked.map((one) => one.consistency),
+        [
+          consistency === 'stale' ? CONSISTENCY_STALE : CONSISTENCY_SNAPSHOT,
+          CONSISTENCY_SNAPSHOT,
+          CONSISTENCY_SNAPSHOT,
+        ],
+      )
+    })
+  }
+})
