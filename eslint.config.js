@@ -2,6 +2,11 @@ import tseslint from 'typescript-eslint'
 
 const CORES = ['src/raft/**', 'src/txn/**', 'src/shard/**', 'src/placement/**', 'src/versions/**']
 
+const SPREAD_LITERAL = {
+  selector: 'ObjectExpression > SpreadElement > ObjectExpression',
+  message: 'list the fields, and let the formatter break the lines',
+}
+
 export default tseslint.config(
   { ignores: ['dist', '.compiled', 'data', 'coverage', 'src/gen', 'node_modules'] },
   {
@@ -34,6 +39,7 @@ export default tseslint.config(
       ],
       'max-lines-per-function': ['warn', { max: 120, skipComments: true, skipBlankLines: true }],
       'no-restricted-globals': ['error', 'Date', 'setTimeout', 'setInterval', 'setImmediate'],
+      'no-restricted-syntax': ['error', SPREAD_LITERAL],
       'no-restricted-properties': ['error', { object: 'Math', property: 'random' }],
     },
   },
@@ -68,6 +74,7 @@ export default tseslint.config(
       ],
       'no-restricted-syntax': [
         'error',
+        SPREAD_LITERAL,
         { selector: 'AwaitExpression', message: 'a core is synchronous' },
         { selector: ':function[async=true]', message: 'a core is synchronous' },
         { selector: 'ImportDeclaration[source.value=/^node:/]', message: 'a core does no I/O' },
@@ -76,7 +83,7 @@ export default tseslint.config(
   },
   {
     // The last overload of a generic method declares an unused type parameter: see client.ts.
-    files: ['src/client/api/{client,transaction}.ts'],
+    files: ['src/client/api/{client,transactions/transaction}.ts'],
     rules: {
       '@typescript-eslint/no-unnecessary-type-parameters': 'off',
       '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_V$' }],

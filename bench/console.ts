@@ -48,23 +48,41 @@ const boot = { counter: 1, id: 'one' }
 send({ kind: 'register-node', at: AT, ...memberOf(NODES), identity: 'new', node: nodeId(0), boot })
 const descriptors = [...machine.view.shards.descriptors()]
 const shards = descriptors.map(({ shard, range, replicas }) => ({
-  ...{ shard, ...range, approximateBytes: (GIB / 1024) * (32 + (shard % 97)) },
+  shard,
+  ...range,
+  approximateBytes: (GIB / 1024) * (32 + (shard % 97)),
   leader: replicas[shard % REPLICAS]!.node,
   replicas: replicas.map(({ replica, node }) => ({ replica, node })),
 }))
 const shardsById = new Map(shards.map((info) => [info.shard, info]))
 const nodes = machine.view.nodes().map(({ id, labels }) => ({
-  ...{ id, labels, address, liveness: 'up', state: 'up', intent: 'member', version: VERSION },
-  ...{ diskFreeBytes: 500 * GIB, diskTotalBytes: 1000 * GIB, memoryBytes: GIB },
+  id,
+  labels,
+  address,
+  liveness: 'up',
+  state: 'up',
+  intent: 'member',
+  version: VERSION,
+  diskFreeBytes: 500 * GIB,
+  diskTotalBytes: 1000 * GIB,
+  memoryBytes: GIB,
 }))
 const wave = Array.from({ length: SAMPLES }, (_, at) => 100 + 20 * Math.sin(at / 7))
 
 const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   WhoAmI: {},
   Status: {
-    ...{ clusterId: 'large', nodeId: 1, nodes: NODES, nodesUp: NODES, timeAgreed: true },
-    ...{ shards: SHARDS, shardsWithLeader: SHARDS, replicasWanted: REPLICAS },
-    ...{ placementLeader: 1, placementNodes: [1, 2, 3], domains: {} },
+    clusterId: 'large',
+    nodeId: 1,
+    nodes: NODES,
+    nodesUp: NODES,
+    timeAgreed: true,
+    shards: SHARDS,
+    shardsWithLeader: SHARDS,
+    replicasWanted: REPLICAS,
+    placementLeader: 1,
+    placementNodes: [1, 2, 3],
+    domains: {},
   },
   ListNodes: { nodes },
   ListShardLoads: {
@@ -73,13 +91,17 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   },
   ListNodeMetrics: { nodes: nodes.map(({ id }) => ({ node: id, values: { cpu: 0.3 } })) },
   ShowHistory: {
-    ...{ start: (Date.now() - SAMPLES * 10_000) * 1000, stepMs: 10_000 },
+    start: (Date.now() - SAMPLES * 10_000) * 1000,
+    stepMs: 10_000,
     series: ['requests', 'reads', 'writes', 'p50Ms', 'p99Ms'].map((name) => ({
       name,
       values: wave,
     })),
   },
-  ...{ ListTasks: {}, ListEvents: {}, ListOperators: {}, ListSymptoms: {} },
+  ListTasks: {},
+  ListEvents: {},
+  ListOperators: {},
+  ListSymptoms: {},
 }
 
 const handlers = Object.entries(RESPONSES).map(([name, response]) => {

@@ -43,7 +43,8 @@ const FILL = { bytes: 2 * MIB, requests: 256 }
 const WRITTEN_KEYS = 10_000
 
 const cluster = await startCluster({
-  ...{ nodes: 4, shards: 1 },
+  nodes: 4,
+  shards: 1,
   flags: ['--node-down-after', '30s', ...flags.nodeFlags.split(' ').filter(Boolean)],
 })
 const rows: (string | number)[][] = []

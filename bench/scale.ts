@@ -41,8 +41,14 @@ type Phase = 'quiet' | 'beats' | 'reports' | 'maps'
 
 const HUB = nodeId(1)
 const RESPONSE = {
-  ...{ notLeader: false, leader: HUB, wantFull: false, certain: true, identity: 'disk' },
-  ...{ wallMicros: 1_700_000_000_000_000, mapVersion: 7, rejection: undefined },
+  notLeader: false,
+  leader: HUB,
+  wantFull: false,
+  certain: true,
+  identity: 'disk',
+  wallMicros: 1_700_000_000_000_000,
+  mapVersion: 7,
+  rejection: undefined,
 }
 /** A typical small map update: one replica has moved. */
 const CHANGE: MapUpdate = {
@@ -68,10 +74,17 @@ async function memberOf(node: NodeId): Promise<Member> {
     watchMap: (_, push) => void watchers.add(push),
   }
   const options = {
-    ...{ clusterId: 'scale', node, bootId: `boot-${node}`, address: '' },
-    ...{ clock: systemClock, scheduler: systemScheduler, clockReading: () => 1 },
+    clusterId: 'scale',
+    node,
+    bootId: `boot-${node}`,
+    address: '',
+    clock: systemClock,
+    scheduler: systemScheduler,
+    clockReading: () => 1,
     revocations: new Revocations(systemScheduler),
-    ...{ secure: false, credentials: credentials.createInsecure(), log: () => undefined },
+    secure: false,
+    credentials: credentials.createInsecure(),
+    log: () => undefined,
   }
   const transport = new GrpcTransport(options, handlers as NodeHandlers)
   const server = new Server(SERVER_OPTIONS)
@@ -90,8 +103,12 @@ async function memberOf(node: NodeId): Promise<Member> {
 function sendHeartbeats({ outbox }: Member, peers: readonly NodeId[]): void {
   const micros = Math.round(performance.now() * 1000)
   const clock = {
-    ...{ wallMicros: micros, agreedMicros: micros, confirmed: true },
-    ...{ sentMicros: micros, echoMicros: micros, heldMicros: 5 },
+    wallMicros: micros,
+    agreedMicros: micros,
+    confirmed: true,
+    sentMicros: micros,
+    echoMicros: micros,
+    heldMicros: 5,
   }
   for (const peer of peers) Object.assign(outbox.to(peer), { clock, pause: 1, close: true })
   outbox.flush()
@@ -103,18 +120,27 @@ async function runPeers(hub: string): Promise<void> {
   for (const { transport } of members) transport.setPeer(HUB, hub)
   let phase: Phase = 'quiet'
   const report = {
-    ...{ node: nodeId(2), identity: 'disk', address: 'host:7400', httpAddress: 'host:7480' },
-    ...{
-      labels: { zone: 'a' },
-      capacity: 1,
-      version: '0.1.0',
-      protocol: 1,
-      speaks: RELEASE.supported,
-      full: false,
-    },
-    ...{ bootId: 'boot', bootCounter: 1, diskFreeBytes: 1e12, diskTotalBytes: 2e12 },
-    ...{ diskReserveBytes: 1e9, memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7 },
-    ...{ healthFlags: HEALTHY, alarms: [], shards: [] },
+    node: nodeId(2),
+    identity: 'disk',
+    address: 'host:7400',
+    httpAddress: 'host:7480',
+    labels: { zone: 'a' },
+    capacity: 1,
+    version: '0.1.0',
+    protocol: 1,
+    speaks: RELEASE.supported,
+    full: false,
+    bootId: 'boot',
+    bootCounter: 1,
+    diskFreeBytes: 1e12,
+    diskTotalBytes: 2e12,
+    diskReserveBytes: 1e9,
+    memoryBytes: 1e9,
+    memoryLimitBytes: 2e9,
+    uptimeSeconds: 7,
+    healthFlags: HEALTHY,
+    alarms: [],
+    shards: [],
   }
   // Staggers the peers, as in a real cluster.
   members.forEach((member, at) => {

@@ -137,8 +137,16 @@ function summary(runs: readonly Turn[][], collections: readonly Span[]): string 
 
 const config = resolveConfig(
   settingsOfFlags({
-    ...{ nodeId: 1, clusterId: 'scrape', members: [`1=${listen}`], listen, http, data },
-    ...{ replicas: 1, initialShards: shards, insecure: true, logLevel: 'error' },
+    nodeId: 1,
+    clusterId: 'scrape',
+    members: [`1=${listen}`],
+    listen,
+    http,
+    data,
+    replicas: 1,
+    initialShards: shards,
+    insecure: true,
+    logLevel: 'error',
   }),
 )
 const fatal = (error: unknown): never => {

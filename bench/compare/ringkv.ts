@@ -32,9 +32,21 @@ export interface RingKvSystem extends LoadableSystem {
 const TIMEOUT_MS = 30_000
 
 export const PLAN: BenchPlan = {
-  ...{ workload: 'put', endpoints: [], keyspace: '', inFlight: 0, rate: 0, durationMs: 0 },
-  ...{ warmUpMs: 0, valueBytes: VALUE_BYTES, keys: KEYS, zipf: 0, readFraction: 0.5, hot: false },
-  ...{ connections: 1, timeoutMs: TIMEOUT_MS, seed: 1 },
+  workload: 'put',
+  endpoints: [],
+  keyspace: '',
+  inFlight: 0,
+  rate: 0,
+  durationMs: 0,
+  warmUpMs: 0,
+  valueBytes: VALUE_BYTES,
+  keys: KEYS,
+  zipf: 0,
+  readFraction: 0.5,
+  hot: false,
+  connections: 1,
+  timeoutMs: TIMEOUT_MS,
+  seed: 1,
 }
 
 /**

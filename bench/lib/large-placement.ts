@@ -43,7 +43,12 @@ for (const parent of [...machine.view.shards.descriptors()]) {
   const token = Math.floor((range.start + range.end) / 2)
   const request = { kind: 'split', token } as const
   const { reply } = machine.apply(++index, {
-    ...{ kind: 'operator-add', at: AT, shard: parent.shard, request, reason: 'size', timeoutMs: 0 },
+    kind: 'operator-add',
+    at: AT,
+    shard: parent.shard,
+    request,
+    reason: 'size',
+    timeoutMs: 0,
   })
   if (reply.kind !== 'operator' || reply.operator.action.kind !== 'split') {
     throw new Error(JSON.stringify(reply))

@@ -32,9 +32,14 @@ const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/g
  */
 export function parserOptions(delimiter: string, ltrim: boolean): Options {
   return {
-    ...{ delimiter, ltrim, encoding: 'utf8', record_delimiter: ['\r\n', '\n', '\r'] },
-    ...{ relax_column_count: true, relax_quotes: true },
-    ...{ max_record_size: RECORD_BYTES_MAX, ignore_last_delimiters: COLUMNS_MAX },
+    delimiter,
+    ltrim,
+    encoding: 'utf8',
+    record_delimiter: ['\r\n', '\n', '\r'],
+    relax_column_count: true,
+    relax_quotes: true,
+    max_record_size: RECORD_BYTES_MAX,
+    ignore_last_delimiters: COLUMNS_MAX,
   }
 }
 

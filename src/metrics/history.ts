@@ -109,9 +109,20 @@ function gaugesOf(node: NodeMeasures, { eventLoopDelayMs, meanEventLoopDelayMs }
   const { replicas, leaders, shardsWithoutLeader, shardsUnderReplicated, applyLagEntries } = node
   const { sessions, watches, peersUnreachable } = node
   return {
-    ...{ memoryBytes, memoryLimitBytes, diskFreeBytes, diskTotalBytes, eventLoopDelayMs },
-    ...{ replicas, leaders, shardsWithoutLeader, shardsUnderReplicated, applyLagEntries },
-    ...{ sessions, watches, peersUnreachable, meanEventLoopDelayMs },
+    memoryBytes,
+    memoryLimitBytes,
+    diskFreeBytes,
+    diskTotalBytes,
+    eventLoopDelayMs,
+    replicas,
+    leaders,
+    shardsWithoutLeader,
+    shardsUnderReplicated,
+    applyLagEntries,
+    sessions,
+    watches,
+    peersUnreachable,
+    meanEventLoopDelayMs,
     nodesNotUp: node.nodes.suspect + node.nodes.down,
     tasksBlocked: node.tasks.blocked,
     clockOffsetMs: node.clockOffsetSeconds * 1000,

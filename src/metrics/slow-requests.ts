@@ -60,7 +60,9 @@ export class SlowRequests {
     }
     const { kind, code, durationMs, stages, shard, leader, user, peer } = request
     this.log({
-      ...{ kind, code, durationMs: rounded(durationMs) },
+      kind,
+      code,
+      durationMs: rounded(durationMs),
       stagesMs: Object.fromEntries(stages.map(({ name, ms }) => [name, rounded(ms)])),
       ...(shard === 0 ? {} : { slowestShard: shard }),
       ...(leader === 0 ? {} : { leader }),

@@ -60,8 +60,13 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
   checkPurpose(own, files.certificate)
   const { expiresMs } = lifetimeOf(own)
   return {
-    ...{ ca, certificate, key, name: commonNameOf(own), ...certificateIdOf(own) },
-    ...{ expiresMs, expires: new Date(expiresMs).toISOString() },
+    ca,
+    certificate,
+    key,
+    name: commonNameOf(own),
+    ...certificateIdOf(own),
+    expiresMs,
+    expires: new Date(expiresMs).toISOString(),
     expiries: [
       { of: 'certificate', ...lifetimeOf(own) },
       ...[...intermediates, ...trusted].map((each) => ({

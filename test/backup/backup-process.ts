@@ -118,14 +118,18 @@ export class BackupProcess {
 
   private restoreOptions(options: Partial<RestoreOptions>): RestoreOptions {
     return {
-      ...{ at: undefined, keyspaces: undefined, into: undefined, replace: false },
-      ...{ withUsers: false, withSettings: false, workers: 3, bytesPerSecond: 0 },
-      ...{
-        runtime: this.runtime,
-        progress: this.progress,
-        checkpointBytes: FILE_BYTES,
-        ...options,
-      },
+      at: undefined,
+      keyspaces: undefined,
+      into: undefined,
+      replace: false,
+      withUsers: false,
+      withSettings: false,
+      workers: 3,
+      bytesPerSecond: 0,
+      runtime: this.runtime,
+      progress: this.progress,
+      checkpointBytes: FILE_BYTES,
+      ...options,
     }
   }
 
@@ -133,10 +137,21 @@ export class BackupProcess {
     const { store, key, client, runtime, progress } = this
     const host = `host-${++BackupProcess.count}`
     return {
-      ...{ store, key, client, runtime, progress, mayCreate: true, keyspaces: undefined },
+      store,
+      key,
+      client,
+      runtime,
+      progress,
+      mayCreate: true,
+      keyspaces: undefined,
       contender: { host, pid: 7, command: 'kvctl backup', isRunning: () => true },
-      ...{ workers: 2, bytesPerSecond: 0, readBackAll: false, maxAgeMs: 0, staleAfterMs: 0 },
-      ...{ fileBytes: FILE_BYTES, ...options },
+      workers: 2,
+      bytesPerSecond: 0,
+      readBackAll: false,
+      maxAgeMs: 0,
+      staleAfterMs: 0,
+      fileBytes: FILE_BYTES,
+      ...options,
     }
   }
 

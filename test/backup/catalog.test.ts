@@ -10,10 +10,16 @@ describe('the catalog of a repository', () => {
 
   const add = (from: number, to: number, user = 'ada') =>
     repository.writeDocument(`${directoryOf({ from, to })}manifest`, {
-      ...{ from, to, rowFormat: 1, level: 0, lineage: '', lastKeyspaceId: 1 },
+      from,
+      to,
+      rowFormat: 1,
+      level: 0,
+      lineage: '',
+      lastKeyspaceId: 1,
       keyspaces: [{ at: from, list: [] }],
       cluster: [{ at: from, settings: {}, access: { users: [{ name: user }], roles: [] } }],
-      ...{ copies: [], changes: [] },
+      copies: [],
+      changes: [],
     })
 
   beforeEach(async () => {

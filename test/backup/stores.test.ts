@@ -248,7 +248,9 @@ describe('backup stores', () => {
       assert.equal(findS3Settings('b', files).credentials.accessKeyId, 'default')
       assert.equal(findS3Settings('b', { ...files, ...KEYS }).credentials.accessKeyId, 'id')
       assert.deepEqual(findS3Settings('b', { ...files, AWS_PROFILE: 'eu.prod' }), {
-        ...{ bucketUrl: 'http://127.0.0.1:8/b/', region: 'eu-west-1', ca: undefined },
+        bucketUrl: 'http://127.0.0.1:8/b/',
+        region: 'eu-west-1',
+        ca: undefined,
         credentials: { accessKeyId: 'eu.prod', secretAccessKey: 'a/b+c=' },
       })
     })

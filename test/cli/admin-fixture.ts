@@ -15,10 +15,19 @@ const GIB = 2 ** 30
 
 function node(id: number, more: Node = {}): Node {
   return {
-    ...{ id, address: `10.0.0.${id}:7401`, liveness: 'up', intent: 'member', version: '0.1.0' },
+    id,
+    address: `10.0.0.${id}:7401`,
+    liveness: 'up',
+    intent: 'member',
+    version: '0.1.0',
     labels: { zone: ['a', 'b', 'c'][id % 3]! },
-    ...{ replicas: 4, leaders: 1, memoryBytes: 200 * 2 ** 20, uptimeSeconds: 3725 },
-    ...{ diskFreeBytes: 60 * GIB, diskTotalBytes: 100 * GIB, clockKnown: true },
+    replicas: 4,
+    leaders: 1,
+    memoryBytes: 200 * 2 ** 20,
+    uptimeSeconds: 3725,
+    diskFreeBytes: 60 * GIB,
+    diskTotalBytes: 100 * GIB,
+    clockKnown: true,
     ...more,
   }
 }
@@ -27,9 +36,15 @@ function node(id: number, more: Node = {}): Node {
 function shard(id: number, leader: number, nodes: readonly number[]): Shard {
   const start = (id - 1) * 2 ** 30
   return {
-    ...{ shard: id, start, end: start + 2 ** 30, leader, configEpoch: 1, rangeEpoch: 2 },
+    shard: id,
+    start,
+    end: start + 2 ** 30,
+    leader,
+    configEpoch: 1,
+    rangeEpoch: 2,
     replicas: nodes.map((each, i) => ({ replica: i + 1, node: each, learner: i === 3 })),
-    ...{ appliedIndex: 100 + id, approximateBytes: id * 2 ** 20 },
+    appliedIndex: 100 + id,
+    approximateBytes: id * 2 ** 20,
   }
 }
 
@@ -43,10 +58,19 @@ export const SHARDS: readonly Shard[] = [
 ]
 
 export const STATUS: wire.StatusResponse.$Properties = {
-  ...{ clusterId: '5df641b9f1080641', nodeId: 1, version: '0.1.0', nodes: 3, nodesUp: 3 },
-  ...{ shards: 4, shardsWithLeader: 4, replicasWanted: 3, placementLeader: 2 },
+  clusterId: '5df641b9f1080641',
+  nodeId: 1,
+  version: '0.1.0',
+  nodes: 3,
+  nodesUp: 3,
+  shards: 4,
+  shardsWithLeader: 4,
+  replicasWanted: 3,
+  placementLeader: 2,
   placementNodes: [1, 2, 3],
-  ...{ clock: 1_795_396_292_651_000, closedLagMs: 350, timeAgreed: true },
+  clock: 1_795_396_292_651_000,
+  closedLagMs: 350,
+  timeAgreed: true,
 }
 
 const KEYSPACES: readonly wire.KeyspaceInfo.$Properties[] = [
@@ -59,14 +83,18 @@ const KEYSPACES: readonly wire.KeyspaceInfo.$Properties[] = [
     bytes: 4096,
   },
   {
-    ...{
-      id: 2,
-      name: 'users',
-      partition: { kind: wire.PartitionRule.Kind.KIND_FIRST, parts: 2, separator: ':' },
-      policy: wire.ConflictPolicy.CONFLICT_POLICY_TEXT,
-    },
-    ...{ retentionMs: 604_800_000, quotaBytes: 10 * GIB, createdAt: 1_795_396_292_651_000 },
-    ...{ keys: 3, bytes: 2 ** 20, historyBytes: 2 ** 21, writtenBytes: 100, writtenSeconds: 100 },
+    id: 2,
+    name: 'users',
+    partition: { kind: wire.PartitionRule.Kind.KIND_FIRST, parts: 2, separator: ':' },
+    policy: wire.ConflictPolicy.CONFLICT_POLICY_TEXT,
+    retentionMs: 604_800_000,
+    quotaBytes: 10 * GIB,
+    createdAt: 1_795_396_292_651_000,
+    keys: 3,
+    bytes: 2 ** 20,
+    historyBytes: 2 ** 21,
+    writtenBytes: 100,
+    writtenSeconds: 100,
   },
 ]
 
@@ -87,12 +115,25 @@ const ASKED_AT = 1_795_396_292_651_000
 
 const TASKS: readonly wire.TaskInfo.$Properties[] = [
   {
-    ...{ id: 3, kind: 'move', text: 'move shard 2 from node 1 to node 4', by: 'ada' },
-    ...{ state: 'done', createdAt: ASKED_AT, endedAt: ASKED_AT + 60_000_000 },
+    id: 3,
+    kind: 'move',
+    text: 'move shard 2 from node 1 to node 4',
+    by: 'ada',
+    state: 'done',
+    createdAt: ASKED_AT,
+    endedAt: ASKED_AT + 60_000_000,
   },
   {
-    ...{ id: 4, kind: 'drain', text: 'drain node 3', by: 'bob', state: 'running' },
-    ...{ createdAt: ASKED_AT, left: 12, bytesLeft: 3 * GIB, lately: 2, bytesLately: GIB },
+    id: 4,
+    kind: 'drain',
+    text: 'drain node 3',
+    by: 'bob',
+    state: 'running',
+    createdAt: ASKED_AT,
+    left: 12,
+    bytesLeft: 3 * GIB,
+    lately: 2,
+    bytesLately: GIB,
     waiting: [
       { shard: 2, code: 'CATCHING_UP', detail: '10/90' },
       { shard: 3, code: 'THROTTLED' },
@@ -102,11 +143,20 @@ const TASKS: readonly wire.TaskInfo.$Properties[] = [
 
 const EVENTS: readonly wire.EventInfo.$Properties[] = [
   {
-    ...{ at: ASKED_AT, kind: 'operator', id: 17, state: 'failed', by: 'repair' },
-    ...{ text: 'add a replica of shard 2 on node 4', note: 'node 4 no longer accepts replicas' },
+    at: ASKED_AT,
+    kind: 'operator',
+    id: 17,
+    state: 'failed',
+    by: 'repair',
+    text: 'add a replica of shard 2 on node 4',
+    note: 'node 4 no longer accepts replicas',
   },
   {
-    ...{ at: ASKED_AT + 60_000_000, kind: 'task', id: 3, state: 'done', by: 'ada' },
+    at: ASKED_AT + 60_000_000,
+    kind: 'task',
+    id: 3,
+    state: 'done',
+    by: 'ada',
     text: 'move shard 2 from node 1 to node 4',
   },
 ]
@@ -116,7 +166,11 @@ const PLANNED: wire.PlannedTask.$Properties = {
     { shard: 2, from: 3, to: 0, bytes: 2 ** 20 },
     { shard: 3, from: 3, to: 4, bytes: 2 ** 21 },
   ],
-  ...{ bytes: 3 * 2 ** 20, seconds: 90, failuresBefore: 1, failuresDuring: 1, failuresAfter: 1 },
+  bytes: 3 * 2 ** 20,
+  seconds: 90,
+  failuresBefore: 1,
+  failuresDuring: 1,
+  failuresAfter: 1,
 }
 
 const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
@@ -133,7 +187,9 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
       { shard: 1, removes: true },
       { shard: 2, removes: true },
     ],
-    ...{ failuresBefore: 1, failuresDuring: 0, failuresAfter: 0 },
+    failuresBefore: 1,
+    failuresDuring: 0,
+    failuresAfter: 0,
     warnings: ['2 replicas tolerate no more failures than 1'],
   },
   Rebalance: { planned: { ...PLANNED, plan: '5ad8d0a3e6b0c1f2' } },
@@ -145,7 +201,10 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListBackups: { backups: [] },
   ListImports: { imports: [] },
   ShowVersion: {
-    ...{ version: 2, software: '0.2.0', held: true, reachable: 2 },
+    version: 2,
+    software: '0.2.0',
+    held: true,
+    reachable: 2,
     holders: [
       { node: 2, software: '0.2.0', newest: 2 },
       { node: 3, software: '0.3.0' },
@@ -155,8 +214,11 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListSettings: { settings: SETTINGS },
   ChangeSettings: { changes: [{ name: 'clockActors', from: 64, to: 128 }] },
   WhoAmI: {
-    ...{ user: 'ada', roles: ['readers'], rights: PERMISSIONS },
-    ...{ shown: 'certificate', expiresAt: ASKED_AT },
+    user: 'ada',
+    roles: ['readers'],
+    rights: PERMISSIONS,
+    shown: 'certificate',
+    expiresAt: ASKED_AT,
   },
   ListInvitations: {
     invitations: [

@@ -16,7 +16,9 @@ describe('kvctl cert', () => {
   async function cert(...words: readonly string[]): Promise<string> {
     let printed = ''
     const environment = {
-      ...{ variables: {}, isTerminal: false, isColored: false },
+      variables: {},
+      isTerminal: false,
+      isColored: false,
       write: (content: string | Uint8Array) => (printed += String(content)),
       ask: () => Promise.resolve(undefined),
     }

@@ -36,8 +36,13 @@ const KEYS = [
 KEYS.push(Buffer.of(0x2d, 0xff, 0xc3))
 const ID = { client: 'ab'.repeat(16), sequence: 7, expiry: timestamp(99) }
 const ENVIRONMENT = {
-  ...{ variables: {}, isTerminal: false, isColored: false, user: '' },
-  ...{ write: () => undefined, notify: () => undefined, ask: () => Promise.resolve(undefined) },
+  variables: {},
+  isTerminal: false,
+  isColored: false,
+  user: '',
+  write: () => undefined,
+  notify: () => undefined,
+  ask: () => Promise.resolve(undefined),
 }
 
 /** Splits a line into words with a real POSIX shell. */
@@ -161,8 +166,14 @@ describe('commands that are printed for copying', () => {
     for (const keyBytes of KEYS) {
       // The first context is `-oAA` in base64url; the second is too short to be offered.
       const conflicts = [Buffer.from('-oAA', 'base64url'), Buffer.of()].map((newestContext) => ({
-        ...{ keyspace: 'bank', key: 'k', keyBytes, newestContext, theirs: side, mine: side },
-        ...{ relation: 'STALE', reason: 'OVERLAPPING_EDITS' },
+        keyspace: 'bank',
+        key: 'k',
+        keyBytes,
+        newestContext,
+        theirs: side,
+        mine: side,
+        relation: 'STALE',
+        reason: 'OVERLAPPING_EDITS',
       }))
       const text = describeError(new RingKvError('CONFLICT', 'conflict', { conflicts }), HINTS)
       for (const pattern of patterns) {

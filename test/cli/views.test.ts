@@ -37,7 +37,9 @@ describe('kvctl: golden output', () => {
   async function kvctl(words: readonly string[]): Promise<string> {
     let printed = ''
     const environment = {
-      ...{ variables: { RINGKV_ENDPOINTS: address }, isTerminal: false, isColored: false },
+      variables: { RINGKV_ENDPOINTS: address },
+      isTerminal: false,
+      isColored: false,
       write: (content: string | Uint8Array) => (printed += String(content)),
       ask: () => Promise.resolve(undefined),
     }

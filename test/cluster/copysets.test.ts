@@ -109,8 +109,12 @@ describe('the move of a shard of 8 MiB', () => {
     const startedMs = cluster.time.nowMs
     const { operator } = await cluster.waitFor(
       node.membership.placement.propose({
-        ...{ kind: 'operator-add', at: node.clock.now(), shard: move.shard, reason: 'asked' },
-        ...{ request: { kind: 'replace', add: move.to, remove: move.remove }, timeoutMs: 10_000 },
+        kind: 'operator-add',
+        at: node.clock.now(),
+        shard: move.shard,
+        reason: 'asked',
+        request: { kind: 'replace', add: move.to, remove: move.remove },
+        timeoutMs: 10_000,
       }),
     )
     const state = () => node.store.placement.machine.operator(operator.id).state

@@ -9,7 +9,10 @@ import { RigCluster } from './rig/rig-cluster.ts'
 
 const LOG_MAX = 2 ** 17
 const SETTINGS = {
-  ...{ initialShards: 1, logFileSize: 2 ** 16, logMax: LOG_MAX, checkpointInterval: '500ms' },
+  initialShards: 1,
+  logFileSize: 2 ** 16,
+  logMax: LOG_MAX,
+  checkpointInterval: '500ms',
   snapshotRate: 2 ** 17,
 }
 const VALUE = 'x'.repeat(2 ** 15)
@@ -28,7 +31,14 @@ async function loaded(seed: number, release = RELEASE) {
   const admin = new RigAdmin(cluster, leader)
   const { meters } = leader.node.stats
   return {
-    ...{ cluster, shard, leader, replica, source, target, client, meters },
+    cluster,
+    shard,
+    leader,
+    replica,
+    source,
+    target,
+    client,
+    meters,
     move: () =>
       cluster.waitFor(admin.call('MoveReplica', { shard, from: source.node, to: target.id })),
     isMoved: () => holders().some(({ node, role }) => node === target.id && role === 'voter'),

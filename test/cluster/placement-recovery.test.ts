@@ -150,7 +150,11 @@ describe('placement recovered from an old map', () => {
       const request = { kind: 'replace', add: to, remove: place().replica } as const
       await cluster.waitFor(
         node.membership.placement.propose({
-          ...{ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', timeoutMs: 0 },
+          kind: 'operator-add',
+          at: node.clock.now(),
+          shard,
+          reason: 'asked',
+          timeoutMs: 0,
           request,
         }),
       )

@@ -27,8 +27,12 @@ async function started(seed: number, settings: Settings = ON_REQUEST, nodes = 3)
   const [{ node }] = cluster.running as [RigNode]
   const kept = await cluster.waitFor(
     node.membership.placement.propose({
-      ...{ kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: RETENTION_MS },
-      ...{ policy: undefined, quotaBytes: undefined },
+      kind: 'alter-keyspace',
+      name: 'default',
+      id: 0,
+      retentionMs: RETENTION_MS,
+      policy: undefined,
+      quotaBytes: undefined,
     }),
   )
   assert.notEqual(kept.kind, 'error')

@@ -203,7 +203,8 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
     for (let round = 0; round < 20; round++) {
       const header = one.header()
       const transact = {
-        ...{ header, compare: [is5()] },
+        header,
+        compare: [is5()],
         then: [{ increment: { key: keys[0]!, by: 1n } }, put(keys[1]!, `then ${round}`)],
         otherwise: [{ increment: { key: keys[0]!, by: -1n } }, put(keys[2]!, `else ${round}`)],
       }

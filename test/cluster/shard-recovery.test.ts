@@ -184,7 +184,11 @@ describe('a shard that has lost its majority', () => {
     const remove = onMap(shard)!.replicas.find((place) => place.node === survivor)!.replica
     await cluster.waitFor(
       node.membership.placement.propose({
-        ...{ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', timeoutMs: 0 },
+        kind: 'operator-add',
+        at: node.clock.now(),
+        shard,
+        reason: 'asked',
+        timeoutMs: 0,
         request: { kind: 'replace', add: free.id, remove },
       }),
     )

@@ -18,7 +18,8 @@ interface Lagging {
 async function lagging(seed: number): Promise<Lagging> {
   const settings = { logFileSize: 2 ** 16, logMax: 2 ** 17, checkpointInterval: '500ms' }
   const cluster = await RigCluster.started({
-    ...{ nodes: 3, seed },
+    nodes: 3,
+    seed,
     settings: { ...settings, initialShards: 1 },
   })
   const shard = cluster.shards[0]!

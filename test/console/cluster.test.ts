@@ -29,7 +29,10 @@ function snapshot({ zones, shards, down = [], placementNodes = [] }: Layout) {
       return { id: at + 1, labels: { zone }, liveness: down.includes(at + 1) ? 'suspect' : 'up' }
     }),
     shards: shards.map((nodes, at) => ({
-      ...{ shard: at + 1, start: at * width, end: (at + 1) * width, leader: nodes[0]! },
+      shard: at + 1,
+      start: at * width,
+      end: (at + 1) * width,
+      leader: nodes[0]!,
       replicas: nodes.map((node) => ({ node: Math.abs(node), learner: node < 0 })),
     })),
   })

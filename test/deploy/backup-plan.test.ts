@@ -41,8 +41,12 @@ async function installed(changes: object = {}): Promise<readonly InstalledBackup
   })
   const report = Object.entries({
     ...Object.fromEntries(digests),
-    ...{ 'settings.json': variables['SETTINGS']!, ca: 'ca', certificate: 'certificate' },
-    ...{ current: '1.0.0\n', running: '1.0.0\n', unit: 'ActiveState=active\nNRestarts=0' },
+    'settings.json': variables['SETTINGS']!,
+    ca: 'ca',
+    certificate: 'certificate',
+    current: '1.0.0\n',
+    running: '1.0.0\n',
+    unit: 'ActiveState=active\nNRestarts=0',
     ...changes,
   }).map(([name, value]) => `${name} ${encoded(value)}\n`)
   const remote = {

@@ -43,7 +43,10 @@ describe('changes to a deployed cluster', () => {
     const added = FOUR.hosts.slice(3)
     const plan = () =>
       planDeploy({
-        ...{ topology: FOUR, hosts: added, program: PACKAGE, isBootstrapped: true },
+        topology: FOUR,
+        hosts: added,
+        program: PACKAGE,
+        isBootstrapped: true,
         states: hosts.states({ ...FOUR, hosts: added }),
         certificateOf: hosts.certificateOf,
       })

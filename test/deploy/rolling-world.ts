@@ -72,8 +72,14 @@ export class World {
       return Array.from({ length: size }, (_, index) => `${'abcdefg'[host]!}:${index + 1}`)
     })
     this.nodes = addresses.flat().map((address, index) => ({
-      ...{ id: index + 1, address, state: 'ready', restarts: 0, caughtUpMs: 0 },
-      ...{ version: '1', evictions: false, boots: 0 },
+      id: index + 1,
+      address,
+      state: 'ready',
+      restarts: 0,
+      caughtUpMs: 0,
+      version: '1',
+      evictions: false,
+      boots: 0,
     }))
     const groupOf = (number: number): Group => {
       const voters = [0, 1, 2].map((replica) => {

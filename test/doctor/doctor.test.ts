@@ -134,7 +134,10 @@ describe('kvctl doctor', () => {
   it('reports the widest failure domain that is entirely dead, among 1,000 nodes', () => {
     const deadOf = (isDead: (id: number) => boolean) => {
       const nodes = Array.from({ length: 1_000 }, (_, i) => ({
-        ...{ ...NODES[0], id: i + 1, leaders: 0, liveness: isDead(i + 1) ? 'down' : 'up' },
+        ...NODES[0],
+        id: i + 1,
+        leaders: 0,
+        liveness: isDead(i + 1) ? 'down' : 'up',
         labels: { zone: `z${Math.floor(i / 250)}`, host: `h${Math.floor(i / 10)}` },
       }))
       const errors = findingsOf({ status: { ...STATUS, domains: {} }, nodes, shards: [] })

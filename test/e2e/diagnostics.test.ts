@@ -40,8 +40,10 @@ describe('diagnostics of a secure cluster', () => {
   async function kvctl(...args: string[]) {
     const { ca, certificate, key } = certificates.files('client-admin')
     const environment = {
-      ...{ RINGKV_ENDPOINTS: cluster.endpoints.join(','), RINGKV_TLS_CA: ca },
-      ...{ RINGKV_TLS_CERT: certificate, RINGKV_TLS_KEY: key },
+      RINGKV_ENDPOINTS: cluster.endpoints.join(','),
+      RINGKV_TLS_CA: ca,
+      RINGKV_TLS_CERT: certificate,
+      RINGKV_TLS_KEY: key,
     }
     const child = new Child(kvctlProgram(), args, { cwd: cluster.directory, environment })
     const { code } = await child.exit()

@@ -14,8 +14,11 @@ describe('conventions of other gRPC libraries', () => {
     it(`serves a put with the deadline ${timeout}`, async () => {
       const session = connect(`http://${cluster.current.node(1).listen}`)
       const stream = session.request({
-        ...{ ':method': 'POST', ':path': '/ringkv.v1.Kv/Put', te: 'trailers' },
-        ...{ 'content-type': 'application/grpc', 'grpc-timeout': timeout },
+        ':method': 'POST',
+        ':path': '/ringkv.v1.Kv/Put',
+        te: 'trailers',
+        'content-type': 'application/grpc',
+        'grpc-timeout': timeout,
       })
       const put = { key: Buffer.from(timeout), value: { string: 'v' } }
       const message = encodeMessage(wire.PutRequest, put)

@@ -45,7 +45,9 @@ describe('an invited node', () => {
       cwd: certificates.directory,
       environment: {
         RINGKV_ENDPOINTS: cluster.endpoints.join(','),
-        ...{ RINGKV_TLS_CA: ca, RINGKV_TLS_CERT: certificate, RINGKV_TLS_KEY: key },
+        RINGKV_TLS_CA: ca,
+        RINGKV_TLS_CERT: certificate,
+        RINGKV_TLS_KEY: key,
       },
     })
     child.endInput('correct horse battery\n')

@@ -142,7 +142,8 @@ describe('users of a secure cluster', () => {
     await assert.rejects(
       RingKv.connect(cluster.endpoints, {
         tls: { ca: certificates.files('client-admin').ca },
-        ...{ user: 'bob', password: PASSWORD },
+        user: 'bob',
+        password: PASSWORD,
       }),
       { code: 'UNAUTHENTICATED' },
     )

@@ -3,8 +3,17 @@ import { SlowRequests, type SlowRequest } from '../../src/metrics/slow-requests.
 
 function slowRequest(at: number): SlowRequest {
   return {
-    ...{ at, kind: 'put', code: 'OK', durationMs: 600, stages: [{ name: 'apply', ms: 600 }] },
-    ...{ shard: 1, leader: 2, keyspace: 'default', key: Buffer.from('k'), user: '', peer: 'p' },
+    at,
+    kind: 'put',
+    code: 'OK',
+    durationMs: 600,
+    stages: [{ name: 'apply', ms: 600 }],
+    shard: 1,
+    leader: 2,
+    keyspace: 'default',
+    key: Buffer.from('k'),
+    user: '',
+    peer: 'p',
   }
 }
 

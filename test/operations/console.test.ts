@@ -344,7 +344,9 @@ describe('web console', () => {
     await admin.call('AddRole', { name: 'public', rights })
     await admin.call('AddUser', { name: 'guest', roles: ['public'], password: PASSWORD })
     const limited = kvctl(['console'], {
-      ...{ RINGKV_USER: 'guest', RINGKV_PASSWORD: PASSWORD, RINGKV_ENDPOINTS: endpoints.join(',') },
+      RINGKV_USER: 'guest',
+      RINGKV_PASSWORD: PASSWORD,
+      RINGKV_ENDPOINTS: endpoints.join(','),
       RINGKV_TLS_CA: userFiles(join(directory, 'data')).ca,
     })
     await limited.waitForOutput('Ctrl-C')

@@ -125,13 +125,15 @@ export class GrowingCluster {
     const scatterWidth = scatterBound(view, hosts.list.length, REPLICAS)
     const moves = runToCompletion(
       balanceMoves({
-        ...{ shards: view.shards, running: [], hosts, replicas: REPLICAS, scatterWidth },
-        ...{
-          observed: this.observe().shards,
-          regroupingMoves: limit,
-          version: 0,
-          now: timestamp(0),
-        },
+        shards: view.shards,
+        running: [],
+        hosts,
+        replicas: REPLICAS,
+        scatterWidth,
+        observed: this.observe().shards,
+        regroupingMoves: limit,
+        version: 0,
+        now: timestamp(0),
       }),
     )
     for (const { shard, from, to } of moves) {
@@ -246,9 +248,18 @@ export class GrowingCluster {
   private change({ nodes = [], descriptors = [] }: Partial<MapDelta>): void {
     const { version } = this.view
     this.view.apply({
-      ...{ since: version, version: version + 1, full: false, nodes, descriptors },
-      ...{ keyspaces: [], droppedKeyspaces: [], settings: undefined, holds: undefined },
-      ...{ placement: undefined, lostShards: undefined, access: undefined },
+      since: version,
+      version: version + 1,
+      full: false,
+      nodes,
+      descriptors,
+      keyspaces: [],
+      droppedKeyspaces: [],
+      settings: undefined,
+      holds: undefined,
+      placement: undefined,
+      lostShards: undefined,
+      access: undefined,
     })
   }
 

@@ -144,9 +144,14 @@ const anyKeyspaceId = fc.nat(4)
 
 const anyBackupCommand = fc.oneof(
   fc.record({
-    ...{ kind: fc.constant('protect-backup'), at: anyAt, name: anyName, readAt: anyAt },
-    ...{ maxAgeMs: fc.constant(1000), keyspaces: fc.array(anyName, { maxLength: 2 }) },
-    ...{ backedUpTo: anyAt, staleAfterMs: fc.nat(2) },
+    kind: fc.constant('protect-backup'),
+    at: anyAt,
+    name: anyName,
+    readAt: anyAt,
+    maxAgeMs: fc.constant(1000),
+    keyspaces: fc.array(anyName, { maxLength: 2 }),
+    backedUpTo: anyAt,
+    staleAfterMs: fc.nat(2),
   }),
   fc.record({ kind: fc.constant('release-backup'), at: anyAt, name: anyName }),
   fc.record({ kind: fc.constant('export-metadata'), at: anyAt, after: anyAt }),
@@ -156,14 +161,18 @@ const anyBackupCommand = fc.oneof(
   fc.record({ kind: fc.constant('note-import'), at: anyAt, id: anyKeyspaceId, note: anyName }),
   fc.record({ kind: fc.constant('abort-import'), at: anyAt, id: anyKeyspaceId }),
   fc.record({
-    ...{ kind: fc.constant('publish-imports'), at: anyAt },
+    kind: fc.constant('publish-imports'),
+    at: anyAt,
     keyspaces: fc.array(fc.record({ id: anyKeyspaceId, name: anyName, replacedName: anyName }), {
       maxLength: 2,
     }),
   }),
   fc.record({
-    ...{ kind: fc.constant('rename-keyspace'), at: anyAt, id: anyKeyspaceId },
-    ...{ name: anyName, newName: anyName },
+    kind: fc.constant('rename-keyspace'),
+    at: anyAt,
+    id: anyKeyspaceId,
+    name: anyName,
+    newName: anyName,
   }),
 )
 

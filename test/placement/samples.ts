@@ -47,8 +47,11 @@ export function repaired(
   const records = nodes.map((node): NodeRecord => {
     return {
       ...profile(7400, ''),
-      ...{ identity: 'a disk', liveness: 'up', boot: { counter: 1, id: 'b' } },
-      ...{ intent: node.id === gone ? 'removed' : 'member', registeredAt: timestamp(1) },
+      identity: 'a disk',
+      liveness: 'up',
+      boot: { counter: 1, id: 'b' },
+      intent: node.id === gone ? 'removed' : 'member',
+      registeredAt: timestamp(1),
       ...node,
     }
   })

@@ -390,8 +390,12 @@ export const aRead = fc.oneof(
   plain({ kind: fc.constantFrom('renew', 'release'), id: anId, at: aTimestamp }),
   plain({
     kind: fc.constant('reserve'),
-    ...{ id: anId, age: aTimestamp, at: aTimestamp, waitMs: fc.nat() },
-    ...{ isOrdered: fc.boolean(), isLast: fc.boolean() },
+    id: anId,
+    age: aTimestamp,
+    at: aTimestamp,
+    waitMs: fc.nat(),
+    isOrdered: fc.boolean(),
+    isLast: fc.boolean(),
     keys: few(
       plain({ ...keyed, mode: fc.constantFrom('read', 'write', 'update'), withRow: fc.boolean() }),
     ),

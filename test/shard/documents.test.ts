@@ -47,8 +47,15 @@ describe('documents in a shard', () => {
 
   const single = (operation: WriteOperation) => write(operationId(++sequence), operation)
   const transact = (...then: WriteOperation[]): Extract<Command, { kind: 'transact' }> => ({
-    ...{ kind: 'transact', id: operationId(++sequence), lowWater: 0, author: '' },
-    ...{ reads: [], ranges: [], compares: [], otherwise: [], then },
+    kind: 'transact',
+    id: operationId(++sequence),
+    lowWater: 0,
+    author: '',
+    reads: [],
+    ranges: [],
+    compares: [],
+    otherwise: [],
+    then,
   })
   const times = <T>(length: number, make: () => T) => Array.from({ length }, make)
   const count = () => dataIn(shard.row('doc').value).n

@@ -77,7 +77,11 @@ class Run {
     this.seen.deltas += (await one.rowsOf('history')).filter(({ value }) => isDelta(value)).length
     const request = {
       ...resolvedState(one.machine),
-      ...{ shard: SHARD, keyspace: KEYSPACE, rangeEpoch: 1, cutBytes: 0, end: undefined },
+      shard: SHARD,
+      keyspace: KEYSPACE,
+      rangeEpoch: 1,
+      cutBytes: 0,
+      end: undefined,
       start: { token: 0, key: '' as Key },
       collectedUpTo: timestamp(this.retainedTime()),
     }

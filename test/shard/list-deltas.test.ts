@@ -232,8 +232,13 @@ describe('list deltas', () => {
     await fiveVersions()
     const request = {
       ...resolvedState(replica.machine),
-      ...{ shard: SHARD, keyspace: KEYSPACE, rangeEpoch: 1, cutBytes: 0, collectedUpTo: NEVER },
-      ...{ start: { token: 0, key: keyOfText('') }, end: undefined },
+      shard: SHARD,
+      keyspace: KEYSPACE,
+      rangeEpoch: 1,
+      cutBytes: 0,
+      collectedUpTo: NEVER,
+      start: { token: 0, key: keyOfText('') },
+      end: undefined,
     }
     const scans = sinon.spy(replica.stored, 'iterate')
     const healthy = await replica.rangeDigest(request)

@@ -39,8 +39,13 @@ function filled(): TestShard {
 function requestOf({ machine }: TestShard, parts: Partial<DigestRequest> = {}): DigestRequest {
   return {
     ...resolvedState(machine),
-    ...{ shard: SHARD, keyspace: KEYSPACE, rangeEpoch: machine.descriptor.epoch.range },
-    ...{ start: START, end: undefined, cutBytes: 0, collectedUpTo: timestamp(0) },
+    shard: SHARD,
+    keyspace: KEYSPACE,
+    rangeEpoch: machine.descriptor.epoch.range,
+    start: START,
+    end: undefined,
+    cutBytes: 0,
+    collectedUpTo: timestamp(0),
     ...parts,
   }
 }

@@ -257,8 +257,14 @@ export class Injector {
       (name, first, second) => trace.record(name, first, second),
     )
     const supervised: SupervisedNode = {
-      ...{ node, disk, explained: new Set(), reviveMs: REVIVE_MS },
-      ...{ lost: false, leaves: false, isCorrupt: false, busy: false },
+      node,
+      disk,
+      explained: new Set(),
+      reviveMs: REVIVE_MS,
+      lost: false,
+      leaves: false,
+      isCorrupt: false,
+      busy: false,
     }
     node.died = (error) => this.died(supervised, error)
     this.nodes.push(supervised)

@@ -22,7 +22,8 @@ function explains(history: number[][], ...moves: [from: number, to: number][]): 
     known.observeOperator({ shard, action })
   }
   const memberships = history.map((nodes, config) => ({
-    ...{ shard, epoch: { config, range: 1 } },
+    shard,
+    epoch: { config, range: 1 },
     replicas: nodes.map((node) => {
       return { node: nodeId(node), replica: replicaOn(node), role: 'voter' as const }
     }),

@@ -37,7 +37,11 @@ describe('a simulated cluster', () => {
   it('serves complete reads from a follower that needs a snapshot', async () => {
     const victims = [{ node: 1 }, { node: 2 }]
     await simulateAndAssert({
-      ...{ seed: 1, nodes: 3, pace: 1, durationMs: 9_000, workloads: ['constant', 'bulk'] },
+      seed: 1,
+      nodes: 3,
+      pace: 1,
+      durationMs: 9_000,
+      workloads: ['constant', 'bulk'],
       settings: {
         initialShards: 1,
         logFileSize: 2 ** 16,

@@ -25,8 +25,11 @@ describe('write-ahead log files', () => {
     const fileSystem = disk.mount()
     await fileSystem.makeDirectory('/log')
     files = new WalFiles({
-      ...{ fileSystem, scheduler: time, random: new SeededRandom(1) },
-      ...{ directory: '/log', fileBytes: FILE_BYTES },
+      fileSystem,
+      scheduler: time,
+      random: new SeededRandom(1),
+      directory: '/log',
+      fileBytes: FILE_BYTES,
     })
   })
 

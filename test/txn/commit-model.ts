@@ -215,7 +215,9 @@ export class World {
         new Coordinator(
           {
             ...this.common(this.random.integer(200, 6_000)),
-            ...{ participants: this.list, plan: NO_PLAN, anchor: 'any' },
+            participants: this.list,
+            plan: NO_PLAN,
+            anchor: 'any',
           },
           actions,
           this.nowMs,
@@ -229,7 +231,9 @@ export class World {
         new Recovery(
           {
             ...this.common(this.random.integer(200, 6_000)),
-            ...{ participants, lookupBy: askedBy, anchor: 'all' },
+            participants,
+            lookupBy: askedBy,
+            anchor: 'all',
           },
           actions,
           this.nowMs,

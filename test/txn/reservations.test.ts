@@ -23,7 +23,12 @@ class Table {
 
   ask(age: number, claims: string, terms: Partial<ReservationRequest> = {}): string[] {
     const state = this.table.request({
-      ...{ owner: `${age}`, age, isOrdered: true, isLast: true, bytes: 10, untilMs: Infinity },
+      owner: `${age}`,
+      age,
+      isOrdered: true,
+      isLast: true,
+      bytes: 10,
+      untilMs: Infinity,
       claims: claims.split(' ').map(([name, mode]) => ({ name: name!, mode: MODES[mode!]! })),
       ...terms,
     })

@@ -84,8 +84,12 @@ export class CoordinatorScript extends Script {
   constructor(size: number, anchor: AnchorParticipant = 'any') {
     super()
     const options = {
-      ...{ id: ID, participants: list(size), plan: NO_PLAN, anchor },
-      ...{ deadlineMs: DEADLINE_MS, timing: TIMING },
+      id: ID,
+      participants: list(size),
+      plan: NO_PLAN,
+      anchor,
+      deadlineMs: DEADLINE_MS,
+      timing: TIMING,
     }
     this.machine = new Coordinator({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     this.machine.start(0)
@@ -108,8 +112,12 @@ export class RecoveryScript extends Script {
   ) {
     super()
     const options = {
-      ...{ id: ID, participants, lookupBy: askedBy, anchor },
-      ...{ deadlineMs: DEADLINE_MS, timing: TIMING },
+      id: ID,
+      participants,
+      lookupBy: askedBy,
+      anchor,
+      deadlineMs: DEADLINE_MS,
+      timing: TIMING,
     }
     this.machine = new Recovery({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     start(this.machine)

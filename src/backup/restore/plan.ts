@@ -41,7 +41,12 @@ export async function planRestore(
     const files = filesOfSource(source)
     const { rows, bytes: rowBytes } = totalsOf(files)
     return {
-      ...{ source, name, label, rows, rowBytes, storedBytes: storedBytesOf(files) },
+      source,
+      name,
+      label,
+      rows,
+      rowBytes,
+      storedBytes: storedBytesOf(files),
       replacedName: facts.keyspaces.includes(name) ? freeName(name, facts.now, taken) : undefined,
       isResumed: imports.some((it) => it.label === label),
     }
@@ -58,7 +63,11 @@ export async function planRestore(
   const changes = request.withSettings ? settings : {}
   const plan = {
     retentionMsMin: { ...current, ...changes }['transactionLifetimeMs'] ?? 0,
-    ...{ moment, keyspaces, settings, now: facts.now, diskFreeBytes: facts.diskFreeBytes },
+    moment,
+    keyspaces,
+    settings,
+    now: facts.now,
+    diskFreeBytes: facts.diskFreeBytes,
     diskBytes: keyspaces.reduce((sum, { rowBytes }) => sum + rowBytes, 0) * facts.replicas,
   }
   return {

@@ -35,7 +35,12 @@ export function manifestOf(repository: Repository, metadata: BackupMetadata): Ma
   const list = metadata.keyspaces.filter((it) => isSelected(repository, it)).map(keyspaceOf)
   const accessCopy = access && { users: [...access.users], roles: [...access.roles] }
   return {
-    ...{ from: at, to: at, rowFormat: ROW_FORMAT, level: 0, lineage, lastKeyspaceId },
+    from: at,
+    to: at,
+    rowFormat: ROW_FORMAT,
+    level: 0,
+    lineage,
+    lastKeyspaceId,
     ...(clusterVersion !== undefined && { clusterVersion }),
     keyspaces: [{ at, list }],
     cluster: [{ at, settings, access: accessCopy }],

@@ -70,7 +70,9 @@ export async function finishSnapshot(
     context.progress.step = `snapshot of ${name}`
     const saved = () => checkpoints.filter((checkpoint) => checkpoint.keyspace === keyspace)
     await exportRows(context, {
-      ...{ keyspace, at: plan.to, span: plan },
+      keyspace,
+      at: plan.to,
+      span: plan,
       cursors: saved().at(-1)?.cursors ?? startCursors(context.workers * RANGES_PER_WORKER),
       async onFile(file, cursors) {
         const checkpoint = { keyspace, file, cursors: [...cursors] }

@@ -57,7 +57,13 @@ export class Writer {
     this.options = options
     this.lock = lock
     this.context = {
-      ...{ repository, client, runtime, progress, workers, readBackAll, fileBytes },
+      repository,
+      client,
+      runtime,
+      progress,
+      workers,
+      readBackAll,
+      fileBytes,
       rate: rateLimitOf(runtime, options.bytesPerSecond),
       checkLock: () => lock.check(),
     }
@@ -206,7 +212,10 @@ export class Writer {
     this.lock.check()
     const problem = this.checkHealth()
     const protection = await client.protect({
-      ...{ name: protectionName(repository), maxAgeMs, staleAfterMs, problem },
+      name: protectionName(repository),
+      maxAgeMs,
+      staleAfterMs,
+      problem,
       at: at === 0 ? 0 : Math.min(at, this.snapshotAt ?? at),
       keyspaces: repository.descriptor.keyspaces ?? [],
       // A broken backup also turns stale, which clusters below version 8 can report.

@@ -175,7 +175,9 @@ function installation(
   if (isSecure) identity.checkSuppliedCertificate(certificates)
   const plan = (): BackupChange =>
     planBackup(topology, installed, {
-      ...{ section, files, startsStopped: options.startsStopped === true },
+      section,
+      files,
+      startsStopped: options.startsStopped === true,
       certificate: isSecure ? identity.backupCertificateIn(certificates) : undefined,
     })
   const first = plan()

@@ -49,7 +49,10 @@ export async function planJoining(
     hosts.some((each) => each.address === address),
   )
   const deployment: Deployment = {
-    ...{ topology, hosts, program, isBootstrapped: true },
+    topology,
+    hosts,
+    program,
+    isBootstrapped: true,
     states: await inspectHosts(remote, whole, parallel),
     certificateOf: certificates.of.bind(certificates),
   }

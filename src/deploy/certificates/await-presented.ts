@@ -45,7 +45,10 @@ function presentedBy(
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = connect({
-      ...{ host, port, timeout: HANDSHAKE_TIMEOUT_MS, ALPNProtocols: ['h2'] },
+      host,
+      port,
+      timeout: HANDSHAKE_TIMEOUT_MS,
+      ALPNProtocols: ['h2'],
       cert: readFileSync(files.certificate),
       key: readFileSync(files.key),
       // The certificate is compared with the expected one, which is stricter than chain

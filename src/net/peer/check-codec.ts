@@ -197,10 +197,15 @@ export function encodeCheckRequest(request: CheckRequest): wire.CheckReplicasReq
   if (progress === undefined) return { shard, check }
   const { report, term, rangeEpoch, voters, last } = progress
   return {
-    ...{ shard, check },
+    shard,
+    check,
     progress: {
-      ...{ report: encodeReport(report), term, rangeEpoch, voters: [...voters] },
-      ...{ keyspace: last?.keyspace ?? 0, end: optionalPlace(last?.end) },
+      report: encodeReport(report),
+      term,
+      rangeEpoch,
+      voters: [...voters],
+      keyspace: last?.keyspace ?? 0,
+      end: optionalPlace(last?.end),
     },
   }
 }

@@ -22,7 +22,12 @@ export function encodeJoin(request: JoinRequest): wire.JoinRequest.$Properties {
 export function decodeJoin(request: wire.JoinRequest): JoinRequest {
   const { clusterId, identity, node, protocol, capacity, version, listening } = request
   return {
-    ...{ clusterId, identity, protocol, capacity, version, listening },
+    clusterId,
+    identity,
+    protocol,
+    capacity,
+    version,
+    listening,
     speaks: decodeRange(request),
     node: node === 0 ? 0 : nodeId(node),
     labels: { ...request.labels },

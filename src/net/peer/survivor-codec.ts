@@ -81,8 +81,13 @@ export function decodeSurvivor(message: wire.SurvivingReplica): Survivor | undef
   const { node, replica, lastTerm, lastIndex, committed, applied, joint, completeUpTo } = message
   if (replica === 0) return undefined
   return {
-    ...{ node: nodeId(node), replica: replicaId(replica) },
-    ...{ lastTerm, lastIndex, committed, applied, isJoint: joint },
+    node: nodeId(node),
+    replica: replicaId(replica),
+    lastTerm,
+    lastIndex,
+    committed,
+    applied,
+    isJoint: joint,
     completeUpTo: timestamp(completeUpTo),
     undecided: message.undecided.map(decodeUndecided),
   }

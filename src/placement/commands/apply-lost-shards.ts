@@ -39,7 +39,11 @@ export function abandonShard(state: PlacementState, command: Command<'give-up-sh
     state.operators.set(operator.id, cancelOperator(operator, STORED_NOTES.shardAbandoned, at))
   }
   const lost: LostShard = {
-    ...{ shard, replica, node: place.node, at, isReplaced: false },
+    shard,
+    replica,
+    node: place.node,
+    at,
+    isReplaced: false,
     heir: known?.heir ?? shardId(state.next.shard++),
   }
   return lostShardOutcome(lost, { lostShards: withRecords(view.lostShards, [lost]) })

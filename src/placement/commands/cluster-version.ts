@@ -105,7 +105,9 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
   const bindsAll = view.shards.size === 0 && isKnownTo(to, 'bind-operation-ids')
   const clusterVersion: ClusterVersion = {
     ...view.clusterVersion,
-    ...{ number: to, software: named, held: command.held },
+    number: to,
+    software: named,
+    held: command.held,
     ...(bindsAll ? { idBinding: ALWAYS_BOUND } : {}),
   }
   return { reply: { kind: 'done' }, changes: { clusterVersion } }

@@ -62,7 +62,12 @@ export function neededFix(
     const unavailable = staying.find((place) => !live.includes(place))
     const { shard } = descriptor
     return {
-      ...{ shard, reason, leaving, adds, live: live.length, left },
+      shard,
+      reason,
+      leaving,
+      adds,
+      live: live.length,
+      left,
       majority: Math.floor(voters.length / 2) + 1,
       missing: available.length < needed ? unavailable?.node : undefined,
     }

@@ -30,7 +30,12 @@ export async function protectBackup(node: Node, request: wire.ProtectBackupReque
   const readAt = pastTimestamp(node, request.at)
   const { hold } = await proposeFor(node, 'hold', {
     kind: 'protect-backup',
-    ...{ at: node.clock.now(), name, readAt, maxAgeMs, keyspaces, backedUpTo },
+    at: node.clock.now(),
+    name,
+    readAt,
+    maxAgeMs,
+    keyspaces,
+    backedUpTo,
     staleAfterMs: request.staleAfterMs || Math.ceil(maxAgeMs / 2),
     ...(request.problem !== '' && { problem: request.problem }),
   })

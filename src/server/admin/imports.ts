@@ -29,7 +29,11 @@ export async function beginImport(node: Node, request: wire.BeginImportRequest):
   const asOf = pastTimestamp(node, request.asOf)
   const { keyspace } = await proposeFor(node, 'keyspace', {
     kind: 'begin-import',
-    ...{ at: node.clock.now(), label, note, asOf, lastSourceId },
+    at: node.clock.now(),
+    label,
+    note,
+    asOf,
+    lastSourceId,
     ...requestedRules(request),
   })
   await awaitKeyspace(node, keyspace.id)

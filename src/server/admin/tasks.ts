@@ -78,7 +78,10 @@ function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
   const { task, left, done, dropped, lately, latelyMs = 0, waiting } = report
   return {
     ...taskInfo(task),
-    ...{ left: left.count, bytesLeft: left.bytes, done, dropped },
+    left: left.count,
+    bytesLeft: left.bytes,
+    done,
+    dropped,
     lately: lately.count,
     bytesLately: lately.bytes,
     latelyMs,

@@ -165,7 +165,11 @@ function get({
 async function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promise<Reply> {
   const { limit = PAGE_ROWS_DEFAULT, reverse = false, keysOnly = false } = query
   const range = {
-    ...{ keyspace, reverse, keysOnly, keyOrder: true, ...readOptionsOf(query) },
+    keyspace,
+    reverse,
+    keysOnly,
+    keyOrder: true,
+    ...readOptionsOf(query),
     prefix: bytesOfParameter(query.prefix),
     start: bytesOfParameter(query.start),
     end: bytesOfParameter(query.end),

@@ -170,7 +170,10 @@ export class ReplicaChecks {
     const { shard } = replica
     this.lastId = Math.max(this.lastId + 1, clock.wallMicros(), resumed?.report.check ?? 0)
     const options: ShardCheckOptions = {
-      ...{ clock, scheduler, now, settings },
+      clock,
+      scheduler,
+      now,
+      settings,
       digest: (node, request) => this.digest(node, request),
       isLeader: (candidate) => candidate.serving && replicaOf(shard) === candidate,
       onProgress: (progress, nodes) => this.publish(progress, nodes),

@@ -261,8 +261,14 @@ export class ShardCheck {
     if (start === undefined) return undefined
     const { shard, environment } = this.replica
     const request = {
-      ...{ shard, rangeEpoch: this.rangeEpoch, keyspace, start, end: undefined, ...state },
-      ...{ collectedUpTo: this.collectedUpTo(keyspace, state), cutBytes: RANGE_BYTES },
+      shard,
+      rangeEpoch: this.rangeEpoch,
+      keyspace,
+      start,
+      end: undefined,
+      ...state,
+      collectedUpTo: this.collectedUpTo(keyspace, state),
+      cutBytes: RANGE_BYTES,
     }
     const local = this.fetchDigest(environment.self, request)
     // The check may be aborted before it awaits this range.

@@ -148,8 +148,17 @@ export class PlacementController {
       const { uptimeSeconds, healthFlags } = report
       const alarms = [...report.alarms, ...this.reachability.alarmsOf(node)]
       return {
-        ...{ node, bootCounter, speaks, uptimeSeconds, healthFlags, alarms },
-        ...{ diskFreeBytes, diskTotalBytes, diskReserveBytes, memoryBytes, memoryLimitBytes },
+        node,
+        bootCounter,
+        speaks,
+        uptimeSeconds,
+        healthFlags,
+        alarms,
+        diskFreeBytes,
+        diskTotalBytes,
+        diskReserveBytes,
+        memoryBytes,
+        memoryLimitBytes,
       }
     })
     const shards = [...this.usage].map(([shard, { usage }]) => {

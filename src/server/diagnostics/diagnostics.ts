@@ -87,7 +87,12 @@ export class Diagnostics {
       .latest()
       .slice(-limit)
       .map(({ at, kind, code, durationMs, stages, shard, leader, keyspace, key }) => ({
-        ...{ at, kind, code, shard, leader, node: this.context.self },
+        at,
+        kind,
+        code,
+        shard,
+        leader,
+        node: this.context.self,
         totalMs: durationMs,
         stages: [...stages],
         key: key === undefined ? null : { keyspace, key },

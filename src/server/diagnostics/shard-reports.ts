@@ -26,7 +26,9 @@ export function replicaReport(
     return {
       transaction: operationKey(holder.id),
       preparedAt: holder.prepareTimestamp,
-      ...{ writes: writes.length, reads: reads.length, ranges: ranges.length },
+      writes: writes.length,
+      reads: reads.length,
+      ranges: ranges.length,
       key: first === undefined ? null : observedKey(cluster, first),
     }
   })

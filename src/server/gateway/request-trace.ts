@@ -33,7 +33,10 @@ export function traceOf(request: FinishedRequest): Span {
     ...(routes.length < RECORDED_MAX ? [] : [`only the first ${RECORDED_MAX} steps are shown`]),
   ]
   return {
-    ...{ name: 'gateway', node: gateway, startMs: 0, durationMs: endMs - startMs },
+    name: 'gateway',
+    node: gateway,
+    startMs: 0,
+    durationMs: endMs - startMs,
     note: notes.join('; '),
     children: routes.map((route) => routeSpan(request, route)),
   }

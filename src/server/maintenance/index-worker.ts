@@ -128,7 +128,8 @@ export class IndexWorker {
     if (isThorough) this.isThoroughWanted = false
     await sweepIndex(
       {
-        ...{ index, engine },
+        index,
+        engine,
         owners: () => store.rowOwners(),
         retireSegment: (segment) => store.retireSegment(segment),
         isPurged: (keyspace) => this.isPurged(keyspace),

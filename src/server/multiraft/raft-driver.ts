@@ -101,7 +101,11 @@ export class RaftDriver implements Delivery {
     const { groups } = this
     const ready = (group: DrivenGroup): void => this.touchGroup(group)
     this.hibernation = new Hibernation({
-      ...{ self, groups, peerHeartbeats, ticker, hibernateAfterIntervals },
+      self,
+      groups,
+      peerHeartbeats,
+      ticker,
+      hibernateAfterIntervals,
       quorumLost: (group) => {
         group.replica.raft.forceTransfer()
         this.touchGroup(group)
@@ -109,7 +113,11 @@ export class RaftDriver implements Delivery {
     })
     this.groupTicker = new GroupTicker(this.hibernation, ready)
     this.heartbeats = new RaftHeartbeats({
-      ...{ self, clock, groups, peerHeartbeats, ready },
+      self,
+      clock,
+      groups,
+      peerHeartbeats,
+      ready,
       hibernation: this.hibernation,
       unknownReplica: (_from, envelope) => this.unknownReplica(envelope),
       entriesLost: ({ replica }) => options.fatal(staleDirectoryError(replica)),

@@ -114,7 +114,9 @@ export class ComposedNode implements Subsystems {
       replicaCount: () => this.store.count,
     })
     const store = new Store(context, {
-      ...{ peers, driver, conditions },
+      peers,
+      driver,
+      conditions,
       emit: (event) => this.onReplicaEvent(event),
       propose: (command) => this.membership.placement.propose(command),
     })
@@ -144,7 +146,10 @@ export class ComposedNode implements Subsystems {
       membership: this.membership,
     })
     this.diagnostics = new Diagnostics(context, {
-      ...{ peers, store, history: this.stats.history, slow: requests.slow },
+      peers,
+      store,
+      history: this.stats.history,
+      slow: requests.slow,
       stalledWatches: () => requests.gateway.stalledWatches(),
     })
     driver.onElection(({ cause }) => context.meters.elections[cause]++)

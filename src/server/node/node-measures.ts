@@ -49,7 +49,10 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
   return {
     ...(yield* countReplicas(store.replicas())),
     ...(yield* countShards(view.shards, { upNodes, votersWanted, hasLeader })),
-    ...{ nodes, diskFreeBytes, diskTotalBytes, memoryBytes },
+    nodes,
+    diskFreeBytes,
+    diskTotalBytes,
+    memoryBytes,
     version: VERSION,
     clusterVersion: view.clusterVersion.number,
     tasks: tasksOf(node),

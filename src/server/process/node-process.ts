@@ -173,7 +173,10 @@ function fetchCertificate(
   cancelled: AbortSignal,
 ): Promise<Config> {
   return acceptInvitation({
-    ...{ config, directoryId, log, cancelled },
+    config,
+    directoryId,
+    log,
+    cancelled,
     fileSystem: nodeFileSystem,
     clock: systemClock,
     scheduler: systemScheduler,

@@ -169,7 +169,11 @@ export class ShardReservations {
     if (leftMs <= WRITE_MARGIN_MS) return false
     const waitMs = Math.min(leftMs * (1 - WRITE_MARGIN_SHARE), leftMs - WRITE_MARGIN_MS)
     return this.submit(write, {
-      ...{ write, owner, claims: sorted(claims), isOrdered: true, isLast: true },
+      write,
+      owner,
+      claims: sorted(claims),
+      isOrdered: true,
+      isLast: true,
       age: write.age ?? clock.now(),
       bytes: write.bytes.length + bytesOf(claims),
       untilMs: monotonic.monotonicMs() + waitMs,

@@ -56,7 +56,9 @@ export class CatchUps {
     const { shard, to } = start
     const catchUp: Tracked = {
       ...start,
-      ...{ sentBytes: 0, term: this.raftOf(shard)?.term, lastIndex: Infinity },
+      sentBytes: 0,
+      term: this.raftOf(shard)?.term,
+      lastIndex: Infinity,
       progressMs: this.clock.monotonicMs(),
     }
     this.tracked.set(followerKey(shard, to), catchUp)

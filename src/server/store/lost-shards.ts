@@ -124,7 +124,9 @@ function undecidedIn(machine: ShardMachine): UndecidedTransaction[] {
   return [...machine.preparedRecords()]
     .filter(({ inherited }) => inherited === true)
     .map(({ id, prepareTimestamp, participants, intents }) => ({
-      ...{ shard, id, preparedAt: prepareTimestamp },
+      shard,
+      id,
+      preparedAt: prepareTimestamp,
       token: participants.find((participant) => rangeContains(descriptor.range, participant.token))!
         .token,
       keys: intents.slice(0, KEYS_SHOWN).map(({ key }) => key),

@@ -47,7 +47,10 @@ export class MapReconciler {
       remove: (replica) => store.remove(replica),
     })
     this.lostShards = new LostShards({
-      ...{ self, clock, cluster, propose },
+      self,
+      clock,
+      cluster,
+      propose,
       replica: (shard: ShardId) => store.replica(shard),
       touch: (shard) => driver.touch(shard),
       createReplacement: (replica, replacement, at) =>

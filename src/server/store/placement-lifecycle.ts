@@ -234,7 +234,9 @@ export class PlacementLifecycle {
     log.setConfState(isEmpty ? NO_MEMBERS : confStateOf(group))
     checkShardLog(raftLog, PLACEMENT_SHARD, applied)
     const core = newRaftCore(this.options, {
-      ...{ id: log.replica, log, mayHaveVoted },
+      id: log.replica,
+      log,
+      mayHaveVoted,
       applied: applied.index,
     })
     const replica = this.newReplica(core, machine, applied)
@@ -253,7 +255,10 @@ export class PlacementLifecycle {
   ): PlacementReplica {
     const { driver, cluster, conditions, placementChanged, release } = this.options
     const replica: PlacementReplica = new PlacementReplica({
-      ...{ raft, machine, appliedIndex: applied.index, appliedTerm: applied.term },
+      raft,
+      machine,
+      appliedIndex: applied.index,
+      appliedTerm: applied.term,
       initialDescriptor: applied.index === 0 ? cluster.view.placement! : this.initialDescriptor(),
       isLive: (node) => conditions.isLive(node),
       mayLead: (node) => conditions.mayLead(node),

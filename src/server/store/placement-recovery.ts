@@ -104,7 +104,10 @@ async function replayPlacement(
   const lastTerm = log.term(lastIndex)
   const group = machine.view.placement ?? initial
   return {
-    ...{ machine, group, lastIndex, committed },
+    machine,
+    group,
+    lastIndex,
+    committed,
     lastTerm: typeof lastTerm === 'number' ? lastTerm : term,
   }
 }

@@ -18,7 +18,9 @@ export function readOrderedRead(
   anyReplica: boolean,
 ): OrderedRead {
   return {
-    ...{ kind: 'ordered', at, anyReplica },
+    kind: 'ordered',
+    at,
+    anyReplica,
     keyspace: readKeyspace(reader),
     start: readKey(reader),
     end: readKey(reader),

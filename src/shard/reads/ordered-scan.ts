@@ -92,7 +92,10 @@ export function* orderedPage(
   for (let rowsLeft = limit + INDEX_ROWS; ;) {
     const range = {
       ...indexBounds(keyspace, start, end),
-      ...{ reverse, limit, maxBytes: INDEX_BYTES, rowsPerTrip: INDEX_ROWS_PER_TRIP },
+      reverse,
+      limit,
+      maxBytes: INDEX_BYTES,
+      rowsPerTrip: INDEX_ROWS_PER_TRIP,
     }
     const stored = (yield [range])[0]!
     const rows = stored.map(decodeIndexRow)

@@ -133,7 +133,9 @@ class ScanPlan {
     if (denseRanges.exceeds(read, limit)) return undefined
     const range = {
       ...indexBounds(keyspace, start, end),
-      ...{ limit, maxBytes: CANDIDATE_BYTES_MAX, rowsPerTrip: INDEX_ROWS_PER_TRIP },
+      limit,
+      maxBytes: CANDIDATE_BYTES_MAX,
+      rowsPerTrip: INDEX_ROWS_PER_TRIP,
     }
     const rows = (yield [range])[0]!
     if (!reachedEnd(range, rows)) {

@@ -62,8 +62,12 @@ export class OrderedData {
     await this.run(placement.propose({ kind: 'set-settings', changes }))
     const reply = await this.run(
       placement.propose({
-        ...{ kind: 'alter-keyspace', name: 'default', id: 0, retentionMs },
-        ...{ policy: undefined, quotaBytes: undefined },
+        kind: 'alter-keyspace',
+        name: 'default',
+        id: 0,
+        retentionMs,
+        policy: undefined,
+        quotaBytes: undefined,
       }),
     )
     assert.notEqual(reply.kind, 'error')

@@ -43,7 +43,8 @@ export function firstUse(findNode: () => string): void {
   async function startDev(): Promise<Child> {
     const startedAt = performance.now()
     const child = new Child(kvctlProgram(), ['dev', '--base-port', String(basePort)], {
-      ...{ cwd: directory, node },
+      cwd: directory,
+      node,
       ownGroup: true,
     })
     await child.waitForOutput('RingKV is running: 3 nodes')

@@ -18,7 +18,9 @@ const PATCHES = [
 ]
 
 const target = (name: string, samples: string[], apply: (text: string) => EditResult): Target => ({
-  ...{ name, covers: [], form: 'json' },
+  name,
+  covers: [],
+  form: 'json',
   sample: (random) => Buffer.from(oneOf(random, samples)),
   decode(bytes) {
     const result = apply(bytes.toString('utf8'))

@@ -79,9 +79,14 @@ export const PLACEMENT_TARGETS: readonly Target[] = [
     sample: () =>
       encodeWork(
         placementWork({
-          ...{ tasks: busy.tasks(), operators: busy.operators(), shards: busy.view.shards },
+          tasks: busy.tasks(),
+          operators: busy.operators(),
+          shards: busy.view.shards,
           placement: busy.view.placement,
-          ...{ bytes: new Map(), waiting: [], maintenance: [], now: timestamp(1) },
+          bytes: new Map(),
+          waiting: [],
+          maintenance: [],
+          now: timestamp(1),
         }),
       ),
     decode: decodeWork,

@@ -37,8 +37,13 @@ const [SHARD, REPLICA] = [shardId(7), replicaId(2)]
 
 const ignore = (): void => undefined
 const IGNORED: RecordVisitor = {
-  ...{ entry: ignore, hardState: ignore, logStart: ignore, truncate: ignore },
-  ...{ snapshotMark: ignore, replicaRemoved: ignore, filesFreed: ignore },
+  entry: ignore,
+  hardState: ignore,
+  logStart: ignore,
+  truncate: ignore,
+  snapshotMark: ignore,
+  replicaRemoved: ignore,
+  filesFreed: ignore,
 }
 
 function writeRecords(writer: ByteWriter): void {
@@ -75,10 +80,14 @@ async function opened(name: string, content: Buffer): Promise<void> {
     throw new FatalError('engine-failed', 'the file was read')
   }
   await openDataDirectory({
-    ...{ fileSystem, path: DIRECTORY, processId: 1, newDirectoryId: () => 'd' },
+    fileSystem,
+    path: DIRECTORY,
+    processId: 1,
+    newDirectoryId: () => 'd',
     expected: { clusterId: undefined, nodeId: undefined },
     release: RELEASE,
-    ...{ openEngine: reached, openLog: reached },
+    openEngine: reached,
+    openLog: reached,
   })
 }
 

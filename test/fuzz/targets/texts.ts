@@ -102,7 +102,9 @@ const text = (
   decode: (text: string) => unknown,
   covers: Target['covers'] = [],
 ): Target => ({
-  ...{ name, covers, form },
+  name,
+  covers,
+  form,
   sample: (random) => Buffer.from(oneOf(random, samples)),
   decode: (bytes) => decode(bytes.toString('utf8')),
 })

@@ -16,9 +16,13 @@ import { DAY_MS } from '../../security/support.ts'
 
 const same = (bytes: Buffer): Buffer => bytes
 const methodOf = (name: string) => ({
-  ...{ path: `/test/${name}`, requestStream: false, responseStream: false },
-  ...{ requestSerialize: same, requestDeserialize: same },
-  ...{ responseSerialize: same, responseDeserialize: same },
+  path: `/test/${name}`,
+  requestStream: false,
+  responseStream: false,
+  requestSerialize: same,
+  requestDeserialize: same,
+  responseSerialize: same,
+  responseDeserialize: same,
 })
 const NODE = { hosts: ['127.0.0.1'] }
 

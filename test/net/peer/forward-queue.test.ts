@@ -40,8 +40,14 @@ describe('the queue of forwarded requests', () => {
   function add(timeoutMs: number, bytes = 10, kind: 'command' | 'read' = 'command'): string[] {
     const responses: string[] = []
     const request = {
-      ...{ shard: shardId(1), rangeEpoch: 1, timeoutMs, log: false, relay: false },
-      ...{ command: undefined, read: undefined, [kind]: new Uint8Array(bytes) },
+      shard: shardId(1),
+      rangeEpoch: 1,
+      timeoutMs,
+      log: false,
+      relay: false,
+      command: undefined,
+      read: undefined,
+      [kind]: new Uint8Array(bytes),
     }
     queue.add(request, (response) => {
       if (response.kind !== 'error') responses.push(response.kind)

@@ -171,14 +171,22 @@ const ODD_KEY = keyOfBytes(Buffer.of(0, 255, 10))
 
 const SURVIVING = shardId(7)
 const SURVIVOR: Survivor = {
-  ...{ node: nodeId(2), replica: replicaId(5), lastTerm: 3, lastIndex: 2 ** 40 },
-  ...{ committed: 17, applied: 16, isJoint: true },
+  node: nodeId(2),
+  replica: replicaId(5),
+  lastTerm: 3,
+  lastIndex: 2 ** 40,
+  committed: 17,
+  applied: 16,
+  isJoint: true,
   completeUpTo: timestamp(1_700_000_000_000_001),
   undecided: [
     {
       id: { client: 'ab', sequence: 2 ** 40, expiry: timestamp(7) },
-      ...{ shard: SURVIVING, preparedAt: timestamp(5), token: token(2 ** 32 - 1) },
-      ...{ keys: [ODD_KEY], keyCount: 9 },
+      shard: SURVIVING,
+      preparedAt: timestamp(5),
+      token: token(2 ** 32 - 1),
+      keys: [ODD_KEY],
+      keyCount: 9,
     },
   ],
 }
@@ -489,7 +497,9 @@ describe('grpc transport', () => {
         heard: 4,
         heardOf: 'another boot',
       },
-      ...{ recoveryEpoch: 3, pause: 2, close: true },
+      recoveryEpoch: 3,
+      pause: 2,
+      close: true,
       clock: {
         wallMicros: 2 ** 50 + 1,
         agreedMicros: 2 ** 50 + 2,
@@ -507,7 +517,9 @@ describe('grpc transport', () => {
       heartbeatResponses: none,
       announcements: undefined,
       clock: undefined,
-      ...{ recoveryEpoch: 0, pause: 0, close: false },
+      recoveryEpoch: 0,
+      pause: 0,
+      close: false,
     }
     one.transport.sendPeerHeartbeat(two.id, full)
     one.transport.sendRaft(two.id, envelope(3))
@@ -990,9 +1002,15 @@ describe('grpc transport', () => {
       const [one, two] = await pair()
       const start = { token: 2 ** 32 - 1, key: ODD_KEY }
       const request: DigestRequest = {
-        ...{ shard: shardId(3), rangeEpoch: 4, index: 2 ** 40, keyspace: keyspaceId(2) },
-        ...{ settledAt: timestamp(1_700_000_000_000_001), collectedUpTo: timestamp(0) },
-        ...{ start, end: undefined, cutBytes: 0 },
+        shard: shardId(3),
+        rangeEpoch: 4,
+        index: 2 ** 40,
+        keyspace: keyspaceId(2),
+        settledAt: timestamp(1_700_000_000_000_001),
+        collectedUpTo: timestamp(0),
+        start,
+        end: undefined,
+        cutBytes: 0,
       }
       const response = await one.transport.digest(two.id, request)
       const counts = { versions: 3, bytes: 4 }

@@ -49,10 +49,17 @@ describe('the node-to-node API of a secure cluster', () => {
     })
     const transport = new GrpcTransport(
       {
-        ...{ clusterId: 'a', node: nodeId(1), bootId: 'boot', address: '', secure: true },
-        ...{ clock: systemClock, scheduler: systemScheduler, clockReading: () => 1 },
+        clusterId: 'a',
+        node: nodeId(1),
+        bootId: 'boot',
+        address: '',
+        secure: true,
+        clock: systemClock,
+        scheduler: systemScheduler,
+        clockReading: () => 1,
         revocations,
-        ...{ credentials: channelCredentials(materialOf('node-127.0.0.1')), log: () => undefined },
+        credentials: channelCredentials(materialOf('node-127.0.0.1')),
+        log: () => undefined,
       },
       handlers,
     )
@@ -155,7 +162,9 @@ describe('the node-to-node API of a secure cluster', () => {
     revoke(revoked)
     let credentials = channelCredentials(revoked)
     const client = new PeerRpcClient(nodeId(1), new PeerAddresses(address), {
-      ...{ clusterId: 'b', node: nodeId(2), clock: systemClock },
+      clusterId: 'b',
+      node: nodeId(2),
+      clock: systemClock,
       get credentials() {
         return credentials
       },

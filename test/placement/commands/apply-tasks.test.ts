@@ -63,8 +63,11 @@ describe('tasks', () => {
     const operators = [shard, second].map((each, reasonAt) => {
       const remove = replicaOn(machine.view.shards.byShard(each)!, nodeId(3))!.replica
       const reply = send(machine, {
-        ...{ kind: 'operator-add', at: timestamp(5_500), shard: each, timeoutMs: 0 },
-        ...{ request: { kind: 'replace', add: nodeId(4), remove } },
+        kind: 'operator-add',
+        at: timestamp(5_500),
+        shard: each,
+        timeoutMs: 0,
+        request: { kind: 'replace', add: nodeId(4), remove },
         reason: reasonAt === 0 ? 'asked' : 'balance',
       })
       assert.ok(reply.kind === 'operator')

@@ -46,14 +46,26 @@ const protect = (
   readAt: number,
   changes: Partial<CommandOf<'protect-backup'>> = {},
 ): PlacementCommand => ({
-  ...{ kind: 'protect-backup', name: 'repository', at: at(now), readAt: at(readAt) },
-  ...{ maxAgeMs: 72 * 3_600_000, keyspaces: [], backedUpTo: 0, staleAfterMs: 1, ...changes },
+  kind: 'protect-backup',
+  name: 'repository',
+  at: at(now),
+  readAt: at(readAt),
+  maxAgeMs: 72 * 3_600_000,
+  keyspaces: [],
+  backedUpTo: 0,
+  staleAfterMs: 1,
+  ...changes,
 })
 
 const begin = (label: string, changes: Partial<CommandOf<'begin-import'>> = {}) =>
   ({
     ...DEFAULT_KEYSPACE_SPEC,
-    ...{ kind: 'begin-import', at: at(0), label, note: '', asOf: at(-1), lastSourceId: 1 },
+    kind: 'begin-import',
+    at: at(0),
+    label,
+    note: '',
+    asOf: at(-1),
+    lastSourceId: 1,
     ...changes,
   }) as PlacementCommand
 
@@ -71,8 +83,13 @@ const rename = (name: string, newName: string, id = 0): PlacementCommand => {
 }
 
 const alter = (name: string, quotaBytes: number, hours: number): PlacementCommand => ({
-  ...{ kind: 'alter-keyspace', at: at(hours), name, id: 0, quotaBytes },
-  ...{ policy: undefined, retentionMs: undefined },
+  kind: 'alter-keyspace',
+  at: at(hours),
+  name,
+  id: 0,
+  quotaBytes,
+  policy: undefined,
+  retentionMs: undefined,
 })
 
 const metadata = (machine: PlacementMachine, hours: number, after = 0): BackupMetadata =>

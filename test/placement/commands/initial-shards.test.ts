@@ -14,7 +14,9 @@ const LABELINGS = [
 
 function shardsAfter(kind, { count, labelsOf, replicas, version, isMixed }) {
   const members = Array.from({ length: count }, (_, index) => ({
-    ...{ id: nodeId(index + 1), ...profile(7401 + index), labels: labelsOf(index) },
+    id: nodeId(index + 1),
+    ...profile(7401 + index),
+    labels: labelsOf(index),
     capacity: isMixed ? 1 + (index % 3) / 2 : 1,
   }))
   const lives = members.map(({ id }) => ({ node: id, boot: 0 }))

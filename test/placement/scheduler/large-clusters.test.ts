@@ -33,8 +33,12 @@ function cluster(count: number, initialShards: number, version = 9, hosts = 3) {
 function decide(machine, observed = {}, scheduler = new PlacementScheduler(), second = 1) {
   while (scheduler.plan());
   return scheduler.schedule({
-    ...{ view: machine.view, replicas: 3, operators: machine.operators(), tasks: machine.tasks() },
-    ...{ observations: { ...NOTHING_OBSERVED, ...observed }, now: timestamp(second * 1e6) },
+    view: machine.view,
+    replicas: 3,
+    operators: machine.operators(),
+    tasks: machine.tasks(),
+    observations: { ...NOTHING_OBSERVED, ...observed },
+    now: timestamp(second * 1e6),
   })
 }
 

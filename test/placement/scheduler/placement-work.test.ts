@@ -29,9 +29,14 @@ describe('the placement work report', () => {
       request,
     }
     const [report] = placementWork({
-      ...{ tasks: [task], operators: [], shards: new ClusterView().shards },
+      tasks: [task],
+      operators: [],
+      shards: new ClusterView().shards,
       placement: initialGroup('c', [1, 2, 3].map(nodeId)),
-      ...{ bytes: new Map(), waiting: [waiting], maintenance: [], now: AT },
+      bytes: new Map(),
+      waiting: [waiting],
+      maintenance: [],
+      now: AT,
       ...more,
     }).tasks
     return report!

@@ -31,7 +31,9 @@ class Rules {
   apply(change: AccessChange, by?: string): string {
     const before = this.machine.version
     const { reply, changes } = this.machine.apply(++this.index, {
-      ...{ kind: 'change-access', change, by },
+      kind: 'change-access',
+      change,
+      by,
     })
     assert.ok(this.copy.apply(changes))
     assert.deepEqual(this.copy.access, this.machine.view.access)

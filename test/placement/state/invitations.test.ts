@@ -16,7 +16,10 @@ const invite = (secretHash = HASH, at = 10): AccessChange => ({
   sealed: 'c2VhbGVk',
 })
 const take = (directory: string, at = 20, secretHash = HASH): AccessChange => ({
-  ...{ kind: 'take-invitation', at: timestamp(at), secretHash, directory },
+  kind: 'take-invitation',
+  at: timestamp(at),
+  secretHash,
+  directory,
 })
 const revoke = (...serials: readonly string[]): AccessChange => ({
   kind: 'revoke',

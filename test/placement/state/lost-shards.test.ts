@@ -60,7 +60,8 @@ describe('a lost shard', () => {
     const roles = ['voter', 'voter', 'outgoing'] as const
     const joint: Descriptor = {
       ...onMap()!,
-      ...{ epoch: { ...epoch, config: 2 }, settled: false },
+      epoch: { ...epoch, config: 2 },
+      settled: false,
       replicas: replicas.map((place, at) => ({ ...place, role: roles[at]! })),
       nextReplica,
     }

@@ -59,7 +59,8 @@ describe('the audit log', () => {
     const metadata = new Metadata()
     metadata.set('x-request-id', 'r1')
     const call = {
-      ...{ metadata, request: { node: 4, yes: false, password: 'hunter2' } },
+      metadata,
+      request: { node: 4, yes: false, password: 'hunter2' },
       getPath: () => '/ringkv.v1.Admin/DrainNode',
       getPeer: () => '10.0.0.1:5',
     }
@@ -182,7 +183,9 @@ describe('redaction', () => {
       user: { name: 'ada', newPassword: Buffer.from('planted') },
       list: [{ clientSecret: 'planted' }, key],
       credentials: { anything: 'planted' },
-      ...{ token: 5, amount: 7n, empty: '' },
+      token: 5,
+      amount: 7n,
+      empty: '',
     })
     assert.equal(JSON.stringify(shown).includes('planted'), false)
     assert.deepEqual((shown as { token: number }).token, 5)

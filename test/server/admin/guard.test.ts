@@ -16,8 +16,10 @@ import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 
 const CERTIFICATE = {
-  ...{ subject: { CN: 'admin' }, valid_to: 'Jan 1 2100' },
-  ...{ serialNumber: '01', raw: Buffer.from('30023000', 'hex') },
+  subject: { CN: 'admin' },
+  valid_to: 'Jan 1 2100',
+  serialNumber: '01',
+  raw: Buffer.from('30023000', 'hex'),
 }
 /** The grpc-js internals of a call on a connection with the verified certificate of `admin`. */
 const AS_ADMIN = {
@@ -47,8 +49,10 @@ describe('the guard of the Admin service', () => {
     const guard = guarded(node, 'SetPassword', done, auditInto(lines)) as Handler
     const fields = { name: 'admin', password: 'the new one', oldPassword: 'the old one' }
     const call = {
-      ...{ request: new wire.SetPasswordRequest(fields), metadata: new Metadata() },
-      ...{ getPeer: () => '10.0.0.1:1', getPath: () => '/ringkv.v1.Admin/SetPassword' },
+      request: new wire.SetPasswordRequest(fields),
+      metadata: new Metadata(),
+      getPeer: () => '10.0.0.1:1',
+      getPath: () => '/ringkv.v1.Admin/SetPassword',
       call: AS_ADMIN,
     }
     await new Promise((resolve) => guard(call, resolve))
@@ -72,7 +76,8 @@ describe('the guard of the Admin service', () => {
       for (const name of names) {
         const call = {
           request: new UndecodableRequest(new RingKvError('INVALID_ARGUMENT', 'no message')),
-          ...{ metadata: new Metadata(), getPeer: () => '10.0.0.9:1' },
+          metadata: new Metadata(),
+          getPeer: () => '10.0.0.9:1',
           getPath: () => `/ringkv.v1.Admin/${name}`,
         }
         let responses = 0
@@ -96,9 +101,10 @@ describe('the guard of the Admin service', () => {
     const login = guarded(node, 'Login', fails, audit) as Handler
     for (let port = 0; port < 100; port++) {
       const call = {
-        ...{ request: new wire.LoginRequest({ user: 'ada', password: 'guess' }) },
-        ...{ metadata: new Metadata() },
-        ...{ getPeer: () => `10.0.0.9:${port}`, getPath: () => '/ringkv.v1.Admin/Login' },
+        request: new wire.LoginRequest({ user: 'ada', password: 'guess' }),
+        metadata: new Metadata(),
+        getPeer: () => `10.0.0.9:${port}`,
+        getPath: () => '/ringkv.v1.Admin/Login',
       }
       login(call, () => undefined)
     }
@@ -145,7 +151,9 @@ describe('the guard of the Admin service', () => {
     }
     const guard = guarded(node, 'AddUser', add, undefined) as Handler
     const call = {
-      ...{ request, metadata: new Metadata(), getPeer: () => '10.0.0.1:1' },
+      request,
+      metadata: new Metadata(),
+      getPeer: () => '10.0.0.1:1',
       call: AS_ADMIN,
     }
     await cluster.waitFor(new Promise((resolve) => guard(call, resolve)))

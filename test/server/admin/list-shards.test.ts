@@ -11,9 +11,13 @@ const RING_TOKENS = 2 ** 32
 
 function descriptor(shard: number, start: number, end: number, epoch = 1): Descriptor {
   return {
-    ...{ shard: shardId(shard), range: { start, end }, epoch: { config: 1, range: epoch } },
+    shard: shardId(shard),
+    range: { start, end },
+    epoch: { config: 1, range: epoch },
     replicas: [{ replica: replicaId(1), node: nodeId(1), role: 'voter' }],
-    ...{ incarnation: 'one', nextReplica: 2, settled: true },
+    incarnation: 'one',
+    nextReplica: 2,
+    settled: true,
   }
 }
 
@@ -53,8 +57,11 @@ describe('the listing of shards', () => {
   it('keeps leaders, learners and sizes in its summaries', () => {
     const shards = mapOf(2 * SHARDS_PER_SLICE + 1)
     const infoOf = ({ shard, range }: Descriptor) => ({
-      ...{ shard, ...range, approximateBytes: shard * 2 ** 30 },
-      ...{ leader: shard % 3, leaderUnknown: shard % 6 === 0 },
+      shard,
+      ...range,
+      approximateBytes: shard * 2 ** 30,
+      leader: shard % 3,
+      leaderUnknown: shard % 6 === 0,
       replicas: Array.from({ length: shard % 5 }, (_, at) => {
         return { node: at + 1, learner: (shard + at) % 4 === 0 }
       }),

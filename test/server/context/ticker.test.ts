@@ -18,7 +18,9 @@ describe('the ticker', () => {
     counts = []
     late = []
     ticker = new Ticker({
-      ...{ clock: time, scheduler: time, tickMs: TICK_MS },
+      clock: time,
+      scheduler: time,
+      tickMs: TICK_MS,
       ticksPerWakeup: () => (isIdle ? 6 : 1),
       onLag: (lateMs) => late.push(lateMs),
     })

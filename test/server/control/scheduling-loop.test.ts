@@ -25,8 +25,11 @@ describe('the scheduling loop', () => {
       clock: new HybridClock(time),
       monotonic: time,
       reports: {
-        ...{ version: () => version, nodes },
-        ...{ leaders: new Map(), bytes: new Map(), loads: new Map() },
+        version: () => version,
+        nodes,
+        leaders: new Map(),
+        bytes: new Map(),
+        loads: new Map(),
       },
       sendMembershipStep: () => Promise.reject(new Error('no request is expected')),
     })

@@ -27,7 +27,9 @@ async function run(behaviorOf: (node: NodeId) => Behavior) {
       })
     })
   const done = fanOut(NODES, {
-    ...{ scheduler, inspect, timeoutMs: TIMEOUT_MS },
+    scheduler,
+    inspect,
+    timeoutMs: TIMEOUT_MS,
     isLive: (node) => behaviorOf(node) !== 'silent',
     isUnresponsive: () => false,
     partOf: ({ log }) => log,

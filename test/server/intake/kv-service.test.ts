@@ -377,7 +377,9 @@ describe('standard services', () => {
     // gRPC client would read and buffer them itself.
     const session = connect(`http://${address}`)
     const greedy = session.request({
-      ...{ ':method': 'POST', ':path': path, te: 'trailers' },
+      ':method': 'POST',
+      ':path': path,
+      te: 'trailers',
       'content-type': 'application/grpc',
     })
     session.on('error', () => undefined)

@@ -163,7 +163,8 @@ describe('a server with misbehaving clients', () => {
 
   function http2(): ClientHttp2Session {
     const session = connectHttp2(`http://${address}`, {
-      ...{ maxSessionMemory: 1000, maxSendHeaderBlockLength: 16 * MIB },
+      maxSessionMemory: 1000,
+      maxSendHeaderBlockLength: 16 * MIB,
     })
     sessions.push(session)
     session.on('error', () => undefined)

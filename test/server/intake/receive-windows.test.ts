@@ -26,9 +26,12 @@ const NODE_PATH = INTERNAL_SERVICE.Forward.path
 const same = (bytes: Buffer): Buffer => bytes
 const UPLOAD = {
   path: '/test/Upload',
-  ...{ requestStream: true, responseStream: true },
-  ...{ requestSerialize: same, requestDeserialize: same },
-  ...{ responseSerialize: same, responseDeserialize: same },
+  requestStream: true,
+  responseStream: true,
+  requestSerialize: same,
+  requestDeserialize: same,
+  responseSerialize: same,
+  responseDeserialize: same,
 }
 
 describe('receive windows', () => {

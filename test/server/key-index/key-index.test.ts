@@ -129,8 +129,12 @@ describe('the key index', () => {
       } as const
       const reply = await data.run(
         node.membership.placement.propose({
-          ...{ kind: 'operator-add', at: node.clock.now(), shard, request },
-          ...{ reason: 'asked', timeoutMs: 0 },
+          kind: 'operator-add',
+          at: node.clock.now(),
+          shard,
+          request,
+          reason: 'asked',
+          timeoutMs: 0,
         }),
       )
       assert.equal(reply.kind, 'operator', JSON.stringify(reply))

@@ -119,13 +119,19 @@ export class HeartbeatNode {
     })
     this.peerHeartbeats = peerHeartbeats
     this.hibernation = new Hibernation<HeartbeatGroup>({
-      ...{ self, groups, peerHeartbeats, ticker },
+      self,
+      groups,
+      peerHeartbeats,
+      ticker,
       hibernateAfterIntervals: cluster.hibernateAfterIntervals,
       quorumLost: (group) => this.quorumLost.push(group.replica.shard),
     })
     this.groupTicker = new GroupTicker(this.hibernation, ready)
     this.heartbeats = new RaftHeartbeats<HeartbeatGroup>({
-      ...{ self, groups, peerHeartbeats, ready },
+      self,
+      groups,
+      peerHeartbeats,
+      ready,
       clock: { monotonicMs: () => cluster.nowMs, wallMicros: () => 0 },
       hibernation: this.hibernation,
       unknownReplica: (_from, envelope) => this.unknown.push(envelope),

@@ -110,7 +110,8 @@ describe('coalesced Raft heartbeats', () => {
     for (let before = 0; before < IDLE_PERIOD_MIN * HEARTBEAT_TICKS; before++) {
       cluster.run(before)
       cluster.deliver({
-        ...{ from: nodeId(1), to: nodeId(2) },
+        from: nodeId(1),
+        to: nodeId(2),
         heartbeat: peerHeartbeat('1.1', { heartbeats: asks, pause: IDLE_PERIOD_MIN }),
       })
       const [toLeader, toOther, ...more] = cluster.sentHeartbeats.splice(0)
@@ -140,7 +141,8 @@ describe('coalesced Raft heartbeats', () => {
     groups.set(PLACEMENT_SHARD, groups.get(shardId(1))!)
     const before = peerHeartbeats.ticksPerWakeup
     cluster.deliver({
-      ...{ from: nodeId(2), to: nodeId(1) },
+      from: nodeId(2),
+      to: nodeId(1),
       heartbeat: peerHeartbeat('2.1', {
         heartbeats: one(2, 1, 0, 1_000, true),
         pause: IDLE_PERIOD_MIN,

@@ -67,7 +67,11 @@ describe('a machine with a join token', () => {
       },
     } as unknown as Scheduler
     return acceptInvitation({
-      ...{ config, fileSystem, scheduler, directoryId: 'aa', log: () => undefined },
+      config,
+      fileSystem,
+      scheduler,
+      directoryId: 'aa',
+      log: () => undefined,
       clock: { monotonicMs: () => nowMs, wallMicros: () => 0 },
       cancelled: cancelled.signal,
       requestInvitation: (address, claim) => {

@@ -77,7 +77,8 @@ describe('the certificate of a node', () => {
     await assert.rejects(
       openTransportSecurity(configOf(files), () => undefined),
       {
-        ...{ name: 'FatalError', kind: 'bad-configuration' },
+        name: 'FatalError',
+        kind: 'bad-configuration',
         message: `the certificate is missing: ${files.certificate} does not exist`,
       },
     )

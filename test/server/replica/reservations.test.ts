@@ -26,8 +26,12 @@ const WAIT_MS = 400
 
 function reserve(led: TestLeader, sequence: number, key: Partial<ReservedKey> = {}): TestRead {
   return led.read({
-    ...{ kind: 'reserve', id: operationId(sequence), age: led.clock.now() },
-    ...{ isOrdered: true, isLast: true, waitMs: WAIT_MS },
+    kind: 'reserve',
+    id: operationId(sequence),
+    age: led.clock.now(),
+    isOrdered: true,
+    isLast: true,
+    waitMs: WAIT_MS,
     keys: [{ ...K, mode: 'update', withRow: true, ...key }],
   })
 }

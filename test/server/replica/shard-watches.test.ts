@@ -15,8 +15,15 @@ describe('a watch that catches up', () => {
     await cluster.time.until(() => replica.machine.wasDropped(keyspace), 'the purge')
     await cluster.waitFor(node.node.driver.pump.caughtUp())
     const read = {
-      ...{ kind: 'changes', keyspace, range, start: '' as Key, end: '' as Key },
-      ...{ at: timestamp(written - 1), watcher: 'w', received: 0, maxBytes: 1000 },
+      kind: 'changes',
+      keyspace,
+      range,
+      start: '' as Key,
+      end: '' as Key,
+      at: timestamp(written - 1),
+      watcher: 'w',
+      received: 0,
+      maxBytes: 1000,
     } as const
     const outcome = await cluster.waitFor(
       new Promise<ReadOutcome>((onReadOutcome) => {

@@ -48,7 +48,11 @@ async function offering({ bytesPerSecond = 0, values = [1] } = {}) {
   const descriptor = { replicas: [...machine.descriptor.replicas, follower] }
   const replica = { machine, nodeOf: () => follower.node, descriptor }
   const sender = new SnapshotSender({
-    ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1 },
+    self: nodeId(1),
+    engine,
+    clock,
+    scheduler: clock,
+    concurrentMax: 1,
     peers: { isLive: () => true },
     pacer: new Pacer({ clock, scheduler: clock }, { level: 'idle' }, bytesPerSecond),
     shareMin: () => 0,

@@ -20,7 +20,10 @@ function transfer({ sendRate = 64 * MIB, writeRate = 0, followerRate = 0, diskBy
   const raftLog = { bytesOverBudget: 0, liveBytes: () => 0 }
   let nowMs = 0
   const log = new TransferLog({
-    ...{ raftLog, catchUps, allowanceBytes: ALLOWANCE, bytesPerSecond: 64 * MIB },
+    raftLog,
+    catchUps,
+    allowanceBytes: ALLOWANCE,
+    bytesPerSecond: 64 * MIB,
     truncator: { enforceBudget: (needed) => [...needed.keys()] },
     clock: { monotonicMs: () => nowMs },
     spareBytes: () => diskBytes - raftLog.bytesOverBudget,

@@ -160,7 +160,10 @@ describe('scan', () => {
             return value === undefined ? [] : [`${name}=${plain(value) ?? ''}`]
           })
           const read = scanOf({
-            ...{ keyspace, limit, start: NAMES[1] as Key, end: NAMES.at(-1) as Key },
+            keyspace,
+            limit,
+            start: NAMES[1] as Key,
+            end: NAMES.at(-1) as Key,
             ...(order === 'ring' ? {} : { token: ORDERED_TOKEN, reverse: order === 'reverse' }),
           })
           const found = all(shard, read, at)

@@ -49,7 +49,10 @@ describe('validation of a range whose partition shares its token with another', 
   function scanned(...keys: string[]): RangeCheck {
     for (const key of keys) apply(put(key, 'v'))
     return {
-      ...{ keyspace: KEYSPACE, token: tokenOfTag(own), start: '' as Key, end: '' as Key },
+      keyspace: KEYSPACE,
+      token: tokenOfTag(own),
+      start: '' as Key,
+      end: '' as Key,
       rows: keys.map((key) => ({ key: keyOfText(key), timestamp: shard.row(key).timestamp })),
       readAt: timestamp(shard.now - 1),
     }

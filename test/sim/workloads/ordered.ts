@@ -190,8 +190,13 @@ export class Ordered implements Workload {
     const commands = [
       { kind: 'set-settings', changes: { transactionLifetimeMs: RETENTION_MS } },
       {
-        ...{ kind: 'create-keyspace', at: timestamp(0), name: keyspace },
-        ...{ partition: { kind: 'key' }, policy: 'auto', retentionMs: RETENTION_MS, quotaBytes: 0 },
+        kind: 'create-keyspace',
+        at: timestamp(0),
+        name: keyspace,
+        partition: { kind: 'key' },
+        policy: 'auto',
+        retentionMs: RETENTION_MS,
+        quotaBytes: 0,
       },
     ] as const
     for (const command of commands) {

@@ -92,8 +92,11 @@ export class Twice implements Workload {
         await world.pause(exponential(random, PAUSE_MS * world.pace))
         const set = random.integer(0, SETS - 1)
         const sent: Sent = {
-          ...{ name: `${identity}/${number}`, set, outcome: 'unknown' },
-          ...{ response: undefined, timestamp: 0 },
+          name: `${identity}/${number}`,
+          set,
+          outcome: 'unknown',
+          response: undefined,
+          timestamp: 0,
         }
         this.sent.push(sent)
         const request = this.request(sent, number, choose(random, [0n, 0n, 0n, 1n]))
@@ -122,7 +125,8 @@ export class Twice implements Workload {
       header: { id: { sequence: sequence + 1, expiry: expiry + ID_TTL_MICROS }, lowWater: 0 },
       compare: [
         {
-          ...{ key: bytes('gate'), relation: wire.Compare.Relation.RELATION_EQUAL },
+          key: bytes('gate'),
+          relation: wire.Compare.Relation.RELATION_EQUAL,
           ...(gate === 0n ? { exists: false } : { value: { int: gate } }),
         },
       ],

@@ -22,8 +22,13 @@ const aBase = fc.record({
 })
 const anEdit = fc.record({
   op: fc.constantFrom('set', 'set', 'remove', 'move'),
-  ...{ container: fc.nat(), at: fc.nat(), to: fc.nat() },
-  ...{ name: aName, value: someData, item: anItem, tag: aTag },
+  container: fc.nat(),
+  at: fc.nat(),
+  to: fc.nat(),
+  name: aName,
+  value: someData,
+  item: anItem,
+  tag: aTag,
 })
 const someEdits = fc.array(anEdit, { minLength: 1, maxLength: 4 })
 

@@ -67,7 +67,11 @@ export interface MergeOptions {
 export function merge(base: unknown, theirs: unknown, mine: unknown, options: MergeOptions = {}) {
   const { rules = {}, mineIsHigher = true, text = false } = options
   return mergeValues(base === undefined ? base : doc(base), doc(theirs), doc(mine), {
-    ...{ text, mineIsHigher, checksMoves: true, mergesCreations: true, valueByteLimit: 4 << 20 },
+    text,
+    mineIsHigher,
+    checksMoves: true,
+    mergesCreations: true,
+    valueByteLimit: 4 << 20,
     legacyDocuments: options.legacyDocuments,
     paths: parseRules(Object.entries(rules)),
   })

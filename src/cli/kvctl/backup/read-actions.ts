@@ -44,7 +44,9 @@ const SNAPSHOT: Layout<Entry> = {
   ],
   data: (entry) => ({
     ...(entry.manifest && manifestData(entry.manifest)),
-    ...{ at: formatTimestamp(entry.to), state: entry.state, bytes: bytesOf([entry]) },
+    at: formatTimestamp(entry.to),
+    state: entry.state,
+    bytes: bytesOf([entry]),
   }),
   name: ({ to }) => formatTimestamp(to),
   empty: 'no snapshots',
@@ -93,7 +95,12 @@ export async function list(job: Job, location: string, flags: RepositoryFlags): 
   }
   if (output.structured) {
     output.data({
-      ...{ name, format, clusterId, keyId, keyspaces, bytes: bytesOf(entries) },
+      name,
+      format,
+      clusterId,
+      keyId,
+      keyspaces,
+      bytes: bytesOf(entries),
       intervals: intervals.map(intervalData),
       snapshots: snapshots.map(SNAPSHOT.data),
       segments: { count: segments.length, rows, bytes: bytesOf(segments) },
@@ -143,7 +150,9 @@ export async function verifyRepository(
   const matches = comparison?.keyspaces.every((keyspace) => keyspace.matches) ?? true
   if (output.structured) {
     output.data({
-      ...{ ok: isIntact && matches, files, bytes },
+      ok: isIntact && matches,
+      files,
+      bytes,
       ...(comparison && { comparison: { ...comparison, at: formatTimestamp(comparison.at) } }),
       intervals: intervals.map(intervalData),
       problems: problems.map(problemData),

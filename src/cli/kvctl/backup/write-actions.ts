@@ -195,9 +195,16 @@ async function writerOptions(
   if (maxAgeMs > PROTECTION_AGE_MS_MAX) throw usageError('--max-age must be at most 30d')
   return {
     ...parseTransfer(flags),
-    ...{ store: await job.store(location), key: job.key(flags), keyspaces, mayCreate: true },
-    ...{ client: job.client, runtime: job.runtime, progress: job.progress },
-    ...{ readBackAll: flags.verify === true, maxAgeMs, staleAfterMs: 0 },
+    store: await job.store(location),
+    key: job.key(flags),
+    keyspaces,
+    mayCreate: true,
+    client: job.client,
+    runtime: job.runtime,
+    progress: job.progress,
+    readBackAll: flags.verify === true,
+    maxAgeMs,
+    staleAfterMs: 0,
     contender: contenderOf(`kvctl backup ${command}`),
   }
 }

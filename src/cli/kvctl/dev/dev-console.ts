@@ -18,7 +18,9 @@ export function startDevConsole(
 ): Promise<ConsoleServer> {
   const { endpoints, tls, clusterId } = plan
   return launchConsole({
-    ...{ endpoints, port, hints: new Hints('npx kvctl', contextOf(plan)) },
+    endpoints,
+    port,
+    hints: new Hints('npx kvctl', contextOf(plan)),
     adminOptions: { timeoutMs: TIMEOUT_MS, tls, clusterId, discover: true },
     tour: (leadersOf) =>
       tourOf(

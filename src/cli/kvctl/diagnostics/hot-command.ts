@@ -58,8 +58,11 @@ const SHARDS = {
     rateColumn('conflicts/s', 'conflicts'),
   ],
   data: ({ shard, node, requests, lockWaits, conflicts }) => ({
-    ...{ shard, node, requests: rounded(requests) },
-    ...{ lockWaits: rounded(lockWaits), conflicts: rounded(conflicts) },
+    shard,
+    node,
+    requests: rounded(requests),
+    lockWaits: rounded(lockWaits),
+    conflicts: rounded(conflicts),
   }),
   name: ({ shard }) => String(shard),
   empty: 'no busy shards',

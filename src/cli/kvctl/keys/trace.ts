@@ -74,7 +74,10 @@ function clientSpan(exchanges: readonly Exchange[], startMs: number, endMs: numb
     // The clocks of client and node are not compared: both directions count as equally long.
     const arrivedMs = sentMs - startMs + Math.max(0, durationMs - (trace?.durationMs ?? 0)) / 2
     return {
-      ...{ name: 'request', ...NOWHERE, address, ...timesOf(sentMs - startMs, durationMs) },
+      name: 'request',
+      ...NOWHERE,
+      address,
+      ...timesOf(sentMs - startMs, durationMs),
       note: noteOf(exchange),
       children: trace === undefined ? [] : [nodeSpan(trace, arrivedMs)],
     }
@@ -91,7 +94,10 @@ function noteOf({ respondedMs, error = '', trace }: Exchange): string {
 
 function nodeSpan(span: wire.Span.$Properties, arrivedMs: number): TraceSpan {
   return {
-    ...{ name: span.name ?? '', node: span.node || null, shard: span.shard || null, address: null },
+    name: span.name ?? '',
+    node: span.node || null,
+    shard: span.shard || null,
+    address: null,
     ...timesOf(arrivedMs + (span.startMs ?? 0), span.durationMs ?? 0),
     note: span.note ?? '',
     children: (span.children ?? []).map((child) => nodeSpan(child, arrivedMs)),

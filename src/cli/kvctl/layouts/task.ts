@@ -128,8 +128,20 @@ function taskData(task: Task): object {
   const { id, kind, text, by, state, note, createdAt, endedAt } = task
   const { left, done, dropped, bytesLeft, lately, bytesLately } = task
   return {
-    ...{ id, kind, text, by, state, note, createdAt, endedAt },
-    ...{ left, done, dropped, bytesLeft, lately, bytesLately },
+    id,
+    kind,
+    text,
+    by,
+    state,
+    note,
+    createdAt,
+    endedAt,
+    left,
+    done,
+    dropped,
+    bytesLeft,
+    lately,
+    bytesLately,
     waiting: (task.waiting ?? []).map(WAITING.data),
   }
 }

@@ -76,8 +76,12 @@ function printReport(output: Output, report: Report): void {
   const { shard, versions, bytes, replicas, differences } = report
   if (output.structured) {
     output.data({
-      ...{ shard, state: report.state, reason: report.reason, ranges: report.ranges },
-      ...{ versions, bytes },
+      shard,
+      state: report.state,
+      reason: report.reason,
+      ranges: report.ranges,
+      versions,
+      bytes,
       replicas: replicas.map(({ node, state }) => ({ node, state })),
       differences: differences.map((one) => ({
         keyspace: one.keyspace,

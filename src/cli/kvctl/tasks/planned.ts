@@ -103,8 +103,15 @@ function plannedData(planned: Planned, isDone: boolean): object {
   const { failuresBefore, failuresDuring, failuresAfter, peersBefore, peersAfter } = planned
   return {
     task: task?.id,
-    ...{ existed, done: isDone, nothing, plan, bytes, seconds: planned.seconds },
-    ...{ failuresBefore, failuresDuring, failuresAfter },
+    existed,
+    done: isDone,
+    nothing,
+    plan,
+    bytes,
+    seconds: planned.seconds,
+    failuresBefore,
+    failuresDuring,
+    failuresAfter,
     ...(peersBefore ? { peersBefore, peersAfter } : {}),
     moves: (moves ?? []).map(MOVES.data),
     warnings: planned.warnings ?? [],

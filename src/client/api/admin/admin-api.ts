@@ -130,7 +130,13 @@ export class Admin implements AsyncDisposable {
     const status = await this.client.call('Status')
     const { clusterId, nodeId, version, nodes, nodesUp, shards, shardsWithLeader } = status
     return {
-      ...{ clusterId, nodeId, version, nodes, nodesUp, shards, shardsWithLeader },
+      clusterId,
+      nodeId,
+      version,
+      nodes,
+      nodesUp,
+      shards,
+      shardsWithLeader,
       underReplicated: status.underReplicated,
       placementLeader: status.placementLeader || undefined,
       problems: status.problems.map(({ kind, text }) => ({ kind: kind ?? '', text: text ?? '' })),

@@ -78,8 +78,11 @@ function probeConnection(address: string, files: ClientFiles | undefined): Promi
     files === undefined ? { rejectUnauthorized: false } : materialOf(files)
   return new Promise((resolve) => {
     const socket = connect({
-      ...{ host, port: Number(address.slice(cut + 1)), minVersion: 'TLSv1.3' },
-      ...{ ALPNProtocols: ['h2'], ...(isIP(host) === 0 ? { servername: host } : {}) },
+      host,
+      port: Number(address.slice(cut + 1)),
+      minVersion: 'TLSv1.3',
+      ALPNProtocols: ['h2'],
+      ...(isIP(host) === 0 ? { servername: host } : {}),
       ...own,
     })
     const end = (how: string): void => {

@@ -20,10 +20,22 @@ const WARNINGS_MAX = 100
 /** Maps names used by other stores to the RingKV names to suggest. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
-    ...{ if: ['compare'], when: ['compare'], condition: ['compare'], conditions: ['compare'] },
-    ...{ success: ['then'], failure: ['else'], otherwise: ['else'], type: ['op'], op: ['is'] },
-    ...{ relation: ['is'], equals: ['value'], version: ['timestamp'], amount: ['by'] },
-    ...{ value: ['by', 'elements'], values: ['elements'], expires: ['expiry'] },
+    if: ['compare'],
+    when: ['compare'],
+    condition: ['compare'],
+    conditions: ['compare'],
+    success: ['then'],
+    failure: ['else'],
+    otherwise: ['else'],
+    type: ['op'],
+    op: ['is'],
+    relation: ['is'],
+    equals: ['value'],
+    version: ['timestamp'],
+    amount: ['by'],
+    value: ['by', 'elements'],
+    values: ['elements'],
+    expires: ['expiry'],
   }),
 )
 

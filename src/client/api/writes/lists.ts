@@ -40,7 +40,12 @@ export const LIST_OPTIONS = {
   wait: new KnownKeys<ListWaitOptions>('the options of listWait', { ...KEYSPACE, waitMs: 1 }),
   range: new KnownKeys<ListRangeOptions>('the options of listRange', {
     ...KEYSPACE,
-    ...{ at: 1, consistency: 1, maxStalenessMs: 1, floor: 1, start: 1, end: 1 },
+    at: 1,
+    consistency: 1,
+    maxStalenessMs: 1,
+    floor: 1,
+    start: 1,
+    end: 1,
   }),
 }
 

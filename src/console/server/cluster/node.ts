@@ -114,7 +114,13 @@ function slowRequestOf(request: wire.SlowRequestInfo.$Properties): SlowRequest {
     .filter(({ ms }) => ms >= totalMs * STAGE_SHARE_MIN)
     .sort((a, b) => b.ms - a.ms)
   return {
-    ...{ at: at ?? 0, kind: shortened(kind ?? ''), code: shortened(code ?? ''), totalMs, stages },
-    ...{ shard: shard ?? 0, key: keyRefOf(key), isKeyHidden: key?.hidden === true },
+    at: at ?? 0,
+    kind: shortened(kind ?? ''),
+    code: shortened(code ?? ''),
+    totalMs,
+    stages,
+    shard: shard ?? 0,
+    key: keyRefOf(key),
+    isKeyHidden: key?.hidden === true,
   }
 }

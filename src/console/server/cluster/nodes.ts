@@ -22,7 +22,12 @@ export function nodeRowsOf(
       return value !== undefined && Number.isFinite(value) ? value : null
     }
     return {
-      ...{ id, isUp, leaders, replicas, zone: shortened(zone), host: shortened(host) },
+      id,
+      isUp,
+      leaders,
+      replicas,
+      zone: shortened(zone),
+      host: shortened(host),
       address: shortened(info.address ?? ''),
       labels: Object.entries(labels).map(([name, value]) => shortened(`${name}=${value}`)),
       state: shortened(info.state || (info.liveness ?? '')),

@@ -45,7 +45,12 @@ export function overviewOf(snapshot: Snapshot, problems: readonly string[]): Ove
   const isOverstated =
     tolerance.nodes > 0 && status.problems.some(({ kind }) => kind === 'catching-up')
   return {
-    ...{ nodes, nodesUp, shards, shardsWithLeader, underReplicated, bytes },
+    nodes,
+    nodesUp,
+    shards,
+    shardsWithLeader,
+    underReplicated,
+    bytes,
     health: healthOf(status, problems),
     problems: shown,
     replicationFactor,
@@ -97,7 +102,10 @@ function sentenceOf(text: string | null | undefined): string {
 function taskOf({ id, text, done, left, bytesLeft, waiting }: wire.TaskInfo.$Properties): Task {
   const reasons = (waiting ?? []).map(({ code }) => (code ?? '').toLowerCase().replaceAll('_', ' '))
   return {
-    ...{ id: id ?? 0, done: done ?? 0, left: left ?? 0, bytesLeft: bytesLeft ?? 0 },
+    id: id ?? 0,
+    done: done ?? 0,
+    left: left ?? 0,
+    bytesLeft: bytesLeft ?? 0,
     text: sentenceOf(text),
     waiting: [...new Set(reasons)],
   }

@@ -38,7 +38,11 @@ export function ringOf(
     arcs.push(arcOf(inView.slice(at, at + runLength), loads))
   }
   return {
-    ...{ from, to, arcs, shards: shards.length, shardsInView: inView.length },
+    from,
+    to,
+    arcs,
+    shards: shards.length,
+    shardsInView: inView.length,
     nodes: [...nodes.values()].map(({ id, isUp, leaders, replicas }) => {
       return { id, isUp, leaders, replicas }
     }),
@@ -52,8 +56,13 @@ function arcOf(run: readonly Shard[], loads: Loads): Arc {
     STATES.indexOf(shard.state) > STATES.indexOf(worst.state) ? shard : worst,
   )
   return {
-    ...{ start: run[0]!.start, end: run.at(-1)!.end, count: run.length },
-    ...{ shard: shown.id, leader: shown.leader, replicas: replicasOf(shown), state: shown.state },
+    start: run[0]!.start,
+    end: run.at(-1)!.end,
+    count: run.length,
+    shard: shown.id,
+    leader: shown.leader,
+    replicas: replicasOf(shown),
+    state: shown.state,
     load: Math.max(...run.map(loadOf)),
     bytes: sizes.every((size) => size !== null) ? Math.max(...sizes) : null,
   }

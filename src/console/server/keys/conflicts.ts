@@ -61,7 +61,12 @@ export async function readConflict(
   const text = (side: ConflictSide | undefined): string =>
     side?.value === undefined ? '' : textOf(side.value)
   return {
-    ...{ at, policy, headline, reason, outcome: outcomeOf(conflict), command: words.rest },
+    at,
+    policy,
+    headline,
+    reason,
+    outcome: outcomeOf(conflict),
+    command: words.rest,
     reasonCode: shortened(conflict.reason),
     advice: advice.map(printableLines),
     base: base ? sideOf(base) : null,
@@ -92,7 +97,10 @@ function outcomeOf({ outcome }: LoggedConflict): api.Outcome {
 
 function sideOf({ timestamp, author, value, truncated, clock }: ConflictSide): api.ConflictSide {
   return {
-    ...{ timestamp, author: shortened(author), type: typeOf(value), isTruncated: truncated },
+    timestamp,
+    author: shortened(author),
+    type: typeOf(value),
+    isTruncated: truncated,
     clock: clockEntries(Object.entries(clock)),
   }
 }

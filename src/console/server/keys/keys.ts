@@ -84,7 +84,10 @@ function clockOf({ context }: Entry): api.ClockEntry[] {
 export async function readHotKeys(admin: AdminReader): Promise<api.HotKey[]> {
   const { keys } = await admin.call('ListHotKeys', { limit: HOT_KEYS_SHOWN })
   return keys.map(({ key, shard, requests, lockWaits, conflicts }) => ({
-    ...{ key: keyRefOf(key), shard: shard ?? 0, requests: requests ?? 0 },
-    ...{ lockWaits: lockWaits ?? 0, conflicts: conflicts ?? 0 },
+    key: keyRefOf(key),
+    shard: shard ?? 0,
+    requests: requests ?? 0,
+    lockWaits: lockWaits ?? 0,
+    conflicts: conflicts ?? 0,
   }))
 }

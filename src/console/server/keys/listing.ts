@@ -60,7 +60,9 @@ async function readPage(
   const neighbor = reverse ? before : after
   // The extra row shows whether another page exists. A cursor may also lead to an empty one.
   const page = await kv.scanPage({
-    ...{ ...range, reverse, limit: limit + 1 },
+    ...range,
+    reverse,
+    limit: limit + 1,
     after: neighbor === '' ? undefined : bytesOfName(neighbor),
   })
   const rows = page.rows.slice(0, limit).map(rowOf)

@@ -72,7 +72,10 @@ function optionsOf(
   }
   const minutes = (seconds: number): string => new Date(seconds * 1000).toTimeString().slice(0, 5)
   return {
-    ...{ width, height: HEIGHT, padding: [8, 16, 0, 0], legend: { show: false } },
+    width,
+    height: HEIGHT,
+    padding: [8, 16, 0, 0],
+    legend: { show: false },
     cursor: { y: false, drag: { x: false }, sync: { key: 'traffic' } },
     scales: {
       x: { range: (_, min, max) => [Math.min(min, max - SPAN_MIN), max] },
@@ -80,7 +83,10 @@ function optionsOf(
     },
     axes: [
       {
-        ...{ ...axis, size: 28, space: 60, grid: { show: false } },
+        ...axis,
+        size: 28,
+        space: 60,
+        grid: { show: false },
         incrs: [60, 120, 300, 600, 900, 1800],
         values: (_, ticks) => ticks.map(minutes),
       },

@@ -142,7 +142,9 @@ export function decodeScan(
   const range = scanBounds(request)
   const wanted = request.limit ?? 0
   return {
-    ...{ keyspace, rule, reverse },
+    keyspace,
+    rule,
+    reverse,
     token: partition === undefined ? undefined : tokenOf(keyspace, partition, rule),
     isOfPartition: (key) => partitionText === undefined || partitionOf(key, rule) === partitionText,
     ...(keyCursor === undefined ? range : rangeAfterKey(range, keyCursor.key, reverse)),

@@ -243,7 +243,10 @@ export class TransactionRunner {
     const { id } = execution
     return new Recovery(
       {
-        ...{ id, participants, lookupBy, deadlineMs },
+        id,
+        participants,
+        lookupBy,
+        deadlineMs,
         anchor: 'all',
         timing: TRANSACTION_TIMING,
         random,

@@ -194,7 +194,9 @@ export class TransactionCall {
       new ResultRebuilder(this.context, transaction).rebuild(outcomes, (results) => {
         const isKnown = typeof results !== 'string'
         this.respondCommitted({
-          ...{ succeeded, timestamp: at, results: isKnown ? results : [] },
+          succeeded,
+          timestamp: at,
+          results: isKnown ? results : [],
           resultsForgotten: results === 'forgotten',
           resultsTooLarge: results === 'too-large',
         })

@@ -301,7 +301,9 @@ export class WatchSources {
     const partition = cluster.rules(keyspace)?.partition
     if (partition === undefined || this.feeds * from.length >= this.limits.feedPollers) return
     const feed = new WatchFeed(this.pool, {
-      ...{ keyspace, partition, from },
+      keyspace,
+      partition,
+      from,
       logBytesMax: () =>
         Math.min(this.limits.logBytes, this.pool.context.options.pools.feeds.limit) / this.feeds,
       // Deferred, because a local leader may reject the feed while it is starting.

@@ -61,7 +61,12 @@ export class RangeDeletion {
     const limit = this.context.cluster.limits.transactionOperations + 1
     const read = {
       kind: 'scan',
-      ...{ keyspace, token, start, end, after, limit },
+      keyspace,
+      token,
+      start,
+      end,
+      after,
+      limit,
       at: timestamp(0),
       maxBytes: PAGE_BYTES,
       keysOnly: true,

@@ -34,8 +34,12 @@ describe('a multi-key read across shards', () => {
   function respond(request: RoutedRequest, readAt: number): void {
     assert(request.read?.kind === 'get')
     const rows = request.read.keys.map((key) => ({
-      ...{ key, timestamp: timestamp(Number(keyText(key))), value: undefined },
-      ...{ expiry: timestamp(0), author: '', context: new Uint8Array(0) },
+      key,
+      timestamp: timestamp(Number(keyText(key))),
+      value: undefined,
+      expiry: timestamp(0),
+      author: '',
+      context: new Uint8Array(0),
     }))
     request.done({ kind: 'rows', rows, readAt: timestamp(readAt) })
   }

@@ -12,14 +12,21 @@ describe('grouping a transaction by shard', () => {
   it('yields one fragment per shard, with its keys and the positions of its writes', () => {
     const locator = new NumericKeyLocator(100)
     const range = {
-      ...{ keyspace: KEYSPACE, token: token(150), start: '' as Key, end: '' as Key },
-      ...{ rows: [], readAt: timestamp(1) },
+      keyspace: KEYSPACE,
+      token: token(150),
+      start: '' as Key,
+      end: '' as Key,
+      rows: [],
+      readAt: timestamp(1),
     }
     const writes = [put('120', 'a'), put('30', 'b'), put('130', 'c')]
     const fragments = groupByShard(locator, [readCheck('20', 5, 6)], [range], writes)
     const found = fragments.map(({ participant, tokens, reads, ranges, positions }) => ({
-      ...{ shard: participant.shard, tokens, positions },
-      ...{ reads: reads.length, ranges: ranges.length },
+      shard: participant.shard,
+      tokens,
+      positions,
+      reads: reads.length,
+      ranges: ranges.length,
     }))
     assert.deepEqual(found, [
       { shard: 1, tokens: [20, 30], positions: [1], reads: 1, ranges: 0 },

@@ -14,10 +14,14 @@ import { KEYSPACE, put, readCheck, text } from '../../../shard/replica.ts'
 import { NumericKeyLocator } from '../numeric-key-locator.ts'
 
 const exists = (name: string): Compare => ({
-  ...{ kind: 'exists', keyspace: KEYSPACE, key: keyOfText(name) },
+  kind: 'exists',
+  keyspace: KEYSPACE,
+  key: keyOfText(name),
 })
 const get = (name: string): TransactOperation => ({
-  ...{ op: 'get', keyspace: KEYSPACE, key: keyOfText(name) },
+  op: 'get',
+  keyspace: KEYSPACE,
+  key: keyOfText(name),
 })
 
 function transaction(fragments: Partial<Transaction>): Transaction {
@@ -30,8 +34,12 @@ function found(versions: Readonly<Record<string, number>>) {
   for (const [name, at] of Object.entries(versions)) {
     const key = keyOfText(name)
     rows.set(qualifiedKey(KEYSPACE, key), {
-      ...{ key, timestamp: timestamp(at), value: at === 0 ? undefined : text('old') },
-      ...{ expiry: timestamp(0), author: '', context: new Uint8Array(0) },
+      key,
+      timestamp: timestamp(at),
+      value: at === 0 ? undefined : text('old'),
+      expiry: timestamp(0),
+      author: '',
+      context: new Uint8Array(0),
     })
   }
   return { rows, readAt: timestamp(90), since: timestamp(80) }
