@@ -3,6 +3,7 @@
  * offered, so that they run with the SDK and the kvctl of every release.
  */
 import assert from 'node:assert/strict'
+import { setTimeout } from 'node:timers/promises'
 import type * as Sdk from '../../src/client/index.ts'
 import type { SavedByClient } from './fixture.ts'
 
@@ -117,6 +118,20 @@ export async function writeDocuments(kv: Sdk.RingKvClient): Promise<void> {
   await kv.increment('window', 1n, { ttlMs: 30 * DAY_MS, actor: 'limiter' })
 }
 
+/** From format 10 on: an offline commit with the times of its edits, which a rule compares. */
+export async function writeOfflineEdits(kv: Sdk.RingKvClient): Promise<void> {
+  await kv.put('ticket', { state: 'new', notes: '' })
+  const session = kv.offlineSession()
+  await session.fetch(kv, ['ticket'])
+  session.mergePatch('ticket', { state: 'open' })
+  await setTimeout(100)
+  await kv.mergePatch('ticket', { state: 'done' })
+  await setTimeout(100)
+  session.mergePatch('ticket', { notes: 'called' })
+  await session.commit(kv, { merge: { '/state': 'lww' } })
+  assert.deepEqual(await kv.getJson('ticket'), { state: 'done', notes: 'called' })
+}
+
 /** From format 6 on: a repository's protected timestamp, imported rows and a renamed keyspace. */
 export async function writeRestoredKeyspace(kvctl: Kvctl, repository: string): Promise<void> {
   await kvctl('backup', 'create', repository)
@@ -140,7 +155,7 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
   }
   const present = (keys: string[]) =>
     keys.filter((key) => rows.default!.some((row) => row.key === key))
-  const later = present([...Object.keys(LONG_LISTS), ...DOCUMENTS])
+  const later = present([...Object.keys(LONG_LISTS), ...DOCUMENTS, 'ticket'])
   const history = await Promise.all([...KEYS_WITH_HISTORY, ...later].map((key) => kv.history(key)))
   const conflicts = await Promise.all(
     ['counter', 'doc', ...present(['cart'])].map((key) => kv.conflicts(key)),

@@ -16,6 +16,7 @@ import {
   writeContents,
   writeDocuments,
   writeListDeltas,
+  writeOfflineEdits,
   writeRestoredKeyspace,
   type Kvctl,
 } from './contents.ts'
@@ -71,6 +72,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   await eventually('a value has expired', async () => (await kv.get('expired')) === undefined)
   if (Number(format) >= 7) await writeListDeltas(kv)
   if (Number(format) >= 9) await writeDocuments(kv)
+  if (Number(format) >= 10) await writeOfflineEdits(kv)
   if (Number(format) >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   const contents = await readContents(kv, kvctl)
   await kv.close()
