@@ -83,6 +83,18 @@ describe('the commit of a transaction', () => {
     await assert.rejects(run(helper!), { code: 'TYPE_MISMATCH' })
   })
 
+  it('fails if a helper that it has not awaited makes an invalid write', async () => {
+    let helper: Promise<void> | undefined
+    const attempt = kv.transact((tx) => {
+      tx.put('half', 1n)
+      helper = tx.get('x').then(() => tx.put('total', { sum: NaN }))
+      helper.catch(ignore)
+    })
+    await assert.rejects(run(attempt), { code: 'INVALID_ARGUMENT', message: /NaN/ })
+    await assert.rejects(run(helper!), { code: 'INVALID_ARGUMENT' })
+    assert.equal(await run(kv.get('half')), undefined)
+  })
+
   it('succeeds after failures that the function has awaited and caught', async () => {
     await run(
       kv.transact(async (tx) => {
@@ -92,6 +104,7 @@ describe('the commit of a transaction', () => {
         await Promise.allSettled([tx.getInt('text')])
         await tx.getInt('text').finally(ignore).catch(ignore)
         await late.then(ignore).catch(ignore)
+        assert.throws(() => tx.put('total', { sum: NaN }))
         tx.put('caught', 1n)
         await Promise.all([tx.get(''), tx.listLength('text')]).catch(ignore)
       }),

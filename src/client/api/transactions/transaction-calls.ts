@@ -79,6 +79,7 @@ export class TransactionCalls {
   private readonly held: FailedCall[] = []
   /** Set once the body has returned. */
   private onDrained: (() => void) | undefined
+  private failedWrite: Failure | undefined
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
@@ -102,6 +103,16 @@ export class TransactionCalls {
     }).belongTo(call)
   }
 
+  /** Runs a synchronous write. Once the body has returned, it cannot have caught the failure. */
+  trackWrite<Result>(write: () => Result): Result {
+    try {
+      return write()
+    } catch (thrown) {
+      if (this.onDrained !== undefined) this.failedWrite ??= { thrown }
+      throw thrown
+    }
+  }
+
   /**
    * Ends the attempt once all calls have finished. Call it when the body has returned. Returns the
    * first failure that the body has not awaited.
@@ -113,7 +124,7 @@ export class TransactionCalls {
     })
     const missed = this.delivered.find(({ call }) => !call.isAwaited) ?? this.held[0]
     this.end()
-    return missed
+    return missed ?? this.failedWrite
   }
 
   /** Ends the attempt at once. Calls that fail from now on have nothing left to fail. */

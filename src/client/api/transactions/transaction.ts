@@ -363,7 +363,9 @@ export class Transaction {
     if (this.calls.hasEnded) throw ended()
     const given = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
-    const write = { operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock) }
+    const write = this.calls.trackWrite(() => ({
+      operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock),
+    }))
     this.writes.push(write)
     this.overlayOf({ keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }).writes.push(
       write,
