@@ -65,6 +65,14 @@ export const CLIENTS: MutantGroup = {
       caughtBy: { tests: [CALLS] },
     },
     {
+      name: 'commit-ignores-late-invalid-write',
+      rule: 'a write that throws after the function has returned fails the commit',
+      where: 'src/client/api/transactions/transaction-calls.ts',
+      find: ' ?? this.failedWrite',
+      put: '',
+      caughtBy: { tests: [CALLS] },
+    },
+    {
       name: 'commit-ignores-early-failure',
       rule: 'a call that has failed without await fails the commit',
       where: 'src/client/api/transactions/transaction-calls.ts',
