@@ -53,7 +53,7 @@ class CallPromise<Result> extends Promise<Result> {
     return derived
   }
 
-  /** The built-in method passes both handlers to `then`, although it does not handle the failure. */
+  /** The built-in method passes both handlers to `then`, but does not handle the failure. */
   override finally(onSettled?: (() => void) | null): Promise<Result> {
     const call = this.#call
     if (call === undefined) return super.finally(onSettled)
