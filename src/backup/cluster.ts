@@ -1,6 +1,6 @@
 /** The connection of backup and restore to a cluster, which outlasts elections and restarts. */
 import { backoffMs } from '../base/backoff.ts'
-import { RingKvError, type ErrorCode } from '../base/errors.ts'
+import { RingKvError } from '../base/errors.ts'
 import { SeededRandom } from '../base/random.ts'
 import type { AdminTransport } from '../client/api/admin/backup-client.ts'
 import { checkInterrupted, sleep, type Runtime } from './runtime.ts'
@@ -42,8 +42,4 @@ export function withRetries(
       }
     },
   }))
-}
-
-export function hasCode(error: unknown, ...codes: ErrorCode[]): error is RingKvError {
-  return error instanceof RingKvError && codes.includes(error.code)
 }

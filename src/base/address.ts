@@ -19,3 +19,7 @@ export function addressProblem(address: string): string | undefined {
 export function hostOfAddress(address: string): string {
   return address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
 }
+
+export function portOf(address: string): number {
+  return Number(address.slice(address.lastIndexOf(':') + 1))
+}

@@ -348,3 +348,9 @@ export class ByteReader {
     return start
   }
 }
+
+export function varintBytes(value: number): number {
+  let bytes = 1
+  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 128)) bytes++
+  return bytes
+}

@@ -353,6 +353,21 @@ export function rejectionError<Details = unknown>(
   }
 }
 
+export function invalid(message: string): RingKvError {
+  return new RingKvError('INVALID_ARGUMENT', message)
+}
+
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error is RingKvError {
+  return error instanceof RingKvError && codes.includes(error.code)
+}
+
+/** A rejection handler that ignores errors with these codes, and throws all others. */
+export function ignoring(...codes: readonly ErrorCode[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasCode(error, ...codes)) throw error
+  }
+}
+
 /**
  * The exit code of `kvd` for each kind of fatal error: a failure of the environment after which the
  * process must not continue, such as a failed log write, a corrupt log or another node's data

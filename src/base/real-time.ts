@@ -50,3 +50,8 @@ export function afterMicrotasks(run: () => void): void {
   // A tick precedes the microtasks, unless one of them has scheduled it.
   void Promise.resolve().then(() => afterQueue(run))
 }
+
+/** The system's wall-clock time in milliseconds since the Unix epoch. */
+export function wallMs(): number {
+  return systemClock.wallMicros() / 1000
+}

@@ -2,7 +2,7 @@
  * The diagnosis behind `kvctl doctor` and the console: reads the cluster's state and applies the
  * rules.
  */
-import { RingKvError, type ErrorCode } from '../base/errors.ts'
+import { ignoring } from '../base/errors.ts'
 import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import { backupFindings } from './backup-findings.ts'
 import { SEVERITIES, type Cluster, type Finding } from './finding.ts'
@@ -39,7 +39,7 @@ export async function examine(
     admin.call('ShowVersion').catch(unlessOlder),
     admin.list('backups').catch(unlessOlder),
     admin.call('ListImports').catch(unlessOlder),
-    hasPlacement ? admin.list('tasks').catch(unless('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
+    hasPlacement ? admin.list('tasks').catch(ignoring('UNIMPLEMENTED', 'NO_QUORUM')) : undefined,
     admin.call('ListSymptoms', { hideKeys }).catch(unlessOlder).catch(timedOut),
   ])
   const cluster = { status, nodes, shards, version, backups, imports, tasks }
@@ -55,18 +55,12 @@ export async function examine(
  * On an overloaded cluster the symptoms may take too long, which must not cost the other findings.
  */
 function timedOut(error: unknown): 'timeout' {
-  unless('NO_QUORUM')(error)
+  ignoring('NO_QUORUM')(error)
   return 'timeout'
 }
 
-function unless(...expected: readonly ErrorCode[]): (error: unknown) => undefined {
-  return (error) => {
-    if (!(error instanceof RingKvError && expected.includes(error.code))) throw error
-  }
-}
-
 /** Nodes of older releases do not implement the call. */
-const unlessOlder = unless('UNIMPLEMENTED')
+const unlessOlder = ignoring('UNIMPLEMENTED')
 
 /** Returns all findings, most severe first. */
 export function findingsOf(seen: Cluster): Finding[] {

@@ -1,6 +1,7 @@
 /**
  * `kvctl doctor` rules for nodes that do not respond. A whole zone, rack or host is one finding.
  */
+import { addTo } from '../base/maps.ts'
 import { quoted } from '../base/printable.ts'
 import { truncated } from '../base/text.ts'
 import { counted } from '../syntax/counted.ts'
@@ -97,8 +98,7 @@ function domainsAt(nodes: readonly Node[], level: number): Node[][] {
     const path = DOMAINS.slice(0, level + 1).map((label) => node.labels?.[label])
     if (path[level] === undefined) continue
     const name = JSON.stringify(path)
-    if (!domains.has(name)) domains.set(name, [])
-    domains.get(name)!.push(node)
+    addTo(domains, name, node)
   }
   return [...domains.values()]
 }

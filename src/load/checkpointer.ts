@@ -1,9 +1,9 @@
 /** Makes a load resumable: writes its checkpoints, and waits for the puts of an earlier run. */
 import { setTimeout } from 'node:timers/promises'
 import { messageOf } from '../base/message-of.ts'
-import { systemClock } from '../base/clock.ts'
 import { ERROR_TABLE } from '../base/errors.ts'
 import { CliError } from '../base/exit.ts'
+import { wallMs } from '../base/real-time.ts'
 import type { RingKvClient } from '../client/index.ts'
 import type { InputOptions, LoadInput } from './input.ts'
 import type { LoadCheckpoint, LoadState } from './load-checkpoint.ts'
@@ -102,8 +102,4 @@ export function targetOf(
   })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`
-}
-
-function wallMs(): number {
-  return systemClock.wallMicros() / 1000
 }

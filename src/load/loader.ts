@@ -12,7 +12,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { messageOf } from '../base/message-of.ts'
-import { RingKvError } from '../base/errors.ts'
+import { hasCode, RingKvError } from '../base/errors.ts'
 import type { Key } from '../base/ids.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/errors.ts'
 import type { PutOptions } from '../client/index.ts'
@@ -212,7 +212,7 @@ export class Loader {
       await this.target.put(row.key, row.value, options)
       return true
     } catch (error) {
-      if (error instanceof RingKvError && error.code === 'OVERLOADED' && !this.mustEnd) {
+      if (hasCode(error, 'OVERLOADED') && !this.mustEnd) {
         await pause(BUSY_PAUSE_MS)
         return this.tryPut(row, options)
       }
@@ -276,7 +276,7 @@ export async function resolveOutcome(
     const { outcome } = await target.resolve(operation)
     return outcome === 'committed' ? 'committed' : 'aborted'
   } catch (error) {
-    return error instanceof RingKvError && error.code === 'OUTCOME_EXPIRED' ? 'over' : 'unknown'
+    return hasCode(error, 'OUTCOME_EXPIRED') ? 'over' : 'unknown'
   }
 }
 

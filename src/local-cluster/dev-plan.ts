@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
+import { portOf } from '../base/address.ts'
 import { messageOf } from '../base/message-of.ts'
 import { replaceFile } from '../base/replace-file.ts'
 import { defaultInitialShards } from '../config/initial-shards.ts'
@@ -297,10 +298,6 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
   })
   await Promise.all(probes)
   return new Map([...running].sort())
-}
-
-function portOf(address: string): number {
-  return Number(address.slice(address.lastIndexOf(':') + 1))
 }
 
 /** Undefined for a missing or an empty file: a full disk or a crash may have left an empty one. */

@@ -1,5 +1,5 @@
 /** Keeps a keyspace's history from garbage collection while a revert reads it. */
-import { RingKvError } from '../base/errors.ts'
+import { hasCode } from '../base/errors.ts'
 import type { AdminClient } from '../client/api/admin/admin-client.ts'
 
 /** Lifetime of the protected timestamp, which bounds how long it outlives a killed kvctl. */
@@ -26,7 +26,7 @@ export async function withProtectedHistory(
   const timer = setInterval(() => {
     // Other errors are transient, and garbage collection pauses while placement is unreachable.
     admin.call('RenewHold', { id, lifeMs: LIFE_MS }).catch((error: unknown) => {
-      if (error instanceof RingKvError && error.code === 'NOT_FOUND') abort.abort(error)
+      if (hasCode(error, 'NOT_FOUND')) abort.abort(error)
     })
   }, RENEW_MS)
   try {

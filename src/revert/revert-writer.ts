@@ -3,7 +3,7 @@
  * no version after the plan's timestamp. A tombstone is such a version, so a key that was created
  * and deleted again is skipped too.
  */
-import { RingKvError, type ErrorCode } from '../base/errors.ts'
+import { hasCode, RingKvError, type ErrorCode } from '../base/errors.ts'
 import { inParallel } from '../base/parallel.ts'
 import { transactOnce } from '../client/api/transactions/transact-once.ts'
 import type { KeyedEntry, Operation, RingKvClient } from '../client/index.ts'
@@ -69,11 +69,11 @@ export class RevertWriter {
         done(step, !(await this.write(step)))
         return
       } catch (error) {
-        if (hasCode(error, OVER_LIMIT)) {
+        if (hasCode(error, ...OVER_LIMIT)) {
           this.overLimit ??= error as RingKvError
           return
         }
-        if (!hasCode(error, ['QUOTA_EXCEEDED']) || waitedMs >= RECOUNT_MS) throw error
+        if (!hasCode(error, 'QUOTA_EXCEEDED') || waitedMs >= RECOUNT_MS) throw error
       }
       await this.kv.core.pause(RECOUNT_POLL_MS, this.signal)
     }
@@ -90,7 +90,7 @@ export class RevertWriter {
     const oneShot = { compare: [unchanged], then: [operation] }
     const writing = transactOnce(this.kv.core, oneShot, {}, this.scope.keyspace.id)
     const { succeeded, timestamp } = await writing.catch((error: unknown) => {
-      if (!hasCode(error, [...OVER_LIMIT, 'QUOTA_EXCEEDED'])) this.hasFailedWrite = true
+      if (!hasCode(error, ...OVER_LIMIT, 'QUOTA_EXCEEDED')) this.hasFailedWrite = true
       throw error
     })
     if (!succeeded) return false
@@ -106,8 +106,4 @@ function grows({ target, current }: RevertStep): boolean {
 
 function quotaBytesOf(row: KeyedEntry | undefined): number {
   return row === undefined ? 0 : row.keyBytes.length + valueBytes(typedValue(row.value))
-}
-
-function hasCode(error: unknown, codes: readonly ErrorCode[]): boolean {
-  return error instanceof RingKvError && codes.includes(error.code)
 }

@@ -6,7 +6,7 @@ import 'reflect-metadata'
 import { isIP } from 'node:net'
 import { createPrivateKey, webcrypto, X509Certificate as ParsedCertificate } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
-import { RingKvError } from '../base/errors.ts'
+import { invalid } from '../base/errors.ts'
 import { NODE_NAME } from '../base/user-name.ts'
 import { importSigningKey } from './signing-key.ts'
 import { checkUser } from './subject.ts'
@@ -127,10 +127,7 @@ function purposes(subject: Subject): x509.Extension[] {
 function alternativeName(host: string): x509.JsonGeneralName {
   if (isIP(host) !== 0) return { type: 'ip', value: host }
   if (HOST_NAME.test(host) && host.length <= 253) return { type: 'dns', value: host }
-  throw new RingKvError(
-    'INVALID_ARGUMENT',
-    `"${host}" is not a host name or IP address; do not include a port`,
-  )
+  throw invalid(`"${host}" is not a host name or IP address; do not include a port`)
 }
 
 function validity({ nowMs, forMs }: ValidityPeriod): { notBefore: Date; notAfter: Date } {

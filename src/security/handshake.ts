@@ -4,7 +4,7 @@
  */
 import { Duplex, PassThrough } from 'node:stream'
 import { connect, createServer, type TLSSocket } from 'node:tls'
-import { invalid } from './pem.ts'
+import { invalid } from '../base/errors.ts'
 import { contextOptionsOf, type TlsMaterial } from './tls-options.ts'
 
 /** Validity periods are checked by the callers, whose clock is injected. OpenSSL's is not. */

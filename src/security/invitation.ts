@@ -5,7 +5,7 @@
  * forge nothing. The format is in docs/internals/formats.md.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
-import { RingKvError } from '../base/errors.ts'
+import { invalid, RingKvError } from '../base/errors.ts'
 
 /** The TLS files for a new node, as PEM. */
 export interface Packet {
@@ -95,8 +95,4 @@ function forged(): RingKvError {
     'the response was not encrypted with this join token: it came from another server, ' +
       'or was modified in transit',
   )
-}
-
-function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

@@ -1,6 +1,6 @@
 /** Parses PEM certificates and keys, with errors that name the file. */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
-import { RingKvError } from '../base/errors.ts'
+import { invalid } from '../base/errors.ts'
 
 export const CERTIFICATE_BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
@@ -37,8 +37,4 @@ export function commonNameOf(certificate: X509Certificate): string {
 
 export function commonNamesOf({ subject }: Partial<X509Certificate>): string[] {
   return [...(subject ?? '').matchAll(/(?:^| \+ )CN=(.*?)(?= \+ |$)/gm)].map(([, name]) => name!)
-}
-
-export function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

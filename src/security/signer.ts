@@ -1,10 +1,11 @@
 /** Issues certificates with a CA from files, which may be an intermediate CA of another PKI. */
 import type { X509Certificate } from 'node:crypto'
+import { invalid } from '../base/errors.ts'
 import { issue, type Pair, type Subject, type ValidityPeriod } from './authority.ts'
 import { isSelfSigned, issuersOf } from './chain.ts'
 import { checkHandshake } from './handshake.ts'
 import { lifetimeOf } from './lifetime.ts'
-import { certificatesIn, commonNameOf, invalid, parseKey } from './pem.ts'
+import { certificatesIn, commonNameOf, parseKey } from './pem.ts'
 import { readPrivate, readPublic } from './private-file.ts'
 
 export interface Signer {

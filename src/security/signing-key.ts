@@ -1,6 +1,6 @@
 /** Imports the private key of a CA for signing, whichever tool created it. */
 import { webcrypto, type KeyObject } from 'node:crypto'
-import { invalid } from './pem.ts'
+import { invalid } from '../base/errors.ts'
 
 export interface SigningKey {
   readonly signingKey: webcrypto.CryptoKey

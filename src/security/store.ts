@@ -6,7 +6,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { RingKvError } from '../base/errors.ts'
+import { invalid, RingKvError } from '../base/errors.ts'
 import { replaceFile } from '../base/replace-file.ts'
 import { createAuthority, subjectOf, type Pair, type Subject } from './authority.ts'
 import { isIssuedBy } from './chain.ts'
@@ -40,8 +40,7 @@ export class CertificateStore {
   /** Throws `INVALID_ARGUMENT` if the CA key would be stored in the certificate directory. */
   constructor(options: StoreOptions) {
     if (resolve(dirname(options.authorityKey)) === resolve(options.directory)) {
-      throw new RingKvError(
-        'INVALID_ARGUMENT',
+      throw invalid(
         `the CA key must not be stored in ${options.directory}, which is copied to hosts; ` +
           'use a separate directory',
       )

@@ -3,7 +3,7 @@
  * node-to-node services, so no user may have it.
  */
 import type { PeerCertificate } from 'node:tls'
-import { RingKvError } from '../base/errors.ts'
+import { invalid } from '../base/errors.ts'
 import { NODE_NAME, userNameProblem } from '../base/user-name.ts'
 
 /** The OID of the extended key usage "TLS server authentication". Client certificates lack it. */
@@ -13,7 +13,7 @@ export const CLIENT_PURPOSE = '1.3.6.1.5.5.7.3.2'
 /** Throws `INVALID_ARGUMENT` unless this is a valid user name. */
 export function checkUser(user: string): void {
   const problem = userNameProblem(user)
-  if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
+  if (problem !== undefined) throw invalid(problem)
 }
 
 /** The expiry of the peer's certificate, in milliseconds since 1970. */

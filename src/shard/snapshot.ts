@@ -10,9 +10,8 @@ import { crc32 } from '@node-rs/crc32'
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import type { Segment } from '../base/ids.ts'
 import type { Row } from '../storage/engine.ts'
-import { versionRanges } from './digest.ts'
 import { SEGMENT_BYTES, SEGMENT_OFFSET, shardTableBounds, type KeyBounds } from './rows/keys.ts'
-import { decodeMeta, encodeMeta, type MetaRow } from './state/meta-row.ts'
+import { decodeMeta, encodeMeta, versionRanges, type MetaRow } from './state/meta-row.ts'
 
 const CHUNK_FORMAT = 1
 const CHECKSUM_BYTES = 4

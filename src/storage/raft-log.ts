@@ -14,13 +14,10 @@
  */
 import { assert } from '../base/assert.ts'
 import { MalformedBytes } from '../base/bytes.ts'
-import type { Scheduler } from '../base/clock.ts'
 import { FatalError } from '../base/errors.ts'
 import type { ReplicaId, ShardId } from '../base/ids.ts'
-import type { Random } from '../base/random.ts'
 import type { Entry, HardState } from '../raft/messages.ts'
 import { FetchWindows } from './fetch-windows.ts'
-import type { FileSystem } from './file-system.ts'
 import { logCorrupt, logWriteFailed } from './log-errors.ts'
 import { LogReader } from './log-reader.ts'
 import { LogReclaim } from './log-reclaim.ts'
@@ -29,7 +26,7 @@ import { ShardLog, type LogOwner, type ShardLogContext } from './shard-log.ts'
 import { NO_REPLICA, ShardRecords } from './shard-records.ts'
 import { TailCache } from './tail-cache.ts'
 import { Wal } from './wal.ts'
-import { type WalFile, WalFiles } from './wal-files.ts'
+import { type WalFile, WalFiles, type WalFilesOptions } from './wal-files.ts'
 import { beginningOf, recoverWal, type FrameReplay, type RecoveredEnd } from './wal-recovery.ts'
 import type { LogPosition, SnapshotMark } from './wal-records.ts'
 
@@ -37,23 +34,12 @@ const NO_OWNER: LogOwner = { snapshotOf: () => 'fetching', entriesFetched: () =>
 /** Entries fetched from disk may use the cache size divided by this. */
 const WINDOWS_DIVISOR = 4
 
-export interface RaftLogOptions {
-  readonly fileSystem: FileSystem
-  readonly scheduler: Scheduler
-  /** Generates the salt of a new log. In production it is backed by the operating system. */
-  readonly random: Random
-  /** Directory of the log; must exist. */
-  readonly directory: string
+export interface RaftLogOptions extends WalFilesOptions {
   /**
    * Whether to create the log if there is none. If false, `open` throws
    * `FatalError('data-directory-unusable')`.
    */
   readonly createIfMissing: boolean
-  /**
-   * Size of a file in bytes, a multiple of 4096: 64 MiB in production, smaller in tests. A larger
-   * append gets a dedicated file.
-   */
-  readonly fileBytes: number
   /** The budget for all files, from the setting `logMax`. */
   readonly maxBytes: number
   /** Memory for the newest entries of all shards. */

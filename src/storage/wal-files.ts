@@ -53,11 +53,14 @@ export interface WalFile {
 export interface WalFilesOptions {
   readonly fileSystem: FileSystem
   readonly scheduler: Scheduler
-  /** Generates the salt of a new log. */
+  /** Generates the salt of a new log. In production it is backed by the operating system. */
   readonly random: Random
   /** Directory of the log; must exist. */
   readonly directory: string
-  /** Size of a normal file in bytes, a multiple of the page size. */
+  /**
+   * Size of a file in bytes, a multiple of 4096: 64 MiB in production, smaller in tests. A larger
+   * append gets a dedicated file.
+   */
   readonly fileBytes: number
 }
 

@@ -9,7 +9,7 @@
  */
 import { crc32c } from '@node-rs/crc32'
 import { unreachable } from '../base/assert.ts'
-import { type ByteReader, type ByteWriter, MalformedBytes } from '../base/bytes.ts'
+import { varintBytes, type ByteReader, type ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import {
   type ReplicaId,
   replicaId,
@@ -247,12 +247,6 @@ export function readEntry(
 /** Bytes that `writeEntries` writes for an entry, and that a read of it must fetch. */
 export function encodedEntryBytes(term: number, dataBytes: number): number {
   return varintBytes(term) + 1 + varintBytes(dataBytes) + 4 + dataBytes
-}
-
-function varintBytes(value: number): number {
-  let size = 1
-  for (let remaining = value; remaining >= 0x80; remaining = Math.floor(remaining / 128)) size++
-  return size
 }
 
 /**

@@ -49,8 +49,6 @@ import type {
   Version,
 } from './version.ts'
 
-export { redateVersion } from './store-version.ts'
-
 export type Evaluation =
   /** Call again with the version at this timestamp as `base`. */
   | { readonly kind: 'need-base'; readonly timestamp: Timestamp }

@@ -3,9 +3,8 @@ import { keyOfText, nodeId, replicaId, segment, timestamp, type Key } from '../.
 import { tokenOf } from '../../src/base/token.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import { decodeConflict } from '../../src/shard/rows/conflict-codec.ts'
-import { stateDigest, VersionsDigest, versionRanges } from '../../src/shard/digest.ts'
 import { keyspaceBounds, metaKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
-import { decodeMeta } from '../../src/shard/state/meta-row.ts'
+import { decodeMeta, versionRanges } from '../../src/shard/state/meta-row.ts'
 import { decodeChunk, encodeChunk, metaUnder, replicaRanges } from '../../src/shard/snapshot.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
@@ -14,6 +13,7 @@ import { FatalError } from '../../src/base/errors.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'
+import { stateDigest, VersionsDigest } from './digest.ts'
 import {
   CONF_STATE,
   commit,

@@ -14,8 +14,8 @@ import {
 } from '../../src/base/ids.ts'
 import { tokenOf } from '../../src/base/token.ts'
 import { decodeConflictKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
-import { stateDigest } from '../../src/shard/digest.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
+import { stateDigest } from './digest.ts'
 import {
   abort,
   CHILD,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
-import { evaluateWrite, redateVersion, type Evaluation } from '../../src/versions/evaluate.ts'
+import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
+import { redateVersion } from '../../src/versions/store-version.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import {
   assertSame,

@@ -1,9 +1,9 @@
 /** Compares what a restore of one moment would load with what the cluster's leaders read at it. */
+import { hasCode } from '../../base/errors.ts'
 import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
 import type { RowTotals } from '../../versions/row-block.ts'
 import { ScanDigest } from '../../versions/scan-digest.ts'
-import { hasCode } from '../cluster.ts'
 import { BackupError, isBackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
 import { totalsOf, type Keyspace } from '../repository/manifest.ts'

@@ -3,8 +3,8 @@
  * data. Periodic snapshots and the read-back before expiry run in the background, so that they do
  * not delay the segments.
  */
+import { hasCode } from '../../base/errors.ts'
 import { messageOf } from '../../base/message-of.ts'
-import { hasCode } from '../cluster.ts'
 import { isBackupError } from '../errors.ts'
 import { Catalog, type Damage } from '../repository/catalog.ts'
 import { planExpiry } from '../repository/garbage.ts'

@@ -2,8 +2,8 @@
  * The holder of a repository's lock. It appends snapshots and segments, and keeps the repository's
  * protected timestamp at the oldest moment that it still has to read.
  */
+import { hasCode } from '../../base/errors.ts'
 import { describeTime } from '../../versions/describe.ts'
-import { hasCode } from '../cluster.ts'
 import { Catalog } from '../repository/catalog.ts'
 import { describeInterval, subtract } from '../repository/intervals.ts'
 import { WriterLock, type Contender } from '../repository/lock.ts'

@@ -1,5 +1,5 @@
 /** Makes the backup service follow the topology, for the commands that change a cluster. */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import { FEATURES } from '../../base/features.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { backupFiles } from '../../deploy/backup/files.ts'
@@ -238,7 +238,7 @@ async function clusterVersionOf(admin: AdminClient): Promise<number> {
     return (await withRetries(() => admin.call('ShowVersion'))).version
   } catch (error) {
     // The first release has no cluster version.
-    if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') return 0
+    if (hasCode(error, 'UNIMPLEMENTED')) return 0
     throw error
   }
 }

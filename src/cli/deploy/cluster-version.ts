@@ -2,7 +2,7 @@
  * Pins the cluster version during an upgrade, so that rollback stays possible, and finalizes it.
  */
 import { systemClock } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { until } from '../../deploy/cluster/waiting.ts'
@@ -18,7 +18,7 @@ export async function pinVersion(session: DeploySession): Promise<void> {
       await withRetries(() => admin.call('FinalizeVersion', { hold: true }))
     } catch (error) {
       // A cluster without version support cannot raise its version, so there is nothing to pin.
-      if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
+      if (!hasCode(error, 'UNIMPLEMENTED')) throw error
     }
   })
 }

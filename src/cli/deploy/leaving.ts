@@ -1,7 +1,7 @@
 /**
  * Decommissions nodes and revokes their host's certificates. Shared by `scale-in` and `replace`.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
@@ -53,7 +53,7 @@ export async function revokeCertificates(
   try {
     await withRetries(() => admin.call('RevokeCertificates', { certificates }))
   } catch (error) {
-    if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
+    if (!hasCode(error, 'UNIMPLEMENTED')) throw error
     notify(`${host}: its certificates remain valid: ${error.message}`)
     return []
   }

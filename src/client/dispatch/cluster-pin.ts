@@ -6,7 +6,7 @@
  * first. The seeds that are dialed in parallel therefore vote, and a tie is an error.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { wrongCluster } from '../../net/grpc/cluster-id.ts'
 import type { ClusterCheck } from '../../net/session/session-client.ts'
 
@@ -35,10 +35,7 @@ export class ClusterPin implements ClusterCheck {
   /** Throws `INVALID_ARGUMENT` if `id` cannot be a cluster id. */
   constructor(id: string | undefined, scheduler: Scheduler) {
     if (id !== undefined && (typeof id !== 'string' || !CLUSTER_ID.test(id))) {
-      throw new RingKvError(
-        'INVALID_ARGUMENT',
-        'clusterId must be 1 to 64 printable ASCII characters without spaces',
-      )
+      throw invalid('clusterId must be 1 to 64 printable ASCII characters without spaces')
     }
     this.id = id
     this.scheduler = scheduler

@@ -1,8 +1,10 @@
 /**
  * Reads the newest versions of many keys from one snapshot, including the contexts of deleted keys.
  */
-import { keyBytes, type Key } from '../../base/ids.ts'
+import { keyBytes } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
+import { addTo } from '../../base/maps.ts'
+import type { KeyName } from '../api/transactions/wanted-keys.ts'
 import { inParts, KEYS_PER_REQUEST } from '../api/writes/batch.ts'
 import type { ClientCore } from '../api/client-core.ts'
 import type { WireRow } from '../wire/entries.ts'
@@ -10,19 +12,14 @@ import type { CallOptions } from '../api/options/options.ts'
 import { decodeValue, typedValue } from '../wire/values.ts'
 import type { OfflineVersion } from './offline-key.ts'
 
-interface Target {
-  readonly keyspace: string
-  readonly key: Key
-}
-
-export interface FetchedVersion extends Target {
+export interface FetchedVersion extends KeyName {
   readonly read: OfflineVersion
 }
 
 /** Returns one version per target, in no particular order. */
 export async function readVersions(
   core: ClientCore,
-  targets: readonly Target[],
+  targets: readonly KeyName[],
   options: CallOptions,
 ): Promise<FetchedVersion[]> {
   const deadlineMs = core.deadline(options)
@@ -34,14 +31,12 @@ export async function readVersions(
     signal,
     (response) => response.begin?.timestamp ?? 0,
   )
-  const byKeyspace = new Map<string, Target[]>()
+  const byKeyspace = new Map<string, KeyName[]>()
   for (const target of targets) {
-    const group = byKeyspace.get(target.keyspace)
-    if (group === undefined) byKeyspace.set(target.keyspace, [target])
-    else group.push(target)
+    addTo(byKeyspace, target.keyspace, target)
   }
   const found: FetchedVersion[] = []
-  const read = (keyspace: string, group: readonly Target[]): Promise<void> =>
+  const read = (keyspace: string, group: readonly KeyName[]): Promise<void> =>
     core.invoke(
       {
         kind: 'read',

@@ -1,5 +1,5 @@
 /** Reads the history of a key, with the clock of each version. */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { peekContext } from '../../versions/context.ts'
@@ -68,7 +68,7 @@ export class HistoryReader {
         (response) => response.history ?? {},
       )
     } catch (error) {
-      if (error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD') return undefined
+      if (hasCode(error, 'SNAPSHOT_TOO_OLD')) return undefined
       throw error
     }
   }

@@ -6,7 +6,7 @@
  */
 import * as z from 'zod'
 import { unreachable } from '../../base/assert.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
 import { messageOf } from '../../base/message-of.ts'
 import { actorProblem } from '../../versions/actor.ts'
@@ -156,7 +156,7 @@ export function fromJson(text: string): OfflineState {
 }
 
 function damaged(why: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', `not a valid offline session export: ${why}`)
+  return invalid(`not a valid offline session export: ${why}`)
 }
 
 function keyJson(state: OfflineKeyState): object {

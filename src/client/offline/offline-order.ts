@@ -3,7 +3,7 @@
  * own edits, and the key's history has those of the others. A field whose order stays unknown is
  * left out, and the store then reports a conflict for it.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
@@ -78,7 +78,7 @@ export async function findOrders(
   const targets = ruled.map(({ state }) => state)
   const heads = await readVersions(core, targets, remaining()).catch((error: unknown) => {
     // A user who may only write can still commit an edit that needs no order.
-    if (error instanceof RingKvError && error.code === 'PERMISSION_DENIED') return []
+    if (hasCode(error, 'PERMISSION_DENIED')) return []
     throw error
   })
   for (let from = 0; from < heads.length; from += KEYS_AT_ONCE) {

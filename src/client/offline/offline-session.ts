@@ -13,7 +13,7 @@
  * to the first cluster that it is used with.
  */
 import { systemClock } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyString, keyText } from '../../base/ids.ts'
 import { quoted } from '../../base/printable.ts'
 import { actorProblem } from '../../versions/actor.ts'
@@ -27,7 +27,7 @@ import type { JsonData } from '../wire/documents.ts'
 import { expectJson } from '../wire/entries.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import { expiryAfter } from '../api/writes/operations.ts'
-import { encodePolicy, invalid, type CallOptions, type MergeRules } from '../api/options/options.ts'
+import { encodePolicy, type CallOptions, type MergeRules } from '../api/options/options.ts'
 import type { OneShotResult } from '../api/transactions/transact-once.ts'
 import {
   checkElements,
@@ -323,12 +323,7 @@ export class OfflineSession {
     elements: readonly ScalarInput[],
     options: OfflineEditOptions = {},
   ): void {
-    checkElements(elements, toKey(key))
-    this.edit(
-      key,
-      { op: 'append', elements: elements.map((each) => copyOf(typedScalar(each))) },
-      options,
-    )
+    this.editList('append', key, elements, options)
   }
 
   /**
@@ -340,12 +335,7 @@ export class OfflineSession {
     elements: readonly ScalarInput[],
     options: OfflineEditOptions = {},
   ): void {
-    checkElements(elements, toKey(key))
-    this.edit(
-      key,
-      { op: 'prepend', elements: elements.map((each) => copyOf(typedScalar(each))) },
-      options,
-    )
+    this.editList('prepend', key, elements, options)
   }
 
   /**
@@ -357,12 +347,7 @@ export class OfflineSession {
     elements: readonly ScalarInput[],
     options: OfflineEditOptions = {},
   ): void {
-    checkElements(elements, toKey(key))
-    this.edit(
-      key,
-      { op: 'remove', elements: elements.map((each) => copyOf(typedScalar(each))) },
-      options,
-    )
+    this.editList('remove', key, elements, options)
   }
 
   /**
@@ -494,6 +479,16 @@ export class OfflineSession {
   }
 
   // ---- details ----------------------------------------------------------------------------------
+
+  private editList(
+    op: 'append' | 'prepend' | 'remove',
+    key: KeyInput,
+    elements: readonly ScalarInput[],
+    options: OfflineEditOptions,
+  ): void {
+    checkElements(elements, toKey(key))
+    this.edit(key, { op, elements: elements.map((each) => copyOf(typedScalar(each))) }, options)
+  }
 
   private edit(keyInput: KeyInput, operation: OfflineOperation, options: OfflineEditOptions): void {
     const optionKeys = operation.op === 'put' ? PUT_KEYS : EDIT_KEYS

@@ -1,6 +1,6 @@
 /** The options that locks and queues share, and the checks of their arguments. */
 import { describeTyped } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid } from '../../base/errors.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 
@@ -83,8 +83,4 @@ export function optional<Name extends string, Value>(
   value: Value | undefined,
 ): { [Key in Name]?: Value } {
   return value === undefined ? {} : ({ [name]: value } as Record<Name, Value>)
-}
-
-export function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

@@ -2,20 +2,14 @@
  * One delivery of a job. Each method writes only if the job's slot still holds this delivery, so a
  * job is acknowledged at most once, and never by a worker that has lost it to another.
  */
+import { invalid } from '../../base/errors.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import type { AnyOperation } from '../api/writes/operations.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
-import {
-  checkFlag,
-  checkOptions,
-  checkRange,
-  checkTransaction,
-  invalid,
-  stepOf,
-} from './arguments.ts'
+import { checkFlag, checkOptions, checkRange, checkTransaction, stepOf } from './arguments.ts'
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'

@@ -3,7 +3,7 @@
  * that is unique to the acquisition. Every request and every fence compares that value, which a
  * renewal leaves as it is.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode, RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText } from '../../base/ids.ts'
 import type { Client } from '../api/client.ts'
 import type { Compare } from '../api/writes/operations.ts'
@@ -124,7 +124,7 @@ export class LockKey {
         expiry = Math.max(expiry, event.expiry)
       }
     } catch (error) {
-      if (!(error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD')) throw error
+      if (!hasCode(error, 'SNAPSHOT_TOO_OLD')) throw error
       await runtime.pause(EXPIRY_WAIT_MS_MIN, signal)
     } finally {
       await events.return()

@@ -1,5 +1,5 @@
 /** Finds the jobs that a worker can take, and waits until there may be new ones. */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { readPositions, type Positions } from './queue-cursor.ts'
 import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
@@ -145,7 +145,7 @@ export async function waitForJob(
       }
     }
   } catch (error) {
-    if (error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD') return false
+    if (hasCode(error, 'SNAPSHOT_TOO_OLD')) return false
     throw error
   } finally {
     await events.return()

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { backoffMs } from '../../base/backoff.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 import type { Timer } from '../../base/clock.ts'
-import { RingKvError, type ErrorCode } from '../../base/errors.ts'
+import { invalid, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { Random } from '../../base/random.ts'
 import { onAbort, reasonOf } from '../api/abort.ts'
 import type { ClientCore } from '../api/client-core.ts'
@@ -49,7 +49,7 @@ export class Runtime {
     const core = (kv as Partial<Client> | null | undefined)?.core
     if (core === undefined) {
       const message = 'the first argument must be the client that RingKv.connect resolves to'
-      throw new RingKvError('INVALID_ARGUMENT', message)
+      throw invalid(message)
     }
     this.core = core
     this.random = core.dispatcher.random

@@ -1,6 +1,6 @@
 /** A work queue; see docs/guide/work-queues.md. queue-keys.ts describes how it is stored. */
 import { describeTyped } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Client } from '../api/client.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
@@ -10,7 +10,6 @@ import {
   checkOptions,
   checkRange,
   checkTransaction,
-  invalid,
   isTransaction,
   LEASE_MS_MAX,
   WAIT_KEYS,

@@ -2,7 +2,7 @@
  * Converts between JavaScript values and JSON documents. Encoding follows `JSON.stringify`, but
  * rejects what that would silently lose, and writes a `bigint` exactly.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { JsonNode } from '../../versions/json/node.ts'
 import {
   DEPTH_MAX,
@@ -126,10 +126,7 @@ class Encoder {
 
   fail(problem: string): never {
     const where = describePointer(pointerOf(this.path))
-    throw new RingKvError(
-      'INVALID_ARGUMENT',
-      `${this.what()} is not valid JSON at ${where}: ${problem}`,
-    )
+    throw invalid(`${this.what()} is not valid JSON at ${where}: ${problem}`)
   }
 
   private replaced(given: unknown): unknown {

@@ -6,6 +6,7 @@
 import {
   ERROR_TABLE,
   errorCodeOfWire,
+  hasCode,
   rejectionError,
   RingKvError,
   type ErrorCode,
@@ -64,7 +65,7 @@ export interface RetryAfterDetails {
 export function isConflict(
   error: unknown,
 ): error is RingKvError<ConflictDetails> & { readonly details: ConflictDetails } {
-  return error instanceof RingKvError && error.code === 'CONFLICT' && error.details !== undefined
+  return hasCode(error, 'CONFLICT') && error.details !== undefined
 }
 
 /**
@@ -74,9 +75,7 @@ export function isConflict(
 export function isOutcomeUnknown(
   error: unknown,
 ): error is RingKvError<UnresolvedOperation> & { readonly details: UnresolvedOperation } {
-  return (
-    error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN' && error.details !== undefined
-  )
+  return hasCode(error, 'OUTCOME_UNKNOWN') && error.details !== undefined
 }
 
 /** Decodes the error of a response. */

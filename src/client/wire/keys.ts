@@ -1,6 +1,6 @@
 /** Validates and normalizes the keys, key ranges and keyspace names that programs pass. */
 import { types } from 'node:util'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyOfText, keyText, type Key } from '../../base/ids.ts'
 import { checkText } from './texts.ts'
 
@@ -75,7 +75,7 @@ export function boundsOf({ prefix, start, end }: KeyRange): { start: Key; end: K
     return { start: toKeyBound(start ?? '', 'start'), end: toKeyBound(end ?? '', 'end') }
   }
   if (start !== undefined || end !== undefined) {
-    throw new RingKvError('INVALID_ARGUMENT', 'specify either a prefix or start and end, not both')
+    throw invalid('specify either a prefix or start and end, not both')
   }
   const first = toKeyBound(prefix, 'the prefix')
   return { start: first, end: endOfPrefix(first) }

@@ -7,7 +7,7 @@
  * depend on the value of a number; `json(19.99)` stores it as a document (documents.ts).
  */
 import { types } from 'node:util'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { parseJson } from '../../versions/json/canonicalize.ts'
@@ -90,7 +90,7 @@ export function encodeElements(elements: readonly ScalarInput[], key: Key): Wire
 export function checkElements(elements: readonly ScalarInput[], key: Key): void {
   if (!isList(elements)) {
     const message = `the elements for "${keyText(key)}" must be an array, even if there is only one`
-    throw new RingKvError('INVALID_ARGUMENT', message)
+    throw invalid(message)
   }
   checkTexts(elements, key)
 }
@@ -174,8 +174,7 @@ export function toInt(input: bigint | number): bigint {
   }
   if (Number.isSafeInteger(input)) return BigInt(input)
   const what = typeof input === 'number' ? `the number ${input}` : describe(input)
-  throw new RingKvError(
-    'INVALID_ARGUMENT',
+  throw invalid(
     `${what} is not a valid value: use a string, a Uint8Array, a bigint, a safe integer, ` +
       'or an array of those; write other JSON as a plain object or as json(value)',
   )

@@ -1,7 +1,8 @@
 /** The identity of the backup service in a secure cluster: a user, its role and its certificate. */
 import { existsSync } from 'node:fs'
 import { systemClock } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { ignoring, RingKvError } from '../../base/errors.ts'
+import { wallMs } from '../../base/real-time.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { readCredentials, type CredentialFiles } from '../../security/credentials.ts'
 import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
@@ -38,7 +39,7 @@ export function backupCertificateIn(folder: CertificateFolder): HostCertificate 
 export function checkSuppliedCertificate(folder: CertificateFolder): void {
   if (!folder.exists || folder.canSign) return
   const files = filesIn(folder)
-  if (backupCertificateIn(folder) !== undefined) readCredentials(files, nowMs())
+  if (backupCertificateIn(folder) !== undefined) readCredentials(files, wallMs())
   else {
     throw new RingKvError(
       'NOT_FOUND',
@@ -55,7 +56,7 @@ export async function issueBackupCertificate(
 ): Promise<void> {
   const isUsable =
     backupCertificateIn(folder) !== undefined &&
-    lifetimeOf(folder.certificatesOf(BACKUP_CERTIFICATE)[0]!).expiresMs > nowMs()
+    lifetimeOf(folder.certificatesOf(BACKUP_CERTIFICATE)[0]!).expiresMs > wallMs()
   if (!folder.canSign || (isUsable && !isExposed)) return
   await (await folder.store()).reissue({ user: BACKUP_USER }, CERTIFICATE_VALIDITY_MS)
 }
@@ -83,11 +84,12 @@ export function ensureBackupUser(admin: AdminClient): Promise<void> {
           `${surplus.join(', ')}; revoke that with "kvctl role revoke" or "kvctl user revoke"`,
       )
     }
+    // The cluster rejects a repeated request with ALREADY_EXISTS.
     if (role === undefined)
-      await admin.call('AddRole', { name, rights }).catch(unless('ALREADY_EXISTS'))
+      await admin.call('AddRole', { name, rights }).catch(ignoring('ALREADY_EXISTS'))
     else if (!role.rights?.length) await admin.call('ChangeRole', { name, grant: rights })
     if (user === undefined)
-      await admin.call('AddUser', { name, roles: [name] }).catch(unless('ALREADY_EXISTS'))
+      await admin.call('AddUser', { name, roles: [name] }).catch(ignoring('ALREADY_EXISTS'))
     else if (!user.roles?.length) await admin.call('ChangeUser', { name, grant: [name] })
   })
 }
@@ -113,18 +115,11 @@ export async function awaitBackupUser(node: AdminClient, waiter: Waiter): Promis
 /** Keeps the role if an administrator has granted it to other users. */
 export function dropBackupUser(admin: AdminClient): Promise<void> {
   return withRetries(async () => {
-    await admin.call('DropUser', { name: BACKUP_USER }).catch(unless('NOT_FOUND'))
+    await admin.call('DropUser', { name: BACKUP_USER }).catch(ignoring('NOT_FOUND'))
     const role = (await admin.list('roles')).find(({ name }) => name === BACKUP_USER)
     if (role?.users?.some((user) => user !== BACKUP_USER) === true) return
-    await admin.call('DropRole', { name: BACKUP_USER }).catch(unless('NOT_FOUND'))
+    await admin.call('DropRole', { name: BACKUP_USER }).catch(ignoring('NOT_FOUND'))
   })
-}
-
-/** Ignores the error with which the cluster rejects a repeated request. */
-function unless(code: 'ALREADY_EXISTS' | 'NOT_FOUND'): (error: unknown) => void {
-  return (error) => {
-    if (!(error instanceof RingKvError) || error.code !== code) throw error
-  }
 }
 
 function filesIn(folder: CertificateFolder): CredentialFiles {
@@ -133,8 +128,4 @@ function filesIn(folder: CertificateFolder): CredentialFiles {
     certificate: folder.fileOf(BACKUP_CERTIFICATE),
     key: folder.fileOf(keyFileOf(BACKUP_CERTIFICATE)),
   }
-}
-
-function nowMs(): number {
-  return systemClock.wallMicros() / 1000
 }

@@ -3,7 +3,8 @@
  * quotes the content of these files.
  */
 import { dirname, resolve, sep } from 'node:path'
-import { certificatesIn, invalid } from '../../security/pem.ts'
+import { invalid } from '../../base/errors.ts'
+import { certificatesIn } from '../../security/pem.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { BackupSection } from '../topology/backup-schema.ts'
 

@@ -6,9 +6,9 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { checkServerIdentity } from 'node:tls'
-import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { X509Certificate } from 'node:crypto'
+import { wallMs } from '../../base/real-time.ts'
 import { isSelfSigned } from '../../security/chain.ts'
 import {
   readCredentials,
@@ -102,11 +102,11 @@ export class CertificateFolder {
   async verify(hosts: readonly Host[]): Promise<void> {
     const { userFiles } = this
     this.assertComplete(hosts)
-    const user = readCredentials(userFiles, nowMs())
+    const user = readCredentials(userFiles, wallMs())
     await checkHandshake(user, 'user', `the certificate ${userFiles.certificate}`)
     for (const host of hosts) {
       const files = this.filesOf(hostFileOf(host))
-      const node = readNodeCredentials(files, nowMs(), namesOf(host))
+      const node = readNodeCredentials(files, wallMs(), namesOf(host))
       await checkHandshake(node, 'node', `the certificate ${files.certificate}`)
     }
   }
@@ -141,7 +141,8 @@ export class CertificateFolder {
       const { kind } = certificate
       if (kind === 'CA') return false
       return (
-        which === 'all' || (which === 'hosts' ? kind === 'node' : expiresSoon(certificate, nowMs()))
+        which === 'all' ||
+        (which === 'hosts' ? kind === 'node' : expiresSoon(certificate, wallMs()))
       )
     })
   }
@@ -160,7 +161,7 @@ export class CertificateFolder {
   async store(authorityKey = this.authorityKey): Promise<CertificateStore> {
     // Imported lazily: the module loads slowly, and most commands create no certificates.
     const { CertificateStore } = await import('../../security/store.ts')
-    return new CertificateStore({ directory: this.certificates, authorityKey, nowMs: nowMs() })
+    return new CertificateStore({ directory: this.certificates, authorityKey, nowMs: wallMs() })
   }
 
   /** Throws `NOT_FOUND` unless the certificates of the cluster are on this machine. */
@@ -215,7 +216,7 @@ export class CertificateFolder {
     const own = this.certificatesOf(file)[0]!
     const names = namesOf(host)
     return (
-      lifetimeOf(own).expiresMs > nowMs() &&
+      lifetimeOf(own).expiresMs > wallMs() &&
       own.subjectAltName?.split(', ').length === names.length &&
       names.every((name) => checkServerIdentity(name, own.toLegacyObject()) === undefined)
     )
@@ -238,10 +239,6 @@ export function authorityNameOf(cluster: string): string {
 
 function allExist({ ca, certificate, key }: CredentialFiles): boolean {
   return [ca, certificate, key].every((file) => existsSync(file))
-}
-
-function nowMs(): number {
-  return systemClock.wallMicros() / 1000
 }
 
 /** All names by which a host is reached, its address first. */

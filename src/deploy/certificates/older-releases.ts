@@ -1,6 +1,7 @@
 /** Keeps certificates away from releases whose nodes would load them but could not use them. */
+import { invalid } from '../../base/errors.ts'
 import { isSelfSigned, issuersOf } from '../../security/chain.ts'
-import { certificatesIn, commonNameOf, invalid } from '../../security/pem.ts'
+import { certificatesIn, commonNameOf } from '../../security/pem.ts'
 import { readPublic } from '../../security/private-file.ts'
 
 /** The releases before 0.5.0, which trust an intermediate CA only together with its root. */

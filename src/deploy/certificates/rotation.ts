@@ -16,11 +16,12 @@ import type { KeyObject, X509Certificate } from 'node:crypto'
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../../base/clock.ts'
+import { invalid } from '../../base/errors.ts'
 import { replaceFile } from '../../base/replace-file.ts'
 import type { Pair } from '../../security/authority.ts'
 import { isIssuedBy } from '../../security/chain.ts'
 import { AUTHORITY_FILE } from '../../security/file-names.ts'
-import { certificatesIn, invalid, parseKey } from '../../security/pem.ts'
+import { certificatesIn, parseKey } from '../../security/pem.ts'
 import { PUBLIC_MODE, readPrivate, readPublic } from '../../security/private-file.ts'
 import {
   AUTHORITY_VALIDITY_MS,

@@ -1,7 +1,8 @@
 /** The facts of a host, parsed from the output of `deploy/host/hardware.sh`. */
 import { parse } from 'yaml'
 import { z } from 'zod'
-import { portOf } from '../topology/address.ts'
+import { portOf } from '../../base/address.ts'
+import { addTo } from '../../base/maps.ts'
 import { directory } from '../topology/schema.ts'
 import type { Slot } from '../topology/topology.ts'
 import { cpusIn } from '../topology/cpu-list.ts'
@@ -105,7 +106,7 @@ function grouped(
   for (const cpu of cpus) {
     const index = sets.findIndex((set) => set.includes(cpu))
     const key = index < 0 ? fallback(cpu) : index
-    groups.set(key, [...(groups.get(key) ?? []), cpu])
+    addTo(groups, key, cpu)
   }
   return [...groups.values()]
 }

@@ -2,7 +2,7 @@
  * The installed state of a host, parsed from the output of its inspection script in `deploy/host/`.
  */
 import { parse } from 'yaml'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid } from '../../base/errors.ts'
 import type { Host } from '../topology/topology.ts'
 import type { Script } from '../remote/script.ts'
 
@@ -87,7 +87,7 @@ function identityIn(text: string): Pick<NodeState, 'clusterId' | 'nodeId'> {
   try {
     fields = JSON.parse(text) as typeof fields
   } catch {
-    throw new RingKvError('INVALID_ARGUMENT', 'node.json in a data directory is corrupt')
+    throw invalid('node.json in a data directory is corrupt')
   }
   if (fields?.nodeId === undefined) return none
   return { clusterId: fields.clusterId, nodeId: fields.nodeId }

@@ -1,5 +1,5 @@
 /** Determines which nodes are lost and which nodes join when a machine is replaced. */
-import { portOf } from '../topology/address.ts'
+import { portOf } from '../../base/address.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import { PlanError } from './deploy-plan.ts'
 import { isRunning, type HostState } from './host-state.ts'

@@ -3,11 +3,10 @@
  * of them as the cluster can do without.
  */
 import { isDown, type Units } from '../cluster/units.ts'
-import { portOf } from '../topology/address.ts'
 import type { ClusterView } from './cluster.ts'
 import { lostMajorities } from './decide.ts'
 import type { Progress } from './progress.ts'
-import { hostOfAddress } from '../../base/address.ts'
+import { hostOfAddress, portOf } from '../../base/address.ts'
 
 export interface RollStep {
   /** Addresses of nodes on one host. */

@@ -5,7 +5,3 @@ import { isIPv6 } from 'node:net'
 export function addressOf(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
 }
-
-export function portOf(address: string): number {
-  return Number(address.slice(address.lastIndexOf(':') + 1))
-}

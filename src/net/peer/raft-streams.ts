@@ -7,16 +7,13 @@
  * message loss, and an unbounded queue would only deliver stale messages.
  */
 import { Metadata, type ClientReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
-import type { ChannelCredentials } from '@grpc/grpc-js'
-import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
-import type { NetLog } from '../grpc/net-log.ts'
 import { DialFailures } from './dial-failures.ts'
+import type { ForwardClientOptions } from './forward-client.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
-import type { Identity } from './peer-identity.ts'
 import { wire } from '../wire/protobuf.ts'
 import { decodePeerHeartbeat, encodePeerHeartbeat } from './peer-heartbeat-codec.ts'
 import { decodeRaft, encodeRaft } from './raft-codec.ts'
@@ -39,15 +36,10 @@ const FRAME_CLOCK = 2
 const FRAME_BOOT_ID = 3
 const FRAME_HEARTBEATS = 4
 
-export interface RaftStreamOptions extends Identity {
+export interface RaftStreamOptions extends ForwardClientOptions {
   readonly bootId: string
   /** This node's advertised address; empty = not set. */
   readonly address: string
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly credentials: ChannelCredentials
-  readonly clockReading: () => number
-  readonly log: NetLog
 }
 
 export type ListenCall = ServerWritableStream<wire.RaftHello, Buffer>

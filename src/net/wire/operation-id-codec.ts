@@ -3,10 +3,11 @@
  * hexadecimal digits). On a session the client sends its id only in the hello, so it is converted
  * once per session and not per request.
  */
+import { invalid } from '../../base/errors.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import { CLIENT_BYTES } from '../../base/operation-ids.ts'
 import type { wire } from './protobuf.ts'
-import { bytesOf, invalid } from './request-context.ts'
+import { bytesOf } from './request-context.ts'
 
 /** A decoded write header. */
 export interface WriteHeader {

@@ -1,7 +1,7 @@
 /** Conflict policies on the wire, where their numbers start at 1 in the order of `POLICIES`. */
+import { invalid } from '../../base/errors.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
 import type { wire } from './protobuf.ts'
-import { invalid } from './request-context.ts'
 
 /**
  * Returns undefined for the keyspace's own policy.

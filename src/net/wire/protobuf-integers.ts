@@ -10,6 +10,7 @@
  * library's own classes are not modified, because the application may use them too.
  * scripts/generate.mjs rejects a proto file with any other 64-bit integer type.
  */
+import { varintBytes } from '../../base/bytes.ts'
 import { INT_MAX, INT_MIN } from '../../versions/value.ts'
 
 /** The library's reader fields that the replaced methods use. */
@@ -141,12 +142,6 @@ function putVarint(buffer: Uint8Array, start: number, value: number): number {
   }
   buffer[at++] = rest
   return at
-}
-
-function varintBytes(value: number): number {
-  let bytes = 1
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 128)) bytes++
-  return bytes
 }
 
 export const READER_METHODS = { uint64: readUint64, sint64: readSint64 }

@@ -6,9 +6,8 @@
 import { isUtf8 } from 'node:buffer'
 import { messageOf } from '../../base/message-of.ts'
 import { ENUMS, MESSAGES, REQUESTS } from '../../gen/schema.js'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { wireReader, type WireReader } from './protobuf.ts'
-import { invalid } from './request-context.ts'
 
 const VARINT = 0
 const LENGTH_DELIMITED = 2

@@ -4,7 +4,7 @@
  * it costs a shard anything. Shards check again at apply time, with the limits recorded in the log
  * entry.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import { textPrefix } from '../../base/text.ts'
@@ -112,8 +112,4 @@ export function actorOf(actor: string | null | undefined): string {
   const problem = actorProblem(actor)
   if (problem !== undefined) throw invalid(`the actor is not valid: ${problem}`)
   return actor
-}
-
-export function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

@@ -4,11 +4,11 @@
  * response's value is never modified.
  */
 import { unreachable } from '../../base/assert.ts'
+import { invalid } from '../../base/errors.ts'
 import { parseJson } from '../../versions/json/canonicalize.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { wire } from './protobuf.ts'
-import { invalid } from './request-context.ts'
 import { kindOf } from './oneof.ts'
 
 /**

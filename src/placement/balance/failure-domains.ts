@@ -14,6 +14,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import { FAILURE_DOMAIN_LABELS, type DomainRule } from './domain-rule.ts'
 
 /** The attributes of a node that determine replica placement. */
@@ -139,9 +140,7 @@ export class FailureDomains {
     if (numbers === undefined) return nodes.map((node) => [node])
     const groups = new Map<number, number[]>()
     for (const node of nodes) {
-      const group = groups.get(numbers[node]!)
-      if (group === undefined) groups.set(numbers[node]!, [node])
-      else group.push(node)
+      addTo(groups, numbers[node]!, node)
     }
     return [...groups.values()]
   }

@@ -3,6 +3,7 @@
  * that have the most shards stay. The other shards are assigned to new copysets (copysets.ts),
  * preferably to one in which they already have replicas. Every node keeps its replica count.
  */
+import { addTo } from '../../base/maps.ts'
 import { copysetsOf, type Copyset } from './copysets.ts'
 import type { Layout } from './layout.ts'
 import { PeerCounts } from './peer-counts.ts'
@@ -56,9 +57,7 @@ function* shardsToMove(layout: Layout, keptPeers: number): Slices<number[]> {
   const bySet = new Map<string, number[]>()
   for (const [shard, members] of layout.members.entries()) {
     const set = members.toSorted((a, b) => a - b).join()
-    const shards = bySet.get(set)
-    if (shards === undefined) bySet.set(set, [shard])
-    else shards.push(shard)
+    addTo(bySet, set, shard)
     yield* spend(layout, STEPS_PER_SHARD)
   }
   const kept = new PeerCounts(layout.loads.length)

@@ -5,6 +5,7 @@
  * within tolerance.
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
 import { PeerCounts } from '../balance/peer-counts.ts'
@@ -150,7 +151,7 @@ export function* scatterWidths(
 ): Slices<{ readonly before: number; readonly after: number }> {
   const { hosts } = input
   const movesOf = new Map<ShardId, ReplicaMove[]>()
-  for (const move of moves) movesOf.set(move.shard, [...(movesOf.get(move.shard) ?? []), move])
+  for (const move of moves) addTo(movesOf, move.shard, move)
   const [before, after] = [new PeerCounts(hosts.list.length), new PeerCounts(hosts.list.length)]
   const indexesOf = (nodes: readonly NodeId[]): number[] =>
     nodes.map((node) => hosts.indexOf(node)).filter((index) => index !== undefined)

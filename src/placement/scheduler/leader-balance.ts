@@ -4,6 +4,7 @@
  * a running operator is skipped, because its leader is executing that operator.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import { isJointMembership, replicaOn } from '../../shard/descriptor.ts'
 import type { Operator } from '../state/operator.ts'
@@ -155,9 +156,7 @@ class LeaderLoads {
   }
 
   add(shard: ShardId, node: NodeId, load: number): void {
-    const led = this.led.get(node)
-    if (led === undefined) this.led.set(node, [{ shard, load }])
-    else led.push({ shard, load })
+    addTo(this.led, node, { shard, load })
     this.loads.set(node, (this.loads.get(node) ?? 0) + load)
     this.total += load
   }

@@ -1,5 +1,6 @@
 /** Estimates how long replica moves take, for the plans shown to administrators. */
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import { DEFAULT_OPERATOR_LIMITS } from './operator-limiter.ts'
 
 /** Seconds of overhead per move: each operator step is polled once a second. */
@@ -45,9 +46,7 @@ export function moveSeconds(moves: readonly Move[], nodes: number, bytesPerSecon
 function groupsOf(moves: readonly Move[], by: 'shard' | 'sender' | 'to'): Map<number, Move[]> {
   const groups = new Map<number, Move[]>()
   for (const move of moves) {
-    const group = groups.get(move[by])
-    if (group === undefined) groups.set(move[by], [move])
-    else group.push(move)
+    addTo(groups, move[by], move)
   }
   return groups
 }

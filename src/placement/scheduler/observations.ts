@@ -4,6 +4,7 @@
  * is missing.
  */
 import type { NodeId, ReplicaId, ShardId, Timestamp, Token } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { mayHoldReplicas } from '../state/nodes.ts'
@@ -124,7 +125,7 @@ function replicasNamedBy(
     for (const { shard, node } of reported.filter(counts)) {
       const descriptor = view.shards.byShard(shard)
       const place = descriptor && node !== 0 ? replicaOn(descriptor, node) : undefined
-      if (place !== undefined) named.set(shard, [...(named.get(shard) ?? []), place.replica])
+      if (place !== undefined) addTo(named, shard, place.replica)
     }
   }
   return named

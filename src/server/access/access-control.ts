@@ -3,7 +3,7 @@
  * certificate or bearer token. All checks are local, against the users and roles that are
  * replicated with the cluster view. An insecure cluster allows every request.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import type { Identify, Identity, CallerCredentials } from '../../net/grpc/caller.ts'
 import { REVOKED } from '../../net/grpc/revocations.ts'
@@ -157,10 +157,7 @@ export class AccessControl {
     from: string,
   ): Promise<{ token: string; lifeMs: number }> {
     if (this.passwords === undefined) {
-      throw new RingKvError(
-        'INVALID_ARGUMENT',
-        'this cluster is insecure: there is no need to log in',
-      )
+      throw invalid('this cluster is insecure: there is no need to log in')
     }
     if (this.signingKey() === undefined) throw noSigningKeyError()
     const before = this.userNamed(user)

@@ -5,7 +5,7 @@
  * therefore cannot starve other logins.
  */
 import { timingSafeEqual } from 'node:crypto'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { PasswordHash } from '../../placement/state/access.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { LoginAttempt, LoginLimiter } from './login-limiter.ts'
@@ -44,8 +44,7 @@ export class Passwords {
    */
   async hashOf(password: string): Promise<PasswordHash> {
     if (password.length < PASSWORD_CHARS_MIN || password.length > PASSWORD_CHARS_MAX) {
-      throw new RingKvError(
-        'INVALID_ARGUMENT',
+      throw invalid(
         `a password must have ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} characters`,
       )
     }

@@ -2,7 +2,7 @@
  * Reads and changes the RBAC rules, on behalf of the Admin RPCs for users, roles, invitations and
  * revocations.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { requireFeature } from '../../base/features.ts'
 import {
   accessChangeProblem,
@@ -20,10 +20,7 @@ const PROPAGATION_TIMEOUT_MS = 1000
 /** @throws RingKvError INVALID_ARGUMENT in an insecure cluster */
 export function rulesOf({ requests: { access } }: Node): AccessRules {
   if (access.rules !== undefined) return access.rules
-  throw new RingKvError(
-    'INVALID_ARGUMENT',
-    'this cluster is insecure: it has no users, and all requests are allowed',
-  )
+  throw invalid('this cluster is insecure: it has no users, and all requests are allowed')
 }
 
 /**
@@ -40,7 +37,7 @@ export async function changeRules(
   // Placement validates too, but unauthenticated callers reach this code and must not fill its log
   // with invalid commands.
   const problem = accessChangeProblem(change)
-  if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
+  if (problem !== undefined) throw invalid(problem)
   // The gate is here because a placement leader of the previous release would log the change.
   if (needsBackups(change)) requireFeature(node.cluster.view, 'backups')
   const command = { kind: 'change-access', change, by } as const

@@ -2,10 +2,9 @@
  * The Admin RPCs for taking backups: named protected timestamps and the export of metadata. Rows
  * are exported by src/server/backup/.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import {
   backupCommandProblem,
   type BackupCommand,

@@ -2,11 +2,10 @@
  * The Admin RPCs for restoring: hidden keyspaces, their publication, and users. Rows are imported
  * by src/server/backup/.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyspaceId, TOKEN_END } from '../../base/ids.ts'
 import { isRecord } from '../../base/is-record.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { formerHolders } from '../../placement/map/name-history.ts'
 import type { AccessChange } from '../../placement/state/access.ts'
 import type { Keyspace } from '../../placement/state/keyspaces.ts'

@@ -2,7 +2,7 @@
  * The Admin RPCs for invitations, which let a new machine obtain its certificate with a single-use
  * join token.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -42,10 +42,7 @@ export class Invitations {
     // Throws in an insecure cluster.
     rulesOf(node)
     if (lifeMs <= 0 || lifeMs > INVITATION_MS_MAX) {
-      throw new RingKvError(
-        'INVALID_ARGUMENT',
-        'the lifetime of an invitation must be positive and at most one day',
-      )
+      throw invalid('the lifetime of an invitation must be positive and at most one day')
     }
     const at = node.clock.peek()
     const secretHash = hex(request.secretHash)

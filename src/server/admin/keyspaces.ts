@@ -3,14 +3,14 @@
  * response waits briefly until the change has reached this node, so that the caller's next request
  * here sees it. A rename or a drop also waits for the shards (name-changes.ts).
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import { decodePolicy, encodePolicy } from '../../net/wire/policy-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
-import { invalid, unknownKeyspace } from '../../net/wire/request-context.ts'
+import { unknownKeyspace } from '../../net/wire/request-context.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import {
   DEFAULT_KEYSPACE_SPEC,

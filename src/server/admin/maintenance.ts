@@ -2,7 +2,7 @@
  * The Admin RPCs for maintenance windows, which suspend replica repair for labeled nodes during
  * planned work.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { hasLabels, sameLabels } from '../../placement/state/nodes.ts'
 import type { Node } from '../node/node.ts'
@@ -17,10 +17,7 @@ export async function setMaintenance(
 ): Promise<wire.SetMaintenanceResponse.$Properties> {
   const labels = Object.fromEntries(requested.map(({ name, value }) => [name ?? '', value ?? '']))
   if (requested.length === 0 && forMs > 0) {
-    throw new RingKvError(
-      'INVALID_ARGUMENT',
-      'specify the labels of the nodes that are under maintenance',
-    )
+    throw invalid('specify the labels of the nodes that are under maintenance')
   }
   const { maintenance } = await node.membership.placement.work()
   const names = Object.keys(labels)

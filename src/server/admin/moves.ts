@@ -1,5 +1,5 @@
 /** The Admin RPCs that move one replica of a shard or transfer its leadership. */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { TRANSFER_BEGUN, type MembersResponse } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -42,8 +42,7 @@ export async function moveReplica(
   const move: TaskMove = { shard: shardId(shard), from: nodeId(from), to: nodeId(to) }
   const descriptor = requireShard(node.cluster, move.shard)
   for (const id of [nodeId(from), move.to]) requireNode(node.cluster, id)
-  if (from === to)
-    throw new RingKvError('INVALID_ARGUMENT', 'the source and destination nodes must differ')
+  if (from === to) throw invalid('the source and destination nodes must differ')
   if (moveState(move, node.cluster.view.shards) === 'done') {
     return {
       nothing: `node ${to} already has a replica of shard ${shard}, and node ${from} has none`,

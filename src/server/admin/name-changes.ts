@@ -6,6 +6,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { token, TOKEN_END, type KeyspaceId } from '../../base/ids.ts'
+import { sleep } from '../../base/sleep.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import type { CommandOf } from '../../shard/messages/command.ts'
 import type { Node } from '../node/node.ts'
@@ -64,7 +65,7 @@ async function fenceRange(
       router.propose(owned.start, fence, deadlineMs, done, { span })
     })
     if (isLogged || clock.monotonicMs() >= deadlineMs) return isLogged
-    await new Promise<void>((resolve) => scheduler.after(RETRY_MS, resolve))
+    await sleep(scheduler, RETRY_MS)
     return fenceRange(node, owned, fence, deadlineMs)
   }
   const ranges = shards.overlapping(range).map((slot) => shards.descriptorAt(slot).range)

@@ -2,7 +2,7 @@
  * The Admin RPCs for a node's lifecycle: drain, remove (decommission), undrain, and leader
  * eviction.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
@@ -146,7 +146,7 @@ export async function checkRemoval(
   node: Node,
   { nodes }: wire.CheckRemovalRequest,
 ): Promise<wire.CheckRemovalResponse.$Properties> {
-  if (nodes.length === 0) throw new RingKvError('INVALID_ARGUMENT', 'specify at least one node')
+  if (nodes.length === 0) throw invalid('specify at least one node')
   const targets = nodes.map((id) => requireNode(node.cluster, nodeId(id)).id)
   return { problems: [...removalProblems(targets, await loadPlanningInput(node))] }
 }

@@ -1,7 +1,7 @@
 /**
  * Proposes administrators' commands to the placement group, with retries across leader elections.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode, RingKvError } from '../../base/errors.ts'
 import type {
   PlacementCommand,
   PlacementRejection,
@@ -34,7 +34,7 @@ async function retryUntilReply(node: Node, command: PlacementCommand): Promise<P
     try {
       return await node.membership.placement.propose(command)
     } catch (error) {
-      if (error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN') unknownOutcome = error
+      if (hasCode(error, 'OUTCOME_UNKNOWN')) unknownOutcome = error
       if (tries === TRIES_MAX) throw unknownOutcome ?? error
       // The condition never holds, so this only sleeps.
       await node.membership.placement.waitForMap(() => false, RETRY_MS)

@@ -2,7 +2,7 @@
  * The Admin RPCs for protected timestamps ("holds" in the API). Changes are proposed to placement,
  * and the listing comes from this node's view.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { unknownKeyspace } from '../../net/wire/request-context.ts'
@@ -46,8 +46,7 @@ export async function releaseProtectedTimestamp(
   node: Node,
   { id }: wire.ReleaseHoldRequest,
 ): Promise<wire.ReleaseHoldResponse.$Properties> {
-  if (id === 0)
-    throw new RingKvError('INVALID_ARGUMENT', 'the id of the protected timestamp is required')
+  if (id === 0) throw invalid('the id of the protected timestamp is required')
   const reply = await node.membership.placement.propose({
     kind: 'release-hold',
     at: node.clock.now(),

@@ -1,5 +1,5 @@
 /** The Admin RPC that plans and starts a change of the replication factor. */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { requireFeature } from '../../base/features.ts'
 import { REPLICATION_FACTOR_MAX } from '../../base/replication-factor.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -32,7 +32,7 @@ export async function setReplicas(
 ): Promise<wire.PlannedTask.$Properties> {
   if (to < 1 || to > REPLICATION_FACTOR_MAX) {
     const message = `the replication factor must be from 1 to ${REPLICATION_FACTOR_MAX}, not ${to}`
-    throw new RingKvError('INVALID_ARGUMENT', message)
+    throw invalid(message)
   }
   requireFeature(node.cluster.view, 'replicationFactor')
   const input = await loadPlanningInput(node)
@@ -55,7 +55,7 @@ export async function setReplicas(
   if (plan) return planned
   if (to < from && !lower) {
     const message = `lowering the replication factor from ${from} to ${to} deletes replicas: confirm it with --yes`
-    throw new RingKvError('INVALID_ARGUMENT', message)
+    throw invalid(message)
   }
   const at = node.clock.now()
   const reply = await proposeWithRetry(node, { kind: 'set-replicas', at, by, from, to })

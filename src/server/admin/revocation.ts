@@ -1,5 +1,5 @@
 /** The Admin RPCs for the cluster's certificate revocation list. */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
@@ -61,8 +61,7 @@ export function listRevoked(node: Node): wire.RevokedCertificate.$Properties[] {
 function checkedSerial(text: string): string {
   const serial = parseSerial(text)
   if (serial !== undefined) return serial
-  throw new RingKvError(
-    'INVALID_ARGUMENT',
+  throw invalid(
     `invalid certificate serial number ${describeValue(text)}: expected a hexadecimal integer of up to 32 bytes`,
   )
 }

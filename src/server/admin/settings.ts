@@ -2,7 +2,7 @@
  * The Admin RPCs for cluster-wide settings. Changes are proposed to placement, and the listing
  * comes from this node's view.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { requireFeature } from '../../base/features.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
@@ -42,7 +42,7 @@ export async function changeSettings(
     problemOf(values) ??
     lifetimeProblem(after, node.cluster.view.keyspaces()) ??
     splitSizeProblem(after)
-  if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
+  if (problem !== undefined) throw invalid(problem)
   for (const name of Object.keys(values)) requireFeature(node.cluster.view, featureOfSetting(name))
   const changes = settingBounds().flatMap(([name]) => {
     const [from, to] = [before[name], values[name] ?? before[name]]

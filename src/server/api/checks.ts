@@ -2,10 +2,9 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { isIP } from 'node:net'
 import { describeTyped } from '../../base/describe-value.ts'
-import { rejectionError } from '../../base/errors.ts'
+import { invalid, rejectionError } from '../../base/errors.ts'
 import { credentialsFrom, type Identity } from '../../net/grpc/caller.ts'
 import type { VerifiedPeer } from '../../net/grpc/verified-peer.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import type { ApiOptions } from './options.ts'
 import { badRequest } from './replies.ts'
 

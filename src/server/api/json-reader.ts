@@ -1,8 +1,7 @@
 /** Parses the JSON body of a request. Stored values are only delimited, for a `NotationReader`. */
 import { describeTyped } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { encodable, JsonReader, parseLeaf } from '../../versions/json/reader.ts'
 import { RawJson } from './json-writer.ts'
 

@@ -1,9 +1,8 @@
 /** Values as the bodies of requests and responses. The media type selects the type of the value. */
 import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../base/describe-value.ts'
-import type { RingKvError } from '../../base/errors.ts'
+import { invalid, type RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { jsonOfValue } from './notation.ts'
 import { badRequest, JSON_TYPE } from './replies.ts'
 

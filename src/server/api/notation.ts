@@ -4,8 +4,6 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../versions/json/notation.ts'
 import { RawJson } from './json-writer.ts'
 
-export { bytesOfBase64, NotationReader } from '../../versions/json/notation.ts'
-
 type Value = wire.Value.$Properties
 type Scalar = wire.Scalar.$Properties
 type Bytes = Uint8Array | null | undefined

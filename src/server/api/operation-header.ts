@@ -1,7 +1,7 @@
 /** Operation ids as text, and the request headers that carry them. */
 import type { IncomingHttpHeaders } from 'node:http'
+import { invalid } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 
 const OPERATION_ID = /^([\da-f]{32})\.(\d{1,16})\.(\d{1,16})$/i
 

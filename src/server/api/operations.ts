@@ -1,12 +1,11 @@
 /** Converts the operations and conditions of a JSON request to those of the gateway. */
 import type { z } from 'zod'
 import { describeTyped } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { OPERATIONS, RELATIONS } from '../../net/wire/operation-table.ts'
 import { encodePolicy } from '../../net/wire/policy-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { bytesOfBase64, type NotationReader } from '../../versions/json/notation.ts'
 import { PATCH_ENVELOPE } from '../../versions/json/patch-steps.ts'
 import { keyOfJson } from './notation.ts'

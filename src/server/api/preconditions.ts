@@ -1,7 +1,6 @@
 /** Conditional requests (RFC 9110). The entity tag of a version is its context. */
 import type { IncomingHttpHeaders } from 'node:http'
-import type { RingKvError } from '../../base/errors.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import { invalid, type RingKvError } from '../../base/errors.ts'
 import { decodeBase64 } from '../../versions/json/notation.ts'
 import { httpError } from './replies.ts'
 import type { Conflict } from './results.ts'

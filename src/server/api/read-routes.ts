@@ -1,12 +1,13 @@
 /** The routes that read: one key, a page of keys, and the history and conflicts of a key. */
 import { z } from 'zod'
+import { invalid } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import { bytesOfBase64 } from '../../versions/json/notation.ts'
 import { jsonText, RawJson } from './json-writer.ts'
 import { bodyOfValue, BYTES_TYPE, NOTATION_TYPE, TEXT_TYPE } from './media-types.ts'
-import { bytesOfBase64, opaqueText } from './notation.ts'
+import { opaqueText } from './notation.ts'
 import { ifMatchOf, isNotModified, preconditionFailed } from './preconditions.ts'
 import {
   httpError,

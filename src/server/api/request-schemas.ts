@@ -3,12 +3,12 @@
  */
 import { z } from 'zod'
 import { describeTyped } from '../../base/describe-value.ts'
+import { invalid } from '../../base/errors.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { truncated } from '../../base/text.ts'
 import { OPERATION_NAMES, OPERATIONS, RELATION_NAMES } from '../../net/wire/operation-table.ts'
 import { SCAN_ROWS_MAX } from '../gateway/codec/read-codec.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { timeUnitProblem } from '../../versions/expiry.ts'
 import type { RawJson } from './json-writer.ts'
 

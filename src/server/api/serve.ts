@@ -4,12 +4,11 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { FatalError, rejectionError, RingKvError } from '../../base/errors.ts'
+import { FatalError, invalid, rejectionError, RingKvError } from '../../base/errors.ts'
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
 import { overloaded } from '../intake/call-queue.ts'
 import type { Connection } from '../intake/connections.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { hasBody, readBody } from './body.ts'
 import { authenticate, checkHeaders, checkNotFromPage } from './checks.ts'
 import { awaitTurn } from './protocol.ts'

@@ -1,7 +1,7 @@
 /** Decodes the path and query of a request. Keys are bytes, so `URL` cannot do this. */
 import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../base/describe-value.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import { invalid } from '../../base/errors.ts'
 import { KEY_PARAMETERS } from './request-schemas.ts'
 
 const BAD_ESCAPE = /%(?![\da-f]{2})/i

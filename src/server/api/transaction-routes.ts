@@ -1,9 +1,10 @@
 /** The routes for one-shot transactions and for operation ids. */
 import { randomBytes } from 'node:crypto'
+import { invalid } from '../../base/errors.ts'
 import { CLIENT_BYTES, EXPIRY_MICROS } from '../../base/operation-ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
-import { keyOfJson, NotationReader } from './notation.ts'
+import { NotationReader } from '../../versions/json/notation.ts'
+import { keyOfJson } from './notation.ts'
 import { operationText, parseOperation, writeHeaderOf } from './operation-header.ts'
 import { transactionOf } from './operations.ts'
 import { JSON_TYPE, jsonReply } from './replies.ts'

@@ -3,12 +3,12 @@
  * events, so a slow client makes the watch fall behind and not the node's memory grow.
  */
 import { z } from 'zod'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import { bytesOfBase64 } from '../../versions/json/notation.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
-import { bytesOfBase64, opaqueText } from './notation.ts'
+import { opaqueText } from './notation.ts'
 import { detailsOf, isTransient, problemOf, problemReply, type Reply } from './replies.ts'
 import { watchQuery } from './request-schemas.ts'
 import { rowOf } from './results.ts'

@@ -1,6 +1,6 @@
 /** The routes that write one key. */
 import type { z } from 'zod'
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { wire } from '../../net/wire/protobuf.ts'
@@ -161,7 +161,7 @@ async function write(request: WriteRequest, kind: WriteKind, fields: Write): Pro
       return result ? writtenOf(result) : { outcome: 'APPLIED', timestamp: timestamp! }
     })
   } catch (error) {
-    if (!(error instanceof RingKvError) || error.code !== 'CONFLICT') throw error
+    if (!hasCode(error, 'CONFLICT')) throw error
     throw preconditionFailed(required, detailsOf(error).conflicts)
   }
   if (written === undefined) throw preconditionFailed(required)

@@ -3,10 +3,9 @@
  * them, so a version that a later read or write could not handle must not get past this check.
  */
 import { ByteWriter, MalformedBytes } from '../../base/bytes.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyText } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import { settingsProblem } from '../../placement/state/settings.ts'
 import { actorProblem, storeActor } from '../../versions/actor.ts'
 import { BLOCK_BYTES_MAX, RowCursor } from '../../versions/row-block.ts'

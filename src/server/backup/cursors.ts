@@ -3,7 +3,7 @@
  * or a replica, so they stay valid across splits and moves and on any node.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
-import { invalid } from '../../net/wire/request-context.ts'
+import { invalid } from '../../base/errors.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import { readExportPosition, writeExportPosition } from '../../shard/messages/export-codec.ts'
 import type { ExportPosition } from '../../shard/messages/request.ts'

@@ -2,9 +2,9 @@
  * Digests a keyspace with the scans that serve clients, on the shard leaders. It checks backups, so
  * it must use neither export reads nor followers.
  */
+import { invalid } from '../../base/errors.ts'
 import { keyspaceId, timestamp, token, TOKEN_END, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { ScanDigest } from '../../versions/scan-digest.ts'
 import { decodeExportCursor, encodeExportCursor } from './cursors.ts'

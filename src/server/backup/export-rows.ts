@@ -1,8 +1,7 @@
 /** Serves `ExportRows`: reads pages from consecutive shards until the response is full. */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyspaceId, timestamp, TOKEN_END, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import type { ExportPosition } from '../../shard/messages/request.ts'

@@ -8,10 +8,9 @@
  */
 import { assert } from '../../base/assert.ts'
 import { ByteWriter } from '../../base/bytes.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { timestamp, token, TOKEN_END } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { invalid } from '../../net/wire/request-context.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import { KeyspaceUsage } from '../../shard/state/usage.ts'

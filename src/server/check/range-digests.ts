@@ -5,7 +5,7 @@
  *
  * The requester polls until the digest is ready. A job that is no longer polled is abandoned.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { KeyspaceId, ShardId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
 import type { DigestResponse } from '../../net/peer/check-codec.ts'
@@ -105,8 +105,7 @@ export class RangeDigests {
       }
     } catch (error) {
       // The engine rejects reads during shutdown.
-      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!isShuttingDown) fatal(error)
+      if (!hasCode(error, 'SHUTTING_DOWN')) fatal(error)
     }
   }
 

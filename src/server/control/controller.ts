@@ -5,7 +5,6 @@
  * sizes, loads, leader hints) is soft state, which each new leader rebuilds.
  */
 import type { Clock } from '../../base/clock.ts'
-import type { HybridClock } from '../../base/hybrid-clock.ts'
 import {
   nodeId,
   PLACEMENT_SHARD,
@@ -33,7 +32,7 @@ import type { LeaderHint } from '../cluster/leader-table.ts'
 import { SchedulingLoop, type ShardLoadReport } from './scheduling-loop.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import { AccessReconciler } from './access-reconciler.ts'
-import { ClusterBootstrap } from './cluster-bootstrap.ts'
+import { ClusterBootstrap, type ClusterBootstrapOptions } from './cluster-bootstrap.ts'
 import { GroupReconciler } from './group-reconciler.ts'
 import { GrowthMeter } from './growth-meter.ts'
 import { Reachability, type ReachabilityOptions } from './reachability.ts'
@@ -41,7 +40,6 @@ import { RejectedNodes } from './rejected-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type SendSplit } from './split-operators.ts'
 import { isRemovable } from '../../placement/state/protected-timestamps.ts'
-import type { NodeLog } from '../../base/node-log.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
 import { VersionReconciler } from './version-reconciler.ts'
@@ -61,19 +59,16 @@ export type PlacementVerdict = Pick<
   'notLeader' | 'leader' | 'wantFull' | 'rejection'
 >
 
-export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'clock'> {
+export interface PlacementControllerOptions
+  extends
+    Omit<ReachabilityOptions, 'clock'>,
+    Omit<ClusterBootstrapOptions, 'mayCreateShards' | 'isRaisingVersion'> {
   /** The current replica. Installing a snapshot replaces the object. */
   readonly replica: () => PlacementReplica
-  readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly suspends: Pick<SuspendDetector, 'lastStepMs'>
-  readonly clusterId: string
-  readonly members: readonly { readonly node: number; readonly address: string }[]
-  readonly replicas: number
-  readonly initialShards: number
   /** Milliseconds without a status report after which a node is declared down. */
   readonly nodeDownAfterMs: number
-  readonly version: string
   readonly release: Release
   /** Undefined = the cluster is insecure. */
   readonly secrets: Secrets | undefined
@@ -83,7 +78,6 @@ export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'c
   readonly sendMembershipStep: ReplaceOperatorsOptions['sendStep']
   /** Publishes new leaders to the nodes that watch this node's map. */
   readonly onLeaderHints: (hints: readonly LeaderHint[]) => void
-  readonly log: NodeLog
 }
 
 export class PlacementController {

@@ -11,6 +11,7 @@
  */
 import type { Key, KeyspaceId, Segment } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
+import { addTo } from '../../base/maps.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import {
   decodeIndexRow,
@@ -87,8 +88,7 @@ async function sweepRows(
       retireSegment(row.segment)
       unowned.push(row)
     } else if (owner !== 'busy' && isThorough) {
-      if (!owned.has(owner)) owned.set(owner, [])
-      owned.get(owner)!.push(row)
+      addTo(owned, owner, row)
     }
   }
   // All searches start in the turn that determined the owners.

@@ -11,7 +11,7 @@
  * The count of collected bytes is not persisted. What a restart forgets is below the threshold for
  * a compaction, and the next compaction reclaims it.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { Segment } from '../../base/ids.ts'
 import { segmentBounds } from '../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
@@ -104,8 +104,7 @@ export class Compactions {
       this.wasShortOfSpace = postponed > 0
     } catch (error) {
       // The engine rejects calls during shutdown.
-      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!isShuttingDown) this.options.fatal(error)
+      if (!hasCode(error, 'SHUTTING_DOWN')) this.options.fatal(error)
     } finally {
       this.running = false
     }

@@ -11,7 +11,7 @@
  * the old state machine then has no effect, and the garbage lists still record what is left to
  * delete.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
 import { nextTurn } from '../../base/sleep.ts'
@@ -111,8 +111,7 @@ export class GcWorker {
       }
     } catch (error) {
       // The engine rejects reads during shutdown.
-      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!isShuttingDown) this.options.fatal(error)
+      if (!hasCode(error, 'SHUTTING_DOWN')) this.options.fatal(error)
     } finally {
       this.sweeping = false
     }

@@ -2,7 +2,7 @@
  * Runs the background work of the key index, one job at a time: its build, the sweep of rows that
  * have no head, and its compaction. It also lets replica checks verify the index.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode, RingKvError } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, type KeyspaceId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -52,8 +52,7 @@ export class IndexWorker {
     job.then(
       () => (this.isRunning = false),
       (error: unknown) => {
-        const isStopping = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-        if (!isStopping) this.context.fatal(error)
+        if (!hasCode(error, 'SHUTTING_DOWN')) this.context.fatal(error)
       },
     )
   }

@@ -10,8 +10,8 @@
  */
 import type { ShardId } from '../../base/ids.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
-import { versionRanges } from '../../shard/digest.ts'
 import { versionRangesOf, type KeyBounds } from '../../shard/rows/keys.ts'
+import { versionRanges } from '../../shard/state/meta-row.ts'
 import { usesNothing } from '../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { hasLargeValues, fractionAbove, spanOf, type SizeReader } from '../replica/split-share.ts'

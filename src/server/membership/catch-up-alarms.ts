@@ -4,6 +4,7 @@
  */
 import { FEATURES } from '../../base/features.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import { shardsText } from '../../placement/state/shard-name.ts'
 import type { ProgressView } from '../../raft/index.ts'
@@ -27,8 +28,7 @@ export function catchUpAlarms(
     for (const { replica, node, role } of descriptor.replicas) {
       const progress = raft.progress.get(replica)
       if (!isVoting(role) || !progress || !needsSnapshot(progress, firstIndexOf(shard))) continue
-      if (!lagging.has(node)) lagging.set(node, [])
-      lagging.get(node)!.push(shard)
+      addTo(lagging, node, shard)
     }
   }
   return [...lagging].map(([node, shards]) => {

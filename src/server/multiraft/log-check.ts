@@ -9,11 +9,11 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { FatalError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
+import type { LogPosition } from '../../raft/log.ts'
 import { LOG_MARK_KEY } from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { rowsMissing } from '../../storage/log-errors.ts'
 import type { RaftLog } from '../../storage/raft-log.ts'
-import type { LogPosition } from '../../storage/wal-records.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 
 const FORMAT = 1

@@ -4,8 +4,9 @@
  */
 import { credentials, ServerCredentials, type ChannelCredentials } from '@grpc/grpc-js'
 import { hostOfAddress } from '../../base/address.ts'
-import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
+import { systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
+import { wallMs } from '../../base/real-time.ts'
 import type { Config } from '../../config/config.ts'
 import { Revocations } from '../../net/grpc/revocations.ts'
 import { peerCredentials, TlsServerCredentials } from '../../net/grpc/tls.ts'
@@ -77,7 +78,7 @@ export async function openTransportSecurity(
   const followers: ((material: TlsMaterial) => void)[] = []
   const renewed = await renewedCredentials({
     files: { ca: tlsCa, certificate: tlsCert, key: tlsKey },
-    read: (files) => readNodeCredentials(files, nowMs(), [hostOfAddress(advertise)]),
+    read: (files) => readNodeCredentials(files, wallMs(), [hostOfAddress(advertise)]),
     verify: (read) => checkHandshake(read, 'node', `the certificate ${tlsCert}`),
     onRenewed: (next) => {
       serverCredentials.renew(next)
@@ -123,9 +124,9 @@ export async function openTransportSecurity(
     get dialCredentials() {
       return dialCredentials
     },
-    validities: () => validitiesOf(renewed.current, nowMs()),
+    validities: () => validitiesOf(renewed.current, wallMs()),
     alarms: () => [
-      ...certificateAlarms(renewed.current, renewed.rejection, nowMs()),
+      ...certificateAlarms(renewed.current, renewed.rejection, wallMs()),
       ...(revocations.covers(renewed.current) ? [REVOKED_ALARM] : []),
     ],
     close: () => {
@@ -140,7 +141,7 @@ export async function openTransportSecurity(
 function warnOfExpiry(renewed: RenewedCredentials, log: NodeLog): Timer {
   let timer: Timer
   const check = (): void => {
-    for (const { text } of certificateAlarms(renewed.current, '', nowMs())) {
+    for (const { text } of certificateAlarms(renewed.current, '', wallMs())) {
       log('warn', `${text}: renew it with kvctl cert renew, or at your CA`, {
         expires: renewed.current.expires,
       })
@@ -149,10 +150,6 @@ function warnOfExpiry(renewed: RenewedCredentials, log: NodeLog): Timer {
   }
   check()
   return { cancel: () => timer.cancel() }
-}
-
-function nowMs(): number {
-  return systemClock.wallMicros() / 1000
 }
 
 async function renewedCredentials(options: Required<RenewalOptions>): Promise<RenewedCredentials> {

@@ -1,6 +1,6 @@
 /** The services that a node provides to its key-value replicas. All replicas share one instance. */
 import type { Clock } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { AssertionError } from '../../base/assert.ts'
@@ -71,7 +71,7 @@ export interface ReplicaEnvironment {
  * Handles a failed engine read. The engine rejects reads during shutdown; any other error is fatal.
  */
 export function readFailed(environment: ReplicaEnvironment, error: unknown): void {
-  if (error instanceof RingKvError && error.code === 'SHUTTING_DOWN') return
+  if (hasCode(error, 'SHUTTING_DOWN')) return
   environment.fatal(error)
 }
 

@@ -3,7 +3,7 @@
  * space until a compaction meets it, and RocksDB starts none where nothing is written any more.
  * The queue is not persisted: what a restart forgets waits for an ordinary compaction.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { KeyBounds } from '../../shard/rows/keys.ts'
 import type { NodeContext } from '../context/node-context.ts'
 
@@ -50,8 +50,7 @@ export class DeletedRanges {
       }
     } catch (error) {
       // The engine rejects calls during shutdown.
-      const isShuttingDown = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
-      if (!isShuttingDown) fatal(error)
+      if (!hasCode(error, 'SHUTTING_DOWN')) fatal(error)
     } finally {
       this.isCompacting = false
     }

@@ -12,6 +12,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import { featuresAt } from '../../base/release.ts'
 import { silentTrace } from '../../base/trace.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -350,8 +351,7 @@ export class Store extends Replicas implements ReplicaOwner {
     const machines = new Map<Segment, ShardMachine[]>()
     for (const { machine, isClosed } of this.replicas()) {
       if (isClosed) continue
-      if (!machines.has(machine.segment)) machines.set(machine.segment, [])
-      machines.get(machine.segment)!.push(machine)
+      addTo(machines, machine.segment, machine)
     }
     return ({ segment, token }) => {
       if (this.receiver.holds(segment)) return 'busy'

@@ -4,13 +4,14 @@ import type { ScanRange } from '../../storage/engine.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import { garbageKey } from '../rows/keys.ts'
 import type { ShardState } from '../state/shard-state.ts'
-import { listEntriesMax, type KeyPlace, type ListedKeys } from './listed-keys.ts'
+import { listEntriesMax, type ListedKeys } from './listed-keys.ts'
+import type { Position } from './page-rows.ts'
 
 /** Limits of one engine read. */
 const LIST_READ_LIMITS = { limit: 512, maxBytes: 1 << 18 }
 
 /** A key with a head and the superseded versions that the engine may lack, oldest first. */
-export interface ChangedKey extends KeyPlace {
+export interface ChangedKey extends Position {
   readonly head: PackedVersion
   readonly history: readonly PackedVersion[]
 }
@@ -20,8 +21,8 @@ export interface ListsPage {
   readonly since: Timestamp
   /** The shard's resolved timestamp. */
   readonly resolved: Timestamp
-  readonly from: KeyPlace | undefined
-  readonly isWanted: (place: KeyPlace) => boolean
+  readonly from: Position | undefined
+  readonly isWanted: (place: Position) => boolean
   /** The wanted keys that are dirty, and so may not be in a list yet. */
   readonly dirty: readonly ChangedKey[]
 }

@@ -42,7 +42,8 @@ import {
   type KeyBounds,
 } from '../rows/keys.ts'
 import { isListedSince, ListsPlan, type ChangedKey } from './change-lists.ts'
-import { byPosition, type KeyPlace, type ListedKey } from './listed-keys.ts'
+import type { ListedKey } from './listed-keys.ts'
+import { byPosition, type Position } from './page-rows.ts'
 import type { ReadTooOld } from './reads.ts'
 import { decodeHistoryRow } from '../rows/history-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
@@ -113,7 +114,7 @@ export function isWatched(filter: ChangesFilter, token: number, key: Key): boole
 }
 
 /** Whether the key sorts before `position`, so that an earlier page has covered it. */
-export function isBefore(token: number, key: Key, position: KeyPlace): boolean {
+export function isBefore(token: number, key: Key, position: Position): boolean {
   return token !== position.token ? token < position.token : key < position.key
 }
 
@@ -170,7 +171,7 @@ export class ChangesPlan {
     this.segment = state.segment
     this.incarnation = state.incarnation
     if (!isListedSince(state, since) || isScanShort(filter, from)) return
-    const isWanted = ({ token, key }: KeyPlace): boolean =>
+    const isWanted = ({ token, key }: Position): boolean =>
       isWatched(filter, token, key) && (from === undefined || !isBefore(token, key, from))
     const { keyspace } = filter
     const resolved = resolvedOf(state)

@@ -4,7 +4,7 @@
  * scan, it copies the encoded version of a stored head instead of decoding it.
  */
 import type { ByteWriter } from '../../base/bytes.ts'
-import type { Key, Segment } from '../../base/ids.ts'
+import type { Segment } from '../../base/ids.ts'
 import type { Row, ScanRange } from '../../storage/engine.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { isLiveAt, outlineOf, writeEncodedRow, writeRow } from '../../versions/row-block.ts'
@@ -14,14 +14,10 @@ import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import { decodeHeadKey, headKey, historyAtOrBelow, keyspaceBounds } from '../rows/keys.ts'
 import { versionOfHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
+import { byPosition, type Position } from './page-rows.ts'
 import { pastVersionAt } from './reads.ts'
 
-interface Place {
-  readonly token: number
-  readonly key: Key
-}
-
-export interface ExportHead extends Place {
+export interface ExportHead extends Position {
   /** The encoded version in the engine's row, or a dirty head. */
   readonly head: Buffer | PackedVersion
   /** Whether the head is newer than the snapshot. */
@@ -52,7 +48,7 @@ export class SnapshotPlan {
     this.heads = { gte, lt, limit: PAGE_ROWS, maxBytes }
     for (const entry of state.heads.dirty()) {
       if (entry.keyspace !== keyspace || entry.token >= range.end) continue
-      if (byPlace(entry, from) < 0) continue
+      if (byPosition(entry, from) < 0) continue
       const { token, key, packed: head } = entry
       if (head === undefined) continue
       const isNewer = timestampOf(head) > at
@@ -72,10 +68,10 @@ export class SnapshotPlan {
       return { token, key, head, isNewer, past: undefined }
     })
     const last = exhausted ? undefined : stored.at(-1)!
-    const dirty = this.dirty.filter((head) => last === undefined || byPlace(head, last) <= 0)
+    const dirty = this.dirty.filter((head) => last === undefined || byPosition(head, last) <= 0)
     // The sort is stable, so a dirty head precedes the stored one that it replaces.
-    const all = dirty.length === 0 ? stored : [...dirty, ...stored].sort(byPlace)
-    const heads = all.filter((head, i) => i === 0 || byPlace(all[i - 1]!, head) !== 0)
+    const all = dirty.length === 0 ? stored : [...dirty, ...stored].sort(byPosition)
+    const heads = all.filter((head, i) => i === 0 || byPosition(all[i - 1]!, head) !== 0)
     return { heads: heads.slice(0, PAGE_ROWS), isComplete: exhausted && heads.length <= PAGE_ROWS }
   }
 
@@ -104,10 +100,4 @@ export class SnapshotPlan {
     const isLive = isLiveAt({ isTombstone: false, expiry: version.expiry }, liveAt)
     if (isLive) writeRow(writer, key, version, incarnation)
   }
-}
-
-function byPlace(a: Place, b: Place): number {
-  if (a.token !== b.token) return a.token - b.token
-  if (a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
 }

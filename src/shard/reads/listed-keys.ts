@@ -9,6 +9,7 @@
  */
 import { timestamp, type Key, type Timestamp } from '../../base/ids.ts'
 import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
+import { byPosition, type Position } from './page-rows.ts'
 
 /** Limits of the keys that are held between two pages. */
 const KEYS_MAX = 4096
@@ -18,12 +19,7 @@ const ENTRY_BYTES = 128
 /** A scan examines one head in about the time that it takes to decode this many list entries. */
 const ENTRIES_PER_HEAD = 10
 
-export interface KeyPlace {
-  readonly token: number
-  readonly key: Key
-}
-
-export interface ListedKey extends KeyPlace {
+export interface ListedKey extends Position {
   /**
    * The key's history rows that may have versions above the start timestamp. A timestamp identifies
    * the only such row, which can then be read without a seek.
@@ -35,7 +31,7 @@ export class ListedKeys {
   /** The lists that are due at or below this timestamp have been added; 0 = none. */
   coveredUpTo = timestamp(0)
   /** The first key that did not fit; undefined = all keys are held. */
-  horizon: KeyPlace | undefined
+  horizon: Position | undefined
   /** Whether the search scans all heads instead. */
   isAbandoned = false
   /** Estimated size in memory. */
@@ -45,7 +41,7 @@ export class ListedKeys {
   private isSorted = true
 
   /** Forgets the keys before `from`. If that leaves none before the horizon, starts over. */
-  advanceTo(from: KeyPlace | undefined): void {
+  advanceTo(from: Position | undefined): void {
     if (from === undefined) return
     if (this.horizon !== undefined && byPosition(from, this.horizon) >= 0) this.clear()
     const first = this.keys.findIndex((listed) => byPosition(listed, from) >= 0)
@@ -57,7 +53,7 @@ export class ListedKeys {
    * entries examined.
    * @throws MalformedBytes if the bytes are not a garbage list
    */
-  addList(list: Buffer, since: Timestamp, isWanted: (place: KeyPlace) => boolean): number {
+  addList(list: Buffer, since: Timestamp, isWanted: (place: Position) => boolean): number {
     if (listsHeads(list)) return 1
     const rows = decodeGarbageList(list)
     for (const row of rows) {
@@ -68,7 +64,7 @@ export class ListedKeys {
     return rows.length
   }
 
-  add(place: KeyPlace, history: ListedKey['history']): void {
+  add(place: Position, history: ListedKey['history']): void {
     if (this.horizon !== undefined && byPosition(place, this.horizon) >= 0) return
     const { token, key } = place
     const known = this.byKey.get(key)
@@ -123,11 +119,4 @@ export class ListedKeys {
  */
 export function listEntriesMax(storedKeys: number): number {
   return KEYS_MAX + Math.sqrt(ENTRIES_PER_HEAD * KEYS_MAX * storedKeys)
-}
-
-/** Orders keys as the engine does. */
-export function byPosition(a: KeyPlace, b: KeyPlace): number {
-  if (a.token !== b.token) return a.token - b.token
-  if (a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
 }

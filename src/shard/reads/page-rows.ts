@@ -34,6 +34,13 @@ export interface Position {
   readonly key: Key
 }
 
+/** The order of the engine's rows: by token, then by key. */
+export function byPosition(a: Position, b: Position): number {
+  if (a.token !== b.token) return a.token - b.token
+  if (a.key === b.key) return 0
+  return a.key < b.key ? -1 : 1
+}
+
 /** What a scan needs to know about the replica that a head belongs to. */
 export interface HeadSource {
   readonly segment: Segment

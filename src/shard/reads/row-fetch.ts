@@ -14,22 +14,21 @@ import type { Row } from '../../storage/engine.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
-import { headKey, historyAtOrBelow, partitionBounds, type KeyBounds } from '../rows/keys.ts'
+import {
+  headKey,
+  historyAtOrBelow,
+  partitionBounds,
+  type KeyBounds,
+  type HeadPosition,
+} from '../rows/keys.ts'
 
 export interface FetchRange extends KeyBounds {
   /** Maximum number of rows; undefined = no limit. */
   readonly limit: number | undefined
 }
 
-/** A key whose head is requested. */
-export interface WantedHead {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-  readonly token: Token
-}
-
 /** Requests the newest history version at or below `at`. */
-export interface WantedVersion extends WantedHead {
+export interface WantedVersion extends HeadPosition {
   readonly at: Timestamp
 }
 
@@ -57,7 +56,7 @@ export class RowFetch {
   readonly keys: Buffer[] = []
   /** Engine ranges to read. */
   readonly ranges: FetchRange[] = []
-  readonly heads: WantedHead[] = []
+  readonly heads: HeadPosition[] = []
   /** The requested versions. They correspond to the first items of `ranges`. */
   readonly versions: WantedVersion[] = []
   /** The requested ranges of heads. They follow the versions in `ranges`. */

@@ -27,6 +27,7 @@ import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { DenseRanges } from './dense-ranges.ts'
 import {
+  byPosition,
   freezeHeads,
   GROWTH,
   overlay,
@@ -118,7 +119,7 @@ class ScanPlan {
   *page(): EngineReads<ScanPage> {
     const candidates = yield* this.candidates()
     if (candidates === undefined) return yield* this.walk()
-    const tookAll = yield* this.found.fetchAndTake(overlay(candidates, this.frozen, ascending))
+    const tookAll = yield* this.found.fetchAndTake(overlay(candidates, this.frozen, byPosition))
     return this.endAt(tookAll ? undefined : this.found.last)
   }
 
@@ -247,15 +248,9 @@ function positionOf(row: Row): Position {
 
 /** Compares positions in the order in which the scan visits them. */
 function orderOf({ reverse }: ScanRead): (a: Position, b: Position) => number {
-  return reverse === true ? descending : ascending
+  return reverse === true ? descending : byPosition
 }
 
 function descending(a: Position, b: Position): number {
-  return ascending(b, a)
-}
-
-function ascending(a: Position, b: Position): number {
-  if (a.token !== b.token) return a.token - b.token
-  if (a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
+  return byPosition(b, a)
 }

@@ -1,8 +1,8 @@
 /** Moves a write intent from its prepare timestamp to the commit timestamp. */
 import type { Timestamp } from '../../base/ids.ts'
 import type { Intent } from '../../txn/types.ts'
-import { redateVersion } from '../../versions/evaluate.ts'
 import { endOfTtl } from '../../versions/expiry.ts'
+import { redateVersion } from '../../versions/store-version.ts'
 import { withEditedSince } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 

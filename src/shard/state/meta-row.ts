@@ -23,6 +23,7 @@ import {
   type Descriptor,
   type ReplicaPlace,
 } from '../descriptor.ts'
+import { versionRangesOf, type KeyBounds } from '../rows/keys.ts'
 import { DroppedKeyspaces } from './dropped-keyspaces.ts'
 import {
   readKeyspace,
@@ -238,4 +239,11 @@ function writeReplicas(writer: ByteWriter, replicas: readonly ReplicaId[]): void
 
 function readReplicas(reader: ByteReader): ReplicaId[] {
   return readList(reader, (from) => replicaId(from.varint()))
+}
+
+/** The engine key ranges of all versions of a replica, by ascending keyspace. */
+export function versionRanges(meta: MetaRow): KeyBounds[] {
+  const { segment: own, descriptor } = meta
+  const keyspaces = [...meta.gcPoints.keys()].sort((a, b) => a - b)
+  return versionRangesOf(own, keyspaces, descriptor.range)
 }

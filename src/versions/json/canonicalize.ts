@@ -5,7 +5,7 @@
  * This runs at the gateway and in clients, never at apply, so replicas never format a double. Text
  * that is already canonical, as the SDK sends it, is checked without being copied.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import { quoted } from '../../base/printable.ts'
 import { isWellFormedText, type JsonValue } from '../value.ts'
 import {
@@ -50,7 +50,7 @@ const SPACE = 0x20
  */
 export function parseJson(text: string, limits: JsonLimits = {}): JsonValue {
   if (!isWellFormedText(text)) {
-    throw new RingKvError('INVALID_ARGUMENT', 'invalid JSON: the text has a lone surrogate')
+    throw invalid('invalid JSON: the text has a lone surrogate')
   }
   return { type: 'json', value: new Canonicalizer(toUtf8(text), limits).document() }
 }
@@ -275,6 +275,6 @@ class Canonicalizer {
   }
 
   private invalid(problem: string, path = this.path): RingKvError {
-    return new RingKvError('INVALID_ARGUMENT', `invalid JSON at ${describePath(path)}: ${problem}`)
+    return invalid(`invalid JSON at ${describePath(path)}: ${problem}`)
   }
 }

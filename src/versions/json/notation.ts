@@ -4,7 +4,7 @@
  * `{"json": …}` is the document that it encloses, and any other JSON is a document too.
  */
 import { describeTyped, describeValue } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { parseJson } from './canonicalize.ts'
 import { encodable, JsonReader, parseLeaf, SLICE_LENGTH } from './reader.ts'
@@ -151,8 +151,4 @@ export function bytesOfBase64(text: string, name?: string): Buffer {
   const bytes = decodeBase64(text)
   if (bytes !== undefined) return bytes
   throw invalid(`${name === undefined ? '' : `${name}: `}${describeTyped(text)} is not base64`)
-}
-
-function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

@@ -2,7 +2,7 @@
  * The steps of a JSON Patch (RFC 6902, plus `increment`, `include` and `exclude`), and their
  * parser. It rejects everything that is wrong whatever the document is.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid } from '../../base/errors.ts'
 import { parseJson } from './canonicalize.ts'
 import { JsonNode } from './node.ts'
 import {
@@ -102,8 +102,4 @@ function parsePath(members: ReadonlyMap<string, JsonNode>, name: string): string
       ? 'is not a JSON Pointer, such as "/items/0/qty"'
       : `has more than ${DEPTH_MAX} levels`
   return `the "${name}" ${describePointer(fromUtf8(pointer))} ${problem}`
-}
-
-function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

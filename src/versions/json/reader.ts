@@ -3,7 +3,7 @@
  * integers, and hide a member that occurs twice.
  */
 import { describeTyped } from '../../base/describe-value.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { isWellFormedText } from '../value.ts'
 import { endOfString } from './text.ts'
@@ -130,5 +130,5 @@ export function encodable<Leaf>(leaf: Leaf): Leaf {
 }
 
 function invalidJson(problem: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', `invalid JSON: ${problem}`)
+  return invalid(`invalid JSON: ${problem}`)
 }

@@ -2,7 +2,7 @@
  * Merge rules, which tell a merge how to combine two changes at a path. They travel with the write,
  * so apply needs no schema.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { invalid } from '../../base/errors.ts'
 import { describeTyped } from '../../base/describe-value.ts'
 import { isWellFormedText } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
@@ -63,8 +63,4 @@ export function rulesBelow(
 function isShortText(text: unknown): text is string {
   if (typeof text !== 'string') return false
   return isWellFormedText(text) && Buffer.byteLength(text, 'utf8') <= RULE_BYTES_MAX
-}
-
-function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }

@@ -1,6 +1,6 @@
 /** The parts that all value encodings share: a tag byte, and lengths as varints. */
 import { assert } from '../../base/assert.ts'
-import { MalformedBytes, type ByteReader } from '../../base/bytes.ts'
+import { MalformedBytes, varintBytes, type ByteReader } from '../../base/bytes.ts'
 import type { Value } from '../value.ts'
 import type { Type } from './type.ts'
 
@@ -32,10 +32,4 @@ export function readTagged<V extends Value>(types: readonly Type<V>[], reader: B
 /** Encoded size of a tag, a varint length and `length` bytes. */
 export function taggedBytes(length: number): number {
   return 1 + varintBytes(length) + length
-}
-
-export function varintBytes(value: number): number {
-  let bytes = 1
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 128)) bytes++
-  return bytes
 }

@@ -6,13 +6,13 @@
  * The size-limit message is stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
-import { MalformedBytes } from '../../base/bytes.ts'
+import { MalformedBytes, varintBytes } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
 import type { Edit, ListEdit } from '../edit.ts'
 import { mergeLists } from '../merge-list.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { RETAINED_RATIO_MAX } from './bytes.ts'
-import { readTagged, varintBytes } from './encoding.ts'
+import { readTagged } from './encoding.ts'
 import {
   Chunks,
   chunksOf,

@@ -3,7 +3,6 @@ import fc from 'fast-check'
 import { describe, it } from 'mocha'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { timestamp } from '../../../src/base/ids.ts'
-import { VersionsDigest, versionRanges } from '../../../src/shard/digest.ts'
 import {
   decodeHistoryRow,
   encodeHistoryRow,
@@ -11,7 +10,8 @@ import {
   type HistoryVersion,
 } from '../../../src/shard/rows/history-rows.ts'
 import { metaKey, TABLE } from '../../../src/shard/rows/keys.ts'
-import { decodeMeta } from '../../../src/shard/state/meta-row.ts'
+import { decodeMeta, versionRanges } from '../../../src/shard/state/meta-row.ts'
+import { VersionsDigest } from '../digest.ts'
 import { operationId, put, SHARD, TestShard, version, write } from '../replica.ts'
 
 const INCARNATION = 'first'

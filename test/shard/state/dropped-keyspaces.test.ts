@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { keyspaceId, timestamp } from '../../../src/base/ids.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
-import { stateDigest } from '../../../src/shard/digest.ts'
 import { DroppedKeyspaces } from '../../../src/shard/state/dropped-keyspaces.ts'
+import { stateDigest } from '../digest.ts'
 import {
   abort,
   commit,

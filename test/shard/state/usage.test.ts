@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { timestamp } from '../../../src/base/ids.ts'
-import { stateDigest } from '../../../src/shard/digest.ts'
 import { keyspaceBounds } from '../../../src/shard/rows/keys.ts'
 import { decodeHistoryRow } from '../../../src/shard/rows/history-rows.ts'
 import { decodeHead } from '../../../src/shard/rows/rows.ts'
 import { TimedCounts, type KeyspaceUse } from '../../../src/shard/state/usage.ts'
 import { valueBytes } from '../../../src/versions/value-codec.ts'
 import type { Version } from '../../../src/versions/version.ts'
+import { stateDigest } from '../digest.ts'
 import {
   abort,
   commit,

@@ -1,11 +1,11 @@
 /** `kvctl restore`. */
 import { isBackupError } from '../../../backup/errors.ts'
-import { hasCode } from '../../../backup/cluster.ts'
 import { importsOf } from '../../../backup/restore/imports.ts'
 import { planRestore } from '../../../backup/restore/plan.ts'
 import type { PlannedKeyspace, RestorePlan, Target } from '../../../backup/restore/plan-types.ts'
 import { restore, type RestoredKeyspace } from '../../../backup/restore/restore.ts'
 import { systemClock } from '../../../base/clock.ts'
+import { hasCode } from '../../../base/errors.ts'
 import { printable } from '../../../base/printable.ts'
 import { CliError, EXIT_CONFLICT } from '../../../base/exit.ts'
 import { counted } from '../../../syntax/counted.ts'

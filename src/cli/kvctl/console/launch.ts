@@ -1,5 +1,5 @@
 /** Connects the web console to a cluster, and to kvctl's diagnoses and advice. */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode } from '../../../base/errors.ts'
 import type { Hints } from '../../../base/hints.ts'
 import { printable } from '../../../base/printable.ts'
 import type { AdminOptions } from '../../../client/api/admin/admin-client.ts'
@@ -85,7 +85,7 @@ async function connectKv(admin: AdminClient, options: ConsoleOptions): Promise<R
   try {
     return await connect(options.endpoints, { ...settings, connectTimeoutMs: CONNECT_TIMEOUT_MS })
   } catch (error) {
-    if (!(error instanceof RingKvError && error.code === 'NO_QUORUM')) throw error
+    if (!hasCode(error, 'NO_QUORUM')) throw error
     const live = (await admin.list('nodes')).filter(({ liveness }) => liveness === 'up')
     if (live.length === 0) throw error
     return connect(

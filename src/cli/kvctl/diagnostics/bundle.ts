@@ -2,7 +2,7 @@
  * Collects the files of a debug bundle. Keys are hidden by the nodes and never reach this process.
  * A part that cannot be read is recorded as a gap, and the rest is still collected.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { inParallel } from '../../../base/parallel.ts'
 import { printableJson } from '../../../base/printable.ts'
 import type { AdminClient } from '../../../client/api/admin/admin-client.ts'
@@ -108,7 +108,7 @@ export class Bundle {
       <Data>(read: (admin: AdminClient) => Promise<Data>) =>
       () =>
         read(this.options.admin).catch((error: unknown) => {
-          if (!direct || !(error instanceof RingKvError && error.code === 'NO_QUORUM')) throw error
+          if (!direct || !hasCode(error, 'NO_QUORUM')) throw error
           return read(direct).catch(() => Promise.reject(error))
         })
     const config = async (admin: AdminClient) =>

@@ -1,6 +1,6 @@
 /** `kvctl del`: deletes keys, a range within one partition, or a prefix in all partitions. */
 import { Option, type Command } from 'commander'
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode } from '../../../base/errors.ts'
 import type { KeyInput, WriteResult } from '../../../client/index.ts'
 import { Failures, usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
@@ -115,7 +115,7 @@ async function deleteRange(
       ...(end === undefined ? {} : { end: keyOfArgument(end) }),
     })
     .catch((error: unknown) => {
-      const isUnknown = error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN'
+      const isUnknown = hasCode(error, 'OUTCOME_UNKNOWN')
       throw isUnknown ? new Failures([error, new Error(BATCHED_DELETE_NOTE)]) : error
     })
   const { output } = session

@@ -1,7 +1,7 @@
 /** `kvctl shard check`: runs a replica consistency check on a shard and prints the result. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { ERROR_TABLE, RingKvError } from '../../../base/errors.ts'
+import { ERROR_TABLE, hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -61,8 +61,7 @@ async function polled(session: CliSession, { shard, check }: Report): Promise<Re
     try {
       return await session.admin().call('CheckShard', { shard, check })
     } catch (error) {
-      const isLeaderless = error instanceof RingKvError && error.code === 'NO_QUORUM'
-      if (!isLeaderless || performance.now() > untilMs) throw error
+      if (!hasCode(error, 'NO_QUORUM') || performance.now() > untilMs) throw error
       await pause(POLL_INTERVAL_MS)
     }
   }

@@ -1,4 +1,5 @@
 /** The SDK's admin client: keyspaces, protected timestamps and cluster status, in plain types. */
+import { invalid } from '../../../base/errors.ts'
 import type { PartitionRule } from '../../../base/token.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -6,7 +7,7 @@ import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import type { AdminClient } from './admin-client.ts'
 import { KnownKeys } from '../options/known-keys.ts'
-import { checkUnsigned, encodePolicy, invalid, readTime } from '../options/options.ts'
+import { checkUnsigned, encodePolicy, readTime } from '../options/options.ts'
 
 /** The rules of a keyspace that can be changed after its creation. */
 export interface KeyspaceRules {

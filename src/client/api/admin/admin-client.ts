@@ -6,7 +6,7 @@
  * gRPC is loaded lazily at the first call, because loading it dominates kvctl's startup time.
  */
 import { realClock } from '../../../base/real-time.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import {
   ADMIN_CALLS,
   type AdminFields,
@@ -145,7 +145,7 @@ export class AdminClient {
           )
         }
         // During a rolling upgrade, another node may implement the method.
-        if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') rejection = error
+        if (hasCode(error, 'UNIMPLEMENTED')) rejection = error
         else if (error instanceof Unreachable) rejection = error.preferredTo(rejection)
         // A transient error means that nothing happened, but only on this node.
         else if (!mayHaveApplied || !isTransient(error)) throw error

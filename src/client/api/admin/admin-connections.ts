@@ -5,7 +5,7 @@
 import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
 import { VERSION } from '../../../base/version.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { dial } from '../../../net/grpc/channel.ts'
 import { isSecure } from '../../../net/grpc/grpc-internals.ts'
 import { clusterOfNode, expectCluster } from '../../../net/grpc/cluster-id.ts'
@@ -113,8 +113,7 @@ export class AdminConnections {
       connectTimeoutMs,
     ).catch((error: unknown) => {
       if (error instanceof NoResponse) throw new Unreachable(error.message)
-      const isBusy = error instanceof RingKvError && error.code === 'OVERLOADED'
-      throw isBusy ? new Unreachable(error.message, { cause: error }) : error
+      throw hasCode(error, 'OVERLOADED') ? new Unreachable(error.message, { cause: error }) : error
     })
     this.token = response.token
     this.reloginAtMs = realClock.monotonicMs() + response.lifeMs / 2
@@ -140,8 +139,7 @@ export class AdminConnections {
     try {
       return await this.callNode(address, name, request, leftMs(), connectTimeoutMs)
     } catch (error) {
-      const isTokenInvalid = error instanceof RingKvError && error.code === 'UNAUTHENTICATED'
-      if (!isTokenInvalid || this.login.password === undefined) throw error
+      if (!hasCode(error, 'UNAUTHENTICATED') || this.login.password === undefined) throw error
       this.reloginAtMs = 0
       if (logsIn) throw error
       // The token was revoked, and the request was not executed.

@@ -1,7 +1,7 @@
 /** `connect` and `connectAdmin`: the composition root of the client. */
 import { uptime } from 'node:os'
 import { addressProblem } from '../../../base/address.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
 import { sessionDialer } from '../../../net/session/session-client.ts'
 import type { Policy } from '../../../versions/version.ts'
@@ -20,7 +20,6 @@ import { Dispatcher } from '../../dispatch/dispatcher.ts'
 import { ElapsedClock } from '../../dispatch/elapsed-clock.ts'
 import {
   decodePolicy,
-  invalid,
   resolveConnectOptions,
   type AdminConnectOptions,
   type ConnectOptions,
@@ -86,7 +85,7 @@ export async function connect(
     await firstSession(dispatcher, cluster, addresses, connectTimeoutMs, signal)
   } catch (error) {
     dispatcher.close()
-    if (!(error instanceof RingKvError) || error.code !== 'NO_QUORUM') throw error
+    if (!hasCode(error, 'NO_QUORUM')) throw error
     throw await diagnoseTlsError(error, addresses, options.tls)
   }
   const { user, password, token, tls } = options
@@ -105,7 +104,7 @@ async function lookUpPolicy(admin: AdminClient, keyspace: string): Promise<Polic
     )
     return decodePolicy(found?.policy)
   } catch (error) {
-    if (error instanceof RingKvError && error.code === 'PERMISSION_DENIED') return undefined
+    if (hasCode(error, 'PERMISSION_DENIED')) return undefined
     throw error
   } finally {
     admin.close()

@@ -1,5 +1,5 @@
 /** Credentials for clients that authenticate without a certificate. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 
 /**
  * A user name and password, or a token. With neither, the client authenticates by its certificate
@@ -21,12 +21,9 @@ export interface LoginOptions {
 export function checkLogin({ user, password, token }: LoginOptions): void {
   if ((user === undefined) !== (password === undefined)) {
     const missing = user === undefined ? 'user' : 'password'
-    throw new RingKvError(
-      'INVALID_ARGUMENT',
-      `login requires a user and a password: the ${missing} is missing`,
-    )
+    throw invalid(`login requires a user and a password: the ${missing} is missing`)
   }
   if (user !== undefined && token !== undefined) {
-    throw new RingKvError('INVALID_ARGUMENT', 'specify a password or a token, not both')
+    throw invalid('specify a password or a token, not both')
   }
 }

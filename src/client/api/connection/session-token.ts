@@ -4,7 +4,7 @@
  */
 import type { Timer } from '../../../base/clock.ts'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import type { TokenSource } from '../../../net/session/session-client.ts'
 import type { ClusterPin } from '../../dispatch/cluster-pin.ts'
 import { closedError, retryAfterMs } from '../../wire/errors.ts'
@@ -84,8 +84,7 @@ export class SessionToken implements TokenSource {
     } catch (error) {
       session.close()
       signal?.throwIfAborted()
-      const isUnreachable = error instanceof RingKvError && error.code === 'NO_QUORUM'
-      throw isUnreachable ? await diagnoseTlsError(error, addresses, tls) : error
+      throw hasCode(error, 'NO_QUORUM') ? await diagnoseTlsError(error, addresses, tls) : error
     } finally {
       unsubscribe?.()
     }

@@ -1,4 +1,5 @@
 /** Patches and merge rules of documents, with their validation and wire encoding. */
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
@@ -6,7 +7,7 @@ import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
-import { invalid, type MergeRules, type WriteOptions } from './options.ts'
+import type { MergeRules, WriteOptions } from './options.ts'
 
 /**
  * One operation of a JSON Patch (RFC 6902). `path` and `from` are JSON Pointers, such as

@@ -6,7 +6,7 @@
  */
 import { types } from 'node:util'
 import { closestMatch } from 'leven'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { quoted } from '../../../base/printable.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 
@@ -57,7 +57,7 @@ export class KnownKeys<Shape> {
   /** Throws `INVALID_ARGUMENT` for an unknown key. */
   require(object: object): void {
     for (const key in object) {
-      if (this.isUnknown(object, key)) throw new RingKvError('INVALID_ARGUMENT', this.problem(key))
+      if (this.isUnknown(object, key)) throw invalid(this.problem(key))
     }
   }
 

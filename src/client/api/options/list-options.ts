@@ -1,11 +1,11 @@
 /** The options of list operations, with their validation and wire encoding. */
 import { describeTyped } from '../../../base/describe-value.ts'
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ListBounds, Pop } from '../../../versions/list-access.ts'
 import {
   checkNumber,
-  invalid,
   type KeyspaceOptions,
   type ReadOptions,
   type WriteOptions,

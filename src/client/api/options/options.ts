@@ -1,6 +1,6 @@
 /** Options of the client and its calls, with their defaults, validation and wire encoding. */
 import { inspect, types } from 'node:util'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { describeTyped, describeValue } from '../../../base/describe-value.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { actorProblem } from '../../../versions/actor.ts'
@@ -10,6 +10,8 @@ import { keyspaceName } from '../../wire/keys.ts'
 import type { LoginOptions } from '../connection/login-options.ts'
 import type { ClientFiles } from '../connection/tls.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../../base/operation-ids.ts'
+
+export { invalid }
 
 const TIMEOUT_MS_DEFAULT = 10_000
 
@@ -294,10 +296,6 @@ export function encodePolicy(policy: Policy): wire.ConflictPolicy {
 /** Undefined if the field is not set. */
 export function decodePolicy(encoded: wire.ConflictPolicy | null | undefined): Policy | undefined {
   return POLICIES.find((policy) => WIRE_POLICIES[policy] === encoded)
-}
-
-export function invalid(message: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', message)
 }
 
 /** Validates a timestamp, dot or count for a uint64 field. */

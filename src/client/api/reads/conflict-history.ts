@@ -1,9 +1,10 @@
 /** Reads a key's entries from the conflict log of its shard. */
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { decodeLogged, type LoggedConflict } from '../../wire/conflicts.ts'
 import type { ClientCore } from '../client-core.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
-import { checkTimestamp, invalid, type KeyspaceOptions } from '../options/options.ts'
+import { checkTimestamp, type KeyspaceOptions } from '../options/options.ts'
 
 /** The result of `conflicts`. */
 export interface ConflictHistory {

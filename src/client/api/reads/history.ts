@@ -1,10 +1,10 @@
 /** Reads the retained MVCC versions of a key, page by page. */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, invalid } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
-import { invalid, readTime, type KeyspaceOptions } from '../options/options.ts'
+import { readTime, type KeyspaceOptions } from '../options/options.ts'
 import { decodeValue, type Value } from '../../wire/values.ts'
 
 const VERSIONS_MAX = 100
@@ -75,7 +75,7 @@ export async function readHistory(
 }
 
 function endOfHistory(error: unknown): KeyHistory {
-  if (!(error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD')) throw error
+  if (!hasCode(error, 'SNAPSHOT_TOO_OLD')) throw error
   return { versions: [], complete: true }
 }
 

@@ -1,8 +1,8 @@
 /** One page of a scan in key order, with a cursor that an application can hand to its users. */
+import { invalid } from '../../../base/errors.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { ClientCore } from '../client-core.ts'
-import { invalid } from '../options/options.ts'
 import { checkOrder, checkPageRows, routeOf, scanRequest, type ScanRange } from './scan-request.ts'
 import { warnOfOtherPartition } from './scan-warnings.ts'
 

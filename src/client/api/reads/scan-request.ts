@@ -1,18 +1,12 @@
 /** The options of scans, their request, and the checks of its response. */
 import { describeValue } from '../../../base/describe-value.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import { determinesPartition } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { toKey, toKeyBound, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore, Invocation } from '../client-core.ts'
-import {
-  anyReplicaOf,
-  checkNumber,
-  invalid,
-  readTime,
-  type ReadOptions,
-} from '../options/options.ts'
+import { anyReplicaOf, checkNumber, readTime, type ReadOptions } from '../options/options.ts'
 
 const PAGE_ROWS_MAX = 10_000
 

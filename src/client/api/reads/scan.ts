@@ -4,13 +4,14 @@
  * parts, several of which are fetched in parallel.
  */
 import { describeTyped } from '../../../base/describe-value.ts'
+import { invalid } from '../../../base/errors.ts'
 import type { Key } from '../../../base/ids.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import { toKey } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
-import { anyReplicaOf, invalid } from '../options/options.ts'
+import { anyReplicaOf } from '../options/options.ts'
 import {
   checkOrder,
   checkPageRows,

@@ -8,7 +8,7 @@
  */
 import { inspect, types } from 'node:util'
 import { backoffMs } from '../../../base/backoff.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CANCEL_TOKEN } from '../../../net/wire/watch-cancel.ts'
@@ -18,7 +18,7 @@ import type { ClientCore } from '../client-core.ts'
 import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../../wire/entries.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
-import { checkTimestamp, invalid } from '../options/options.ts'
+import { checkTimestamp } from '../options/options.ts'
 import { boundBytes } from './scan-request.ts'
 
 /**

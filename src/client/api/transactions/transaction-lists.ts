@@ -3,7 +3,7 @@
  * they return, and add the key to the read set. A list that the transaction has already written is
  * read whole, because its buffered writes must be overlaid.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
@@ -103,7 +103,7 @@ async function readPart(
       if (host.writesOf(keyspace, key) === 0) return part
     } catch (error) {
       // The whole read fails in the same way, but also adds the key to the read set.
-      if (!(error instanceof RingKvError) || error.code !== 'TYPE_MISMATCH') throw error
+      if (!hasCode(error, 'TYPE_MISMATCH')) throw error
     }
   }
   const list = (await host.getList(keyBytes(key), { keyspace })) ?? []

@@ -3,7 +3,7 @@
  * reads see one snapshot. A locking read that finds a newer version moves that snapshot forward,
  * but only after the earlier reads have been validated at the new timestamp.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
@@ -259,7 +259,7 @@ export class TransactionReads {
       this.hasRead = true
       return result
     } catch (error) {
-      if (!(error instanceof RingKvError) || error.code !== 'SNAPSHOT_TOO_OLD') throw error
+      if (!hasCode(error, 'SNAPSHOT_TOO_OLD')) throw error
       // The key is readable at a later timestamp, so restart the transaction.
       const message = `the transaction ran longer than the history retention: ${error.message}`
       throw new RingKvError('RETRY', message)

@@ -3,14 +3,14 @@
  * writes in scan order, and reads no further than its limit requires. The result depends only on
  * the keys up to the last returned row, so only that part of the range joins the read set.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString, type Key } from '../../../base/ids.ts'
 import { partitionOf } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.ts'
 import { boundsOf, toKey } from '../../wire/keys.ts'
-import { checkNumber, invalid } from '../options/options.ts'
+import { checkNumber } from '../options/options.ts'
 import { checkOrder, isReverse } from '../reads/scan-request.ts'
 import { warnIfDisjoint } from '../reads/scan-warnings.ts'
 import type { ScanOptions } from '../reads/scan.ts'

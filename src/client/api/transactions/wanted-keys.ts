@@ -1,14 +1,13 @@
 /**
  * The keys that a transaction reserves before an attempt: those of `lock`, and those it has used.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore } from '../client-core.ts'
 import { KnownKeys } from '../options/known-keys.ts'
-import { invalid } from '../options/options.ts'
 
 /** A key to reserve, in the client's keyspace unless it names another. */
 export type LockedKey = KeyInput | { readonly key: KeyInput; readonly keyspace?: string }

@@ -2,7 +2,7 @@
  * Multi-key reads and writes. Reads are grouped by the node that leads the keys' shards. Each write
  * is a separate request, and all are in flight concurrently.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import type { ClientCore } from '../client-core.ts'
 import { PUT_KEYS } from '../../../net/wire/operation-table.ts'
@@ -108,8 +108,7 @@ export async function inParts<Item>(
   try {
     await fetch(wanted)
   } catch (error) {
-    const isTooLarge = error instanceof RingKvError && error.code === 'ANSWER_TOO_LARGE'
-    if (!isTooLarge || wanted.length === 1) throw error
+    if (!hasCode(error, 'ANSWER_TOO_LARGE') || wanted.length === 1) throw error
     const half = wanted.length >> 1
     await inParts(wanted.slice(0, half), fetch)
     await inParts(wanted.slice(half), fetch)

@@ -3,14 +3,14 @@
  * in one-shot transactions. Each page is read from a new snapshot, so the deletion may take longer
  * than the keyspace's retention.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { inParallel } from '../../../base/parallel.ts'
 import type { KeyedEntry } from '../../wire/entries.ts'
 import { isOutcomeUnknown } from '../../wire/errors.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore } from '../client-core.ts'
-import { actorOf, invalid, type WriteOptions } from '../options/options.ts'
+import { actorOf, type WriteOptions } from '../options/options.ts'
 import { markPartial } from './resolve.ts'
 import { scanPage } from '../reads/scan-page.ts'
 import { transactOnce } from '../transactions/transact-once.ts'
@@ -55,8 +55,7 @@ export async function deletePrefix(
     try {
       await transactOnce(core, { then }, options, keyspaceId)
     } catch (error) {
-      const isTooLarge = error instanceof RingKvError && error.code === 'TXN_TOO_LARGE'
-      if (!isTooLarge || keys.length === 1) throw error
+      if (!hasCode(error, 'TXN_TOO_LARGE') || keys.length === 1) throw error
       await deleteBatch(keys.slice(0, keys.length >> 1))
       return deleteBatch(keys.slice(keys.length >> 1))
     }

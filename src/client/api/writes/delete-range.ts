@@ -2,7 +2,7 @@
  * Range deletes. One request is atomic and deletes a limited number of keys. A longer range is
  * deleted in batches, so a reader may see it partly deleted.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -57,7 +57,7 @@ export async function deleteRange(
       start = bound
     } catch (error) {
       if (bound !== end) markPartial(error)
-      if (!(error instanceof RingKvError) || error.code !== 'TXN_TOO_LARGE') throw error
+      if (!hasCode(error, 'TXN_TOO_LARGE')) throw error
       // Other clients have written into the range, or the server's limit is lower.
       if (bound !== end) batchKeys = Math.max(1, Math.floor(batchKeys / 2))
     }

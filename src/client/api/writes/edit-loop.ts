@@ -1,17 +1,11 @@
 /** The two ways to edit a value safely: a read that always has a context, and `update`. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { decodeValue, type AnyValueInput, type Value } from '../../wire/values.ts'
 import type { Entry } from '../../wire/entries.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore } from '../client-core.ts'
-import {
-  anyReplicaOf,
-  invalid,
-  readTime,
-  type ReadOptions,
-  type WriteOptions,
-} from '../options/options.ts'
+import { anyReplicaOf, readTime, type ReadOptions, type WriteOptions } from '../options/options.ts'
 import { transact } from '../transactions/transact.ts'
 
 /** The result of `read`. A key that never had a value has the timestamp 0. */

@@ -3,20 +3,16 @@
  * keeps its place in the node's queue, and would use up a wake-up. The client therefore leaves it
  * open, and its next wait for the same list continues that request instead of sending another.
  */
-import { keyBytes, type Key } from '../../../base/ids.ts'
+import { keyBytes } from '../../../base/ids.ts'
 import { onAbort, reasonOf } from '../abort.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { CallOptions } from '../options/options.ts'
+import type { KeyName } from '../transactions/wanted-keys.ts'
 
 /** A node ends one wait request after this many milliseconds. */
 const POLL_MS_MAX = 30_000
 
-export interface Target {
-  readonly keyspace: string
-  readonly key: Key
-}
-
-interface Poll extends Target {
+interface Poll extends KeyName {
   /** When the node ends the request, on the monotonic clock. */
   readonly endMs: number
   readonly isReady: Promise<boolean>
@@ -28,7 +24,7 @@ const abandonedPolls = new WeakMap<ClientCore, Set<Poll>>()
 /** Waits for an element with one request. It may return false before `endMs`. */
 export function pollList(
   core: ClientCore,
-  target: Target,
+  target: KeyName,
   endMs: number,
   options: CallOptions,
 ): Promise<boolean> {
@@ -45,7 +41,7 @@ export function pollList(
   })
 }
 
-function send(core: ClientCore, target: Target, latestMs: number, options: CallOptions): Poll {
+function send(core: ClientCore, target: KeyName, latestMs: number, options: CallOptions): Poll {
   const { dispatcher } = core
   const endMs = Math.min(latestMs, dispatcher.nowMs() + POLL_MS_MAX)
   const listWait = {
@@ -73,7 +69,7 @@ function abandon(core: ClientCore, poll: Poll): void {
 }
 
 /** Takes over an abandoned request that is not yet due, and ends by `latestMs`. */
-function adopt(core: ClientCore, { keyspace, key }: Target, latestMs: number): Poll | undefined {
+function adopt(core: ClientCore, { keyspace, key }: KeyName, latestMs: number): Poll | undefined {
   const polls = abandonedPolls.get(core)
   if (polls === undefined) return undefined
   const nowMs = core.dispatcher.nowMs()

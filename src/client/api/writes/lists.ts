@@ -22,7 +22,8 @@ import {
   type ListRangeOptions,
   type ListWaitOptions,
 } from '../options/list-options.ts'
-import { pollList, type Target } from './list-polls.ts'
+import type { KeyName } from '../transactions/wanted-keys.ts'
+import { pollList } from './list-polls.ts'
 import {
   actorField,
   anyReplicaOf,
@@ -80,7 +81,7 @@ export async function popElements(
 
 async function popOnce(
   core: ClientCore,
-  target: Target,
+  target: KeyName,
   pop: Pop,
   options: ListPopOptions,
 ): Promise<Scalar[]> {
@@ -117,7 +118,7 @@ export async function waitForElement(
 
 async function waitUntil(
   core: ClientCore,
-  target: Target,
+  target: KeyName,
   endMs: number,
   options: CallOptions,
 ): Promise<boolean> {

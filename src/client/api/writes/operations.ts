@@ -4,6 +4,7 @@
  * has the same semantics everywhere.
  */
 import { types } from 'node:util'
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import { OPERATIONS, RELATION_NAMES, RELATIONS } from '../../../net/wire/operation-table.ts'
@@ -32,7 +33,6 @@ import { keyspaceName, toKey, type KeyInput } from '../../wire/keys.ts'
 import {
   checkTimestamp,
   checkUnsigned,
-  invalid,
   encodePolicy,
   type IncrementOptions,
   type OverwriteOptions,

@@ -3,7 +3,7 @@
  * fence the operation with an abort record so that it can never take effect. Only then is it
  * reported as aborted.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -43,7 +43,7 @@ export async function resolveOperation(
 ): Promise<Resolution> {
   if (!operation.keys.every(({ key }) => ArrayBuffer.isView(key))) {
     const message = 'each key of the operation must be a Uint8Array, which JSON does not preserve'
-    throw new RingKvError('INVALID_ARGUMENT', message)
+    throw invalid(message)
   }
   // Another cluster has never seen the id, and would report it as aborted.
   core.checkCluster('the operation', operation.clusterId)

@@ -2,6 +2,7 @@
  * Derives events from the differences between successive snapshots. The cluster's own event list
  * has finished tasks and operators, but neither elections nor failures.
  */
+import { addTo } from '../../../base/maps.ts'
 import { shortened } from '../replies.ts'
 import type { ClusterEvent } from '../../api/cluster.ts'
 import { replicasOf, type Shard, type Snapshot } from './snapshot.ts'
@@ -52,9 +53,7 @@ function shardChanges(before: Snapshot, after: Snapshot): Change[] {
   const shardsByText = new Map<string, number[]>()
   for (const shard of after.shards) {
     for (const text of differences(earlier.get(shard.id), shard)) {
-      const shards = shardsByText.get(text)
-      if (shards === undefined) shardsByText.set(text, [shard.id])
-      else shards.push(shard.id)
+      addTo(shardsByText, text, shard.id)
     }
   }
   if (shardsByText.size > KINDS_MAX) {

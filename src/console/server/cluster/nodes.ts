@@ -1,5 +1,5 @@
 /** The Nodes page: the figures of each node, and the preview of the rebalance plan. */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { NodeRow, RebalancePlan } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
@@ -48,7 +48,7 @@ export function nodeRowsOf(
 
 /** The client treats every `Rebalance` as a change, but a preview changes nothing. */
 function asRead(error: unknown): never {
-  if (!(error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN')) throw error
+  if (!hasCode(error, 'OUTCOME_UNKNOWN')) throw error
   throw new RingKvError('DEADLINE', 'no node returned a plan in time; nothing was changed')
 }
 

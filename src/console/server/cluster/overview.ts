@@ -1,5 +1,5 @@
 /** The Overview page: health, tasks and events. */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterEvent, Move, Overview, Task, Work } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
@@ -81,7 +81,7 @@ export function withChanges(work: Work | undefined, changes: readonly ClusterEve
 
 /** Nodes of older releases do not implement the call. */
 function noneIfOlder(error: unknown): never[] {
-  if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') return []
+  if (hasCode(error, 'UNIMPLEMENTED')) return []
   throw error
 }
 

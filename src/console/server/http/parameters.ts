@@ -1,9 +1,9 @@
 /** Reads query parameters. Each function throws `INVALID_ARGUMENT` for a missing or bad one. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 
 export function textParameter(query: URLSearchParams, name: string): string {
   const text = query.get(name)
-  if (text === null) throw new RingKvError('INVALID_ARGUMENT', `the parameter ${name} is missing`)
+  if (text === null) throw invalid(`the parameter ${name} is missing`)
   return text
 }
 
@@ -16,5 +16,5 @@ export function integerParameter(
   const text = textParameter(query, name)
   const value = /^\d{1,16}$/.test(text) ? Number(text) : NaN
   if (value >= min && value <= max) return value
-  throw new RingKvError('INVALID_ARGUMENT', `${name} must be an integer from ${min} to ${max}`)
+  throw invalid(`${name} must be an integer from ${min} to ${max}`)
 }

@@ -2,7 +2,7 @@
  * The keys with a prefix, in pages. A page is addressed by a neighboring key and not by a cursor,
  * so its link does not expire and shows current data.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { KeyedEntry } from '../../../client/index.ts'
 import type { KeyList, KeyRow } from '../../api/data.ts'
@@ -37,13 +37,13 @@ export async function listKeys(
 ): Promise<KeyList> {
   const { keyspace, prefix, limit, after, before } = request
   if (after !== '' && before !== '') {
-    throw new RingKvError('INVALID_ARGUMENT', 'specify after or before, not both')
+    throw invalid('specify after or before, not both')
   }
   const range = { keyspace, signal, prefix: prefix === '' ? new Uint8Array() : bytesOfName(prefix) }
   try {
     return await readPage(kv, range, request)
   } catch (error) {
-    if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') {
+    if (hasCode(error, 'UNIMPLEMENTED')) {
       return readSample(kv, range, limit)
     }
     if (!signal.aborted) throw error

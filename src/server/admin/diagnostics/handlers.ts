@@ -1,5 +1,5 @@
 /** The diagnostics RPCs of the Admin service. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Node } from '../../node/node.ts'
 import { listNodeMetrics, showHistory } from './history.ts'
@@ -45,6 +45,6 @@ function showProfile(
   inspector: Inspector,
 ): Promise<wire.ShowProfileResponse.$Properties> {
   if (seconds < 1 || seconds > PROFILE_SECONDS_MAX)
-    throw new RingKvError('INVALID_ARGUMENT', `a profile takes 1 to ${PROFILE_SECONDS_MAX} seconds`)
+    throw invalid(`a profile takes 1 to ${PROFILE_SECONDS_MAX} seconds`)
   return inspector.queryOne(node, 'profile', { seconds })
 }

@@ -1,5 +1,5 @@
 /** The Admin RPCs that read the nodes' metrics history. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { quoted } from '../../../base/printable.ts'
 import { truncated } from '../../../base/text.ts'
 import { HISTORY_INTERVAL_MS } from '../../../metrics/history.ts'
@@ -61,8 +61,7 @@ export async function showHistory(
 function checkedNames(names: readonly string[]): string[] {
   const unknown = names.find((name) => !SERIES_NAMES.includes(name))
   if (unknown === undefined) return [...new Set(names.length === 0 ? SERIES_NAMES : names)]
-  throw new RingKvError(
-    'INVALID_ARGUMENT',
+  throw invalid(
     `there is no series ${quoted(truncated(unknown, 64))}; the series are ${SERIES_NAMES.join(', ')}`,
   )
 }

@@ -2,7 +2,7 @@
  * What one diagnostics call needs: the nodes to query, their responses, and the caller's view of
  * keys.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import {
   InspectionFailed,
@@ -128,6 +128,6 @@ export class Inspector {
  * @throws RingKvError INVALID_ARGUMENT
  */
 export function checkedLimit(limit: number, usual: number, max: number): number {
-  if (limit > max) throw new RingKvError('INVALID_ARGUMENT', `the limit must be at most ${max}`)
+  if (limit > max) throw invalid(`the limit must be at most ${max}`)
   return limit || usual
 }

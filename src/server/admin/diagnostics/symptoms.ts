@@ -3,6 +3,7 @@
  * few observers report on their peers, which keeps the result linear in the size of the cluster.
  */
 import type { NodeId } from '../../../base/ids.ts'
+import { addTo } from '../../../base/maps.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Node } from '../../node/node.ts'
 import type { Inspector } from './inspector.ts'
@@ -32,7 +33,7 @@ export async function listSymptoms(
         const id = `${symptom.kind}/${symptom.node}`
         const detail = inspector.maySeeClients ? (symptom.detail ?? '') : ''
         if (symptom.node === from) symptoms.push(inspector.guarded({ ...symptom, detail }))
-        else ofPeers.set(id, [...(ofPeers.get(id) ?? []), symptom])
+        else addTo(ofPeers, id, symptom)
       }
     },
   )

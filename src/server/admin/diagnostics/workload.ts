@@ -1,5 +1,5 @@
 /** The Admin RPCs that describe the workload: slow requests, hot keys, conflicts and shard load. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { shardId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { combined, HOT_ORDERS, hottest } from '../../diagnostics/hot-spots.ts'
@@ -37,7 +37,7 @@ export async function listHotKeys(
   const order = request.order || 'requests'
   if (!HOT_ORDERS.has(order)) {
     const orders = [...HOT_ORDERS.keys()].join(', ')
-    throw new RingKvError('INVALID_ARGUMENT', `the order must be one of ${orders}`)
+    throw invalid(`the order must be one of ${orders}`)
   }
   let keys: wire.HotSpot.$Properties[] = []
   let shards: wire.HotSpot.$Properties[] = []

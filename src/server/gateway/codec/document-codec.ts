@@ -1,5 +1,5 @@
 /** Decodes JSON documents, merge rules, edit times and patches. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyText, type Key } from '../../../base/ids.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
@@ -17,7 +17,7 @@ import { textBytesWithin } from '../../../versions/types/json.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { VersionedContext } from './list-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { invalid, keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
+import { keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
 import { decodeValue } from '../../../net/wire/value-codec.ts'
 
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */

@@ -6,7 +6,7 @@
  * and a forged timestamp reads history that the request's user may read anyway.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import {
   keyOfText,
   timestamp,
@@ -21,7 +21,6 @@ import {
   sumLatin1,
   sumU32,
 } from '../../../versions/checksum.ts'
-import { invalid } from '../../../net/wire/request-context.ts'
 
 /** Cursors of ring-order scans have the versions 1 to 4. */
 export const KEY_CURSOR_VERSION = 5

@@ -18,14 +18,13 @@ import {
   tokenOf,
   type PartitionRule,
 } from '../../../base/token.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import { decodeKeyCursor, KEY_CURSOR_VERSION, type CursorScope } from './key-cursor.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   boundOf,
   bytesOf,
-  invalid,
   keyOf,
   keyspaceOf,
   optionalKeyOf,

@@ -1,15 +1,10 @@
 /** Decodes the keys of the requests that reserve, renew and release. */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { ReservationMode } from '../../../txn/reservations.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import {
-  invalid,
-  keyOf,
-  keyspaceOf,
-  type RequestContext,
-} from '../../../net/wire/request-context.ts'
+import { keyOf, keyspaceOf, type RequestContext } from '../../../net/wire/request-context.ts'
 
 const MODES: Readonly<Record<number, ReservationMode>> = {
   [wire.ReserveKey.Mode.MODE_UPDATE]: 'update',

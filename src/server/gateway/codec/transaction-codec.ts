@@ -3,7 +3,7 @@
  * queries (`Resolve`). Limits are checked while decoding, so an oversized transaction is rejected
  * before anything is prepared. The error states the limit and the actual value.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import {
   timestamp,
@@ -25,7 +25,6 @@ import { encodeRow } from './read-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   boundOf,
-  invalid,
   keyOf,
   keyspaceOf,
   type RequestContext,

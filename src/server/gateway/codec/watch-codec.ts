@@ -6,14 +6,13 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../../base/token.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { PROGRESS_INTERVAL_MS_MAX } from '../../calls/watch-protocol.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { endOfPrefix } from '../../access/scan-bounds.ts'
 import {
   boundOf,
   bytesOf,
-  invalid,
   keyOf,
   keyspaceOf,
   optionalKeyOf,

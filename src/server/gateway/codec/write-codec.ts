@@ -3,6 +3,7 @@
  * (KEYSPACE_UNKNOWN, KEY_INVALID, VALUE_TOO_LARGE or INVALID_ARGUMENT) for input that no shard
  * would accept.
  */
+import { invalid } from '../../../base/errors.ts'
 import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type OperationId } from '../../../base/ids.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
@@ -16,13 +17,7 @@ import type { VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { decodePolicy } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import {
-  bytesOf,
-  checkValueSize,
-  invalid,
-  keyOf,
-  keyspaceOf,
-} from '../../../net/wire/request-context.ts'
+import { bytesOf, checkValueSize, keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
 import type { RequestContext } from '../../../net/wire/request-context.ts'
 import { decodeScalars, encodeValue } from '../../../net/wire/value-codec.ts'
 

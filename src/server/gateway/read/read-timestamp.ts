@@ -7,10 +7,9 @@
  * Otherwise it uses the oldest timestamp that the client accepts, which a leader can almost always
  * serve without writing to its log.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import { invalid } from '../../../net/wire/request-context.ts'
 import type { GatewayContext } from '../shared/context.ts'
 
 /** Default staleness bound of a stale read, in milliseconds. */

@@ -7,7 +7,7 @@
  * the keyspace that a name refers to. Hashes are stored, so the function must never change.
  */
 import { ByteWriter } from '../../../base/bytes.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
@@ -55,8 +55,7 @@ export function isOtherRequest(own: RequestFacts, recorded: RequestFacts): boole
 }
 
 export function idReused(): RingKvError {
-  return new RingKvError(
-    'INVALID_ARGUMENT',
+  return invalid(
     'the operation id was already used for a different request: each write needs an id of its own',
   )
 }

@@ -3,7 +3,7 @@
  * that or if a transaction has just lost on one of its keys. Whatever goes wrong here, the
  * transaction still runs, because only its commit can give it a final outcome.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, timestamp, type Token } from '../../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -61,7 +61,7 @@ export class OneShotReservations {
   }
 
   private recordLoss(transaction: Transaction, error: unknown): void {
-    if (!(error instanceof RingKvError) || error.code !== 'RETRY') return
+    if (!hasCode(error, 'RETRY')) return
     for (const { keyspace, key, mode } of keysOf(transaction)) {
       if (mode === 'read' || this.contended.size >= CONTENDED_KEYS_MAX) continue
       this.contended.set(qualifiedKey(keyspace, key), this.nowMs + CONTENDED_MS)
@@ -102,7 +102,7 @@ export class OneShotReservations {
     try {
       return keysByShard(this.context, keys.slice(0, RESERVED_KEYS_MAX))
     } catch (error) {
-      if (error instanceof RingKvError && error.code === 'TXN_TOO_LARGE') return []
+      if (hasCode(error, 'TXN_TOO_LARGE')) return []
       throw error
     }
   }

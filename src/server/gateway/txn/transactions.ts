@@ -3,7 +3,7 @@
  * execute the plan. Only `execute` leads from one strategy to another, and `TransactionCall` sends
  * the response.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
 import { decodePop } from '../codec/list-codec.ts'
 import { decodeOperationId } from '../../../net/wire/operation-id-codec.ts'
@@ -11,7 +11,6 @@ import { wire } from '../../../net/wire/protobuf.ts'
 import {
   bytesOf,
   DEFAULT_KEYSPACE_NAME,
-  invalid,
   type KeyspaceRef,
 } from '../../../net/wire/request-context.ts'
 import {

@@ -9,8 +9,8 @@
  * and how versions are grouped into history rows.
  */
 import { xxh64 } from '@node-rs/xxhash'
-import { ByteWriter } from '../base/bytes.ts'
-import type { Row } from '../storage/engine.ts'
+import { ByteWriter } from '../../src/base/bytes.ts'
+import type { Row } from '../../src/storage/engine.ts'
 import {
   decodeHeadKey,
   decodeHistoryKey,
@@ -19,16 +19,14 @@ import {
   isHistoryKey,
   SEGMENT_BYTES,
   SEGMENT_OFFSET,
-  versionRangesOf,
-  type KeyBounds,
-} from './rows/keys.ts'
-import type { ShardMachine } from './machine.ts'
-import { encodeMeta, type MetaRow } from './state/meta-row.ts'
-import { encodeOutcomes } from './state/outcome-rows.ts'
-import { decodeHead, encodePrepareRecord, versionOfHead } from './rows/rows.ts'
-import { decodeHistoryRow, encodeHistoryRow } from './rows/history-rows.ts'
-import { isCollected } from './state/shard-state.ts'
-import { segment, timestamp } from '../base/ids.ts'
+} from '../../src/shard/rows/keys.ts'
+import type { ShardMachine } from '../../src/shard/machine.ts'
+import { encodeMeta, type MetaRow } from '../../src/shard/state/meta-row.ts'
+import { encodeOutcomes } from '../../src/shard/state/outcome-rows.ts'
+import { decodeHead, encodePrepareRecord, versionOfHead } from '../../src/shard/rows/rows.ts'
+import { decodeHistoryRow, encodeHistoryRow } from '../../src/shard/rows/history-rows.ts'
+import { isCollected } from '../../src/shard/state/shard-state.ts'
+import { segment, timestamp } from '../../src/base/ids.ts'
 
 const NEVER = timestamp(0)
 
@@ -60,15 +58,6 @@ export function stateDigest(machine: ShardMachine): string {
   for (const record of records.sort((a, b) => a.compare(b))) writer.bytes(record)
   writer.varint(conflicts.size)
   return hex(xxh64(writer.view()))
-}
-
-/**
- * The engine key ranges of all versions of a replica, in the order that `VersionsDigest` expects.
- */
-export function versionRanges(meta: MetaRow): KeyBounds[] {
-  const { segment: own, descriptor } = meta
-  const keyspaces = [...meta.gcPoints.keys()].sort((a, b) => a - b)
-  return versionRangesOf(own, keyspaces, descriptor.range)
 }
 
 /** @internal for the simulator, which compares replicas */
