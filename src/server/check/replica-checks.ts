@@ -166,14 +166,11 @@ export class ReplicaChecks {
   }
 
   private createCheck(replica: KvReplica, resumed?: CheckProgress): ShardCheck {
-    const { clock, scheduler, now, settings, replicaOf } = this.options
+    const { clock, replicaOf } = this.options
     const { shard } = replica
     this.lastId = Math.max(this.lastId + 1, clock.wallMicros(), resumed?.report.check ?? 0)
     const options: ShardCheckOptions = {
-      clock,
-      scheduler,
-      now,
-      settings,
+      ...this.options,
       digest: (node, request) => this.digest(node, request),
       isLeader: (candidate) => candidate.serving && replicaOf(shard) === candidate,
       onProgress: (progress, nodes) => this.publish(progress, nodes),

@@ -71,7 +71,7 @@ export interface PlacementControllerOptions
   readonly nodeDownAfterMs: number
   readonly release: Release
   /** Undefined = the cluster is insecure. */
-  readonly secrets: Secrets | undefined
+  readonly secrets?: Secrets | undefined
   /** Sends a split command to the shard's leader. */
   readonly sendSplit: SendSplit
   /** Sends one step of a membership change to the shard's leader. */

@@ -57,16 +57,14 @@ export class ClusterMembership {
 
   constructor(context: NodeContext, dependencies: MembershipDependencies) {
     const { config, cluster } = context
-    const { peers, store, router } = dependencies
+    const { peers, store } = dependencies
     this.context = context
     this.dependencies = dependencies
     this.initialMembers = initialPlacementNodes(config)
     this.publisher = new MapPublisher(cluster, () => this.placementService.leaderHints())
     this.placementService = new PlacementService({
       ...context,
-      store,
-      router,
-      peers,
+      ...dependencies,
       publisher: this.publisher,
       hinted: (hints) => this.applyLeaderHints(hints),
       lastLeader: () => this.statusReporter.confirmedLeader,

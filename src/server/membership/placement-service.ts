@@ -61,10 +61,11 @@ export class PlacementService {
   }
 
   private newController(first: PlacementReplica): PlacementController {
-    const { self, config, peers, store, router, transport, hinted, release, log } = this.options
+    const { self, config, peers, store, router, transport, hinted } = this.options
     const { clock, time, suspends } = peers
     const { clusterId, members, replicas, initialShards } = config
     return new PlacementController({
+      ...this.options,
       replica: () => store.placement ?? first,
       clock,
       monotonic: time,
@@ -77,15 +78,12 @@ export class PlacementService {
       initialShards,
       nodeDownAfterMs: config.nodeDownAfter,
       version: VERSION,
-      release,
-      secrets: this.options.secrets,
       sendSplit: splitRequester(router, time),
       sendMembershipStep: (node, request) =>
         node === self
           ? Promise.resolve(store.changeMembers(request))
           : transport.changeMembers(node, request),
       onLeaderHints: hinted,
-      log,
     })
   }
 

@@ -68,14 +68,12 @@ export class Hibernation<Group extends HibernatingGroup> {
   private readonly awakeGroups = new Set<Group>()
 
   constructor(options: HibernationOptions<Group>) {
-    const { self, groups, peerHeartbeats, quorumLost } = options
+    const { peerHeartbeats } = options
     this.options = options
     this.failures = new PeerFailureHandler({
-      self,
-      groups,
+      ...options,
       failureDetector: peerHeartbeats.failureDetector,
       wake: (group) => this.wake(group, NONE),
-      quorumLost,
     })
   }
 

@@ -86,26 +86,20 @@ export class RaftDriver implements Delivery {
     this.options = options
     this.disk = new DiskStallDetector(STALLED_ELECTIONS * options.electionTicks)
     this.pump = new ApplyPump(options.engine, {
-      scheduler: options.scheduler,
+      ...options,
       writeDelayMs: options.engineWriteDelayMs,
       writeBytes: options.maxPendingBytes / 2,
-      maxPendingBytes: options.maxPendingBytes,
-      checkpointBytes: options.checkpointBytes,
       completeBatch: (batch) => putLogMark(batch, options.raftLog),
-      fatal: options.fatal,
       wake: () => this.scheduleTurn(),
     })
     this.installer = new SnapshotInstaller(options, this.pump)
     this.logWriter = new LogWriter(options, this.pump, this.installer, this.disk)
-    const { self, clock, ticker, peerHeartbeats, hibernateAfterIntervals } = options
+    const { peerHeartbeats } = options
     const { groups } = this
     const ready = (group: DrivenGroup): void => this.touchGroup(group)
     this.hibernation = new Hibernation({
-      self,
+      ...options,
       groups,
-      peerHeartbeats,
-      ticker,
-      hibernateAfterIntervals,
       quorumLost: (group) => {
         group.replica.raft.forceTransfer()
         this.touchGroup(group)
@@ -113,10 +107,8 @@ export class RaftDriver implements Delivery {
     })
     this.groupTicker = new GroupTicker(this.hibernation, ready)
     this.heartbeats = new RaftHeartbeats({
-      self,
-      clock,
+      ...options,
       groups,
-      peerHeartbeats,
       ready,
       hibernation: this.hibernation,
       unknownReplica: (_from, envelope) => this.unknownReplica(envelope),

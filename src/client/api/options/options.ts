@@ -11,8 +11,6 @@ import type { LoginOptions } from '../connection/login-options.ts'
 import type { ClientFiles } from '../connection/tls.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../../base/operation-ids.ts'
 
-export { invalid }
-
 const TIMEOUT_MS_DEFAULT = 10_000
 
 /** Options of `RingKv.connect`. */

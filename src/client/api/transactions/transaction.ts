@@ -5,6 +5,7 @@
  * request. Before that the server keeps only reservations, which expire, so an abandoned
  * transaction needs no cleanup.
  */
+import { invalid } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -31,7 +32,6 @@ import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type AnyWriteOperation } from '../writes/operations.ts'
 import {
   flagOf,
-  invalid,
   type CallOptions,
   type IncrementOptions,
   type OverwriteOptions,
