@@ -70,7 +70,7 @@ export class RevertWriter {
         return
       } catch (error) {
         if (hasCode(error, ...OVER_LIMIT)) {
-          this.overLimit ??= error as RingKvError
+          this.overLimit ??= error
           return
         }
         if (!hasCode(error, 'QUOTA_EXCEEDED') || waitedMs >= RECOUNT_MS) throw error
