@@ -164,16 +164,16 @@ describe('bad contexts, dots and ids', () => {
     })
   })
 
-  it('an operation id reused with different content gets the original response', async () => {
+  it('an operation id reused with different content is refused, and a retry still gets its response', async () => {
     const rig = cluster.client(1)
     const header = rig.header()
     const first = await waitFor(rig.put('once', 'first', header))
     const put = { header, key: Buffer.from('once'), value: { string: 'second' } }
-    const again = await waitFor(rig.ask({ put }))
-    assert.equal(again.written?.timestamp, first)
+    await assert.rejects(waitFor(rig.ask({ put })), { code: 'INVALID_ARGUMENT' })
+    assert.equal(await waitFor(rig.put('once', 'first', header)), first)
     assert.equal(await waitFor(rig.get('once')), 'first')
     const other = { header, key: Buffer.from('once'), by: 5n }
-    await waitFor(rig.ask({ increment: other }))
+    await assert.rejects(waitFor(rig.ask({ increment: other })), { code: 'INVALID_ARGUMENT' })
     assert.equal(await waitFor(rig.get('once')), 'first')
   })
 
