@@ -22,7 +22,7 @@ export async function withProtectedHistory(
     purpose: 'kvctl revert',
     lifeMs: LIFE_MS,
   })
-  const id = hold.id!
+  const id = hold.id
   const timer = setInterval(() => {
     // Other errors are transient, and garbage collection pauses while placement is unreachable.
     admin.call('RenewHold', { id, lifeMs: LIFE_MS }).catch((error: unknown) => {

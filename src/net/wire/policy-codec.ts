@@ -1,7 +1,14 @@
-/** Conflict policies on the wire, where their numbers start at 1 in the order of `POLICIES`. */
+/** Conflict policies on the wire. */
 import { invalid } from '../../base/errors.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
-import type { wire } from './protobuf.ts'
+import { wire } from './protobuf.ts'
+
+export const WIRE_POLICIES = {
+  auto: wire.ConflictPolicy.CONFLICT_POLICY_AUTO,
+  lww: wire.ConflictPolicy.CONFLICT_POLICY_LWW,
+  abort: wire.ConflictPolicy.CONFLICT_POLICY_ABORT,
+  text: wire.ConflictPolicy.CONFLICT_POLICY_TEXT,
+} as const satisfies Record<Policy, wire.ConflictPolicy>
 
 /**
  * Returns undefined for the keyspace's own policy.
@@ -15,5 +22,5 @@ export function decodePolicy(policy: wire.ConflictPolicy | null | undefined): Po
 }
 
 export function encodePolicy(policy: Policy): wire.ConflictPolicy {
-  return POLICIES.indexOf(policy) + 1
+  return WIRE_POLICIES[policy]
 }

@@ -1,7 +1,8 @@
 /**
  * Completes a change that takes a name from a keyspace: a rename, a drop or the swap of a restore.
- * Placement cannot reach a node that is paused or cut off, so every shard logs a name fence instead,
- * and then refuses gateways whose map is older. See docs/internals/placement.md "Keyspaces".
+ * Placement cannot reach a node that is paused or cut off, so every shard logs a name fence
+ * instead, and then refuses gateways whose map is older. See
+ * docs/internals/placement.md "Keyspaces".
  */
 import { RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'

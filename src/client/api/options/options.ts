@@ -2,6 +2,7 @@
 import { inspect, types } from 'node:util'
 import { invalid } from '../../../base/errors.ts'
 import { describeTyped, describeValue } from '../../../base/describe-value.ts'
+import { WIRE_POLICIES } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { actorProblem } from '../../../versions/actor.ts'
 import { timeUnitProblem } from '../../../versions/expiry.ts'
@@ -234,13 +235,6 @@ export function readTime(at: ReadOptions['at']): number {
     `at must be a Date after 1970, or a number of whole microseconds, not ${inspect(at)}`,
   )
 }
-
-const WIRE_POLICIES = {
-  auto: wire.ConflictPolicy.CONFLICT_POLICY_AUTO,
-  lww: wire.ConflictPolicy.CONFLICT_POLICY_LWW,
-  abort: wire.ConflictPolicy.CONFLICT_POLICY_ABORT,
-  text: wire.ConflictPolicy.CONFLICT_POLICY_TEXT,
-} as const satisfies Record<Policy, wire.ConflictPolicy>
 
 const CONSISTENCIES = {
   strict: wire.Consistency.CONSISTENCY_STRICT,

@@ -16,8 +16,8 @@ import { formatOperationId, isOutcomeUnknown, type UnresolvedOperation } from '.
 export type Resolution =
   /**
    * The operation took effect at `timestamp`, in microseconds. For a pop, `elements` has what it
-   * took, which is nothing if the list was empty. `succeeded` is false if it was a transaction whose
-   * `else` branch wrote.
+   * took, which is nothing if the list was empty. `succeeded` is false if it was a transaction
+   * whose `else` branch wrote.
    */
   | {
       readonly outcome: 'committed'
@@ -27,8 +27,8 @@ export type Resolution =
     }
   /**
    * The operation did not take effect and never will. That includes a transaction whose compares
-   * selected a branch without writes. With `partial`, it was a deletion in batches that stopped early,
-   * and may have deleted some keys.
+   * selected a branch without writes. With `partial`, it was a deletion in batches that stopped
+   * early, and may have deleted some keys.
    */
   | { readonly outcome: 'aborted'; readonly partial?: true }
 

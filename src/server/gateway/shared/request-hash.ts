@@ -96,7 +96,7 @@ function addName(view: View, { keyspace }: { readonly keyspace: KeyspaceId }): B
   return writer.utf8(view.keyspace(keyspace)?.name ?? '')
 }
 
-/** Two multiplicative hashes over the same 32-bit words. It guards against mistakes, not attacks. */
+/** Two multiplicative hashes over the same 32-bit words, against mistakes and not attacks. */
 function hashOf(bytes: Buffer): number {
   const { length } = bytes
   let high = 0x9e3779b1 ^ length
