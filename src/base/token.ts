@@ -11,8 +11,7 @@
  *
  * The hash is computed in place and in JavaScript, because the client must run without native code.
  */
-import type { Key, KeyspaceId, Token } from './ids.ts'
-import { token } from './ids.ts'
+import { token, type Key, type KeyspaceId, type Token } from './ids.ts'
 
 /**
  * Selects the part of a key that determines its partition, for keys without a `{…}` hash tag. It is

@@ -55,18 +55,17 @@ import { startRecoveryEpoch, counterJump } from './state/recovery-epoch.ts'
 import { upgradeSnapshot } from './state/format-1.ts'
 import { NO_HISTORY, type KeyspaceHistory } from './state/keyspace-history.ts'
 import type { Operator } from './state/operator.ts'
-import type {
-  ClusterRecord,
-  EntityChanges,
-  IdRange,
-  Outcome,
-  PlacementState,
-  EncryptedPacket,
+import {
+  reject,
+  type ClusterRecord,
+  type EncryptedPacket,
+  type EntityChanges,
+  type IdRange,
+  type Outcome,
+  type PlacementState,
 } from './state/placement-state.ts'
-import { reject } from './state/placement-state.ts'
 import type { Task } from './state/task.ts'
-import { ClusterView } from './map/cluster-view.ts'
-import type { MapDelta } from './map/cluster-view.ts'
+import { ClusterView, type MapDelta } from './map/cluster-view.ts'
 
 const SNAPSHOT_VERSION = 3
 

@@ -12,8 +12,7 @@
  * - A node holds at most one replica of a shard.
  */
 import { assert } from '../base/assert.ts'
-import type { NodeId, ReplicaId, ShardId, Token } from '../base/ids.ts'
-import { TOKEN_END } from '../base/ids.ts'
+import { TOKEN_END, type NodeId, type ReplicaId, type ShardId, type Token } from '../base/ids.ts'
 import { describeValue } from '../base/describe-value.ts'
 
 /** Half-open token range `[start, end)`; `end` goes up to 2^32, so that ranges never wrap. */

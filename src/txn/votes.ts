@@ -20,8 +20,7 @@
  *
  * Any other result (locked, wrong shard, no response) is not a vote.
  */
-import type { Timestamp } from '../base/ids.ts'
-import { timestamp } from '../base/ids.ts'
+import { timestamp, type Timestamp } from '../base/ids.ts'
 import {
   factsOf,
   NO_PLAN,

@@ -36,8 +36,10 @@ import {
   typedScalar,
   typedValue,
   untypedValue,
+  type AnyValueInput,
+  type ScalarInput,
+  type Value,
 } from '../wire/values.ts'
-import type { AnyValueInput, ScalarInput, Value } from '../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { sendEdits } from './offline-commit.ts'
 import { readVersions } from './offline-fetch.ts'

@@ -1,6 +1,5 @@
 /** Runs one step of a CA rotation; see certificates/rotation.ts. */
-import type { HostCertificate } from '../certificates/folder.ts'
-import type { CertificateFolder } from '../certificates/folder.ts'
+import type { CertificateFolder, HostCertificate } from '../certificates/folder.ts'
 import { checkTrustedBy } from '../certificates/older-releases.ts'
 import { Rotation, type AuthorityFiles } from '../certificates/rotation.ts'
 import type { Host, Topology } from '../topology/topology.ts'

@@ -7,9 +7,9 @@ import {
   status,
   type ChannelCredentials,
   type Client,
+  type MethodDefinition,
   type ServiceError,
 } from '@grpc/grpc-js'
-import type { MethodDefinition } from '@grpc/grpc-js'
 import { MalformedBytes } from '../../base/bytes.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'

@@ -7,15 +7,15 @@ import { enforcedRule } from '../state/enforced-rule.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../state/keyspaces.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
 import { initialVotersOf, initialGroup } from '../state/initial-group.ts'
-import type { NodeRecord } from '../state/nodes.ts'
-import { mayHoldReplicas, profileOf } from '../state/nodes.ts'
+import { mayHoldReplicas, profileOf, type NodeRecord } from '../state/nodes.ts'
 import type { initialPlacement } from '../balance/initial-placement.ts'
-import { featureOfSetting, type Settings } from '../state/settings.ts'
 import {
   DEFAULT_SETTINGS,
+  featureOfSetting,
   lifetimeProblem,
   settingsProblem,
   splitSizeProblem,
+  type Settings,
 } from '../state/settings.ts'
 import type { ClusterRecord, Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'

@@ -2,20 +2,19 @@
  * Applies the commands that create, alter, rename and drop keyspaces, and that enforce their
  * quotas.
  */
-import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
-import { keyspaceId } from '../../base/ids.ts'
+import { keyspaceId, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
-import type { Keyspace, KeyspaceSpec } from '../state/keyspaces.ts'
 import {
+  canonicalRule,
   DEFAULT_KEYSPACE_SPEC,
   differencesOf,
   fullBytesOf,
   keyspaceNameProblem,
   keyspaceProblem,
-  canonicalRule,
+  type Keyspace,
+  type KeyspaceSpec,
 } from '../state/keyspaces.ts'
-import type { Outcome, PlacementState } from '../state/placement-state.ts'
-import { DONE, reject } from '../state/placement-state.ts'
+import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { droppedRecord, renamedRecord } from '../map/name-history.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>

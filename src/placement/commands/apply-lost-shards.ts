@@ -10,8 +10,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementCommand } from './command.ts'
 import { isLost, majorityProblem, type LostShard } from '../state/lost-shards.ts'
 import { cancelOperator } from '../state/operator.ts'
-import type { Outcome, PlacementState } from '../state/placement-state.ts'
-import { reject } from '../state/placement-state.ts'
+import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>

@@ -6,8 +6,7 @@ import { timestamp, type Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
 import type { Maintenance } from '../scheduler/observations.ts'
 import { sameLabels } from '../state/nodes.ts'
-import type { Outcome, PlacementState } from '../state/placement-state.ts'
-import { DONE, reject } from '../state/placement-state.ts'
+import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 
 type SetMaintenance = Extract<PlacementCommand, { kind: 'set-maintenance' }>
 

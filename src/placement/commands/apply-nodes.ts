@@ -2,15 +2,12 @@
  * Applies the commands that change the node registry: registration, liveness, intent (drain,
  * remove) and leader eviction.
  */
-import type { NodeId, ShardId } from '../../base/ids.ts'
-import { nodeId, PLACEMENT_SHARD, timestamp } from '../../base/ids.ts'
+import { nodeId, PLACEMENT_SHARD, timestamp, type NodeId, type ShardId } from '../../base/ids.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import { unsupportedVersionProblem } from './cluster-version.ts'
 import type { PlacementCommand, PlacementRejection } from './command.ts'
-import type { NodeBoot, NodeRecord } from '../state/nodes.ts'
-import { profileOf, sameProfile } from '../state/nodes.ts'
-import type { Outcome, PlacementState } from '../state/placement-state.ts'
-import { reject } from '../state/placement-state.ts'
+import { profileOf, sameProfile, type NodeBoot, type NodeRecord } from '../state/nodes.ts'
+import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { shardName } from '../state/shard-name.ts'
 

@@ -12,8 +12,7 @@ import {
   purposeProblem,
   type ProtectedTimestamp,
 } from '../state/protected-timestamps.ts'
-import type { Outcome, PlacementState } from '../state/placement-state.ts'
-import { DONE, reject } from '../state/placement-state.ts'
+import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 

@@ -11,21 +11,18 @@ import { enforcedRule } from '../state/enforced-rule.ts'
 import { groupRule, groupSize } from '../state/group-size.ts'
 import { countsAsLive, votersWanted } from '../state/live-voters.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
-import type {
-  Operator,
-  OperatorAction,
-  OperatorReason,
-  OperatorRequest,
-} from '../state/operator.ts'
 import {
   advanceOperator,
   cancelOperator,
   isPreemptedBy,
   mayCancel,
   requestProblem,
+  type Operator,
+  type OperatorAction,
+  type OperatorReason,
+  type OperatorRequest,
 } from '../state/operator.ts'
-import type { Outcome, PlacementState } from '../state/placement-state.ts'
-import { reject } from '../state/placement-state.ts'
+import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 import { shardName } from '../state/shard-name.ts'
 

@@ -9,8 +9,7 @@ import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
 import type { EntityChanges, Outcome, PlacementState } from '../state/placement-state.ts'
 import { reject } from '../state/placement-state.ts'
-import type { NodeOrShardRequest, Task, TaskRequest } from '../state/task.ts'
-import { moveProblem } from '../state/task.ts'
+import { moveProblem, type NodeOrShardRequest, type Task, type TaskRequest } from '../state/task.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>

@@ -8,8 +8,7 @@
  * rejected identically by every replica.
  */
 import { isRecord } from '../../base/is-record.ts'
-import type { ErrorCode } from '../../base/errors.ts'
-import { FatalError } from '../../base/errors.ts'
+import { FatalError, type ErrorCode } from '../../base/errors.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
 import { RELEASE, type VersionRange } from '../../base/release.ts'
 import { upgradeCommand } from '../state/format-1.ts'

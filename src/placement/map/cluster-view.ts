@@ -15,8 +15,7 @@ import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../s
 import type { LostShard } from '../state/lost-shards.ts'
 import { ShardMap } from './shard-map.ts'
 import type { NodeRecord } from '../state/nodes.ts'
-import type { Settings } from '../state/settings.ts'
-import { DEFAULT_SETTINGS, storedSettings } from '../state/settings.ts'
+import { DEFAULT_SETTINGS, storedSettings, type Settings } from '../state/settings.ts'
 
 /** The changes in the versions after `since`, up to and including `version`. Serialized as JSON. */
 export interface MapDelta {

@@ -9,11 +9,9 @@
  * computes the same ring.
  */
 import { assert } from '../../base/assert.ts'
-import type { NodeId } from '../../base/ids.ts'
-import { TOKEN_END } from '../../base/ids.ts'
+import { TOKEN_END, type NodeId } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
-import type { PlacementNode } from '../balance/failure-domains.ts'
-import { FailureDomains } from '../balance/failure-domains.ts'
+import { FailureDomains, type PlacementNode } from '../balance/failure-domains.ts'
 
 /** Number of points of a node with capacity 1, which is also the minimum. */
 const POINTS_PER_NODE = 64

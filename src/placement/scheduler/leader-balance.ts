@@ -5,8 +5,7 @@
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
-import { isJointMembership, replicaOn } from '../../shard/descriptor.ts'
+import { isJointMembership, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Operator } from '../state/operator.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'

@@ -1,6 +1,5 @@
 /** Chooses the split point for a load-based split: the median token of sampled requests. */
-import type { Token } from '../../base/ids.ts'
-import { token } from '../../base/ids.ts'
+import { token, type Token } from '../../base/ids.ts'
 
 /** A split is useless if one half keeps more than this fraction of the requests. */
 const GREATEST_SHARE = 0.8

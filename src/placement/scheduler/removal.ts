@@ -3,8 +3,7 @@
  * of becoming a task that never finishes.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
-import { isVoting } from '../../shard/descriptor.ts'
+import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
 import { clusterRule } from '../state/enforced-rule.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import type { ClusterView } from '../map/cluster-view.ts'

@@ -4,8 +4,7 @@
  * violation. It returns one fix at a time, and the shard is checked again after that fix.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
-import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
-import { isJointMembership } from '../../shard/descriptor.ts'
+import { isJointMembership, type Descriptor, type ReplicaPlace } from '../../shard/descriptor.ts'
 import type { OperatorReason } from '../state/operator.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 

@@ -4,8 +4,7 @@
  * allowed.
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
-import { replicaOn } from '../../shard/descriptor.ts'
+import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementCommand } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator, OperatorReason, OperatorRequest } from '../state/operator.ts'
@@ -13,8 +12,7 @@ import { isPreemptedBy } from '../state/operator.ts'
 import type { Backoff } from './backoff.ts'
 import type { OperatorLimiter } from './operator-limiter.ts'
 import type { TargetSelector } from './target-selector.ts'
-import type { Waiting, WaitingCode } from './waiting.ts'
-import { waitingFor } from './waiting.ts'
+import { waitingFor, type Waiting, type WaitingCode } from './waiting.ts'
 
 /** Maximum number of blocked shards listed per queue. The rest are only counted. */
 const NAMED_MAX = 100

@@ -1,7 +1,6 @@
 /** The reasons, shown to administrators, why scheduled work is not progressing. */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import type { Operator, OperatorReason } from '../state/operator.ts'
-import { currentStep, isCopying } from '../state/operator.ts'
+import { currentStep, isCopying, type Operator, type OperatorReason } from '../state/operator.ts'
 
 export type WaitingCode =
   /** A new replica is receiving data. Detail: progress as `done/total`. */

@@ -9,8 +9,7 @@
  */
 import { unreachable } from '../../base/assert.ts'
 import type { NodeId, ReplicaId, ShardId, Timestamp } from '../../base/ids.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
-import { isJointMembership, isVoting, replicaOn } from '../../shard/descriptor.ts'
+import { isJointMembership, isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import { shardName } from './shard-name.ts'
 
 /**

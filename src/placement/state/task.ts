@@ -4,8 +4,7 @@
  * they survive both the client's disconnection and a change of placement leader.
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
-import type { Descriptor } from '../../shard/descriptor.ts'
-import { replicaOn } from '../../shard/descriptor.ts'
+import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 
 /** Moves a shard's replica between two nodes; `from` 0 only adds a replica. */

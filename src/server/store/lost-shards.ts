@@ -5,9 +5,8 @@
  * replacement shard, which starts on that node from the survivor's state. The other replicas are
  * retained until the replacement serves, and are then destroyed.
  */
-import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
+import { timestamp, type NodeId, type ShardId, type Timestamp } from '../../base/ids.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import { timestamp } from '../../base/ids.ts'
 import type { Survivor, UndecidedTransaction } from '../../net/peer/survivor-codec.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import type { LostShard } from '../../placement/state/lost-shards.ts'

@@ -8,8 +8,8 @@ import {
   readRejectedWrite,
   writeDetectedConflict,
   writeRejectedWrite,
+  type ConflictRecord,
 } from '../rows/conflict-codec.ts'
-import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import {
   OUTCOMES,
   readBranch,
