@@ -6,6 +6,7 @@
  * leaves out what may differ between attempts: the header, the actor, the priority, and the id of
  * the keyspace that a name refers to. Hashes are stored, so the function must never change.
  */
+import { xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
@@ -37,7 +38,7 @@ const KINDS = ['write', 'delete-range', 'transact'] as const
 
 const writer = new ByteWriter(4096)
 
-/** A 48-bit hash; undefined while some node cannot store one. */
+/** The low 48 bits of XXH64; undefined while some node cannot store one. */
 export function requestHashOf(view: View, content: RequestContent): number | undefined {
   if (!hasFeature(view, 'requestHashes')) return undefined
   writer.reset().u8(KINDS.indexOf(content.kind))
@@ -45,7 +46,7 @@ export function requestHashOf(view: View, content: RequestContent): number | und
   else if (content.kind === 'delete-range') {
     addName(view, content).latin1(content.key).latin1(content.start).latin1(content.end)
   } else addTransaction(view, content)
-  return hashOf(writer.finish())
+  return Number(BigInt.asUintN(48, xxh64(writer.finish())))
 }
 
 /** Whether the record belongs to another request. Without both hashes, it counts as a retry. */
@@ -94,22 +95,4 @@ function addOperation(view: View, operation: TransactOperation): void {
 
 function addName(view: View, { keyspace }: { readonly keyspace: KeyspaceId }): ByteWriter {
   return writer.utf8(view.keyspace(keyspace)?.name ?? '')
-}
-
-/** Two multiplicative hashes over the same 32-bit words, against mistakes and not attacks. */
-function hashOf(bytes: Buffer): number {
-  const { length } = bytes
-  let high = 0x9e3779b1 ^ length
-  let low = 0x27d4eb2f
-  for (let at = 0; at < length; at += 4) {
-    const word =
-      at + 4 <= length
-        ? bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
-        : bytes.readUIntLE(at, length - at)
-    high = Math.imul(high ^ word, 0x85ebca6b)
-    high ^= high >>> 13
-    low = Math.imul(low ^ word, 0xc2b2ae35) + high
-    low ^= low >>> 16
-  }
-  return (high >>> 16) * 2 ** 32 + (low >>> 0)
 }
