@@ -79,7 +79,7 @@ export class GrpcStreams {
     const { intake, connections, background } = options
     this.options = options
     this.intake = intake
-    this.windows = new ReceiveWindows(intake.pools.transfers.bytesMax / 2, background)
+    this.windows = new ReceiveWindows(() => intake.pools.transfers.limit / 2, background)
     this.refusal = this.headersOf(overloaded())
     this.stallCheck = background.every(STALL_MS, () => this.cutOffStalled())
     for (const listener of http2ServersOf(server)) connections.watch(listener)
@@ -128,6 +128,7 @@ export class GrpcStreams {
 
   /** Each stalled call costs memory, and a client can open very many. */
   private cutOffStalled(): void {
+    this.intake.pools.transfers.evictStalled()
     for (const [call, hasStalled] of this.incomplete) {
       if (hasStalled) cutOff(call.stream)
       else this.incomplete.set(call, true)

@@ -30,7 +30,11 @@ export abstract class BasePool {
 
   /** What the pool may hold now: its own bytes, and the common ones that no other has borrowed. */
   get limit(): number {
-    const { share, own, common } = this
+    return this.limitAt(this.share)
+  }
+
+  protected limitAt(share: number): number {
+    const { own, common } = this
     let free = common.bytes * share
     for (const pool of common.pools)
       if (pool !== this) free -= Math.max(0, pool.used - pool.own * share)
@@ -65,6 +69,13 @@ export class Pool extends BasePool {
 
   release(bytes: number): void {
     this.used -= bytes
+  }
+}
+
+/** For holders that stay: a lower limit would free nothing, and only refuse those that move here. */
+export class FixedPool extends Pool {
+  override limitTo(): void {
+    // The limit is constant.
   }
 }
 
@@ -135,12 +146,14 @@ export interface Evictable {
 /**
  * For bytes that cannot be reserved in advance, because a client decides when they arrive or leave.
  * The victim has the greatest product of its bytes and the time since they last changed, so clients
- * that stall or hoard do not displace those that make progress.
+ * that stall or hoard do not displace those that make progress. A lowered limit applies only to
+ * stalled holders.
  */
 export class EvictingPool extends BasePool {
   private readonly held = new Map<Evictable, { bytes: number; since: number }>()
   /** The pool's measure of time: the sum of all changes, in bytes. */
   private flow = 0
+  private flowAtCheck = 0
 
   /**
    * Sets the holder's bytes. May evict this holder or another.
@@ -148,8 +161,7 @@ export class EvictingPool extends BasePool {
    */
   hold(holder: Evictable, bytes: number, moved = 0): void {
     this.set(holder, bytes, moved)
-    // A lone holder may exceed a lowered limit, so that the largest message can still pass.
-    while (!this.fits(0) && (this.held.size > 1 || this.used > this.bytesMax)) {
+    while (!this.fits(0) && this.used > (this.held.size > 1 ? this.limitAt(1) : this.bytesMax)) {
       let [victim, highest] = [holder, 0]
       for (const [each, { bytes: held, since }] of this.held) {
         // A short pause counts for little, so among active holders the largest is evicted.
@@ -159,6 +171,17 @@ export class EvictingPool extends BasePool {
       this.set(victim, 0, 0)
       victim.evict()
     }
+  }
+
+  /** While the limit is exceeded, evicts holders that have made no progress since the last call. */
+  evictStalled(): void {
+    for (const [holder, { since }] of this.held) {
+      if (this.fits(0)) break
+      if (since >= this.flowAtCheck) continue
+      this.set(holder, 0, 0)
+      holder.evict()
+    }
+    this.flowAtCheck = this.flow
   }
 
   private set(holder: Evictable, bytes: number, moved: number): void {

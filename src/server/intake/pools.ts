@@ -6,10 +6,13 @@
 import type { Config } from '../../config/config.ts'
 import { partsOf } from '../../config/memory.ts'
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
-import { EvictingPool, Pool, WaitingPool, type BasePool, type Common } from './pool.ts'
+import { EvictingPool, FixedPool, Pool, WaitingPool, type BasePool, type Common } from './pool.ts'
 
 /** Estimated memory of an open request besides its message, in bytes. */
 export const REQUEST_BYTES = 2048
+
+/** Room for about 65,000 watchers at any `memory`, in bytes. */
+const WATCHERS_BYTES_MIN = 64 << 20
 
 export type Pools = ReturnType<typeof createPools>
 
@@ -21,8 +24,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     /** Admitted requests, until their responses. */
     requests: new Pool(requestsMax),
     /** The parts of `requests` that long polls may take, so that reads and writes have room. */
-    watches: new Pool(requestsMax * 0.6),
-    listWaits: new Pool(requestsMax * 0.2),
+    watches: new FixedPool(requestsMax * 0.6),
+    listWaits: new FixedPool(requestsMax * 0.2),
     /** Unary calls and HTTP requests that wait to start. */
     calls: new Pool(...size(1 / 8, 1 / 2)),
     /** Requests that are still arriving or unread, and responses that are not sent yet. */
@@ -31,8 +34,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     reads: new WaitingPool(...size(1 / 8, 5 / 8)),
     /** Rows that a gateway holds for a page while it waits for other shards. */
     scans: new WaitingPool(...size(1 / 8, 5 / 8)),
-    /** The watchers of the shards that this node leads. */
-    watchers: new Pool(...size(1 / 4, 3 / 4)),
+    /** The watchers of the shards that this node leads. They would never return borrowed bytes. */
+    watchers: new FixedPool(Math.max(WATCHERS_BYTES_MIN, (3 / 4) * unit)),
     /** The changes that those have buffered, and the keys that their searches have listed. */
     changes: new Pool(...size(1 / 16, 1 / 2)),
     /** Their pages of history, until the gateway acknowledges them. */

@@ -24,7 +24,7 @@ const PROGRESS_BYTES = 32 * KIB
 const WINDOW_BYTES_MAX = 2 ** 31 - 1
 
 export class ReceiveWindows {
-  private readonly bytesMax: number
+  private readonly bytesMax: () => number
   /** The bytes that each connection has received in this interval. */
   private readonly recent = new Map<Connection, number>()
   /** The connections with a large window, and whether it counts against `bytesMax`. */
@@ -32,8 +32,8 @@ export class ReceiveWindows {
   private bytes = 0
   private readonly timer: Timer
 
-  /** @param bytesMax the limit on the sum of the large windows of clients */
-  constructor(bytesMax: number, scheduler: Pick<Scheduler, 'every'>) {
+  /** @param bytesMax the current limit on the sum of the large windows of clients */
+  constructor(bytesMax: () => number, scheduler: Pick<Scheduler, 'every'>) {
     this.bytesMax = bytesMax
     this.timer = scheduler.every(WINDOW_CHECK_INTERVAL_MS, () => this.check())
   }
@@ -60,7 +60,7 @@ export class ReceiveWindows {
     const session = connection.session!
     const isClient = connection.stage !== 'node'
     if (this.large.has(connection) || session.pendingSettingsAck) return false
-    if (isClient && this.bytes + LARGE_WINDOW_BYTES > this.bytesMax) return false
+    if (isClient && this.bytes + LARGE_WINDOW_BYTES > this.bytesMax()) return false
     if (isClient) this.bytes += LARGE_WINDOW_BYTES
     this.large.set(connection, isClient)
     connection.windowBytes ||= LARGE_WINDOW_BYTES

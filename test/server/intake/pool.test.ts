@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
-import { EvictingPool, Pool, WaitingPool } from '../../../src/server/intake/pool.ts'
+import { partsOf } from '../../../src/config/memory.ts'
+import { EvictingPool, Pool, WaitingPool, type BasePool } from '../../../src/server/intake/pool.ts'
+import { createPools } from '../../../src/server/intake/pools.ts'
 import { testPools } from './support.ts'
 
 describe('a pool', () => {
@@ -35,11 +37,26 @@ describe('the pools of a node', () => {
     assert.equal(first.limit, 10)
   })
 
-  it('hold less than a third of the default memory together, and less when lowered', () => {
+  it('have room for 65,536 watchers at any memory and load, and lose none to them', () => {
+    for (const memory of [256 << 20, 512 << 20]) {
+      const { watchers, reads, deliveries } = createPools({ memory, ...partsOf(memory) })
+      const limits = [reads.limit, deliveries.limit]
+      reads.hold(reads, reads.limit)
+      for (const pool of [watchers, reads] as BasePool[]) pool.limitTo(1 / 8)
+      let count = 0
+      while (watchers.take(1024)) count++
+      assert.equal(count, 65_536)
+      reads.release(reads)
+      reads.limitTo(1)
+      assert.deepEqual([reads.limit, deliveries.limit], limits)
+    }
+  })
+
+  it('hold less than a third of the default memory besides watchers, and less when lowered', () => {
     for (const share of [1, 1 / 8]) {
       // The quotas of long polls are parts of `requests`.
       const pools = Object.entries(testPools()).filter(
-        ([name]) => !/^(watches|listWaits)$/.test(name),
+        ([name]) => !/^(watches|listWaits|watchers)$/.test(name),
       )
       for (const [, pool] of pools) pool.limitTo(share)
       for (const [, pool] of pools) {
@@ -100,6 +117,19 @@ describe('an evicting pool', () => {
     pool.hold(holder('stalled'), 20)
     for (const bytes of [80, 0, 80, 0, 80, 90]) pool.hold(active, bytes)
     assert.deepEqual(gone, ['stalled'])
+  })
+
+  it('evicts only stalled holders for a lowered limit', () => {
+    const [large, stalled] = [holder('large'), holder('stalled')]
+    pool.hold(large, 50)
+    pool.hold(stalled, 20)
+    for (let i = 0; i < 2; i++) pool.evictStalled()
+    pool.limitTo(1 / 8)
+    pool.hold(holder('small'), 1)
+    assert.deepEqual(gone, [])
+    pool.hold(large, 50, 1)
+    pool.evictStalled()
+    assert.deepEqual([gone, pool.usedBytes], [['stalled'], 51])
   })
 
   it('lets a lone holder exceed a lowered limit, but not the full one', () => {
