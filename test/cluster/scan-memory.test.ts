@@ -88,6 +88,18 @@ describe('the reads of scans', () => {
     assert.equal(error?.name, 'OVERLOADED')
   })
 
+  for (const pool of ['scans', 'reads'] as const) {
+    it(`get OVERLOADED rather than start too late, behind a full \`${pool}\` pool`, async () => {
+      const pools = data.cluster.running.map(({ node }) => node.pools[pool])
+      for (const each of pools) each.hold(data, each.limit)
+      const responses = [true, false].map((keyOrder) => scan({ keyOrder }, 500).response)
+      await data.cluster.time.pass(300)
+      for (const each of pools) each.release(data)
+      for (const { error } of await data.run(Promise.all(responses)))
+        assert.equal(error?.name, 'OVERLOADED', error?.message ?? '')
+    })
+  }
+
   it('that wait for a slow shard do not keep out other scans for long', async () => {
     const routed = sinon.stub(gateway().requests.router, 'read')
     for (let i = 0; i < 2; i++) scan({})
@@ -124,5 +136,61 @@ describe('the reads of scans', () => {
     await data.cluster.time.pass(LATENCY_MS / 2)
     assert(snapshots.callCount <= 5, `${snapshots.callCount} reads at once`)
     for (const reply of await data.run(Promise.all(replies))) assert(!(reply instanceof Error))
+  })
+})
+
+describe('a burst of reads whose rows are far larger than estimated', () => {
+  const keys = keysFrom('b', 12)
+  let data: OrderedData
+
+  before(async () => {
+    data = await OrderedData.started({ seed: 3, nodes: 1, settings: { initialShards: 1 } })
+    await data.put(keysFrom('s', 1000))
+    for (const key of keys) await data.put([key], 'x'.repeat(120_000))
+    await data.cluster.time.pass(15_000)
+    const node = data.cluster.node(1)
+    node.node.limitCachesTo(1e-9)
+    await data.cluster.time.pass(2_000)
+    node.engineLatencyMs = () => LATENCY_MS
+  })
+
+  afterEach(() => sinon.restore())
+
+  async function burst(body: wire.Request.$Properties): Promise<wire.Response.$Properties[]> {
+    const { requests, pools } = data.cluster.node(1).node
+    const encoded = wire.Request.encode({ id: 1, timeoutMs: 30_000, ...body }).finish()
+    const ask = () =>
+      new Promise<wire.Response.$Properties>((resolve) => {
+        const respond = (_id: number, response: wire.Response.$Properties) => resolve(response)
+        const from = { client: '', actor: '', peer: 'test', connected: true, respond }
+        requests.gateway.request(from, wire.Request.decode(encoded))
+      })
+    const responses = await data.run(Promise.all(Array.from({ length: 48 }, ask)))
+    await data.cluster.time.pass(2_000)
+    assert.deepEqual([pools.reads.usedBytes, pools.scans.usedBytes], [0, 0])
+    return responses
+  }
+
+  it('of scans waits, and all succeed', async () => {
+    const { scans } = data.cluster.node(1).node.pools
+    scans.limitTo(1 / 32)
+    const responses = await burst({ scan: { keyOrder: true, limit: 5 } })
+    scans.limitTo(1)
+    for (const { scan, error } of responses) assert.equal(scan?.rows?.length, 5, error?.name ?? '')
+  })
+
+  it('of batch gets takes turns', async () => {
+    const { node, directory } = data.cluster.node(1)
+    const multiGet = directory.engine.multiGet.bind(directory.engine)
+    let [loading, most] = [0, 0]
+    sinon.stub(directory.engine, 'multiGet').callsFake(async (some) => {
+      most = Math.max(most, (loading += some.length))
+      const values = await multiGet(some)
+      loading -= some.length
+      return values
+    })
+    const responses = await burst({ batchGet: { keys: keys.map((key) => Buffer.from(key)) } })
+    for (const { batchGet } of responses) assert.equal(batchGet?.rows?.length, keys.length)
+    assert(most > keys.length && most * 120_000 <= node.pools.reads.bytesMax, `${most} values`)
   })
 })

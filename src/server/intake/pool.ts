@@ -72,7 +72,7 @@ export class Pool extends BasePool {
   }
 }
 
-/** For holders that stay: a lower limit would free nothing, and only refuse those that move here. */
+/** For holders that stay: a lower limit would free nothing, and only refuse new ones. */
 export class FixedPool extends Pool {
   override limitTo(): void {
     // The limit is constant.

@@ -8,27 +8,41 @@ import type { EngineReader, Row } from '../../storage/engine.ts'
 
 /** Number of point keys per engine read. Each value can be up to 1 MiB. */
 export const KEYS_PER_READ = 64
+/** Lets the caller see the size of the first values before the others are loaded. */
+export interface LoadControl {
+  /** The number of keys in the first engine read. */
+  readonly firstKeys: number
+  /** Called between engine reads, with the mean size of the values so far, in bytes. */
+  mayContinue(meanBytes: number): boolean
+}
+
 const NO_RANGES: readonly (readonly Row[])[] = []
 
 /**
- * Returns false, without passing any rows to the state machine, if the values of the point keys
- * exceed `bytesMax` in total.
+ * Passes no rows to the state machine if the values of the point keys exceed `bytesMax` in total,
+ * or if `control` stops the load.
  */
 export async function loadRows(
   engine: EngineReader,
   machine: ShardMachine,
   fetch: RowFetch,
   bytesMax: number,
-): Promise<boolean> {
+  control: LoadControl,
+): Promise<'loaded' | 'too-large' | 'stopped'> {
   const values: (Buffer | undefined)[] = []
   let bytes = 0
-  for (let from = 0; from < fetch.keys.length; from += KEYS_PER_READ) {
-    const batch = await engine.multiGet(fetch.keys.slice(from, from + KEYS_PER_READ))
+  for (
+    let from = 0, to = control.firstKeys;
+    from < fetch.keys.length;
+    from = to, to += KEYS_PER_READ
+  ) {
+    if (from > 0 && !control.mayContinue(bytes / from)) return 'stopped'
+    const batch = await engine.multiGet(fetch.keys.slice(from, to))
     for (const value of batch) {
       values.push(value)
       bytes += value?.length ?? 0
     }
-    if (bytes > bytesMax) return false
+    if (bytes > bytesMax) return 'too-large'
   }
   const ranges =
     fetch.ranges.length === 0
@@ -37,5 +51,5 @@ export async function loadRows(
           fetch.ranges.map(({ gte, lt, limit }) => engine.iterate({ gte, lt, limit })),
         )
   machine.fill(fetch, values, ranges)
-  return true
+  return 'loaded'
 }

@@ -17,7 +17,7 @@ import { joinRanges, tokenCount } from '../../shard/token-ranges.ts'
 import { abandoned, type CallRejection, type ReadCall } from '../calls/calls.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import type { KvReplica } from './kv-replica.ts'
-import { readBytes, readInSnapshot } from './scan-page.ts'
+import { admitRead, readBytes, readInSnapshot } from './scan-page.ts'
 
 interface LocalReplicas {
   replica(shard: ShardId): KvReplica | undefined
@@ -53,7 +53,7 @@ export function serveOrdered(
       call.onReadOutcome(abandoned())
       return
     }
-    if (!environment.pools.reads.admits(stable, () => isolated(readPage))) return
+    if (!admitRead(call, environment, isolated, readPage)) return
     const shards = stable.flatMap((replica) => {
       const isOpen = !replica.isClosed && !replica.raft.isRetired
       return (isOpen && replica.machine.freezeForOrderedScan(read)) || []

@@ -44,11 +44,11 @@ import {
 } from '../calls/calls.ts'
 import { rowsBytes } from '../calls/row-bytes.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
-import { loadRows } from './engine-rows.ts'
+import { KEYS_PER_READ, loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
-import { readBytes, readInSnapshot } from './scan-page.ts'
+import { admitRead, readBytes, readInSnapshot } from './scan-page.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -59,6 +59,8 @@ type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 /** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
 const LOADED_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
 const LOAD_LIMIT_MESSAGE = `the values of these keys exceed ${LOADED_BYTES_MAX} bytes in total: request fewer keys at once`
+/** Behind this many engine reads, a multi-key read first loads one value to learn their size. */
+const UNSAMPLED_READS_MAX = 8
 
 /** The reasons why the state machine cannot return a result. */
 type NoResult =
@@ -311,7 +313,7 @@ export class ShardRead {
     }
     this.enter('engine_read')
     // Only now, when no lock is in its way, is the scan's timestamp final.
-    if (!environment.pools.reads.admits(this, () => this.step())) return
+    if (!this.admit(() => this.advance())) return
     const bytes = readBytes(read, machine.meanRowBytes(read.keyspace))
     readInSnapshot(planned.plan.page(), this.call, bytes, environment).then(
       (page) =>
@@ -438,21 +440,45 @@ export class ShardRead {
     return true
   }
 
-  private fetch(fetch: RowFetch): void {
+  private admit(resume: () => void): boolean {
+    return admitRead(this.call, this.host.replica.environment, (run) => this.isolated(run), resume)
+  }
+
+  /**
+   * The charge is corrected as values arrive. If it then does not fit, the read drops them and
+   * waits for another turn, once.
+   * @param seenBytes the mean size of the values that it dropped
+   */
+  private fetch(fetch: RowFetch, seenBytes?: number): void {
     const { machine, environment } = this.host.replica
     const { read } = this.call
     const { reads } = environment.pools
     const maxBytes = read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
     this.enter('engine_read')
-    if (this.endIfAbandoned() || !reads.admits(this, () => this.isolated(() => this.fetch(fetch))))
-      return
-    const meanBytes = read.kind === 'get' ? machine.meanRowBytes(read.keyspace) : 0
+    if (this.endIfAbandoned() || !this.admit(() => this.fetch(fetch, seenBytes))) return
+    let meanBytes = seenBytes ?? (read.kind === 'get' ? machine.meanRowBytes(read.keyspace) : 0)
     const limit = fetch.keys.length + fetch.ranges.length
-    reads.hold(this, readBytes({ limit, maxBytes }, meanBytes))
-    loadRows(environment.engine, machine, fetch, maxBytes).then(
-      (isLoaded) => {
+    const isFirst = seenBytes === undefined
+    const firstKeys = isFirst && reads.holders >= UNSAMPLED_READS_MAX ? 1 : KEYS_PER_READ
+    const charge = (): number => readBytes({ limit, maxBytes }, meanBytes)
+    const mayContinue = (loadedMean: number): boolean => {
+      const before = charge()
+      meanBytes = Math.max(meanBytes, loadedMean)
+      const growth = charge() - before
+      if (this.call.isAbandoned === true) return false
+      if (isFirst && growth > 0 && reads.holders > 1 && !reads.fits(growth)) return false
+      reads.hold(this, charge())
+      return true
+    }
+    reads.hold(this, charge())
+    loadRows(environment.engine, machine, fetch, maxBytes, { firstKeys, mayContinue }).then(
+      (result) => {
         reads.release(this)
-        if (!isLoaded && this.host.canServe) {
+        if (result === 'stopped') {
+          this.isolated(() => this.fetch(fetch, meanBytes))
+          return
+        }
+        if (result === 'too-large' && this.host.canServe) {
           this.respond(rejected('ANSWER_TOO_LARGE', LOAD_LIMIT_MESSAGE))
           return
         }

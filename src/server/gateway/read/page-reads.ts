@@ -3,7 +3,9 @@
  * its caller is gone.
  *
  * A page from several shards holds their rows until the slowest has responded. It therefore waits
- * for room in the `scans` pool, and is charged an estimate, or its rows if they exceed that.
+ * for room in the `scans` pool, and is charged an estimate, or its rows if they exceed that. If
+ * those do not fit, it drops them, and waits to start again with a higher estimate. It waits for at
+ * most half of its time, because a page that starts later would only miss its deadline.
  */
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
@@ -31,7 +33,10 @@ export class PageReads {
   readonly page: ScanPage
   isFinished = false
   private readonly from: Requester
-  private readonly id: number
+  private readonly request: wire.Request
+  private readonly run: (reads: PageReads) => void
+  /** What the page had outgrown its estimate to before it started again; 0 = the first attempt. */
+  private readonly earlierBytes: number
   private readonly deadlineMs: number
   private readonly lateMs: number
   private readonly routeOptions = { isAbandoned: () => this.isFinished || !this.from.connected }
@@ -39,13 +44,23 @@ export class PageReads {
   private estimate = 0
   private bytes = 0
 
-  constructor(context: GatewayContext, from: Requester, request: wire.Request, page: ScanPage) {
+  /** @param run reads the page from its start */
+  constructor(
+    context: GatewayContext,
+    from: Requester,
+    request: wire.Request,
+    page: ScanPage,
+    run: (reads: PageReads) => void,
+    earlier?: PageReads,
+  ) {
     this.context = context
     this.page = page
     this.from = from
-    this.id = request.id
-    this.deadlineMs = context.deadlineOf(request)
-    this.lateMs = (this.nowMs + this.deadlineMs) / 2
+    this.request = request
+    this.run = run
+    this.earlierBytes = earlier?.bytes ?? 0
+    this.deadlineMs = earlier?.deadlineMs ?? context.deadlineOf(request)
+    this.lateMs = earlier?.lateMs ?? (this.nowMs + this.deadlineMs) / 2
   }
 
   /** Whether half of the request's time has passed, so that the page should end soon. */
@@ -68,14 +83,15 @@ export class PageReads {
         this.estimate = 0
         scans.hold(this, this.bytes)
       })
-      const replyBytes = Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES
-      this.estimate = replies * replyBytes
+      const guess = this.earlierBytes > 0 ? PAGE_BYTES : limit * ROW_BYTES_GUESS
+      const replyBytes = Math.min(PAGE_BYTES, guess) + limit * ROW_OBJECT_BYTES
+      this.estimate = Math.max(replies * replyBytes, this.earlierBytes)
       scans.hold(this, this.estimate)
       start()
     }
     currentScope()?.onFailure?.(() => this.finish())
     if (scans.admits(this, bindToScope(begin))) begin()
-    else this.timer = scheduler.after(this.deadlineMs - this.nowMs, () => this.fail(noRoom()))
+    else this.timer = scheduler.after(this.lateMs - this.nowMs, () => this.fail(noRoom()))
   }
 
   read<Kind extends 'scan' | 'ordered'>(
@@ -86,7 +102,7 @@ export class PageReads {
     this.context.router.read<Kind>(token, read, this.deadlineMs, done, this.routeOptions)
   }
 
-  /** Charges the page for the rows that it holds now, and fails it if they do not fit. */
+  /** Charges the page for the rows that it holds now, and starts it again if they do not fit. */
   hold(rows: readonly ReadRow[]): void {
     const { scans } = this.context.options.pools
     if (this.isFinished) return
@@ -94,20 +110,29 @@ export class PageReads {
     this.bytes = rows.reduce((sum, row) => sum + rowBytes(row) + ROW_OBJECT_BYTES, 0)
     const growth = Math.max(this.estimate, this.bytes) - before
     // A lone page always fits.
-    if (growth > 0 && scans.holders > 1 && !scans.fits(growth)) this.fail(noRoom())
+    if (growth > 0 && scans.holders > 1 && !scans.fits(growth)) this.restart()
     else scans.hold(this, before + growth)
   }
 
   respond(scan: wire.ScanResponse.$Properties): void {
     if (this.isFinished) return
     this.finish()
-    this.from.respond(this.id, { scan })
+    this.from.respond(this.request.id, { scan })
   }
 
   fail(error: RingKvError): void {
     if (this.isFinished) return
     this.finish()
-    this.context.respondError(this.from, this.id, scanError(this.page, error))
+    this.context.respondError(this.from, this.request.id, scanError(this.page, error))
+  }
+
+  private restart(): void {
+    if (this.isLate) {
+      this.fail(noRoom())
+      return
+    }
+    this.finish()
+    this.run(new PageReads(this.context, this.from, this.request, this.page, this.run, this))
   }
 
   private finish(): void {

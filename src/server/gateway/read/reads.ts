@@ -86,9 +86,11 @@ export class GatewayReads {
     if (isKeyOrder) requireFeature(context.cluster.view, 'keyIndex', 'a scan in key order')
     if (page.reverse) requireFeature(context.cluster.view, 'reverseScans', 'a reverse scan')
     context.checkReadTime(page.at)
-    const reads = new PageReads(context, from, request, this.withReadTimestamp(page, body))
-    if (isKeyOrder && page.token === undefined) scanInKeyOrder(reads)
-    else new ScanCoordinator(reads).start()
+    const run =
+      isKeyOrder && page.token === undefined
+        ? scanInKeyOrder
+        : (reads: PageReads) => new ScanCoordinator(reads).start()
+    run(new PageReads(context, from, request, this.withReadTimestamp(page, body), run))
   }
 
   /**

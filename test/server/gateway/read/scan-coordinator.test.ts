@@ -98,7 +98,8 @@ class ScannedRing {
       ...(cursor === undefined ? {} : { cursor }),
     })
     const from = { respond: (_id: number, response: Response) => respond(response) } as Requester
-    new ScanCoordinator(new PageReads(context, from, new wire.Request(), page)).start()
+    const run = (reads: PageReads) => new ScanCoordinator(reads).start()
+    run(new PageReads(context, from, new wire.Request(), page, run))
   }
 
   /** Responds to the request as the shard that currently owns its token. */
