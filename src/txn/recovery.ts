@@ -649,7 +649,7 @@ export class Recovery {
     this.actions.done()
   }
 
-  /** A client that reuses an id can leave the commit of another request, which contradicts nothing. */
+  /** A reused id can leave the commit of another request, which contradicts nothing. */
   private isSameRequest({ requestHash }: RequestFacts): boolean {
     return (
       requestHash === undefined ||

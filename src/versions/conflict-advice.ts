@@ -21,7 +21,7 @@ export interface ConflictWords {
   readonly byLines: string
   /** How to select the policy that merges automatically where possible. */
   readonly merge: string
-  /** How to give the rule `counter` to an integer field of a document. Used only without `withRules`. */
+  /** How to give the rule `counter` to an integer field. Used only without `withRules`. */
   readonly byRule?: string
   /** Formats merge rules, given as pairs of a path and a rule, as the option of a write. */
   readonly withRules?: (rules: readonly (readonly [string, string])[]) => string

@@ -1,4 +1,4 @@
-/** `resolve` reports whether a conditional write took effect, not whether its condition was tested. */
+/** `resolve` reports whether a conditional write took effect, not whether it was evaluated. */
 import assert from 'node:assert/strict'
 import type { Release } from '../../src/base/release.ts'
 import type { Client } from '../../src/client/api/client.ts'

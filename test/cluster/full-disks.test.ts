@@ -168,7 +168,7 @@ describe('disks that are nearly full on most nodes', () => {
     await run(kv.transact((tx) => jobs[1]!.ack(tx)))
     await run(held.release())
     const { rows } = await run(kv.scanPage({}))
-    const left = rows.map(({ key }) => String(key)).filter((key) => !/cursor|floor|mark/.test(key))
+    const left = rows.map(({ key }) => key).filter((key) => !/cursor|floor|mark/.test(key))
     assert.deepEqual(left, ['list'])
 
     await run(admin.call('AlterKeyspace', { name: 'default', retentionMs: 60_000 }))

@@ -49,7 +49,10 @@ async function fetched(document: object | undefined, name = `ticket-${++serial}`
 /** Makes an edit, clearly later than the previous one. A device restarts after each. */
 async function edit(who: Actor | 'office', changes: Document, how = 'patch'): Promise<void> {
   await cluster.time.pass(100)
-  if (who === 'office') return void (await run(office.mergePatch(key, changes)))
+  if (who === 'office') {
+    await run(office.mergePatch(key, changes))
+    return
+  }
   const session = sessions[who]
   if (how === 'patch') session.mergePatch(key, changes)
   else session.put(key, { ...session.getJson<Document>(key), ...changes })
@@ -64,7 +67,7 @@ async function commit(who: Actor, merge = RULES): Promise<string[] | undefined> 
     return undefined
   } catch (error) {
     if (!isConflict(error)) throw error
-    return error.details!.conflicts[0]!.fields!.map(({ path }) => path)
+    return error.details.conflicts[0]!.fields!.map(({ path }) => path)
   }
 }
 
@@ -191,7 +194,7 @@ describe('an offline edit under the rule lww', () => {
       await run(
         backup.importRows(
           keyspace,
-          rows.find((row) => row.includes(`${key}`))!,
+          rows.find((row) => row.includes(key))!,
         ),
       )
     }
@@ -203,7 +206,7 @@ describe('an offline edit under the rule lww', () => {
     for (let round = 0; round < 12; round++) {
       const latest: Record<string, number> = { x: 0, y: 0, z: 0 }
       await fetched({ a: latest })
-      const pending = new Map(ACTORS.map((actor) => [actor, {} as typeof latest]))
+      const pending = new Map<Actor, typeof latest>(ACTORS.map((actor) => [actor, {}]))
       // Each value is the time of its edit, so the greatest committed one must be stored.
       for (let time = 1; pending.size > 0; time++) {
         const who = ['office' as const, ...pending.keys()][random.integer(0, pending.size)]!

@@ -1,5 +1,6 @@
 /** Offline sessions: edits made without a connection and committed to a cluster later. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { Client } from '../../src/client/api/client.ts'
 import { OfflineSession } from '../../src/client/offline/offline-session.ts'
 import type { Value } from '../../src/client/wire/values.ts'
@@ -317,8 +318,9 @@ describe('an offline session', () => {
     }
     const [shop, depot] = [await clientIn('shop'), await clientIn('depot')]
     const warnings: string[] = []
-    const { emitWarning } = process
-    process.emitWarning = (warning) => void warnings.push(String(warning))
+    const emitWarning = sinon
+      .stub(process, 'emitWarning')
+      .callsFake((warning) => void warnings.push(String(warning)))
     try {
       const commit = async (edits: OfflineSession, kv: Client): Promise<string> => {
         edits.put(`key-${cluster.time.nowMs}`, 1n)
@@ -336,7 +338,7 @@ describe('an offline session', () => {
       assert.equal(await commit(unnamed(), shop), 'default')
       assert.equal(await commit(unnamed(), depot), 'default')
     } finally {
-      process.emitWarning = emitWarning
+      emitWarning.restore()
     }
     const named = warnings.map((text) => /client uses "(.*)".*kv\.offlineSession/.exec(text)?.[1])
     assert.deepEqual(named, ['shop', 'depot'])

@@ -46,7 +46,7 @@ describe('the nginx configuration of the HTTP reference', () => {
   })
 
   after(async () => {
-    await Promise.all(proxies.map((nginx) => nginx.kill() && once(nginx, 'exit')))
+    await Promise.all(proxies.filter((nginx) => nginx.kill()).map((nginx) => once(nginx, 'exit')))
     for (const relay of relays) relay.close().closeAllConnections()
     dev?.signal('SIGINT')
     await dev?.exited
@@ -104,13 +104,14 @@ describe('the nginx configuration of the HTTP reference', () => {
     const identity = { cert: readFileSync(files.certificate), key: readFileSync(files.key) }
     const ports = await freePorts(2)
     for (const [index, port] of ports.entries()) {
-      const relay = createServer(identity, async (incoming, outgoing) => {
+      const pass = async (incoming, outgoing) => {
         const line = `${incoming.method} ${incoming.url}`
         const headers = incoming.headers as Headers
         const { status, body } = await send(apiPorts[index]!, line, await text(incoming), headers)
         if (incoming.url!.startsWith(BASE) && attempts.push(line) === 1) outgoing.destroy()
         else outgoing.writeHead(status!).end(body)
-      })
+      }
+      const relay = createServer(identity, (incoming, outgoing) => void pass(incoming, outgoing))
       relays.push(relay)
       await once(relay.listen(port, HOST), 'listening')
     }

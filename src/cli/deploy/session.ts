@@ -41,7 +41,7 @@ const RETRY_ADVICE = 'completed steps are kept; fix the errors and run the comma
 
 const DEFAULT_FILE = 'cluster.yaml'
 
-/** The hosts of the template and of the manual. Their domain is reserved for examples (RFC 2606). */
+/** The hosts of the template and of the manual. RFC 2606 reserves their domain for examples. */
 const PLACEHOLDER_HOST = /^your-host-\d+\.example$/
 
 /** Timeout of one admin call, across all nodes that it tries. */

@@ -48,7 +48,7 @@ export async function sendEdits(
 
 /** Whether the commit failed only in fields of keys that changed after their order was found. */
 function isOutdated(error: unknown, orders: ReadonlyMap<string, FoundOrder>): boolean {
-  const conflicts = isConflict(error) ? (error.details?.conflicts ?? []) : []
+  const conflicts = isConflict(error) ? error.details.conflicts : []
   if (conflicts.length === 0) return false
   return conflicts.every((conflict) => {
     const order = orders.get(

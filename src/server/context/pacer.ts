@@ -1,7 +1,7 @@
 /**
- * Paces all background work of a node, so that it does not hurt request latency. Each job has a full
- * rate. In every second in which the node is strained or overloaded, the jobs' share of their rates
- * is halved. Otherwise it recovers gradually, and at once on an idle node.
+ * Paces all background work of a node, so that it does not hurt request latency. Each job has a
+ * full rate. In every second in which the node is strained or overloaded, the jobs' share of their
+ * rates is halved. Otherwise it recovers gradually, and at once on an idle node.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RateLimit } from '../../base/rate-limit.ts'

@@ -42,8 +42,8 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
   if (at > state.maxCommitTimestamp) state.maxCommitTimestamp = at
   const prepared = state.prepared.find(id)
   if (prepared === undefined) return DONE
-  // A client has reused the id after its outcome expired here, and the commit is that of the earlier
-  // transaction, which another participant still remembers. Recovery decides the new one.
+  // A client has reused the id after its outcome expired here, and the commit is that of the
+  // earlier transaction, which another participant still remembers. Recovery decides the new one.
   if (prepared.requestHash !== undefined && at < prepared.prepareTimestamp) return DONE
   assert(
     at >= prepared.prepareTimestamp,

@@ -8,7 +8,7 @@ import {
   type ExportQuery,
 } from '../../../src/client/api/admin/backup-client.ts'
 import { ADMIN_SERVICE, type Method } from '../../../src/net/grpc/services.ts'
-import type { AdminMethod, AdminResponse } from '../../../src/net/wire/admin-calls.ts'
+import type { AdminMethod } from '../../../src/net/wire/admin-calls.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { backupMethods } from '../../../src/server/admin/backup-handlers.ts'
 import { RowCursor, RowTally, type RowTotals } from '../../../src/versions/row-block.ts'
@@ -36,7 +36,7 @@ export function rigTransport(choose: () => RigNode): AdminTransport {
         host.onDown(() => reject(new RingKvError('OUTCOME_UNKNOWN', `node ${host.id} went down`)))
         Promise.resolve(METHODS.get(node)![name]!(decoded, TIMEOUT_MS)).then(resolve, reject)
       })
-      return method.responseDeserialize(method.responseSerialize(response)) as AdminResponse<Name>
+      return method.responseDeserialize(method.responseSerialize(response))
     },
     close: () => undefined,
   }

@@ -187,7 +187,7 @@ export class DriverRig {
       catchUp: () => undefined,
       expedite: () => undefined,
       extendWait: () => undefined,
-    }
+    } as never
     return new RaftDriver({
       clock: this.time,
       scheduler: this.time,

@@ -98,7 +98,7 @@ export class HeartbeatNode {
         sendPeerHeartbeat: (to, heartbeat) =>
           cluster.sentHeartbeats.push({ from: self, to, heartbeat }),
       },
-      ticker,
+      ticker: ticker as never,
       bootId,
       peers: new Set(cluster.ids.filter((other) => other !== self)),
       heartbeatTicks: HEARTBEAT_TICKS,

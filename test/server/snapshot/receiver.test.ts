@@ -43,7 +43,7 @@ async function stateAfterStart({ state, staged, mark }: DiskState): Promise<numb
   const time = new NodeTime(new RigTime())
   const receiver = new SnapshotReceiver({
     engine,
-    keyIndex: { addRowFor: () => assert.fail('no rows arrive at startup') },
+    keyIndex: { addRowFor: () => assert.fail('no rows arrive at startup') } as never,
     clock: time,
     scheduler: time,
     random: new SeededRandom(1),

@@ -20,7 +20,7 @@ function transfer({ sendRate = 64 * MIB, writeRate = 0, followerRate = 0, diskBy
   const raftLog = { bytesOverBudget: 0, liveBytes: () => 0 }
   let nowMs = 0
   const log = new TransferLog({
-    raftLog,
+    raftLog: raftLog as never,
     catchUps,
     allowanceBytes: ALLOWANCE,
     bytesPerSecond: 64 * MIB,

@@ -1,8 +1,8 @@
 /**
- * Workload: concurrent edits of documents, by merged puts, patches, `update` and offline sessions. Each edit adds a
- * unique item and 1 to a counter, so every committed edit must be in the document exactly once, and
- * in every version the counter equals the number of items [ONCE, DUR]. The keys change every few
- * seconds, so that writers also race to create them.
+ * Workload: concurrent edits of documents, by merged puts, patches, `update` and offline sessions.
+ * Each edit adds a unique item and 1 to a counter, so every committed edit must be in the document
+ * exactly once, and in every version the counter equals the number of items [ONCE, DUR]. The keys
+ * change every few seconds, so that writers also race to create them.
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'

@@ -181,7 +181,7 @@ function versionOf(timestamp: number): number | undefined {
 /** An error that reveals the state counts as a response. */
 function rejectionOf(error: unknown): StoreResponse | undefined {
   if (isConflict(error)) {
-    const version = error.details?.conflicts[0]?.theirs?.timestamp
+    const version = error.details.conflicts[0]?.theirs?.timestamp
     return { type: 'conflict', version: version === 0 ? undefined : version }
   }
   const code = (error as { code?: string }).code

@@ -60,9 +60,11 @@ export class Names implements Workload {
       const newName = `${NAME}-${round}`
       const renamed = await admin
         .call('RenameKeyspace', { name: NAME, newName })
-        .catch((error) => this.failed(error))
+        .catch((error: unknown) => this.failed(error))
       if (renamed?.unfenced === false) this.retired.push(newName)
-      await admin.call('CreateKeyspace', { name: NAME }).catch((error) => this.failed(error))
+      await admin
+        .call('CreateKeyspace', { name: NAME })
+        .catch((error: unknown) => this.failed(error))
     }
   }
 

@@ -180,7 +180,7 @@ describe('the rules of a merge', () => {
         if (result === CONFLICT) return
         const found = path.reduce((all, [{ open }]) => all.flatMap(open), [result])
         // Elements that nothing identifies are both kept if they are new.
-        const sum = found.reduce((total, count) => total + count, 0)
+        const sum = found.reduce((total: number, count: number) => total + count, 0)
         assert.equal(sum, first + their + my)
         const hasKeys = path.every(([{ wrap }, rule]) => {
           const last = [wrap(0)].flat().at(-1)!

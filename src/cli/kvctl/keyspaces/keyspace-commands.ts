@@ -104,7 +104,7 @@ Example:
           ...rules,
         })
         session.output.list({ ...KEYSPACES, rows: [created] })
-        if (created.existed === true && session.output.format === 'table') {
+        if (created.existed && session.output.format === 'table') {
           session.output.line(
             session.output.paint('dim', 'the keyspace already exists with these rules'),
           )
@@ -167,7 +167,7 @@ Example:
           .admin()
           .call('RenameKeyspace', { name, newName, id: found!.id ?? 0 })
         if (renamed.unfenced) process.stderr.write(UNFENCED)
-        session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name ?? newName }] })
+        session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name }] })
       }),
     )
 }

@@ -109,7 +109,7 @@ task has added are removed again.`,
         const { output } = session
         if (output.structured) output.data(TASKS.data(ended))
         else if (output.format === 'name') output.line(TASKS.name(ended))
-        else output.line(`task ${id} is ${ended.state ?? 'finished'}`)
+        else output.line(`task ${id} is ${ended.state}`)
       }),
     )
 }
