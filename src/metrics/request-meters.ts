@@ -60,7 +60,7 @@ export class RequestMeters {
   ) as Readonly<Record<RequestKind, KindMeters>>
   /** Requests that ended with any error. */
   errors = 0
-  /** Those with an error of `FAILURES`. */
+  /** Those with an error of `FAILURES`, except probes. */
   failures = 0
   /** Those that admission control rejected. */
   overloaded = 0
@@ -70,7 +70,8 @@ export class RequestMeters {
 
   countError(kind: RequestKind, code: string): void {
     this.errors++
-    if (FAILURES.has(code)) this.failures++
+    // The SDK probes with `begin`, which a node refuses for as long as it takes to start.
+    if (FAILURES.has(code) && kind !== 'begin') this.failures++
     if (code === 'OVERLOADED') this.overloaded++
     if (code === 'RETRY') this.retries++
     const { errors } = this.kinds[kind]
