@@ -126,11 +126,13 @@ describe('nodes derived from hardware', () => {
     const example = page.slice(page.indexOf('## Example'))
     const machines = new Machines()
     const disks = Object.fromEntries([1, 2].map((at) => [`/mnt/nvme${at}`, `/mnt/nvme${at}`]))
-    for (const host of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) machines.of(host).disks = disks
+    for (const at of [1, 2, 3]) machines.of(`your-host-${at}.example`).disks = disks
     const { topology } = await machines.layout(/```yaml\n([^`]*)/.exec(example)![1]!)
     const nodes = nodesOf(topology)
     const rows = nodes.map((node) => NODE_LAYOUT.columns.map(({ text }) => text(node)).join(' '))
-    const shown = example.match(/^10\.0\.0\.\d:.*$/gm)!.map((row) => row.replace(/ +/g, ' '))
+    const shown = example
+      .match(/^your-host-\d\.example:.*$/gm)!
+      .map((row) => row.replace(/ +/g, ' '))
     assert.deepEqual(
       rows.filter((row) => shown.includes(row)),
       shown,

@@ -1,9 +1,11 @@
 /** Fuzz targets for client input: the requests of every method, and session frames. */
+import { decodePolicy as decodeClientPolicy } from '../../../src/client/api/options/options.ts'
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { decodeConflictsRead } from '../../../src/net/wire/conflict-codec.ts'
 import { decodeDeleteRange } from '../../../src/server/gateway/codec/delete-range-codec.ts'
 import {
+  decodeEditTimes,
   decodePatch,
   decodeRules,
   decodeValueOf,
@@ -84,13 +86,18 @@ const READ: readonly Target[] = [
   ),
   request(
     `${KV}/Put`,
-    [decodePut, decodeHeader, decodeValue, decodeValueOf, decodeRules],
+    [decodePut, decodeHeader, decodeValue, decodeValueOf, decodeRules, decodeEditTimes],
     (put: wire.PutRequest) => [header(put), decodePut(TEST_CONTEXT, put)],
   ),
-  request(`${KV}/Delete`, [decodeDelete, decodePolicy], (message: wire.DeleteRequest) => [
-    header(message),
-    decodeDelete(TEST_CONTEXT, message),
-  ]),
+  request(
+    `${KV}/Delete`,
+    [decodeDelete, decodePolicy, decodeClientPolicy],
+    (message: wire.DeleteRequest) => [
+      decodeClientPolicy(message.onConflict),
+      header(message),
+      decodeDelete(TEST_CONTEXT, message),
+    ],
+  ),
   request(`${KV}/Increment`, [decodeIncrement], (message: wire.IncrementRequest) =>
     decodeIncrement(TEST_CONTEXT, message),
   ),
