@@ -24,7 +24,7 @@ const METHODS = new WeakMap<object, Methods>()
  */
 export function rigTransport(choose: () => RigNode): AdminTransport {
   return {
-    async call<Name extends AdminMethod>(name: Name, request: object) {
+    async call(name: AdminMethod, request: object) {
       const host = choose()
       if (!host.isUp) throw new RingKvError('NO_QUORUM', `node ${host.id} is down`)
       const { node } = host

@@ -281,7 +281,8 @@ export function encodeOperation(
   const key = toKey(operation.key)
   const encode = ENCODERS[op] as Encoder<AnyOperation>
   const keyspace = keyspaceOr(operation, defaultKeyspace)
-  const encoded: object = { [OPERATIONS[op].request]: encode(keyspace, key, operation, clock) }
+  const encoded: Record<string, object> = {}
+  encoded[OPERATIONS[op].request] = encode(keyspace, key, operation, clock)
   return encoded
 }
 
