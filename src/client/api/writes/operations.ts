@@ -279,11 +279,9 @@ export function encodeOperation(
   }
   keys.require(operation)
   const key = toKey(operation.key)
-  const encode = ENCODERS[op] as Encoder<AnyOperation>
+  const encode = (ENCODERS as Readonly<Record<string, unknown>>)[op] as Encoder<AnyOperation>
   const keyspace = keyspaceOr(operation, defaultKeyspace)
-  const encoded: Record<string, object> = {}
-  encoded[OPERATIONS[op].request] = encode(keyspace, key, operation, clock)
-  return encoded
+  return { [OPERATIONS[op].request]: encode(keyspace, key, operation, clock) }
 }
 
 /** The fields of all kinds of compare. One that is undefined counts as absent. */
