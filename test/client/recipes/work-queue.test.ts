@@ -4,6 +4,7 @@ import { keyspaceId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { Client } from '../../../src/client/api/client.ts'
 import { isLeaseLost, WorkQueue, type WorkQueueOptions } from '../../../src/client/index.ts'
+import { QueueKeys } from '../../../src/client/recipes/queue-keys.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../src/server/admin/keyspaces.ts'
 import type { ClientProcess } from '../../sim/client-process.ts'
@@ -39,6 +40,17 @@ describe('a work queue', () => {
       await cluster.time.pass(1_200)
       assert.equal(await waitFor(queueOf(second).receive()), undefined)
     }
+  }
+
+  /** A job below the cursor waits for a sweep, which the workers of older releases never make. */
+  async function assertJobIsAboveCursor() {
+    const keys = new QueueKeys('mail', { keyspace: 'default' })
+    const { rows } = await waitFor(second.client.scanPage(keys.range(keys.ready)))
+    const cursor = await waitFor(second.client.getString(keys.cursor))
+    assert.deepEqual(
+      rows.map(({ key }) => key >= cursor!),
+      [true],
+    )
   }
 
   beforeEach(async () => {
@@ -226,6 +238,7 @@ describe('a work queue', () => {
     })
     await advanceCursor()
     await waitFor(slow)
+    await assertJobIsAboveCursor()
     assert.equal((await waitFor(queueOf(second).receive()))?.payload, 'slow')
   })
 
@@ -235,6 +248,7 @@ describe('a work queue', () => {
     await advanceCursor()
     first.time.resume()
     await waitFor(delayed)
+    await assertJobIsAboveCursor()
     assert.equal((await waitFor(queueOf(second).receive()))?.payload, 'delayed')
   })
 
@@ -253,6 +267,7 @@ describe('a work queue', () => {
       return page
     }
     assert.equal(await waitFor(queueOf(second).receive()), undefined)
+    await assertJobIsAboveCursor()
     assert.equal((await waitFor(queueOf(second).receive()))?.payload, 'between')
   })
 
