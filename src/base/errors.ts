@@ -278,6 +278,14 @@ export const ERROR_TABLE = {
     4,
     'a test of the patch failed, or one of its paths does not exist; the document is unchanged',
   ),
+  INDEX_BUILDING: row(
+    33,
+    UNAVAILABLE,
+    503,
+    'same-id',
+    5,
+    'a node is still building the index that the query needs: retry, or wait for the build',
+  ),
   INTERNAL: row(
     29,
     INTERNAL,

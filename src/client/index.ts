@@ -73,6 +73,15 @@ export type { BatchEntry } from './api/writes/batch.ts'
 export type { ScanOptions } from './api/reads/scan.ts'
 export type { ScanRange } from './api/reads/scan-request.ts'
 export type { ScanPageOptions, ScanPageResult } from './api/reads/scan-page.ts'
+export type {
+  CountOptions,
+  CountPrefixOptions,
+  IndexValue,
+  QueryAllOptions,
+  QueryFilter,
+  QueryOptions,
+  QueryPage,
+} from './api/reads/query.ts'
 export type { DeletePrefixOptions, DeletePrefixResult } from './api/writes/delete-prefix.ts'
 export { orderedKey, type KeyPart } from './wire/ordered-key.ts'
 export type {

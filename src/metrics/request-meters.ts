@@ -6,6 +6,8 @@ const ACCESS = {
   get: 'read',
   batch_get: 'read',
   scan: 'read',
+  query: 'read',
+  count: 'read',
   conflicts: 'read',
   history: 'read',
   list_read: 'read',

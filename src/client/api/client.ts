@@ -75,6 +75,16 @@ import {
 } from './options/options.ts'
 import { OPTIONS } from './options/option-keys.ts'
 import { resolveOperation, type Resolution } from './writes/resolve.ts'
+import {
+  count,
+  query,
+  queryAll,
+  type CountOptions,
+  type CountPrefixOptions,
+  type QueryAllOptions,
+  type QueryOptions,
+  type QueryPage,
+} from './reads/query.ts'
 import { scanPage, type ScanPageOptions, type ScanPageResult } from './reads/scan-page.ts'
 import { hasMisplacedCursor, scan, type ScanOptions } from './reads/scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
@@ -300,6 +310,62 @@ export class Client implements AsyncDisposable {
     OPTIONS.scanPage.require(options)
     const { rows, cursor, readAt } = await scanPage(this.core, OPTIONS.scanPage.copy(options))
     return { rows, cursor, readAt }
+  }
+
+  /**
+   * Returns one page of a collection's documents in the order of an index, and a cursor for the
+   * next page. Each page is read at a new timestamp, so a document whose indexed field changes
+   * between pages can appear twice or be skipped. Needs cluster version 10.
+   * @throws `NOT_FOUND` if there is no such collection or index.
+   * @throws `INVALID_ARGUMENT` if the filter does not fit the index, or the cursor is damaged or
+   *   belongs to another query.
+   * @throws `INDEX_BUILDING` if the index is still being built at the deadline.
+   */
+  query<V = Value>(collection: string, index: string, options?: QueryOptions): Promise<QueryPage<V>>
+  query<_V = Value>(collection: string, index: string, options?: QueryOptions): Promise<QueryPage>
+  async query(collection: string, index: string, options: QueryOptions = {}): Promise<QueryPage> {
+    OPTIONS.query.require(options)
+    return query(this.core, { collection, index }, OPTIONS.query.copy(options))
+  }
+
+  /** Iterates over all documents that `query` would return, page by page. */
+  queryAll<V = Value>(
+    collection: string,
+    index: string,
+    options?: QueryAllOptions,
+  ): AsyncGenerator<KeyedEntry<V>, void, undefined>
+  queryAll<_V = Value>(
+    collection: string,
+    index: string,
+    options?: QueryAllOptions,
+  ): AsyncGenerator<KeyedEntry, void, undefined>
+  queryAll(
+    collection: string,
+    index: string,
+    options: QueryAllOptions = {},
+  ): AsyncGenerator<KeyedEntry, void, undefined> {
+    OPTIONS.queryAll.require(options)
+    return queryAll(this.core, { collection, index }, OPTIONS.queryAll.copy(options))
+  }
+
+  /**
+   * Counts the keys with a prefix, or the documents that `query` would return, in one snapshot.
+   * Its time grows with the result, so set `limit` where "1,000 or more" is enough.
+   * @throws `NOT_FOUND`, `INVALID_ARGUMENT` and `INDEX_BUILDING` as for `query`.
+   */
+  count(options?: CountPrefixOptions): Promise<number>
+  count(collection: string, index: string, options?: CountOptions): Promise<number>
+  async count(
+    of: string | CountPrefixOptions = {},
+    index?: string,
+    options: CountOptions = {},
+  ): Promise<number> {
+    if (typeof of === 'object' && (of as unknown) !== null && index === undefined) {
+      OPTIONS.countPrefix.require(of)
+      return count(this.core, undefined, of)
+    }
+    OPTIONS.count.require(options)
+    return count(this.core, { collection: of as string, index: index! }, options)
   }
 
   /**

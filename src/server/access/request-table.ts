@@ -57,6 +57,8 @@ export const REQUESTS: {
     firstKey: ownKey,
     authorize: checkScan,
   },
+  query: { metric: 'query', firstKey: ownKey, authorize: checkQuery },
+  count: { metric: 'count', firstKey: ownKey, authorize: checkQuery },
   watch: {
     metric: 'watch',
     firstKey: ownKey,
@@ -153,6 +155,13 @@ function checkScan(authorizer: Authorizer, scan: wire.ScanRequest.$Properties): 
   const isNarrowed = Boolean(scan.start?.length || scan.end?.length || scan.after?.length)
   if (prefix?.length && (isEmpty || !isNarrowed)) authorizer.range('read', { keyspace, prefix })
   else authorizer.range('read', { keyspace, start: keyBytes(start), end: keyBytes(end) })
+}
+
+function checkQuery(
+  authorizer: Authorizer,
+  { keyspace = '' }: wire.CountRequest.$Properties,
+): void {
+  authorizer.range('read', { keyspace })
 }
 
 /** The caller's own operation may have read some of its keys and written others. */

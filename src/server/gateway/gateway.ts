@@ -315,6 +315,8 @@ function handlersOf(
     get: reads.get.bind(reads),
     batchGet: reads.batchGet.bind(reads),
     scan: reads.scan.bind(reads),
+    query: notServed,
+    count: notServed,
     ...(singleWrites as Record<WriteKind, Handler<WriteBody>>),
     listLength: (from, request, body) => readListRange(context, from, request, body, LENGTH_ONLY),
     listRange: (from, request, body) =>
@@ -333,4 +335,8 @@ function handlersOf(
     history: (from, request, body) => readHistory(context, from, request, body),
     watch: watches.poll.bind(watches),
   }
+}
+
+function notServed(): never {
+  throw new RingKvError('UNIMPLEMENTED', unknownRequest('a query or count'))
 }

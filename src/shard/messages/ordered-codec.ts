@@ -1,15 +1,24 @@
-/** The wire encoding of the fields that only scans in key order have. */
+/** The wire encoding of the fields that only scans in key order and queries have. */
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { shardId, TOKEN_END, type Timestamp } from '../../base/ids.ts'
 import type { TokenRange } from '../descriptor.ts'
-import { readKey, readKeyspace, readList, writeList } from '../rows/field-codecs.ts'
-import type { OrderedRead } from './request.ts'
+import { readKey, readKeyspace, readList, readMember, writeList } from '../rows/field-codecs.ts'
+import type { IndexQuery, OrderedRead, ReadReply, ReadRow, ValueBound } from './request.ts'
+
+type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
+
+/** What may follow the fields that a reply has at cluster version 9. */
+const REPLY_SUFFIXES = ['positions', 'progress'] as const
+const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
+/** The progress of a build is sent in units of this fraction. */
+const PROGRESS_UNITS = 1000
 
 export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   writer.varint(read.keyspace).latin1(read.start).latin1(read.end)
   writer.varint(read.limit).varint(read.maxBytes).bool(read.keysOnly).bool(read.reverse)
   writeTokenRanges(writer, read.ranges)
   writeList(writer, read.shards, (to, shard) => to.varint(shard))
+  if (read.query !== undefined) writeQuery(writer, read.query)
 }
 
 export function readOrderedRead(
@@ -30,11 +39,68 @@ export function readOrderedRead(
     reverse: reader.bool(),
     ranges: readTokenRanges(reader),
     shards: readList(reader, (from) => shardId(from.varint())),
+    ...(reader.done ? {} : { query: readQuery(reader) }),
   }
 }
 
+function writeQuery(writer: ByteWriter, query: IndexQuery): void {
+  writeList(writer.varint(query.index), query.equals, (to, value) => to.latin1(value))
+  writeBound(writer, query.lower)
+  writeBound(writer, query.upper)
+  writer.latin1(query.startsWith ?? '').latin1(query.after)
+}
+
+function readQuery(reader: ByteReader): IndexQuery {
+  return {
+    index: reader.varint(),
+    equals: readList(reader, (from) => from.latin1()),
+    lower: readBound(reader),
+    upper: readBound(reader),
+    startsWith: reader.latin1() || undefined,
+    after: reader.latin1(),
+  }
+}
+
+function writeBound(writer: ByteWriter, bound: ValueBound | undefined): void {
+  if (bound === undefined) writer.u8(BOUNDS.indexOf('none'))
+  else writer.u8(BOUNDS.indexOf(bound.inclusive ? 'inclusive' : 'exclusive')).latin1(bound.value)
+}
+
+function readBound(reader: ByteReader): ValueBound | undefined {
+  const kind = readMember(reader, BOUNDS, 'bound')
+  return kind === 'none' ? undefined : { inclusive: kind === 'inclusive', value: reader.latin1() }
+}
+
+/** Writes what follows the rows. */
+export function writeOrderedReply(writer: ByteWriter, reply: OrderedReply): void {
+  const { positions, progress } = reply
+  writeTokenRanges(writer.bool(reply.isIndexed).latin1(reply.completeTo ?? ''), reply.covered)
+  if (progress !== undefined && !reply.isIndexed) {
+    writer.u8(REPLY_SUFFIXES.indexOf('progress')).varint(Math.round(progress * PROGRESS_UNITS))
+  } else if (positions !== undefined) {
+    writer.u8(REPLY_SUFFIXES.indexOf('positions'))
+    for (const position of positions) writer.latin1(position)
+  }
+}
+
+export function readOrderedReply(
+  reader: ByteReader,
+  rows: readonly ReadRow[],
+  readAt: Timestamp,
+): OrderedReply {
+  const [isIndexed, last, covered] = [reader.bool(), reader.latin1(), readTokenRanges(reader)]
+  const completeTo = last || undefined
+  const reply = { kind: 'ordered', rows, readAt, isIndexed, covered, completeTo } as const
+  if (reader.done) return reply
+  if (readMember(reader, REPLY_SUFFIXES, 'suffix') === 'positions')
+    return { ...reply, positions: rows.map(() => reader.latin1()) }
+  const units = reader.varint()
+  if (isIndexed || units > PROGRESS_UNITS) throw new MalformedBytes('invalid progress of a build')
+  return { ...reply, progress: units / PROGRESS_UNITS }
+}
+
 /** Writes the gap before each range and its length, so that only ascending lists exist. */
-export function writeTokenRanges(writer: ByteWriter, ranges: readonly TokenRange[]): void {
+function writeTokenRanges(writer: ByteWriter, ranges: readonly TokenRange[]): void {
   let position = 0
   writeList(writer, ranges, (to, { start, end }) => {
     to.varint(start - position).varint(end - start)
@@ -42,7 +108,7 @@ export function writeTokenRanges(writer: ByteWriter, ranges: readonly TokenRange
   })
 }
 
-export function readTokenRanges(reader: ByteReader): TokenRange[] {
+function readTokenRanges(reader: ByteReader): TokenRange[] {
   let end = 0
   return readList(reader, (from) => {
     const start = end + from.varint()

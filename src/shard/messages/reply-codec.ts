@@ -33,7 +33,7 @@ import {
 import { readValue } from '../../versions/value-codec.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { readExportPosition, writeExportPosition } from './export-codec.ts'
-import { readTokenRanges, writeTokenRanges } from './ordered-codec.ts'
+import { readOrderedReply, writeOrderedReply } from './ordered-codec.ts'
 import type { CommandReply, ReadReply, ReadRow } from './request.ts'
 
 /** The index is the wire value, so only append to these lists. */
@@ -183,9 +183,7 @@ export function encodeReadReply(reply: ReadReply): Buffer {
   writeList(writer, reply.rows, writeRow)
   if (reply.kind === 'reserved') writer.bool(reply.isHeld)
   if (reply.kind === 'changes') writer.varint(reply.sent).varint(reply.end)
-  if (reply.kind === 'ordered') {
-    writeTokenRanges(writer.bool(reply.isIndexed).latin1(reply.completeTo ?? ''), reply.covered)
-  }
+  if (reply.kind === 'ordered') writeOrderedReply(writer, reply)
   if (reply.kind === 'page') {
     const { next } = reply
     writer.bool(next !== undefined)
@@ -223,10 +221,7 @@ function readReadReply(
   if (kind === 'rows') return { kind, rows, readAt }
   if (kind === 'reserved') return { kind, rows, readAt, isHeld: reader.bool() }
   if (kind === 'changes') return { kind, rows, readAt, sent: reader.varint(), end: reader.varint() }
-  if (kind === 'ordered') {
-    const [isIndexed, last, covered] = [reader.bool(), readKey(reader), readTokenRanges(reader)]
-    return { kind, rows, readAt, isIndexed, covered, completeTo: last === '' ? undefined : last }
-  }
+  if (kind === 'ordered') return readOrderedReply(reader, rows, readAt)
   const next = reader.bool() ? { token: reader.u32be(), key: readKey(reader) } : undefined
   return { kind, rows, readAt, next }
 }

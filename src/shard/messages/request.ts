@@ -41,9 +41,38 @@ export interface ExportRead {
   readonly maxBytes: number
 }
 
+export interface ValueBound {
+  readonly value: string
+  readonly inclusive: boolean
+}
+
 /**
- * A node's part of a scan in key order: the first rows in [start, end) of all the shards that it
- * can serve. Needs cluster version 9.
+ * The part of a collection's index that a query reads. Values are canonical JSON text, in the form
+ * of a stored document. Needs cluster version 10.
+ *
+ * A _position_ is a document's place in that part. The gateway compares positions bytewise and does
+ * not interpret them, so all nodes must compute the same.
+ */
+export interface IndexQuery {
+  /** The id of the index. */
+  readonly index: number
+  /** The values of the leading fields. */
+  readonly equals: readonly string[]
+  /** This and the next two apply to the field that follows those of `equals`. */
+  readonly lower?: ValueBound | undefined
+  readonly upper?: ValueBound | undefined
+  /** The text of a JSON string. Excludes `lower` and `upper`. */
+  readonly startsWith?: string | undefined
+  /**
+   * Only positions beyond this one in the direction of the read; empty = all. It comes from a
+   * client's cursor, so it may be any bytes.
+   */
+  readonly after: string
+}
+
+/**
+ * A node's part of a scan in key order or of a query: the first rows in [start, end) of all the
+ * shards that it can serve. Needs cluster version 9.
  */
 export interface OrderedRead {
   readonly kind: 'ordered'
@@ -62,6 +91,8 @@ export interface OrderedRead {
   readonly reverse: boolean
   /** As for a `get`. */
   readonly anyReplica: boolean
+  /** Reads in the order of this index instead. [start, end) is then the collection's prefix. */
+  readonly query?: IndexQuery | undefined
 }
 
 /** One key of a reservation. */
@@ -241,12 +272,19 @@ export type ReadReply =
       readonly kind: 'ordered'
       readonly rows: readonly ReadRow[]
       readonly readAt: Timestamp
-      /** False = the node's key index is not built yet, and nothing was read. */
+      /** False = the node has not built the index yet, and nothing was read. */
       readonly isIndexed: boolean
       /** The requested tokens that were read, in ascending order. */
       readonly covered: readonly TokenRange[]
-      /** The last key that the rows cover; undefined = they cover all requested keys. */
-      readonly completeTo: Key | undefined
+      /**
+       * The last key that the rows cover, or for a query the last position; undefined = they cover
+       * all that was requested.
+       */
+      readonly completeTo: string | undefined
+      /** For a query: the position of each row. */
+      readonly positions?: readonly string[] | undefined
+      /** For a query that is not `isIndexed`: the fraction of the index that is built. */
+      readonly progress?: number | undefined
     }
   /** `changed` is a key that has changed since it was read, or undefined if none has. */
   | { readonly kind: 'confirmed'; readonly changed: Key | undefined; readonly readAt: Timestamp }

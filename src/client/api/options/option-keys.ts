@@ -1,5 +1,11 @@
 /** The keys of each options object of the client. An unknown one causes a warning. */
 import type { ConflictsOptions } from '../reads/conflict-history.ts'
+import type {
+  CountOptions,
+  CountPrefixOptions,
+  QueryAllOptions,
+  QueryOptions,
+} from '../reads/query.ts'
 import type { DeletePrefixOptions } from '../writes/delete-prefix.ts'
 import type { DeleteRangeOptions } from '../writes/delete-range.ts'
 import type { PatchOptions } from './document-options.ts'
@@ -28,6 +34,8 @@ const WRITE = { ...KEYSPACE, actor: 1 }
 const TRANSACT = { ...CALL, actor: 1, lock: 1 }
 const READ = { ...KEYSPACE, at: 1, consistency: 1, maxStalenessMs: 1, floor: 1 }
 const SCAN = { ...READ, ...RANGE_KEYS, after: 1, partitionOf: 1, limit: 1, keysOnly: 1, reverse: 1 }
+const COUNT = { ...KEYSPACE, equals: 1, gt: 1, gte: 1, lt: 1, lte: 1, startsWith: 1, limit: 1 }
+const QUERY = { ...COUNT, reverse: 1, keysOnly: 1 }
 const CREDENTIALS = { tls: 1, user: 1, password: 1, token: 1, clusterId: 1 }
 
 export const OPTIONS = {
@@ -68,6 +76,14 @@ export const OPTIONS = {
   }),
   scan: new KnownKeys<ScanOptions>('the options of scan', { ...SCAN, pageRows: 1, order: 1 }),
   scanPage: new KnownKeys<ScanPageOptions>('the options of scanPage', { ...SCAN, cursor: 1 }),
+  query: new KnownKeys<QueryOptions>('the options of query', { ...QUERY, cursor: 1 }),
+  queryAll: new KnownKeys<QueryAllOptions>('the options of queryAll', { ...QUERY, pageRows: 1 }),
+  count: new KnownKeys<CountOptions>('the options of a count by an index', COUNT),
+  countPrefix: new KnownKeys<CountPrefixOptions>('the options of a count of keys', {
+    ...KEYSPACE,
+    prefix: 1,
+    limit: 1,
+  }),
   past: new KnownKeys<ConflictsOptions>('the options of history and conflicts', {
     ...KEYSPACE,
     limit: 1,

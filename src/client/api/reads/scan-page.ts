@@ -41,27 +41,52 @@ export async function scanPage(
 ): Promise<ScanPageResult & { readonly keyspaceId: number }> {
   const limit = checkPageRows('the limit of a page', options.limit ?? LIMIT_DEFAULT)
   const request = scanRequest(core, options, true)
-  const rows: KeyedEntry[] = []
-  let cursor = bytesOfCursor(options.cursor ?? '')
-  for (let bytes = 0; ;) {
-    const scan = { ...request, cursor, limit: limit - rows.length }
-    const { readAt, keyspaceId } = await core.invoke(
-      { kind: 'read', request: { scan }, ...routeOf(options, request) },
+  let keyspaceId = 0
+  const page = await fillPage(limit, options.cursor, (cursor, rows, take) =>
+    core.invoke(
+      {
+        kind: 'read',
+        request: { scan: { ...request, cursor, limit: rows } },
+        ...routeOf(options, request),
+      },
       core.deadline(options),
       options.signal,
-      (response) => {
-        const page = response.scan ?? {}
-        checkOrder(request, page)
-        if (cursor.length === 0) warnOfOtherPartition(request, page)
-        rows.push(...(page.rows ?? []).map(decodeKeyedRow))
-        bytes += wire.ScanResponse.encode(page).pos
-        cursor = Buffer.from(page.cursor ?? [])
-        return { readAt: page.readAt ?? 0, keyspaceId: page.keyspaceId ?? 0 }
+      ({ scan }) => {
+        checkOrder(request, scan)
+        if (cursor.length === 0) warnOfOtherPartition(request, scan ?? {})
+        keyspaceId = scan?.keyspaceId ?? 0
+        take(scan ?? {})
       },
-    )
-    if (cursor.length > 0 && rows.length < limit && bytes < PAGE_BYTES) continue
-    return { rows, cursor: cursor.toString('base64url') || undefined, readAt, keyspaceId }
+    ),
+  )
+  return { ...page, keyspaceId }
+}
+
+/** Sends one request for up to `rows` rows, and passes its response to `take`. */
+type PageRequest = (
+  cursor: Buffer,
+  rows: number,
+  take: (response: wire.QueryResponse.$Properties) => void,
+) => Promise<void>
+
+/** A node may return a short page, so this repeats the request until the page is full. */
+export async function fillPage(
+  limit: number,
+  start: string | null | undefined,
+  send: PageRequest,
+): Promise<ScanPageResult> {
+  const rows: KeyedEntry[] = []
+  let cursor = bytesOfCursor(start ?? '')
+  let [bytes, readAt] = [0, 0]
+  const take: Parameters<PageRequest>[2] = (response) => {
+    rows.push(...(response.rows ?? []).map(decodeKeyedRow))
+    cursor = Buffer.from(response.cursor ?? [])
+    readAt = response.readAt ?? 0
+    if (cursor.length > 0 && rows.length < limit) bytes += wire.QueryResponse.encode(response).pos
   }
+  do await send(cursor, limit - rows.length, take)
+  while (cursor.length > 0 && rows.length < limit && bytes < PAGE_BYTES)
+  return { rows, cursor: cursor.toString('base64url') || undefined, readAt }
 }
 
 /** `Buffer.from` skips characters that it cannot decode, so the result is encoded again. */
@@ -69,6 +94,6 @@ function bytesOfCursor(cursor: unknown): Buffer {
   const bytes = typeof cursor === 'string' ? Buffer.from(cursor, 'base64url') : undefined
   if (bytes !== undefined && bytes.toString('base64url') === cursor) return bytes
   throw invalid(
-    'the cursor is damaged: pass the string that scanPage returned unchanged, or start again without a cursor',
+    'the cursor is damaged: pass the string of the previous page unchanged, or start again without a cursor',
   )
 }

@@ -1,0 +1,229 @@
+/** Queries and counts by the index of a collection, and counts of a prefix. */
+import { describeTyped } from '../../../base/describe-value.ts'
+import { invalid } from '../../../base/errors.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { documentText, type JsonData } from '../../wire/documents.ts'
+import type { KeyedEntry } from '../../wire/entries.ts'
+import type { KeyInput } from '../../wire/keys.ts'
+import { withCallerStack } from '../caller-stack.ts'
+import type { ClientCore } from '../client-core.ts'
+import type { KeyspaceOptions } from '../options/options.ts'
+import { interruptible, type Interruption } from './interruptible.ts'
+import { fillPage } from './scan-page.ts'
+import { boundBytes, checkPageRows, isReverse } from './scan-request.ts'
+
+const LIMIT_DEFAULT = 100
+const PAGE_ROWS_DEFAULT = 1000
+
+/** The value of an indexed field. It is converted as in a document, so a `Date` is its ISO text. */
+export type IndexValue = JsonData | object
+
+/**
+ * Selects documents by the fields of an index: equality on the leading fields, and then either a
+ * range or a string prefix on the next. Values sort as null, false, true, numbers, strings, and
+ * then arrays and objects. A missing field is null.
+ */
+export interface QueryFilter {
+  /** The values of the first fields. A field with `*` must have one. Default: none. */
+  readonly equals?: readonly IndexValue[] | undefined
+  /** Exclusive lower bound of the next field. Default: none. */
+  readonly gt?: IndexValue | undefined
+  /** Inclusive lower bound of the next field. Default: none. */
+  readonly gte?: IndexValue | undefined
+  /** Exclusive upper bound of the next field. Default: none. */
+  readonly lt?: IndexValue | undefined
+  /** Inclusive upper bound of the next field. Default: none. */
+  readonly lte?: IndexValue | undefined
+  /** The next field is a string that starts with this. Default: any value. */
+  readonly startsWith?: string | undefined
+}
+
+/** Options of `query`. `timeoutMs` applies to each request that the page takes. */
+export interface QueryOptions extends QueryFilter, KeyspaceOptions {
+  /** Descending order. Default: false. */
+  readonly reverse?: boolean
+  /** Do not fetch values; `value` is then an empty string. Default: false. */
+  readonly keysOnly?: boolean
+  /** Maximum number of rows, at most 10,000. It may differ from page to page. Default: 100. */
+  readonly limit?: number
+  /**
+   * The `cursor` of the previous page. Repeat that page's filter and `reverse`. Default, or if
+   * empty: the first page.
+   */
+  readonly cursor?: string | null | undefined
+}
+
+/** Options of `queryAll`. `timeoutMs` applies to each page. */
+export interface QueryAllOptions extends Omit<QueryOptions, 'limit' | 'cursor'> {
+  /** Stop after this many rows. Default: no limit. */
+  readonly limit?: number
+  /** Rows per page, at most 10,000. Default: 1,000. */
+  readonly pageRows?: number
+}
+
+/** The result of `query`. */
+export interface QueryPage<V = KeyedEntry['value']> {
+  /**
+   * In the order of the index, and then of the keys. There are fewer than `limit` only on the last
+   * page, or beyond 4 MiB.
+   */
+  readonly rows: KeyedEntry<V>[]
+  /**
+   * Continues the query on any client, and does not expire. Only `undefined` means the end. It is
+   * URL-safe, and contains the key and the indexed values of a document unencrypted.
+   */
+  readonly cursor: string | undefined
+  /** The timestamp at which the rows were read, in microseconds since 1970. */
+  readonly readAt: number
+}
+
+/** Options of `count` with an index. */
+export interface CountOptions extends QueryFilter, KeyspaceOptions {
+  /** Stop counting at this number. Default: no limit. */
+  readonly limit?: number
+}
+
+/** Options of `count` without an index. */
+export interface CountPrefixOptions extends KeyspaceOptions {
+  /** Only keys with this prefix. Default: any. */
+  readonly prefix?: KeyInput
+  /** Stop counting at this number. Default: no limit. */
+  readonly limit?: number
+}
+
+/** An index, by the name of its collection and its own. */
+export interface IndexName {
+  readonly collection: string
+  readonly index: string
+}
+
+type QueryRequest = wire.QueryRequest.$Properties
+
+/** See `RingKvClient.query`. */
+export function query(
+  core: ClientCore,
+  name: IndexName,
+  options: QueryOptions,
+): Promise<QueryPage> {
+  const limit = checkPageRows('the limit of a page', options.limit ?? LIMIT_DEFAULT)
+  return readPage(core, queryRequest(core, name, options), { ...options, limit })
+}
+
+/** See `RingKvClient.queryAll`. */
+export function queryAll(
+  core: ClientCore,
+  name: IndexName,
+  options: QueryAllOptions,
+): AsyncGenerator<KeyedEntry, void, undefined> {
+  const limit = checkLimit(options.limit)
+  const pageRows = checkPageRows('pageRows', options.pageRows ?? PAGE_ROWS_DEFAULT)
+  const request = queryRequest(core, name, options)
+
+  async function* rowsOf(interruption: Interruption): AsyncGenerator<KeyedEntry, void, undefined> {
+    const call = { ...options, signal: interruption.signal }
+    let cursor: string | undefined = ''
+    try {
+      interruption.follow(options.signal)
+      for (let left = limit; left > 0 && cursor !== undefined;) {
+        const rows = Math.min(pageRows, left)
+        const page: QueryPage = await readPage(core, request, { ...call, cursor, limit: rows })
+        for (const row of page.rows) {
+          interruption.check()
+          yield row
+        }
+        left -= page.rows.length
+        cursor = page.cursor
+      }
+    } catch (error) {
+      if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
+    } finally {
+      interruption.end()
+    }
+  }
+  return interruptible(rowsOf)
+}
+
+/** See `RingKvClient.count`. */
+export function count(
+  core: ClientCore,
+  name: IndexName | undefined,
+  options: CountOptions & CountPrefixOptions,
+): Promise<number> {
+  const limit = checkLimit(options.limit)
+  const request = {
+    ...(name && selection(name, options)),
+    keyspace: core.keyspaceOf(options),
+    prefix: boundBytes(options.prefix, 'the prefix'),
+    limit: limit === Infinity ? 0 : limit,
+    floor: core.dispatcher.newestWriteTimestamp,
+  }
+  return core.invoke(
+    { kind: 'read', request: { count: request } },
+    core.deadline(options),
+    options.signal,
+    (response) => response.count?.count ?? 0,
+  )
+}
+
+function readPage(
+  core: ClientCore,
+  request: QueryRequest,
+  options: QueryOptions & { readonly limit: number },
+): Promise<QueryPage> {
+  return fillPage(options.limit, options.cursor, (cursor, limit, take) => {
+    // A list must show what this client has just written, even if the gateway's clock is behind.
+    const floor = core.dispatcher.newestWriteTimestamp
+    return core.invoke(
+      { kind: 'read', request: { query: { ...request, cursor, limit, floor } } },
+      core.deadline(options),
+      options.signal,
+      (response) => take(response.query ?? {}),
+    )
+  })
+}
+
+function queryRequest(core: ClientCore, name: IndexName, options: QueryOptions): QueryRequest {
+  const { keysOnly = false } = options
+  if (typeof keysOnly !== 'boolean') throw invalid('keysOnly must be true or false')
+  const keyspace = core.keyspaceOf(options)
+  return { ...selection(name, options), keyspace, reverse: isReverse(options), keysOnly }
+}
+
+function selection({ collection, index }: IndexName, filter: QueryFilter): QueryRequest {
+  checkName('a collection', collection)
+  checkName('an index', index)
+  return { collection, index, filter: encodeFilter(filter) }
+}
+
+function checkName(what: string, name: unknown): void {
+  if (typeof name === 'string' && name !== '') return
+  throw invalid(
+    `the name of ${what} must be a string that is not empty, not ${describeTyped(name)}`,
+  )
+}
+
+function encodeFilter(filter: QueryFilter): wire.IndexFilter.$Properties {
+  const { equals = [], startsWith } = filter
+  if (!Array.isArray(equals)) {
+    throw invalid(
+      `equals must be an array with a value for each leading field of the index, not ${describeTyped(equals)}`,
+    )
+  }
+  if (startsWith !== undefined && typeof startsWith !== 'string')
+    throw invalid(`startsWith must be a string, not ${describeTyped(startsWith)}`)
+  // The wire format has room for only one bound on each side.
+  if (filter.gt !== undefined && filter.gte !== undefined) throw invalid('set gt or gte, not both')
+  if (filter.lt !== undefined && filter.lte !== undefined) throw invalid('set lt or lte, not both')
+  const encoded: wire.IndexFilter.$Properties = {
+    equals: Array.from(equals, (value, at) => documentText(value, () => `equals[${at}]`)),
+  }
+  for (const name of ['gt', 'gte', 'lt', 'lte', 'startsWith'] as const) {
+    if (filter[name] !== undefined) encoded[name] = documentText(filter[name], () => name)
+  }
+  return encoded
+}
+
+function checkLimit(limit: number = Infinity): number {
+  if (limit === Infinity || (Number.isSafeInteger(limit) && limit > 0)) return limit
+  throw invalid(`the limit must be an integer above 0, not ${describeTyped(limit)}`)
+}
