@@ -44,20 +44,22 @@ export function readOrderedRead(
 }
 
 function writeQuery(writer: ByteWriter, query: IndexQuery): void {
-  writeList(writer.varint(query.index), query.equals, (to, value) => to.latin1(value))
+  writeList(writer.latin1(query.prefix), query.fields, (to, field) => to.utf8(field))
+  writeList(writer, query.equals, (to, value) => to.latin1(value))
   writeBound(writer, query.lower)
   writeBound(writer, query.upper)
-  writer.latin1(query.startsWith ?? '').latin1(query.after)
+  writer.latin1(query.startsWith ?? '').latin1(query.after ?? '')
 }
 
 function readQuery(reader: ByteReader): IndexQuery {
   return {
-    index: reader.varint(),
+    prefix: readKey(reader),
+    fields: readList(reader, (from) => from.utf8()),
     equals: readList(reader, (from) => from.latin1()),
     lower: readBound(reader),
     upper: readBound(reader),
     startsWith: reader.latin1() || undefined,
-    after: reader.latin1(),
+    after: readKey(reader) || undefined,
   }
 }
 
@@ -88,12 +90,12 @@ export function readOrderedReply(
   rows: readonly ReadRow[],
   readAt: Timestamp,
 ): OrderedReply {
-  const [isIndexed, last, covered] = [reader.bool(), reader.latin1(), readTokenRanges(reader)]
+  const [isIndexed, last, covered] = [reader.bool(), readKey(reader), readTokenRanges(reader)]
   const completeTo = last || undefined
   const reply = { kind: 'ordered', rows, readAt, isIndexed, covered, completeTo } as const
   if (reader.done) return reply
   if (readMember(reader, REPLY_SUFFIXES, 'suffix') === 'positions')
-    return { ...reply, positions: rows.map(() => reader.latin1()) }
+    return { ...reply, positions: rows.map(() => readKey(reader)) }
   const units = reader.varint()
   if (isIndexed || units > PROGRESS_UNITS) throw new MalformedBytes('invalid progress of a build')
   return { ...reply, progress: units / PROGRESS_UNITS }

@@ -54,9 +54,11 @@ export interface ValueBound {
  * not interpret them, so all nodes must compute the same.
  */
 export interface IndexQuery {
-  /** The id of the index. */
-  readonly index: number
-  /** The values of the leading fields. */
+  /** The collection's prefix. With the keyspace and `fields`, it identifies the index. */
+  readonly prefix: Key
+  /** JSON Pointers. */
+  readonly fields: readonly string[]
+  /** The values of the leading fields, which include any with `*`. */
   readonly equals: readonly string[]
   /** This and the next two apply to the field that follows those of `equals`. */
   readonly lower?: ValueBound | undefined
@@ -64,10 +66,10 @@ export interface IndexQuery {
   /** The text of a JSON string. Excludes `lower` and `upper`. */
   readonly startsWith?: string | undefined
   /**
-   * Only positions beyond this one in the direction of the read; empty = all. It comes from a
-   * client's cursor, so it may be any bytes.
+   * Only positions beyond this one in the direction of the read. It comes from a client's cursor,
+   * so it may be any bytes.
    */
-  readonly after: string
+  readonly after?: Key | undefined
 }
 
 /**
@@ -280,9 +282,9 @@ export type ReadReply =
        * The last key that the rows cover, or for a query the last position; undefined = they cover
        * all that was requested.
        */
-      readonly completeTo: string | undefined
+      readonly completeTo: Key | undefined
       /** For a query: the position of each row. */
-      readonly positions?: readonly string[] | undefined
+      readonly positions?: readonly Key[] | undefined
       /** For a query that is not `isIndexed`: the fraction of the index that is built. */
       readonly progress?: number | undefined
     }

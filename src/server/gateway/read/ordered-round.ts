@@ -115,7 +115,7 @@ export class OrderedRound {
     this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.fail(reply)
       else if (reply.isIndexed) {
-        merge.add(reply.covered, reply.rows, reply.completeTo as Key | undefined)
+        merge.add(reply.covered, reply.rows, reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
       } else {
         this.isWalking = true
