@@ -6,7 +6,7 @@ const TABLE = {
   versions: ['base'],
   txn: ['base', 'versions', 'storage'],
   shard: ['base', 'raft', 'versions', 'txn', 'storage'],
-  placement: ['base', 'shard'],
+  placement: ['base', 'versions', 'shard'],
   config: ['base'],
   metrics: ['base'],
   security: ['base'],

@@ -65,6 +65,8 @@ export const FEATURES = {
     10,
     'fencing the nodes that have missed a swap, rename or drop of a keyspace',
   ),
+  patchIfExists: applied(10, 'patches that require an existing value'),
+  collections: gated(10, 'collections: stored merge rules, indexes and queries'),
 }
 
 export type Feature = keyof typeof FEATURES

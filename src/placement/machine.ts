@@ -15,6 +15,7 @@ import type { Descriptor } from '../shard/descriptor.ts'
 import { initialCopysets, initialPlacement } from './balance/initial-placement.ts'
 import { changeAccess } from './commands/apply-access.ts'
 import { applyBackupCommand } from './commands/apply-backups.ts'
+import { defineCollection, dropCollection } from './commands/apply-collections.ts'
 import { isBackupCommand } from './commands/backup-command.ts'
 import { withKeyspaceEvents } from './commands/keyspace-events.ts'
 import { bootstrap, createInitialShards, setSettings } from './commands/apply-cluster.ts'
@@ -287,6 +288,10 @@ export class PlacementMachine {
         return alterKeyspace(state, command)
       case 'drop-keyspace':
         return dropKeyspace(state, command)
+      case 'define-collection':
+        return defineCollection(state, command)
+      case 'drop-collection':
+        return dropCollection(state, command)
       case 'take-hold':
         return protectTimestamp(state, command)
       case 'renew-hold':

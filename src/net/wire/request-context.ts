@@ -4,6 +4,7 @@
  * it costs a shard anything. Shards check again at apply time, with the limits recorded in the log
  * entry.
  */
+import type { Collection } from '../../base/collections.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
@@ -15,6 +16,8 @@ import { actorProblem } from '../../versions/actor.ts'
 export interface KeyspaceRef {
   readonly id: KeyspaceId
   readonly partition: PartitionRule
+  /** Sorted by prefix; undefined if there are none. */
+  readonly collections?: readonly Collection[] | undefined
 }
 
 export interface RequestContext {

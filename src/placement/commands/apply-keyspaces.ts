@@ -129,7 +129,7 @@ export function newKeyspace(state: PlacementState, spec: KeyspaceSpec, at: Times
  * Finds a command's keyspace by name, and checks its id if the command has one. Returns a rejection
  * on a mismatch.
  */
-function findKeyspace(
+export function findKeyspace(
   { view }: PlacementState,
   { name, id }: { readonly name: string; readonly id: KeyspaceId | 0 },
 ): Keyspace | ReturnType<typeof reject> {

@@ -10,6 +10,7 @@ import { TOKEN_END } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import { descriptorProblem } from '../../shard/descriptor.ts'
 import { accessChangeProblem } from '../state/access.ts'
+import { definitionProblem, nameProblem } from '../state/collections.ts'
 import { MAINTENANCE_MS_MAX } from './apply-maintenance.ts'
 import { backupCommandProblem, isBackupCommand } from './backup-command.ts'
 import type { PlacementCommand } from './command.ts'
@@ -71,6 +72,19 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       return timeProblem(command.at ?? 0) ?? namedKeyspaceProblem(command)
     case 'drop-keyspace':
       return timeProblem(command.at) ?? namedKeyspaceProblem(command)
+    case 'define-collection':
+      return (
+        timeProblem(command.at) ??
+        textProblem('keyspace name', command.keyspace) ??
+        definitionProblem(command.definition)
+      )
+    case 'drop-collection':
+      return (
+        timeProblem(command.at) ??
+        textProblem('keyspace name', command.keyspace) ??
+        nameProblem('a collection', command.name) ??
+        (command.index === undefined ? undefined : nameProblem('an index', command.index))
+      )
     case 'take-hold':
       return (
         timeProblem(command.at) ??

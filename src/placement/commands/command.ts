@@ -11,6 +11,7 @@ import { isRecord } from '../../base/is-record.ts'
 import { FatalError, type ErrorCode } from '../../base/errors.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
 import { RELEASE, type VersionRange } from '../../base/release.ts'
+import type { Definition } from '../state/collections.ts'
 import { upgradeCommand } from '../state/format-1.ts'
 import type { BackupMetadata } from '../../base/backup-metadata.ts'
 import type { BackupCommand } from './backup-command.ts'
@@ -114,6 +115,21 @@ export type PlacementCommand =
       readonly name: string
       /** The id that the named keyspace must have; 0 = any. */
       readonly id: KeyspaceId | 0
+    }
+  | {
+      /** Creates the collection, or adds indexes to it and sets its merge rules. Idempotent. */
+      readonly kind: 'define-collection'
+      readonly at: Timestamp
+      readonly keyspace: string
+      readonly definition: Definition
+    }
+  | {
+      readonly kind: 'drop-collection'
+      readonly at: Timestamp
+      readonly keyspace: string
+      readonly name: string
+      /** Drops only the index with this name. */
+      readonly index?: string | undefined
     }
   | {
       /** Reports a keyspace's usage across all shards, to be compared with its quota. */

@@ -44,6 +44,8 @@ export const COMMAND_GATES = {
   'bind-operation-ids': 'boundIds',
   'set-replicas': 'replicationFactor',
   'create-initial-copysets': 'copysets',
+  'define-collection': 'collections',
+  'drop-collection': 'collections',
 } as const satisfies Record<string, Feature>
 
 export type CommandKind = keyof typeof COMMAND_GATES

@@ -7,6 +7,7 @@
  * lets shards distinguish rows of a dropped keyspace from rows of one that they do not know yet. A
  * name can be reused immediately.
  */
+import type { Collection } from '../../base/collections.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import { describeValue } from '../../base/describe-value.ts'
@@ -44,6 +45,10 @@ export interface Keyspace {
   readonly restored?: true
   /** Its latest former names, oldest first. Recorded from cluster version 8. */
   readonly formerNames?: readonly { readonly name: string; readonly until: Timestamp }[]
+  /** Sorted by prefix; absent if there are none. No prefix starts with another. */
+  readonly collections?: readonly Collection[]
+  /** Counts the changes of `collections`; absent = 0. */
+  readonly collectionsRevision?: number
 }
 
 /** The record that remains of a dropped keyspace. It has `partition` from cluster version 8. */
@@ -57,7 +62,14 @@ export interface DroppedKeyspace extends Partial<Pick<Keyspace, 'partition' | 'f
 /** The options that are chosen when a keyspace is created. */
 export type KeyspaceSpec = Omit<
   Keyspace,
-  'id' | 'createdAt' | 'fullBytes' | 'hidden' | 'restored' | 'formerNames'
+  | 'id'
+  | 'createdAt'
+  | 'fullBytes'
+  | 'hidden'
+  | 'restored'
+  | 'formerNames'
+  | 'collections'
+  | 'collectionsRevision'
 >
 
 export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({

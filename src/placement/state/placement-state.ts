@@ -43,6 +43,8 @@ export interface PlacementState {
     operator: number
     hold: number
     task: number
+    /** Absent until the first collection, so that snapshots equal those of older releases. */
+    index?: number
   }
   /** Operators by id, in creation order. */
   readonly operators: Map<number, Operator>

@@ -2,6 +2,7 @@
 import { keyspaceId } from '../../base/ids.ts'
 import { isReplacedName } from '../../base/replaced-name.ts'
 import { ADMIN_CALLS, type AdminMethod, type AdminRequest } from '../../net/wire/admin-calls.ts'
+import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { Authorizer } from './authorizer.ts'
 
@@ -23,6 +24,9 @@ const REQUEST_CHECKS: RequestChecks = {
   AlterKeyspace: (authorizer, { name }) => authorizer.keyspace(name),
   DropKeyspace: (authorizer, { name }) => authorizer.keyspace(name),
   RenameKeyspace: (authorizer, { name, newName }) => checkRename(authorizer, name, newName),
+  DefineCollection: checkCollections,
+  DropCollection: checkCollections,
+  DropIndex: checkCollections,
   TakeHold: (authorizer, { keyspace }) => authorizer.keyspace(keyspace),
   RenewHold: checkProtectedTimestamp,
   ReleaseHold: checkProtectedTimestamp,
@@ -58,6 +62,10 @@ export function checkAdminCall(
   if (permission === 'none' || permission === 'login') return
   if (permission !== 'by-request') authorizer.cluster(permission)
   else (REQUEST_CHECKS[name as keyof RequestChecks] as Check<unknown>)(authorizer, request, view)
+}
+
+function checkCollections(authorizer: Authorizer, { keyspace }: { keyspace: string }): void {
+  authorizer.keyspace(keyspace || DEFAULT_KEYSPACE_NAME)
 }
 
 function checkObserveOr(authorizer: Authorizer, permission: 'backup' | 'restore'): void {

@@ -14,6 +14,7 @@ import type { Audit } from './audit.ts'
 import { backupMethods } from './backup-handlers.ts'
 import { clusterStatus, listNodes } from './cluster-status.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
+import { defineCollection, dropCollection, listCollections } from './collections.ts'
 import {
   listProtectedTimestamps,
   releaseProtectedTimestamp,
@@ -115,6 +116,10 @@ export function adminService(
     AlterKeyspace: (request) => alterKeyspace(node, request),
     ShowKeyspace: (request) => showKeyspace(node, request),
     DropKeyspace: (request) => dropKeyspace(node, request),
+    DefineCollection: (request) => defineCollection(node, request),
+    DropCollection: (request) => dropCollection(node, request),
+    DropIndex: (request) => dropCollection(node, request, request.index),
+    ListCollections: (request) => listCollections(node, request),
     TakeHold: (request) => protectTimestamp(node, request),
     RenewHold: (request) => renewProtectedTimestamp(node, request),
     ReleaseHold: (request) => releaseProtectedTimestamp(node, request),

@@ -148,7 +148,7 @@ export class ClusterState implements RequestContext {
       const retentionMicros = retentionMs * 1000
       rules.set(id, { id, partition, policy, retentionMicros, full, ...readability(keyspace) })
       if (keyspace.hidden !== undefined) continue
-      this.byName.set(name, { id, partition })
+      this.byName.set(name, { id, partition, collections: keyspace.collections })
       this.lastCreatedAt = Math.max(this.lastCreatedAt, keyspace.createdAt)
       if (keyspace.restored) this.lastRestoredAt = Math.max(this.lastRestoredAt, keyspace.createdAt)
     }

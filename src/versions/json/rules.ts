@@ -2,8 +2,8 @@
  * Merge rules, which tell a merge how to combine two changes at a path. They travel with the write,
  * so apply needs no schema.
  */
-import { invalid } from '../../base/errors.ts'
 import { describeTyped } from '../../base/describe-value.ts'
+import { invalid } from '../../base/errors.ts'
 import { isWellFormedText } from '../value.ts'
 import { describePointer, pathOf, toUtf8 } from './text.ts'
 
@@ -27,9 +27,12 @@ const KEY_PREFIX = 'key:'
  * Parses pairs of a JSON Pointer and a rule, such as `counter` or `key:sku`.
  * @throws RingKvError INVALID_ARGUMENT
  */
-export function parseRules(pairs: readonly (readonly [string, unknown])[]): PathRule[] {
+export function parseRules(
+  pairs: readonly (readonly [string, unknown])[],
+  owner = 'a write',
+): PathRule[] {
   if (pairs.length > RULES_MAX) {
-    throw invalid(`a write has at most ${RULES_MAX} merge rules, not ${pairs.length}`)
+    throw invalid(`${owner} has at most ${RULES_MAX} merge rules, not ${pairs.length}`)
   }
   return pairs.map(([pointer, rule]) => {
     const where = describePointer(pointer)

@@ -1,0 +1,61 @@
+/**
+ * A collection is a key prefix with stored merge rules and indexes. Placement keeps it with its
+ * keyspace, and snapshots and backups store these records as JSON, so the field names are a stored
+ * format. Pointers and rules are ordinary text, as the application wrote them.
+ */
+import type { Key } from './ids.ts'
+
+export interface StoredRule {
+  /** A JSON Pointer, in which `*` matches any member or element. */
+  readonly path: string
+  /** Such as `counter` or `key:sku`. */
+  readonly rule: string
+}
+
+export interface IndexSpec {
+  readonly name: string
+  /** JSON Pointers, none of them the root. At most one has steps that are `*`. */
+  readonly fields: readonly string[]
+}
+
+export interface Index extends IndexSpec {
+  /**
+   * From 1 to 2^31 - 1, unique in the cluster and never reused, so an index that is dropped and
+   * defined again cannot meet its old rows. An id's keyspace, prefix and fields never change.
+   */
+  readonly id: number
+}
+
+export interface CollectionSpec {
+  readonly name: string
+  /** Empty = the whole keyspace. */
+  readonly prefix: Key
+  /** The first rule that matches a path applies. */
+  readonly merge: readonly StoredRule[]
+  readonly indexes: readonly IndexSpec[]
+}
+
+export interface Collection extends CollectionSpec {
+  /** Sorted by id. */
+  readonly indexes: readonly Index[]
+}
+
+/**
+ * The collection that a key belongs to.
+ * @param collections sorted by prefix. Prefixes do not nest, so only the last one that is not above
+ *   the key can match.
+ */
+export function collectionOfKey<Each extends { readonly prefix: Key }>(
+  collections: readonly Each[],
+  key: Key,
+): Each | undefined {
+  let low = 0
+  let high = collections.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (collections[middle]!.prefix <= key) low = middle + 1
+    else high = middle
+  }
+  const candidate = low === 0 ? undefined : collections[low - 1]!
+  return candidate !== undefined && key.startsWith(candidate.prefix) ? candidate : undefined
+}
