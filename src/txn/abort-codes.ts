@@ -20,6 +20,7 @@ export const ABORT_CODES = [
   'QUOTA_EXCEEDED',
   'CLOCK_AHEAD',
   'PATCH_FAILED',
+  'NOT_FOUND',
 ] as const satisfies readonly ErrorCode[]
 
 export type AbortCode = (typeof ABORT_CODES)[number]

@@ -14,9 +14,13 @@ export interface ListEdit {
 }
 
 /** A JSON Patch or a JSON Merge Patch of a document. Needs evaluation version 5. */
-export type DocumentEdit =
+export type DocumentEdit = (
   | { readonly op: 'patch'; readonly steps: readonly PatchStep[] }
   | { readonly op: 'mergePatch'; readonly patch: JsonValue }
+) & {
+  /** The edit is rejected if the key has no value. Needs evaluation version 6. */
+  readonly ifExists?: true
+}
 
 export type Edit = { readonly op: 'increment'; readonly by: bigint } | ListEdit | DocumentEdit
 
@@ -37,7 +41,12 @@ export const INITIAL_VALUES: { readonly [Op in Edit['op']]: Value } = {
 export interface EditRejection {
   readonly kind: 'rejected'
   readonly code:
-    'TYPE_MISMATCH' | 'OVERFLOW' | 'VALUE_TOO_LARGE' | 'PATCH_FAILED' | 'INVALID_ARGUMENT'
+    | 'TYPE_MISMATCH'
+    | 'OVERFLOW'
+    | 'VALUE_TOO_LARGE'
+    | 'PATCH_FAILED'
+    | 'INVALID_ARGUMENT'
+    | 'NOT_FOUND'
   readonly message: string
 }
 

@@ -28,6 +28,9 @@ export function editValue(
   valueByteLimit: number,
   isLegacy = false,
 ): EditResult {
+  if (before === undefined && 'ifExists' in edit) {
+    return { kind: 'rejected', code: 'NOT_FOUND', message: 'there is no document to patch' }
+  }
   const initial = INITIAL_VALUES[edit.op]
   const value = before ?? initial
   const type = typeOf(value)

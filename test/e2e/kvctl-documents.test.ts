@@ -62,6 +62,25 @@ describe('kvctl with documents', () => {
     }
   })
 
+  it('patches only an existing document with --if-exists', async () => {
+    const lines = [`patch doc:if '{"a":1}' --if-exists`, `txn "patch doc:if '{}' --if-exists"`]
+    for (const line of lines) assert.match(await kvctl(line, 3), /no document to patch/)
+    await kvctl('put doc:if {} --document')
+    for (const line of lines) await kvctl(line)
+    assert.equal(await kvctl('get doc:if'), '{"a":1}')
+  })
+
+  it('watches from the current rows with --initial, and resumes among them', async () => {
+    for (const key of ['row:2', 'row:1']) await kvctl(`put ${key} {} --document`)
+    const watch = 'watch --prefix row: --initial'
+    const first = await data(`${watch} --limit 1`)
+    assert.equal(first['key'], 'row:1')
+    await kvctl('del row:1')
+    const rest = await kvctl(`${watch} --limit 2 --from=${first['token'] as string}`)
+    assert.match(rest, /^\S+ +put +row:2 +\{\}.*\n\S+ +synced\n\S+ +delete +row:1.*$/)
+    await kvctl(`${watch} --from=-1m`, 2)
+  })
+
   it('merges by field and by rule, and names a conflicting field in put and why', async () => {
     const put = (value: object, context: string) =>
       `put doc:cart '${JSON.stringify(value)}' --json --context=${context}`

@@ -73,6 +73,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/split-crashes.test.ts',
   'test/cluster/split.test.ts',
   'test/cluster/suspend.test.ts',
+  'test/cluster/synced-watch.test.ts',
   'test/cluster/tasks.test.ts',
   'test/cluster/transaction-read-back.test.ts',
   'test/cluster/unknown-outcomes.test.ts',

@@ -130,6 +130,8 @@ const aWrite = fc.oneof(
   }),
   plain(patchFields),
   plain({ ...patchFields, omitValue: fc.constant(true) }),
+  plain({ ...patchFields, ifExists: fc.constant(true) }),
+  plain({ ...mergePatchFields, ifExists: fc.constant(true), omitValue: fc.constant(true) }),
   plain(mergePatchFields),
   plain({ ...mergePatchFields, omitValue: fc.constant(true) }),
   plain({ op: fc.constant('increment'), ...keyed, by: fc.constant(1n), ttlMicros: aTimestamp }),

@@ -3,7 +3,7 @@
  * only place where callbacks become promises; the layers below use none.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { requireFeature } from '../../base/features.ts'
+import { FEATURES, requireFeature } from '../../base/features.ts'
 import type { Key } from '../../base/ids.ts'
 import type { Policy } from '../../versions/version.ts'
 import type { CallKind, Header } from '../dispatch/call.ts'
@@ -11,7 +11,7 @@ import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
 import { onAbort, reasonOf } from './abort.ts'
 import { failedCall } from './caller-stack.ts'
-import { gatedOption } from './options/gated-options.ts'
+import { gatedOption, type GatedOption } from './options/gated-options.ts'
 import { keyspaceOr } from './writes/operations.ts'
 import {
   checkTimeout,
@@ -53,8 +53,8 @@ export class ClientCore {
   readonly defaults: ClientDefaults
   /** Until this monotonic time, transactions do not ask for reservations. */
   noReservationsUntilMs = -Infinity
-  /** A node has reported a cluster version in which no node ignores the gated options. */
-  private hasGatedOptions = false
+  /** The highest cluster version that a node has reported; 0 = none was asked. */
+  private clusterVersion = 0
   private readonly lookUpPolicy: PolicyLookup | undefined
 
   constructor(dispatcher: Dispatcher, defaults: ClientDefaults, lookUpPolicy?: PolicyLookup) {
@@ -125,9 +125,9 @@ export class ClientCore {
       }
       return Promise.reject(reasonOf(signal))
     }
-    if (invocation.header !== undefined && !this.hasGatedOptions) {
+    if (invocation.header !== undefined) {
       const option = gatedOption(invocation.request, this.defaults.actor)
-      if (option !== undefined) {
+      if (option !== undefined && this.clusterVersion < FEATURES[option.feature].since) {
         return this.requireOption(option, invocation.header, deadlineMs, signal).then(() =>
           this.invoke(invocation, deadlineMs, signal, decode),
         )
@@ -183,7 +183,7 @@ export class ClientCore {
 
   /** Asks a node for the cluster version. If this throws, the write with `header` is never sent. */
   private async requireOption(
-    option: string,
+    { feature, what }: GatedOption,
     header: Header,
     deadlineMs: number,
     signal: AbortSignal | undefined,
@@ -195,8 +195,8 @@ export class ClientCore {
         signal,
         ({ begin }) => begin?.clusterVersion ?? 0,
       )
-      requireFeature({ clusterVersion: { number: version } }, 'writeOptions', option)
-      this.hasGatedOptions = true
+      requireFeature({ clusterVersion: { number: version } }, feature, what)
+      this.clusterVersion = Math.max(this.clusterVersion, version)
     } catch (error) {
       this.dispatcher.ids.acknowledge(header.id)
       throw error

@@ -88,7 +88,12 @@ import {
 import { scanPage, type ScanPageOptions, type ScanPageResult } from './reads/scan-page.ts'
 import { hasMisplacedCursor, scan, type ScanOptions } from './reads/scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
-import { transact, type TransactOptions } from './transactions/transact.ts'
+import {
+  transact,
+  transactWithTimestamp,
+  type Committed,
+  type TransactOptions,
+} from './transactions/transact.ts'
 import {
   transactOnce,
   type OneShot,
@@ -105,7 +110,13 @@ import type {
   Value,
   ValueInput,
 } from '../wire/values.ts'
-import { watch, type WatchEvent, type WatchOptions } from './reads/watch.ts'
+import {
+  watch,
+  type SyncedWatchEvent,
+  type SyncedWatchOptions,
+  type WatchEvent,
+  type WatchOptions,
+} from './reads/watch.ts'
 
 /** The result of `increment`. */
 export interface IncrementResult extends WriteResult {
@@ -394,12 +405,18 @@ export class Client implements AsyncDisposable {
    * none is skipped. Versions of one key arrive in write order. The watch reconnects automatically,
    * and ends only when the loop exits (`return()` ends it immediately), when its signal is aborted,
    * or with an error that a retry cannot fix.
+   *
+   * With `initial`, it first delivers the current rows and then a `synced` event, and repeats no
+   * event while it runs.
    * @throws `SNAPSHOT_TOO_OLD` if the position to resume from is outside the keyspace's retention.
    * @throws `OVERLOADED` if the nodes stay at their limit of watches.
    */
+  watch<V = Value>(
+    options: SyncedWatchOptions,
+  ): AsyncGenerator<SyncedWatchEvent<V>, void, undefined>
   watch<V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent<V>, void, undefined>
   watch<_V = Value>(options?: WatchOptions): AsyncGenerator<WatchEvent, void, undefined>
-  watch(options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
+  watch(options: WatchOptions = {}): AsyncGenerator<SyncedWatchEvent, void, undefined> {
     OPTIONS.watch.warn(options)
     return watch(this.core, OPTIONS.watch.copy(options))
   }
@@ -458,6 +475,7 @@ export class Client implements AsyncDisposable {
   /**
    * Applies a JSON Patch of at most 256 operations to the document of a key, atomically and exactly
    * once. A missing key counts as `{}`, and the key keeps its expiry. Never conflicts.
+   * @throws `NOT_FOUND` if `ifExists` is set and the key has no value.
    * @throws `PATCH_FAILED` if a `test` fails or a path does not exist.
    * @throws `TYPE_MISMATCH` if the value is not a document, or a field has the wrong type for
    *   `increment`, `include` or `exclude`.
@@ -650,6 +668,15 @@ export class Client implements AsyncDisposable {
   ): Promise<Result> {
     OPTIONS.transact.warn(options)
     return transact(this.core, body, options)
+  }
+
+  /** Like `transact`, but also returns the commit timestamp. */
+  transactWithTimestamp<Result>(
+    body: (transaction: Transaction) => Promise<Result> | Result,
+    options: TransactOptions = {},
+  ): Promise<Committed<Result>> {
+    OPTIONS.transact.warn(options)
+    return transactWithTimestamp(this.core, body, options)
   }
 
   /**

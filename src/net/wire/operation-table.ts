@@ -15,7 +15,7 @@ export const PUT_KEYS = {
 }
 const PUT = { ...OVERWRITE_KEYS, value: 1, ...PUT_KEYS }
 const LIST_EDIT = { elements: 1, omitValue: 1 }
-const PATCH = { patch: 1, omitValue: 1 }
+const PATCH = { patch: 1, omitValue: 1, ifExists: 1 }
 
 /**
  * - `request`: its field in `wire.Operation` and in `wire.Request`.

@@ -38,6 +38,7 @@ const COMPONENTS: Readonly<Record<string, z.ZodType>> = {
   NewOperation: responses.newOperation,
   AccessToken: responses.accessToken,
   Progress: responses.progress,
+  Synced: responses.synced,
   Problem: responses.problem,
 }
 

@@ -4,6 +4,7 @@ import { describeTyped } from '../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { OPERATIONS, RELATIONS } from '../../net/wire/operation-table.ts'
+import { patchField } from '../../net/wire/patch-codec.ts'
 import { encodePolicy } from '../../net/wire/policy-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { bytesOfBase64, type NotationReader } from '../../versions/json/notation.ts'
@@ -17,7 +18,19 @@ export function microsOf(ttlMs = 0): number {
 
 /** The fields of the gateway's message. A member that is not converted here has the same name. */
 export function* fieldsOf(
-  { context, onConflict, value, merge, ttlMs, by, elements, from, patch, ...same }: Members,
+  {
+    context,
+    onConflict,
+    value,
+    merge,
+    ttlMs,
+    by,
+    elements,
+    from,
+    patch,
+    ifExists,
+    ...same
+  }: Members,
   reader: NotationReader,
   op = 'put',
 ): Sliced<wire.PutRequest.$Properties> {
@@ -28,8 +41,11 @@ export function* fieldsOf(
   if (merge) fields['merge'] = Object.entries(merge).map(([path, rule]) => ({ path, rule }))
   if (ttlMs) fields['ttlMicros'] = microsOf(ttlMs)
   if (from) fields['back'] = from === 'back'
-  if (patch)
-    fields[op === 'patch' ? 'jsonPatch' : op] = yield* reader.document(patch.text, PATCH_ENVELOPE)
+  if (patch) {
+    const text = yield* reader.document(patch.text, PATCH_ENVELOPE)
+    const kind = op === 'patch' ? op : 'mergePatch'
+    Object.assign(fields, patchField({ op: kind, text, ifExists: ifExists === true }))
+  }
   if (by) {
     const read = yield* reader.value(by.text)
     if (!('int' in read)) throw invalid(`${describeTyped(by.text)} is not an integer`)

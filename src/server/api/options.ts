@@ -28,6 +28,7 @@ export interface ApiOptions {
   readonly gateway: RequestHandler
   readonly access: AccessControl
   readonly cluster: ClusterState
+  readonly clusterId: string
   /** Checks a password, and records the attempt in the audit log. */
   readonly login: (
     user: string,

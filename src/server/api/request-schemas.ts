@@ -112,8 +112,11 @@ const rangeParameters = {
   partitionOf: text('Only the partition of this key.', 1),
 }
 
+const IF_EXISTS = 'Fail with NOT_FOUND if the key has no value, instead of patching {}.'
+
 export const getQuery = keyQuery.extend(readParameters)
 export const writeQuery = keyQuery.extend({ actor: actor.optional() })
+export const patchQuery = writeQuery.extend({ ifExists: flag(IF_EXISTS) })
 export const putQuery = writeQuery.extend({ ttlMs: digits(ttlMs) })
 
 export const scanQuery = plainQuery.extend({
@@ -139,6 +142,7 @@ export const conflictsQuery = keyQuery.extend({
 export const watchQuery = plainQuery.extend({
   key: text('Only this key.', 1),
   ...rangeParameters,
+  initial: flag('First send the current rows as put events, and then a synced event.'),
   from: time('Start after this timestamp. Default: now.'),
   token: text('Resume after the event with this id.', 1),
   progressIntervalMs: digits(
@@ -177,6 +181,7 @@ const MEMBERS = {
   merge,
   ttlMs: ttlMs.optional(),
   ifAbsent: z.boolean().optional(),
+  ifExists: z.boolean().describe(IF_EXISTS).optional(),
   by: rawJson('An integer, or {"int": digits}.'),
   elements: rawJson('An array of strings, integers, {"int": digits} and {"bytes": base64}.'),
   omitValue: z.boolean().describe('Do not return the new value.').optional(),

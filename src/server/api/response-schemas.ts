@@ -117,6 +117,10 @@ export const progress = z.object({
   uncovered: count.describe('The number of ranges whose shard has no reachable leader.').optional(),
 })
 
+export const synced = z.object({
+  timestamp: timestamp.describe('The events so far include every write up to this timestamp.'),
+})
+
 export const problem = z.object({
   title: z.string(),
   status: z.int(),

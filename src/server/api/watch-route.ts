@@ -5,17 +5,32 @@
 import { z } from 'zod'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { scannedPageOf, SyncedWatch, type Polled } from '../../net/wire/synced-watch.ts'
 import { bytesOfBase64 } from '../../versions/json/notation.ts'
+import type { Exchange } from './exchange.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
 import { opaqueText } from './notation.ts'
 import { detailsOf, isTransient, problemOf, problemReply, type Reply } from './replies.ts'
 import { watchQuery } from './request-schemas.ts'
-import { rowOf } from './results.ts'
+import { rowOf, type Row } from './results.ts'
 import { KEYSPACE_PATH, type ApiRequest, type Route } from './route.ts'
 import { bytesOfParameter } from './target.ts'
 
 type WatchQuery = z.infer<typeof watchQuery>
+type WatchRequest = wire.WatchRequest.$Properties
+/** Returns the text of the next events. A timeout of 0 waits for them indefinitely. */
+type NextEvents = (timeoutMs: number) => Promise<string>
+
+interface Change {
+  readonly keyBytes: Uint8Array
+  readonly timestamp: number
+  readonly data: Row
+}
+
+interface Batch extends Polled<Change> {
+  readonly uncovered: number
+}
 
 /** Events are always UTF-8, but without the charset, general HTTP clients assume Latin-1. */
 const HEADERS = { 'content-type': `${EVENTS_TYPE}; charset=utf-8`, 'x-accel-buffering': 'no' }
@@ -41,7 +56,7 @@ export const watchRoute: Route<WatchQuery> = {
     [EVENTS_TYPE]: z
       .string()
       .describe(
-        'Events named put and delete, whose data is a Row; progress, with a Progress; and failure, with a Problem.',
+        'Events named put and delete, whose data is a Row; progress, with a Progress; synced, with a Synced; and failure, with a Problem.',
       ),
   },
   handle: watch,
@@ -64,26 +79,17 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
   const { scheduler, timeouts } = exchange.options
   const body = watchRequestOf(request)
   const resumedAt = opaqueText(body.token)
-  const poll = (timeoutMs: number): Promise<string> =>
-    exchange.ask(
-      'watch',
-      body,
-      ({ watch: batch }) => {
-        body.token = batch!.token!
-        return eventsOf(batch!)
-      },
-      timeoutMs,
-    )
+  const next = (request.query.initial === true ? syncedEvents : plainEvents)(exchange, body)
   request.detach()
-  // The first response of a new watch has no changes, so every stream starts with `progress`.
-  const first = await poll(resumedAt === undefined ? exchange.leftMs : RESUME_CHECK_MS)
+  // The first response of a new watch has no changes, so no change precedes the first id.
+  const first = await next(resumedAt === undefined ? exchange.leftMs : RESUME_CHECK_MS)
   if (responder.isHead) return { status: 200, headers: HEADERS }
   const start = resumedAt === undefined ? '' : eventOf('progress', {}, resumedAt)
   responder.open(HEADERS)
   const comments = scheduler.every(timeouts.commentMs, () => responder.writeIfIdle(':\n\n'))
   try {
     await responder.write(`retry: ${RECONNECT_MS}\n${start}${first}`)
-    while (exchange.connected) await responder.write(await poll(0))
+    while (exchange.connected) await responder.write(await next(0))
   } catch (error) {
     if (!(error instanceof RingKvError)) throw error
     await responder.write(eventOf('failure', problemOf(error)))
@@ -94,13 +100,57 @@ async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined
   return undefined
 }
 
-function watchRequestOf({
-  keyspace,
-  query,
-  headers,
-}: ApiRequest<WatchQuery>): wire.WatchRequest.$Properties {
+function plainEvents(exchange: Exchange, body: WatchRequest): NextEvents {
+  return async (timeoutMs) => {
+    const batch = await poll(exchange, body, timeoutMs)
+    body.token = batch.token
+    return eventsOf(batch)
+  }
+}
+
+function syncedEvents(exchange: Exchange, body: WatchRequest): NextEvents {
+  const { clusterId, clockReading, timeouts } = exchange.options
+  let pollTimeoutMs = 0
+  const watch = new SyncedWatch<Change, Batch>(body, {
+    clusterId,
+    now: clockReading,
+    poll: (token, from) => poll(exchange, { ...body, token, from }, pollTimeoutMs),
+    scan: (page) =>
+      exchange.ask('scan', page, ({ scan }) => scannedPageOf(scan!, changeOf), timeouts.requestMs),
+  })
+  return async (timeoutMs) => {
+    pollTimeoutMs = timeoutMs
+    const batch = await watch.next()
+    if (batch.kind === 'changes') return eventsOf(batch)
+    if (batch.kind === 'synced')
+      return eventOf('synced', { timestamp: batch.timestamp }, opaqueText(batch.token))
+    return batch.rows.map(({ row, token }) => eventOf('put', row.data, opaqueText(token))).join('')
+  }
+}
+
+function poll(exchange: Exchange, body: WatchRequest, timeoutMs: number): Promise<Batch> {
+  return exchange.ask(
+    'watch',
+    body,
+    ({ watch: batch }) => ({
+      changes: (batch!.events ?? []).map(changeOf),
+      token: batch!.token!,
+      resolved: batch!.resolved ?? 0,
+      uncovered: batch!.uncoveredCount ?? 0,
+    }),
+    timeoutMs,
+  )
+}
+
+function changeOf(row: wire.Row.$Properties): Change {
+  const data = rowOf(row)
+  return { keyBytes: row.key!, timestamp: data.timestamp, data }
+}
+
+function watchRequestOf({ keyspace, query, headers }: ApiRequest<WatchQuery>): WatchRequest {
   if (query.token !== undefined && query.from !== undefined)
     throw invalid('send from or token, not both')
+  if (query.initial === true) checkInitial(query)
   const token = String(headers['last-event-id'] ?? '') || query.token
   return {
     keyspace,
@@ -116,16 +166,19 @@ function watchRequestOf({
   }
 }
 
+/** The gateway would reject a bad selection only after the rows have been sent. */
+function checkInitial({ from, key, prefix, start, end, partitionOf }: WatchQuery): void {
+  if (from !== undefined) throw invalid('with initial, a watch starts now: omit from')
+  if ([key, prefix, start || end].filter(Boolean).length > 1)
+    throw invalid('a watch takes only one of key, prefix, or start and end')
+  if (key && partitionOf) throw invalid('a watch takes a key or a partition, not both')
+}
+
 /** The token resumes after the whole batch, so only its last event may have it. */
-function eventsOf({
-  events,
-  token,
-  resolved,
-  uncoveredCount,
-}: wire.WatchResponse.$Properties): string {
-  const changes = (events ?? []).map((row) => eventOf(row.value ? 'put' : 'delete', rowOf(row)))
-  const progress = { resolved: resolved || undefined, uncovered: uncoveredCount || undefined }
-  return changes.join('') + eventOf('progress', progress, opaqueText(token))
+function eventsOf({ changes, token, resolved, uncovered }: Batch): string {
+  const events = changes.map(({ data }) => eventOf(data.value ? 'put' : 'delete', data))
+  const progress = { resolved: resolved || undefined, uncovered: uncovered || undefined }
+  return events.join('') + eventOf('progress', progress, opaqueText(token))
 }
 
 function eventOf(name: string, data: object, id?: string): string {

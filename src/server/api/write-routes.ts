@@ -3,6 +3,7 @@ import type { z } from 'zod'
 import { hasCode } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
+import { patchField } from '../../net/wire/patch-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { decodeContext, peekContext } from '../../versions/context.ts'
 import { NotationReader } from '../../versions/json/notation.ts'
@@ -14,7 +15,7 @@ import { fieldsOf, microsOf } from './operations.ts'
 import { preconditionFailed, preconditionOfWrite, type Precondition } from './preconditions.ts'
 import { VALUE_CONTENT } from './read-routes.ts'
 import { detailsOf, JSON_TYPE, jsonReply, type Headers, type Reply } from './replies.ts'
-import { mergeBody, putQuery, rawJson, writeQuery } from './request-schemas.ts'
+import { mergeBody, patchQuery, putQuery, rawJson, writeQuery } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
 import { writtenOf, type Written } from './results.ts'
 import { envelopeOf, KEY_PATH, KEYSPACE_PATH, type ApiRequest, type Route } from './route.ts'
@@ -63,12 +64,13 @@ export const deleteRoute: Route<WriteQuery> = {
   handle: async (request) => replyOf(await write(request, 'delete', {})),
 }
 
-export const patchRoute: Route<WriteQuery> = {
+export const patchRoute: Route<z.infer<typeof patchQuery>> = {
   ...COMMON,
   method: 'PATCH',
   name: 'patch',
   summary: 'Changes parts of a document atomically, and returns the result.',
   kind: 'patch',
+  query: patchQuery,
   body: {
     [JSON_PATCH_TYPE]: rawJson(
       'A JSON Patch (RFC 6902), which may also use increment, include and exclude.',
@@ -77,7 +79,8 @@ export const patchRoute: Route<WriteQuery> = {
   },
   handle: async (request) => {
     const text = utf8Of(request.body, 'the body')
-    const patch = request.type === JSON_PATCH_TYPE ? { jsonPatch: text } : { mergePatch: text }
+    const op = request.type === JSON_PATCH_TYPE ? 'patch' : 'mergePatch'
+    const patch = patchField({ op, text, ifExists: request.query.ifExists === true })
     return replyOf(withContextOfValue(await write(request, 'patch', patch)))
   },
 }

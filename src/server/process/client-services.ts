@@ -91,6 +91,7 @@ export class ClientServices {
       ...this.shared,
       log,
       cluster,
+      clusterId: config.clusterId,
       gateway: requests.gateway,
       access: requests.access,
       meters: requests.meters,

@@ -32,6 +32,8 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
+  if (operations.some((operation) => 'ifExists' in operation))
+    return FEATURES.patchIfExists.evaluation
   if (operations.some(hasEditTimes)) return FEATURES.fieldMerges.evaluation
   const comparesDocument = (compare: Compare): boolean =>
     compare.kind === 'value' && compare.value.type === 'json'

@@ -46,6 +46,7 @@ const TAGS = [
   'merge-rules',
   // A prefix with the edit times of the put that follows, with or without merge rules.
   'edit-times',
+  ...(['patch-if-exists', 'mergePatch-if-exists'] as const),
 ] as const
 const EDIT_TIMES = TAGS.indexOf('edit-times')
 const MERGE_RULES = TAGS.indexOf('merge-rules')
@@ -130,8 +131,9 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
   remove: listEdit('remove'),
   patch: {
     encode: (writer, { steps }) => writeList(writer, steps, writePatchStep),
-    decode(reader, keyspace, key) {
-      return { op: 'patch', keyspace, key, steps: readList(reader, readPatchStep) }
+    decode(reader, keyspace, key, tag) {
+      const edit = { op: 'patch', keyspace, key, steps: readList(reader, readPatchStep) } as const
+      return tag === edit.op ? edit : { ...edit, ifExists: true }
     },
     bytes: ({ key, steps }) => key.length + patchBytes(steps),
     evaluate: evaluateEdit,
@@ -139,8 +141,10 @@ const TABLE: { readonly [Op in WriteOperation['op']]: WriteSpec<OperationOf<Op>>
   },
   mergePatch: {
     encode: (writer, { patch }) => writer.latin1(patch.value),
-    decode(reader, keyspace, key) {
-      return { op: 'mergePatch', keyspace, key, patch: { type: 'json', value: reader.latin1() } }
+    decode(reader, keyspace, key, tag) {
+      const patch = { type: 'json', value: reader.latin1() } as const
+      const edit = { op: 'mergePatch', keyspace, key, patch } as const
+      return tag === edit.op ? edit : { ...edit, ifExists: true }
     },
     bytes: ({ key, patch }) => key.length + valueBytes(patch),
     evaluate: evaluateEdit,
@@ -169,6 +173,8 @@ export const CODECS: Readonly<Record<Tag, Codec<TransactOperation>>> = {
   'put-with-ttl': TABLE.put,
   'put-keeping-expiry': TABLE.put,
   'increment-with-ttl': TABLE.increment,
+  'patch-if-exists': TABLE.patch,
+  'mergePatch-if-exists': TABLE.mergePatch,
   get: {
     encode: () => undefined,
     decode: (_reader, keyspace, key) => ({ op: 'get', keyspace, key }),
@@ -221,6 +227,7 @@ export function writeOperation(
   else if (operation.op === 'increment' && operation.ttlMicros !== undefined) {
     tag = 'increment-with-ttl'
   }
+  if ('ifExists' in operation) tag = `${operation.op}-if-exists`
   writer.u8(TAGS.indexOf(tag)).varint(keyspace).latin1(operation.key)
   CODECS[tag].encode(writer, operation)
 }

@@ -1,13 +1,15 @@
 /** Rows of the key index, and cursors of scans in key order. */
 import { keyOfText, keyspaceId, segment, timestamp } from '../../../src/base/ids.ts'
+import { decodeSyncToken, encodeSyncToken } from '../../../src/net/wire/sync-token.ts'
 import { decodeKeyCursor, encodeKeyCursor } from '../../../src/server/gateway/codec/key-cursor.ts'
 import { decodeIndexRow, indexKey } from '../../../src/shard/rows/index-rows.ts'
-import { CHECKSUM_START, checksumOf, sumBytes } from '../../../src/versions/checksum.ts'
+import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../../src/versions/checksum.ts'
 import { oneOf, type Target } from '../target.ts'
 
 const KEYS = ['a', 'user:17', '\0', 'é\0\0z'].map(keyOfText)
 const keyspace = keyspaceId(1)
 const SCOPE = { clusterId: 'fuzz', keyspace, reverse: false, bounds: KEYS }
+const SYNC_SCOPE = { clusterId: 'fuzz', selection: [Buffer.from('a')] }
 const WORD = 4
 
 export const SCAN_TARGETS: readonly Target[] = [
@@ -35,5 +37,32 @@ export const SCAN_TARGETS: readonly Target[] = [
       if (end > 0) bytes.writeUInt32BE(checksumOf(sumBytes(CHECKSUM_START, bytes, end)), end)
     },
     decode: (bytes) => decodeKeyCursor(SCOPE, bytes),
+  },
+  {
+    name: decodeSyncToken.name,
+    covers: [decodeSyncToken],
+    form: 'bytes',
+    sample: (random) => {
+      const at = random.integer(1, 2 ** 30) * 2 ** 20
+      const key = (): Buffer => Buffer.from(oneOf(random, KEYS), 'latin1')
+      const token = encodeSyncToken(SYNC_SCOPE, {
+        keyspaceId: 1,
+        retentionMs: 3_600_000,
+        at,
+        after: key(),
+        earlierUpTo: key(),
+        nextAt: oneOf(random, [0, at]),
+        hasAllRows: oneOf(random, [false, true]),
+        changes: key(),
+        resolved: at,
+      })
+      return Buffer.from(token)
+    },
+    fixChecksum: (bytes) => {
+      const end = bytes.length - WORD
+      if (end <= 0) return
+      bytes.writeUInt32BE(checksumOf(sumBytes(sumU32(CHECKSUM_START, end), bytes, end)), end)
+    },
+    decode: (bytes) => decodeSyncToken(SYNC_SCOPE, bytes),
   },
 ]

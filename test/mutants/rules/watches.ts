@@ -5,11 +5,60 @@ const WATCH = 'test/server/gateway/watch/watch.test.ts'
 const CHANGES = 'test/cluster/changes.test.ts'
 const DUPLICATES = 'test/server/gateway/watch/watch-duplicates.test.ts'
 const MANY = 'test/server/gateway/watch/watch-many.test.ts'
+const SYNCED = 'test/net/wire/synced-watch.test.ts'
 const WATCHER = 'test/server/replica/shard-watcher.test.ts'
 
 export const WATCHES_GROUP: MutantGroup = {
   title: 'Watches',
   mutants: [
+    {
+      name: 'changes-start-after-the-rows',
+      rule: 'the changes after the initial rows start at the timestamp of their snapshot',
+      where: 'src/net/wire/synced-watch.ts',
+      find: 'token.length > 0 ? 0 : resolved)',
+      put: '0)',
+      caughtBy: { tests: [SYNCED] },
+    },
+    {
+      name: 'initial-rows-of-two-snapshots',
+      rule: 'a watch that resumes in its initial rows reads the rest from the same snapshot',
+      where: 'src/net/wire/synced-watch.ts',
+      find: ': { at, ...(this.cursor',
+      put: ': { ...(this.cursor',
+      caughtBy: { tests: [SYNCED] },
+    },
+    {
+      name: 'synced-watch-repeats-changes',
+      rule: 'a watch with initial rows drops the changes that a node sends again',
+      where: 'src/net/wire/synced-watch.ts',
+      find: 'this.delivered.get(key) ?? resolved',
+      put: 'resolved',
+      caughtBy: { tests: [SYNCED] },
+    },
+    {
+      name: 'new-snapshot-below-dropped-changes',
+      rule: 'the next snapshot of the initial rows includes the changes that were dropped',
+      where: 'src/net/wire/synced-watch.ts',
+      find: 'Math.max(nextAt, timestamp)',
+      put: 'nextAt',
+      caughtBy: { tests: [SYNCED] },
+    },
+    {
+      name: 'change-older-than-its-row',
+      rule: 'a change is dropped if the snapshot of its row includes it',
+      where: 'src/net/wire/synced-watch.ts',
+      find: 'if (timestamp <= at && Buffer',
+      put: 'if (timestamp <= 0 && Buffer',
+      caughtBy: { tests: [SYNCED] },
+    },
+    {
+      name: 'synced-in-a-replaced-keyspace',
+      rule: 'a watch is in sync only if its rows and changes are of one keyspace',
+      where: 'src/net/wire/synced-watch.ts',
+      find: 'await this.scan({ after, limit: 1, keysOnly: true })',
+      put: 'await Promise.resolve(after)',
+      caughtBy: { tests: [SYNCED] },
+    },
     {
       name: 'resolved-above-an-open-prepare',
       rule: 'the resolved timestamp stays below the timestamp of every open prepare',

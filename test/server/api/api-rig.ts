@@ -44,6 +44,7 @@ export class ApiRig {
       access,
       meters,
       cluster: node.cluster,
+      clusterId: node.config.clusterId,
       login: (user, password, peer) => access.login(user, password, peer),
       followTls: undefined,
       ownNames: ['node.example'],

@@ -22,7 +22,7 @@ describe('a watch over HTTP', () => {
         }),
     })
     sources.push(source)
-    for (const type of ['put', 'delete', 'progress', 'failure', 'message']) {
+    for (const type of ['put', 'delete', 'progress', 'synced', 'failure', 'message']) {
       source.addEventListener(type, ({ data, lastEventId: id }) =>
         events.push({ type, id, ...JSON.parse(data) }),
       )
@@ -60,6 +60,28 @@ describe('a watch over HTTP', () => {
     const resumed = await watch(`prefix=w&from=${now}`, first!.id)
     await api.until(() => resumed.changes().length === 2)
     assert.deepEqual([resumed.events[0]!.type, resumed.changes()], ['progress', expected])
+  })
+
+  it('with initial, sends the rows, synced and changes, and resumes after any of them', async () => {
+    for (const key of ['i3', 'i1', 'i2', 'j']) await api.ok(`PUT /keys/${key}`, 'old')
+    const live = await watch('prefix=i&initial=true')
+    await api.until(() => live.changes().length === 4)
+    await api.ok('PUT /keys/i2', 'new')
+    await api.until(() => live.changes().length === 5)
+    const expected = [
+      ...['i1', 'i2', 'i3'].map((key) => ['put', key, 'old']),
+      ['synced', undefined, undefined],
+      ['put', 'i2', 'new'],
+    ]
+    assert.deepEqual(live.changes(), expected)
+    const ids = live.events.filter(({ type }) => type !== 'progress').map(({ id }) => id)
+    for (const [i, id] of ids.slice(0, 4).entries()) {
+      const resumed = await watch('prefix=i&initial=true', id)
+      await api.until(() => resumed.changes().length === 4 - i)
+      assert.deepEqual(resumed.changes(), expected.slice(i + 1))
+    }
+    for (const query of [`prefix=j&token=${ids[0]}`, 'from=1798430400000000', 'key=a&prefix=a'])
+      assertProblem(await api.send(`GET /watch?initial=true&${query}`), 400, 'INVALID_ARGUMENT')
   })
 
   it('names its charset, and has no character at which a line reader would cut an event', async () => {

@@ -3,7 +3,8 @@
  * watchers periodically stop and resume from their token, some are slow, and one watches a single
  * partition. Many keys are written only once, so that only the change index can find them. Under
  * any fault, no acknowledged write may be missing, the new versions of a key must arrive in order,
- * and no new event may arrive at or below the resolved timestamp.
+ * and no new event may arrive at or below the resolved timestamp. Mirrors start from the current
+ * rows meanwhile (mirror.ts).
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
@@ -11,6 +12,7 @@ import { ClientCrashed, type ClientProcess } from '../client-process.ts'
 import type { WatchChange, WatchEvent } from '../../../src/client/api/reads/watch.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'
+import { Mirrors, type Written } from './mirror.ts'
 import { retryUntilOk, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const PREFIX = 'watched:'
@@ -21,13 +23,6 @@ const WATCHERS = 5
 const TAG = '{watched}'
 const PAUSE_MS = 120
 const POLL_MS = 500
-
-interface Written {
-  readonly key: string
-  readonly timestamp: number
-  /** undefined = deleted. */
-  readonly value: string | undefined
-}
 
 /** The events that one watcher received, over all its watches. */
 class Log {
@@ -87,6 +82,7 @@ export class Watch implements Workload {
   private readonly world: World
   private readonly written: Written[] = []
   private readonly logs: Log[] = []
+  private readonly mirrors: Mirrors
   private stopped = false
   private readonly stops: (() => void)[] = []
   /** Watches start after this timestamp. */
@@ -95,6 +91,7 @@ export class Watch implements Workload {
 
   constructor(world: World) {
     this.world = world
+    this.mirrors = new Mirrors(world, PREFIX)
   }
 
   async run(): Promise<void> {
@@ -108,6 +105,7 @@ export class Watch implements Workload {
       const random = this.world.random.fork()
       this.follow(random, log, kind).catch((error: unknown) => this.world.violation(error))
     }
+    this.mirrors.start()
     await Promise.all(workers.map((worker) => worker.loop(PAUSE_MS, () => this.write(worker))))
   }
 
@@ -119,6 +117,7 @@ export class Watch implements Workload {
     while (this.logs.some(({ resolved }) => resolved < timestamp)) {
       await this.world.pause(POLL_MS)
     }
+    await this.mirrors.verify(this.written, timestamp)
     this.stopped = true
     for (const stop of this.stops) stop()
     for (const [kind, log] of this.logs.entries()) {

@@ -13,6 +13,7 @@ import { printWrite } from './write-result.ts'
 interface PatchFlags {
   readonly fromFile?: string
   readonly omitValue?: boolean
+  readonly ifExists?: boolean
 }
 
 type Patch<Op> = Pick<Extract<Operation, { op: Op; patch: unknown }>, 'op' | 'patch'>
@@ -20,7 +21,8 @@ type Patch<Op> = Pick<Extract<Operation, { op: Op; patch: unknown }>, 'op' | 'pa
 const HELP = `
 An object is a JSON Merge Patch (RFC 7396): it sets its members, and removes those that are null.
 An array is a JSON Patch (RFC 6902), whose operations may also be increment, include and exclude.
-A missing key counts as {}. Exit code 4 if a test fails or a path does not exist.
+Without --if-exists, a missing key counts as {}. Exit code 4 if a test fails or a path does not
+exist.
 
 Examples:
   kvctl patch user:1 '{"city":"Oslo","fax":null}'
@@ -33,13 +35,14 @@ export function addPatchCommand(program: Command, run: RunCommand): void {
     .description('atomically change fields of a JSON document and print the result')
     .option('--from-file <path>', 'read the patch from a file (- for standard input)')
     .option('--omit-value', 'do not fetch and print the new document')
+    .option('--if-exists', 'fail with exit code 3 if the key has no value')
     .addHelpText('after', HELP)
     .action((name: string, text: string | undefined, flags: PatchFlags, self: Command) =>
       run(self, async (session) => {
         const key = keyOfArgument(name)
         const { op, patch } = parsePatchText(patchText(text, flags))
         const kv = await session.kv()
-        const options = { omitValue: flags.omitValue === true }
+        const options = { omitValue: flags.omitValue === true, ifExists: flags.ifExists === true }
         const result = await (op === 'patch'
           ? kv.patch(key, patch, options)
           : kv.mergePatch(key, patch, options))

@@ -45,6 +45,8 @@ interface Syntax {
   readonly parse?: (words: readonly string[], flags: Flags) => object
 }
 
+/** The longest syntax that fits in a column of the help. */
+const COLUMN_WIDTH = 26
 const KEY_ONLY = [0, 0, 'takes one key'] as const
 const LIST_EDIT: Omit<Syntax, 'usage'> = {
   words: [1, Infinity, 'needs at least one element'],
@@ -53,7 +55,11 @@ const LIST_EDIT: Omit<Syntax, 'usage'> = {
 }
 const PATCH: Omit<Syntax, 'usage'> = {
   words: [1, 1, 'needs a key and one quoted patch'],
-  parse: ([text]) => parsePatchText(text!),
+  flags: ['--if-exists'],
+  parse: ([text], flags) => ({
+    ...parsePatchText(text!),
+    ...(flags.has('--if-exists') ? { ifExists: true } : {}),
+  }),
 }
 
 const SYNTAX: Readonly<Record<OperationName, Syntax>> = {
@@ -89,15 +95,18 @@ const SYNTAX: Readonly<Record<OperationName, Syntax>> = {
     words: [0, 2, 'takes a key, a start and an end'],
     parse: ([start, end]) => parsePositions(start, end),
   },
-  patch: { usage: 'patch KEY OPERATIONS', ...PATCH },
-  mergePatch: { usage: 'patch KEY CHANGES', ...PATCH },
+  patch: { usage: 'patch KEY OPERATIONS [--if-exists]', ...PATCH },
+  mergePatch: { usage: 'patch KEY CHANGES [--if-exists]', ...PATCH },
 }
 
-/** The syntax of a put on one line, and that of the other operations in three columns. */
+/** The syntax of the operations: the long ones on a line each, and the others in three columns. */
 export function operationsHelp(): string {
-  const [put, ...others] = Object.values(SYNTAX).map(({ usage }) => usage)
-  const cells = others.map((text, i) => [`\n  ${text.padEnd(28)}`, text.padEnd(27), text][i % 3])
-  return `  ${put!}${cells.join('').trimEnd()}`
+  const usages = Object.values(SYNTAX).map(({ usage }) => usage)
+  const isLong = (usage: string): boolean => usage.length > COLUMN_WIDTH
+  const cells = usages
+    .filter((usage) => !isLong(usage))
+    .map((text, i) => [`\n  ${text.padEnd(28)}`, text.padEnd(27), text][i % 3])
+  return `  ${usages.filter(isLong).join('\n  ')}${cells.join('').trimEnd()}`
 }
 
 const FLAGS = new Set(Object.values(SYNTAX).flatMap(({ flags = [] }) => flags))
@@ -127,7 +136,12 @@ export function parseOperation(line: string): Operation<AnyValueInput> {
 export function parseCondition(line: string): Compare<AnyValueInput> {
   const { words, flags } = partsOf(splitWords(line), line)
   const [keyName, verb, ...rest] = words
-  if (keyName === undefined || verb === undefined || flags.has('--back'))
+  if (
+    keyName === undefined ||
+    verb === undefined ||
+    flags.has('--back') ||
+    flags.has('--if-exists')
+  )
     throw invalidCondition(line)
   const key = keyOfArgument(keyName)
   if ((verb === 'exists' || verb === 'absent') && rest.length === 0) {

@@ -1,7 +1,8 @@
 /** `kvctl watch`: streams change events, one per line, until it is interrupted. */
 import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
-import type { WatchChange, WatchEvent, WatchOptions, WatchProgress } from '../../../client/index.ts'
+import type { WatchChange, WatchOptions, WatchProgress } from '../../../client/index.ts'
+import type { SyncedWatchEvent } from '../../../client/api/reads/watch.ts'
 import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
@@ -15,6 +16,7 @@ interface WatchFlags {
   readonly prefix?: string
   readonly partitionOf?: string
   readonly progressInterval?: string
+  readonly initial?: boolean
   readonly from?: string
   readonly limit?: string
   readonly progress?: boolean
@@ -26,6 +28,7 @@ export function addWatchCommand(program: Command, run: RunCommand): void {
     .description('stream changes to a key, a prefix, a partition or the whole keyspace')
     .option('--prefix <prefix>', 'watch all keys with this prefix')
     .option('--partition-of <key>', 'watch only the partition of this key')
+    .option('--initial', 'first print the current rows, and then a line that says "synced"')
     .option(
       '--from <token|timestamp>',
       'start after this point instead of now: a token from -o json, or a time (-5m, a date, a timestamp)',
@@ -47,12 +50,12 @@ broken connection or a node failure, and may then repeat some events. With -o js
 resume token: --from TOKEN continues after that line on any node without a gap, but repeats the
 events of the same batch.
 
-If the history is no longer retained, the watch fails with SNAPSHOT_TOO_OLD; start a new watch and
-scan for the current values. Expiry produces no event; the put event includes the expiry time.
+If the history is no longer retained, the watch fails with SNAPSHOT_TOO_OLD; start a new one with
+--initial for the current rows. Expiry produces no event; the put event includes the expiry time.
 
 Examples:
   kvctl watch greeting
-  kvctl watch --prefix user: -o json
+  kvctl watch --prefix user: --initial -o json
   kvctl watch --prefix user: --from=-5m
   kvctl watch --partition-of '{user:17}' --progress-interval 2s`,
     )
@@ -62,9 +65,9 @@ Examples:
         const kv = await session.kv()
         const options = watchOptions(key, flags, kv.dispatcher.clusterClock.now())
         let printed = 0
-        for await (const event of kv.watch(options)) {
+        for await (const event of kv.watch({ ...options, initial: flags.initial === true })) {
           printEvent(session.output, event)
-          if (event.type !== 'progress' && ++printed >= limit) return
+          if ('key' in event && ++printed >= limit) return
         }
       }),
     )
@@ -78,12 +81,16 @@ function watchOptions(key: string | undefined, flags: WatchFlags, now: number): 
   if (key !== undefined && partitionOf !== undefined) {
     throw usageError('specify a key or --partition-of, not both')
   }
+  const from = flags.from === undefined ? undefined : fromOf(flags.from, now)
+  if (flags.initial === true && typeof from === 'number') {
+    throw usageError('--initial starts now, so --from can only be a token')
+  }
   return {
     ...(partitionOf === undefined ? {} : { partitionOf: keyOfArgument(partitionOf) }),
     ...(progressInterval === undefined ? {} : { progressIntervalMs: intervalOf(progressInterval) }),
     ...(key === undefined ? {} : { key: keyOfArgument(key) }),
     ...(flags.prefix === undefined ? {} : { prefix: keyOfArgument(flags.prefix) }),
-    ...(flags.from === undefined ? {} : { from: fromOf(flags.from, now) }),
+    ...(from === undefined ? {} : { from }),
     ...(flags.progress === true ? { progress: true } : {}),
   }
 }
@@ -100,10 +107,14 @@ function fromOf(text: string, now: number): Uint8Array | number {
   return /^-?\d/.test(text) ? parseTime(text, now) : bytesOfBase64(text)
 }
 
-function printEvent(output: Output, event: WatchEvent): void {
+function printEvent(output: Output, event: SyncedWatchEvent): void {
   if (output.structured) output.dataLine(eventData(event))
   else if (event.type === 'progress') {
     output.line(output.paint('dim', progressLine(event)))
+  } else if (event.type === 'synced') {
+    // Every line of this format is a key.
+    if (output.format === 'name') return
+    output.line(output.paint('dim', `${formatTimestamp(event.timestamp)}  synced`))
   } else if (output.format === 'name') output.line(nameOfKey(event.keyBytes))
   else output.line(changeLine(output, event))
 }
@@ -127,9 +138,9 @@ function changeLine(output: Output, event: WatchChange): string {
   return parts.join('  ')
 }
 
-function eventData(event: WatchEvent): object {
+function eventData(event: SyncedWatchEvent): object {
   const token = Buffer.from(event.token).toString('base64')
-  if (event.type === 'progress') return { ...event, token }
+  if (event.type === 'progress' || event.type === 'synced') return { ...event, token }
   const { type, timestamp, author, expiry, value } = event
   return {
     type,

@@ -1,13 +1,14 @@
 /** Patches and merge rules of documents, with their validation and wire encoding. */
 import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
+import { patchField } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
-import type { MergeRules, WriteOptions } from './options.ts'
+import { flagOf, type MergeRules, type WriteOptions } from './options.ts'
 
 /**
  * One operation of a JSON Patch (RFC 6902). `path` and `from` are JSON Pointers, such as
@@ -31,6 +32,11 @@ export interface PatchOptions extends WriteOptions {
    * large. Default: false.
    */
   readonly omitValue?: boolean
+  /**
+   * Fail with `NOT_FOUND` if the key has no value, instead of patching `{}`. Needs cluster version
+   * 10. Default: false.
+   */
+  readonly ifExists?: boolean
 }
 
 /** The key of an option of a put that only `OfflineSession` sets. */
@@ -50,10 +56,10 @@ export function patchRequest(
   keyspace: string,
   key: Key,
   given: GivenPatch,
-  { omitValue }: Pick<PatchOptions, 'omitValue'>,
+  { omitValue, ifExists }: Pick<PatchOptions, 'omitValue' | 'ifExists'>,
 ): wire.PatchRequest.$Properties {
   const text = patchText(given, keyText(key))
-  const patch = given.op === 'patch' ? { jsonPatch: text } : { mergePatch: text }
+  const patch = patchField({ op: given.op, text, ifExists: flagOf('ifExists', ifExists) })
   return { keyspace, key: keyBytes(key), ...patch, omitValue: omitValue === true }
 }
 

@@ -26,7 +26,7 @@ import type { ScanPageOptions } from '../reads/scan-page.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 import type { OneShotOptions } from '../transactions/transact-once.ts'
 import type { TransactOptions } from '../transactions/transact.ts'
-import type { WatchOptions } from '../reads/watch.ts'
+import type { SyncedWatchOptions } from '../reads/watch.ts'
 
 const CALL = { timeoutMs: 1, signal: 1 }
 const KEYSPACE = { ...CALL, keyspace: 1 }
@@ -57,7 +57,11 @@ export const OPTIONS = {
   }),
   edit: new KnownKeys<WriteOptions>('the options of this write', WRITE),
   increment: new KnownKeys<IncrementOptions>('the options of this write', { ...WRITE, ttlMs: 1 }),
-  patch: new KnownKeys<PatchOptions>('the options of a patch', { ...WRITE, omitValue: 1 }),
+  patch: new KnownKeys<PatchOptions>('the options of a patch', {
+    ...WRITE,
+    omitValue: 1,
+    ifExists: 1,
+  }),
   update: new KnownKeys<UpdateOptions>('the options of update', { ...WRITE, ttlMs: 1 }),
   read: new KnownKeys<ReadOptions>('the options of a read', READ),
   put: new KnownKeys<PutOptions>('the options of put', { ...WRITE, ...PUT_KEYS }),
@@ -89,11 +93,12 @@ export const OPTIONS = {
     limit: 1,
     at: 1,
   }),
-  watch: new KnownKeys<WatchOptions>('the options of watch', {
+  watch: new KnownKeys<SyncedWatchOptions>('the options of watch', {
     ...RANGE_KEYS,
     keyspace: 1,
     key: 1,
     from: 1,
+    initial: 1,
     partitionOf: 1,
     progress: 1,
     progressIntervalMs: 1,

@@ -11,6 +11,8 @@ import { backoffMs } from '../../../base/backoff.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { isSyncToken } from '../../../net/wire/sync-token.ts'
+import { scannedPageOf, SyncedWatch, type SyncBatch } from '../../../net/wire/synced-watch.ts'
 import { CANCEL_TOKEN } from '../../../net/wire/watch-cancel.ts'
 import { onAbort } from '../abort.ts'
 import { withCallerStack } from '../caller-stack.ts'
@@ -18,8 +20,8 @@ import type { ClientCore } from '../client-core.ts'
 import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../../wire/entries.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
-import { checkTimestamp } from '../options/options.ts'
-import { boundBytes } from './scan-request.ts'
+import { checkTimestamp, flagOf } from '../options/options.ts'
+import { boundBytes, checkOrder } from './scan-request.ts'
 
 /**
  * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
@@ -59,6 +61,15 @@ export interface WatchOptions {
   readonly progressIntervalMs?: number
   /** Ends the watch, which then throws the signal's reason. */
   readonly signal?: AbortSignal
+}
+
+/** Options of a `watch` that starts with the current rows. */
+export interface SyncedWatchOptions extends WatchOptions {
+  /**
+   * First deliver the current rows as `put` events, in key order, and then a `synced` event. `from`
+   * can only be the token of an event of such a watch. Needs cluster version 9. Default: false.
+   */
+  readonly initial: boolean
 }
 
 /** A new version of a key. Expiry produces no event: each version carries its `expiry`. */
@@ -104,8 +115,31 @@ export interface UncoveredRange {
 /** An event of `watch`, distinguished by `type`. */
 export type WatchEvent<V = KeyedEntry['value']> = WatchChange<V> | WatchProgress
 
+/** The initial rows are complete. A watch that resumes after this event does not repeat it. */
+export interface WatchSynced {
+  /** Distinguishes it from the other events. */
+  readonly type: 'synced'
+  /** The events so far include every write up to this timestamp, in microseconds. */
+  readonly timestamp: number
+  /** A resume token for this position, which may be persisted and passed as `from`. */
+  readonly token: Uint8Array
+}
+
+/** An event of `watch` with `initial`, distinguished by `type`. */
+export type SyncedWatchEvent<V = KeyedEntry['value']> = WatchEvent<V> | WatchSynced
+
+type Change = Omit<WatchChange, 'token'>
+type Options = WatchOptions & Partial<SyncedWatchOptions>
+
+/** Where a watch gets its events. `token` resumes after the last batch. */
+interface Source {
+  readonly token: Uint8Array
+  next(): Promise<SyncBatch<Change, PollResult>>
+}
+
 interface PollResult {
-  readonly changes: readonly Omit<WatchChange, 'token'>[]
+  readonly kind: 'changes'
+  readonly changes: readonly Change[]
   readonly token: Uint8Array
   readonly resolved: number
   readonly uncovered: readonly UncoveredRange[]
@@ -138,17 +172,20 @@ const NO_BYTES = new Uint8Array(0)
 /** See `RingKvClient.watch`. */
 export function watch(
   core: ClientCore,
-  options: WatchOptions,
-): AsyncGenerator<WatchEvent, void, undefined> {
+  options: Options,
+): AsyncGenerator<SyncedWatchEvent, void, undefined> {
   return interruptible((interruption) => eventsOf(core, options, interruption))
 }
 
 async function* eventsOf(
   core: ClientCore,
-  options: WatchOptions,
+  options: Options,
   interruption: Interruption,
-): AsyncGenerator<WatchEvent, void, undefined> {
-  const poll = new Poll(core, watchRequest(core, options), interruption)
+): AsyncGenerator<SyncedWatchEvent, void, undefined> {
+  const request = watchRequest(core, options)
+  const source: Source = flagOf('initial', options.initial)
+    ? syncedSource(core, request, interruption)
+    : new Poll(core, request, interruption)
   try {
     interruption.follow(options.signal)
     const { dispatcher } = core
@@ -156,15 +193,29 @@ async function* eventsOf(
     /** The latest progress, if it came too soon after the last progress event. */
     let deferred: WatchEvent | undefined
     for (;;) {
-      const before = poll.token
-      const response = poll.next()
+      const before = source.token
+      const response = source.next()
       // The next response may take a whole long poll, so deferred progress does not wait for it.
       if (deferred !== undefined && !(await settlesBy(core, response, progressDueMs))) {
         interruption.check()
         progressDueMs = dispatcher.nowMs() + PROGRESS_INTERVAL_MS_MIN
         yield deferred
       }
-      const { changes, token, resolved, uncovered } = await response
+      const batch = await response
+      if (batch.kind !== 'changes') {
+        deferred = undefined
+        interruption.check()
+        if (batch.kind === 'synced') {
+          yield { type: 'synced', timestamp: batch.timestamp, token: batch.token.slice() }
+          continue
+        }
+        for (const { row, token } of batch.rows) {
+          yield { ...row, token }
+          interruption.check()
+        }
+        continue
+      }
+      const { changes, token, resolved, uncovered } = batch
       for (const change of changes) {
         interruption.check()
         yield { ...change, token: before.slice() }
@@ -182,6 +233,64 @@ async function* eventsOf(
     if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
   } finally {
     interruption.end()
+  }
+}
+
+function syncedSource(core: ClientCore, request: Request, interruption: Interruption): Source {
+  if (request.from !== 0) {
+    throw invalid('with initial, a watch starts now: from can only be the token of an event')
+  }
+  const { dispatcher } = core
+  let poll: Poll | undefined
+  return new SyncedWatch<Change, PollResult>(request, {
+    clusterId: dispatcher.clusterId ?? '',
+    now: () => dispatcher.clusterClock.now(),
+    poll: (token, from) =>
+      (poll ??= new Poll(core, { ...request, token, from }, interruption)).next(),
+    scan: (page) => {
+      const floor = Math.max(page.floor ?? 0, dispatcher.newestWriteTimestamp)
+      const scan = { ...page, floor }
+      return retrying(core, interruption, OVERLOAD_MS, () =>
+        core.invoke(
+          { kind: 'read', request: { scan } },
+          dispatcher.nowMs() + POLL_TIMEOUT_MS,
+          interruption.signal,
+          (response) => {
+            checkOrder(scan, response.scan)
+            return scannedPageOf(response.scan!, changeOf)
+          },
+        ),
+      )
+    },
+  })
+}
+
+/** Repeats `attempt` until it succeeds, an error is permanent, or overload has lasted too long. */
+async function retrying<Result>(
+  core: ClientCore,
+  interruption: Interruption,
+  overloadLimitMs: number,
+  attempt: (failures: number, isOverloaded: boolean) => Promise<Result>,
+  failed?: (isRejected: boolean) => void,
+): Promise<Result> {
+  const { dispatcher } = core
+  let overloadedSinceMs: number | undefined
+  for (let failures = 0; ;) {
+    interruption.check()
+    const sentMs = dispatcher.nowMs()
+    try {
+      return await attempt(failures, overloadedSinceMs !== undefined)
+    } catch (error) {
+      interruption.check()
+      const isFinal = !isRetryable(error) || dispatcher.isClosed
+      const isOverloaded = !isFinal && error.code === 'OVERLOADED'
+      failed?.(isFinal || isOverloaded)
+      overloadedSinceMs = isOverloaded ? (overloadedSinceMs ?? sentMs) : undefined
+      if (isFinal || dispatcher.nowMs() - (overloadedSinceMs ?? Infinity) >= overloadLimitMs)
+        throw error
+    }
+    const pauseMs = backoffMs(++failures, RETRY_BASE_MS, RETRY_MAX_MS, dispatcher.random)
+    await core.pause(pauseMs, interruption.signal)
   }
 }
 
@@ -228,33 +337,26 @@ class Poll {
   }
 
   /** Retries until a node responds, or until an error is permanent. */
-  async next(): Promise<PollResult> {
-    const { core, interruption } = this
-    const { dispatcher } = core
-    const overloadLimitMs = this.isEstablished ? OVERLOAD_MS : OVERLOAD_AT_START_MS
-    let overloadedSinceMs: number | undefined
-    for (let failures = 0; ;) {
-      interruption.check()
-      const sentMs = dispatcher.nowMs()
-      // The dispatcher retries OVERLOADED until the deadline, so that must not be far away.
-      const mayBeRejected = overloadedSinceMs !== undefined || (failures === 0 && !this.startsNow)
-      const isBrief = !this.isEstablished && mayBeRejected
-      try {
-        return await this.poll(sentMs + (isBrief ? OVERLOAD_AT_START_MS : POLL_TIMEOUT_MS))
-      } catch (error) {
-        interruption.check()
-        const isFinal = !isRetryable(error) || dispatcher.isClosed
-        const isOverloaded = !isFinal && error.code === 'OVERLOADED'
+  next(): Promise<PollResult> {
+    const { core } = this
+    return retrying(
+      core,
+      this.interruption,
+      this.isEstablished ? OVERLOAD_MS : OVERLOAD_AT_START_MS,
+      (failures, isOverloaded) => {
+        // The dispatcher retries OVERLOADED until the deadline, so that must not be far away.
+        const mayBeRejected = isOverloaded || (failures === 0 && !this.startsNow)
+        const isBrief = !this.isEstablished && mayBeRejected
+        return this.poll(
+          core.dispatcher.nowMs() + (isBrief ? OVERLOAD_AT_START_MS : POLL_TIMEOUT_MS),
+        )
+      },
+      (isRejected) => {
         // A node that rejects a watch does not keep it.
-        if (isFinal || isOverloaded) this.node = undefined
-        overloadedSinceMs = isOverloaded ? (overloadedSinceMs ?? sentMs) : undefined
-        if (isFinal || dispatcher.nowMs() - (overloadedSinceMs ?? Infinity) >= overloadLimitMs)
-          throw error
-      }
-      if (this.from === 0) this.from = this.retryFrom
-      const pauseMs = backoffMs(++failures, RETRY_BASE_MS, RETRY_MAX_MS, dispatcher.random)
-      await core.pause(pauseMs, interruption.signal)
-    }
+        if (isRejected) this.node = undefined
+        if (this.from === 0) this.from = this.retryFrom
+      },
+    )
   }
 
   /** The next request starts at "now", so the dispatcher must not resend it. */
@@ -296,7 +398,7 @@ type Request = wire.WatchRequest.$Properties & {
   readonly from: number
 }
 
-function watchRequest(core: ClientCore, options: WatchOptions): Request {
+function watchRequest(core: ClientCore, options: Options): Request {
   const { key, prefix, start, end, partitionOf, from } = options
   const chosen = [key, prefix, start ?? end].filter((one) => one !== undefined)
   if (chosen.length > 1) throw invalid('a watch takes only one of key, prefix, or start and end')
@@ -313,6 +415,9 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
   // On the wire an empty token means no token, so the watch would start now.
   if (isToken && from.length === 0) {
     throw invalid('the token is empty: omit it to start now, or pass the token of an event')
+  }
+  if (isToken && isSyncToken(from) && options.initial !== true) {
+    throw invalid('the token is from the initial rows of a watch: resume with initial set')
   }
   if (isToken && Buffer.compare(from, CANCEL_TOKEN) === 0) {
     throw invalid('the token was not issued by a watch')
@@ -373,6 +478,7 @@ function decodePollResult({
   watch?: wire.WatchResponse.$Properties | null
 }): PollResult {
   return {
+    kind: 'changes',
     changes: (response?.events ?? []).map(changeOf),
     token: new Uint8Array(response?.token ?? []),
     resolved: response?.resolved ?? 0,
@@ -387,7 +493,7 @@ function decodePollResult({
   }
 }
 
-function changeOf(row: WireRow): Omit<WatchChange, 'token'> {
+function changeOf(row: WireRow): Change {
   const deleted = row.value === undefined || row.value === null
   const entry = decodeKeyedRow(row)
   return deleted ? { ...entry, type: 'delete', value: undefined } : { ...entry, type: 'put' }

@@ -10,6 +10,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { patchOf } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
 import type { Edit } from '../../../versions/edit.ts'
@@ -206,8 +207,11 @@ function valueOf(encoded: wire.Value.$Properties | null | undefined): Value | un
 
 function editOf({ increment, patch, listAppend, listPrepend, listRemove }: Operation): Edit {
   if (increment) return { op: 'increment', by: increment.by! }
-  if (patch?.jsonPatch) return { op: 'patch', steps: parsePatch(patch.jsonPatch) }
-  if (patch) return { op: 'mergePatch', patch: parseJson(patch.mergePatch!) }
+  if (patch) {
+    const { op, text, ifExists } = patchOf(patch)
+    const edit = op === 'patch' ? { op, steps: parsePatch(text) } : { op, patch: parseJson(text) }
+    return ifExists ? { ...edit, ifExists } : edit
+  }
   const { elements } = (listAppend ?? listPrepend ?? listRemove)!
   const op = listAppend ? 'append' : listPrepend ? 'prepend' : 'remove'
   return { op, elements: elements!.map(valueOf) as Scalar[] }

@@ -5,6 +5,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import type { WireResponse } from '../../dispatch/session.ts'
 import { isOutcomeUnknown, type OperationKey } from '../../wire/errors.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -32,6 +33,17 @@ export interface TransactOptions extends CallOptions, ActorOption {
   readonly lock?: readonly LockedKey[]
 }
 
+/** The result of `transactWithTimestamp`. */
+export interface Committed<Result> {
+  /** What `body` returned. */
+  readonly result: Result
+  /**
+   * The commit timestamp, in microseconds, which every version that the transaction wrote has. If
+   * it only read, a timestamp at which its reads were current; 0 if it did not read either.
+   */
+  readonly timestamp: number
+}
+
 type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 
 const NO_USES: readonly KeyUse[] = []
@@ -42,12 +54,21 @@ const NO_USES: readonly KeyUse[] = []
 const LONG_LOSSES_MAX = 2
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 
-/** Runs `body` until an attempt commits; see `RingKvClient.transact`. */
+/** See `RingKvClient.transact`. */
 export async function transact<Result>(
   core: ClientCore,
   body: Body<Result>,
   options: TransactOptions,
 ): Promise<Result> {
+  return (await transactWithTimestamp(core, body, options)).result
+}
+
+/** Runs `body` until an attempt commits. */
+export async function transactWithTimestamp<Result>(
+  core: ClientCore,
+  body: Body<Result>,
+  options: TransactOptions,
+): Promise<Committed<Result>> {
   const { lock, signal } = options
   const actor = actorOf(options)
   const deadlineMs = core.deadline(options)
@@ -64,19 +85,21 @@ export async function transact<Result>(
     const calls = new TransactionCalls(core.dispatcher.scheduler)
     const transaction = new Transaction(core, reads, calls, actor)
     let bodyResult: BodyResult<Result>
+    let ending: number | RingKvError
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
-      lost = await finishAttempt(context, transaction, reads.reservation, bodyResult)
+      ending = await finishAttempt(context, transaction, reads.reservation, bodyResult)
     } catch (error) {
       throw starvedOr(error, lost, attempt)
     } finally {
       reads.end()
     }
-    if (lost === undefined) {
+    if (typeof ending === 'number') {
       if (bodyResult.error !== undefined) throw bodyResult.error.thrown
-      return bodyResult.result as Result
+      return { result: bodyResult.result as Result, timestamp: ending }
     }
+    lost = ending
     const { reservation } = reads
     if (reservation?.hasGivenUp === true) throw starved(lost, attempt, '')
     if (reservation?.hasLastedLong === true) longLosses++
@@ -131,13 +154,13 @@ async function runBody<Result>(
   }
 }
 
-/** Finishes one attempt. Returns the reason to retry, or `undefined` if `bodyResult` is final. */
+/** Finishes one attempt. Returns the reason to retry, or a timestamp if `bodyResult` is final. */
 async function finishAttempt(
   context: TransactionContext,
   transaction: Transaction,
   reservation: Reservation | undefined,
   bodyResult: BodyResult<unknown>,
-): Promise<RingKvError | undefined> {
+): Promise<RingKvError | number> {
   const thrown = bodyResult.error?.thrown
   if (thrown instanceof RingKvError && thrown.retry !== 'no') {
     if (thrown.retry === 'new-id') return thrown
@@ -146,23 +169,23 @@ async function finishAttempt(
   // Even a decision to throw is based on the reads, so it is valid only if they are still current.
   const request = transaction.commitRequest(bodyResult.error === undefined)
   const { reads, ranges, writes } = request
-  if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return undefined
+  if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return 0
   request.age = context.age
   try {
-    await commit(context, request, reservation)
-    return undefined
+    return await commit(context, request, reservation)
   } catch (error) {
     if (error instanceof RingKvError && error.retry === 'new-id') return error
-    if (bodyResult.error !== undefined) return undefined
+    if (bodyResult.error !== undefined) return 0
     throw error
   }
 }
 
+/** Returns the commit timestamp. */
 async function commit(
   { core, deadlineMs, signal }: TransactionContext,
   request: wire.CommitRequest.$Properties,
   reservation: Reservation | undefined,
-): Promise<void> {
+): Promise<number> {
   const keys = commitKeys(request)
   const first = keys[0]!
   // The remaining keys were read, so nodes have already done work for this attempt.
@@ -171,12 +194,11 @@ async function commit(
     // A read-only commit is idempotent, so it is retried like a read.
     const key = keyOfBytes(first.key)
     const confirm = { request: { commit: request }, keyspace: first.keyspace, key, completes }
-    await core.invoke({ ...confirm, kind: 'read' }, deadlineMs, signal, () => undefined)
-    return
+    return core.invoke({ ...confirm, kind: 'read' }, deadlineMs, signal, timestampOf)
   }
   const header = reservation?.headerForCommit() ?? core.newHeader(deadlineMs)
   try {
-    await core.invoke(
+    return await core.invoke(
       {
         kind: 'transaction',
         request: { commit: { ...request, header } },
@@ -188,14 +210,22 @@ async function commit(
       },
       deadlineMs,
       signal,
-      () => reservation?.committed(keys),
+      (response) => {
+        reservation?.committed(keys)
+        return timestampOf(response)
+      },
     )
   } catch (error) {
     if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
-    const { outcome } = await resolveDoubt(core, error, deadlineMs, signal)
+    const resolution = await resolveDoubt(core, error, deadlineMs, signal)
     core.dispatcher.ids.acknowledge(header.id)
-    if (outcome === 'aborted') throw abortedInDoubt()
+    if (resolution.outcome === 'aborted') throw abortedInDoubt()
+    return resolution.timestamp
   }
+}
+
+function timestampOf({ transact: committed }: WireResponse): number {
+  return committed?.timestamp ?? 0
 }
 
 function commitKeys(request: wire.CommitRequest.$Properties): OperationKey[] {

@@ -209,7 +209,9 @@ function addOverwrite(
     }
     // So would an object without a length, which is what JSON makes of a `Uint8Array`.
     if (length === undefined) {
-      throw invalid('the context must be the Uint8Array of a read; in JSON, store it as base64')
+      throw invalid(
+        'the context must be the Uint8Array of a read; in JSON, store contextToText(context)',
+      )
     }
     const { context } = options
     request.context = types.isUint8Array(context) ? Buffer.from(context) : context

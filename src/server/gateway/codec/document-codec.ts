@@ -2,6 +2,7 @@
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyText, type Key } from '../../../base/ids.ts'
+import { patchOf } from '../../../net/wire/patch-codec.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
@@ -77,16 +78,17 @@ export function decodePatch(
   const key = keyOf(context, request.key)
   const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES
   const edit = { ...forKey(key, () => decodeEdit(request, bytes)), keyspace, key }
+  if (edit.ifExists) requireFeature(context.view, 'patchIfExists', 'a patch with ifExists')
   return request.omitValue === true ? { ...edit, omitValue: true } : edit
 }
 
-function decodeEdit(
-  { jsonPatch, mergePatch }: wire.PatchRequest.$Properties,
-  bytes: number,
-): DocumentEdit {
-  if (typeof jsonPatch === 'string') return { op: 'patch', steps: parsePatch(jsonPatch, bytes) }
-  if (typeof mergePatch !== 'string') throw invalid('a patch needs json_patch or merge_patch')
-  return { op: 'mergePatch', patch: parseJson(mergePatch, { bytes }) }
+function decodeEdit(request: wire.PatchRequest.$Properties, bytes: number): DocumentEdit {
+  const { op, text, ifExists } = patchOf(request)
+  const edit =
+    op === 'patch'
+      ? { op, steps: parsePatch(text, bytes) }
+      : { op, patch: parseJson(text, { bytes }) }
+  return ifExists ? { ...edit, ifExists } : edit
 }
 
 /** Prefixes the error of `parse` with the key, because a request can have many. */

@@ -117,6 +117,8 @@ export class PageReads {
   respond(scan: wire.ScanResponse.$Properties): void {
     if (this.isFinished) return
     this.finish()
+    const retentionMicros = this.context.cluster.rules(this.page.keyspace)?.retentionMicros ?? 0
+    scan.retentionMs = Math.floor(retentionMicros / 1000)
     this.from.respond(this.request.id, { scan })
   }
 

@@ -214,13 +214,13 @@ describe('client: interactive transactions', () => {
     const kv = await cluster.client()
     const { result } = await outcomeOf(
       cluster.time,
-      kv.transact(async (tx) => {
+      kv.transactWithTimestamp(async (tx) => {
         tx.put('a', 2n)
         return tx.getInt('b')
       }),
       5000,
     )
-    assert.equal(result, undefined)
+    assert.deepEqual(result, { result: undefined, timestamp: 7 })
     assert.equal(commits.length, 1)
     await kv.close()
   })
