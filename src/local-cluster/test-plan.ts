@@ -5,7 +5,7 @@ import { bootstrapFlags, nodeIn, type DevPlan } from './dev-plan.ts'
 import { freePorts, HOST } from './ports.ts'
 
 export async function planTestCluster(data: string, count: number): Promise<DevPlan> {
-  const ports = await freePorts(2 * count)
+  const ports = await freePorts(3 * count)
   const clusterId = randomBytes(16).toString('hex')
   const endpoints = ports.slice(0, count).map((port) => `${HOST}:${port}`)
   // Even one node has several shards, so that tests meet ring order and two-phase commits.
@@ -14,7 +14,8 @@ export async function planTestCluster(data: string, count: number): Promise<DevP
   const nodes = endpoints.map((_, index) => {
     const membership = ['--node-id', String(index + 1), ...founding]
     const node = nodeIn(data, index + 1, ports[index]!, { membership, secure: false })
-    return { ...node, http: `${HOST}:${ports[count + index]!}` }
+    const [http, api] = [ports[count + index]!, ports[2 * count + index]!]
+    return { ...node, http: `${HOST}:${http}`, api: `${HOST}:${api}` }
   })
   return { clusterId, data, bootstrap, nodes, endpoints, action: 'bootstrap', tls: undefined }
 }

@@ -24,6 +24,8 @@ export interface TestClusterOptions {
 export interface TestCluster extends AsyncDisposable {
   /** The addresses of the nodes, for `RingKv.connect`. */
   readonly endpoints: string[]
+  /** The URL of each node's HTTP API, such as `http://127.0.0.1:40123`. */
+  readonly httpUrls: string[]
   /** Kills the nodes and deletes their data. Idempotent. */
   readonly stop: () => Promise<void>
 }
@@ -86,7 +88,8 @@ async function tryStart(count: number, mayRepeat: boolean): Promise<TestCluster 
     await cluster.startNodes([process.execPath, KVD], inherited)
     await cluster.waitUntilReady({ text: 'no node has responded' })
     for (const node of cluster.nodes) node.keepParentAlive(false)
-    return { endpoints: [...plan.endpoints], stop, [Symbol.asyncDispose]: stop }
+    const httpUrls = plan.nodes.map(({ api }) => `http://${api!}`)
+    return { endpoints: [...plan.endpoints], httpUrls, stop, [Symbol.asyncDispose]: stop }
   } catch (error) {
     await stop()
     if (mayRepeat && exitCodes.includes(FATAL_EXIT_CODES['address-in-use'])) return undefined

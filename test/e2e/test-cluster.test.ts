@@ -45,9 +45,10 @@ describe('startTestCluster', () => {
   it('runs separate clusters in parallel, whatever the variables of the test, and stops them', async () => {
     const program = start(
       `const clusters = await Promise.all([startTestCluster(), startTestCluster()])
-      for (const { endpoints, stop } of clusters) {
+      for (const { endpoints, httpUrls, stop } of clusters) {
         const kv = await RingKv.connect(endpoints)
         console.log(endpoints.length, (await kv.increment('runs')).value)
+        console.log(await (await fetch(httpUrls[0] + '/v1/keyspaces/default/keys/runs')).json())
         await kv.close()
         await Promise.all([stop(), stop()])
         await stop()
@@ -55,7 +56,7 @@ describe('startTestCluster', () => {
       console.log((await import('node:fs')).readdirSync(process.env.TMPDIR).filter((name) => /-test-/.test(name)))`,
       { RINGKV_TLS_CA: '/missing/ca.crt', RINGKV_JOIN_TOKEN: 'none' },
     )
-    assert.equal(await outputOf(program), '1 1n\n1 1n\n[]\n')
+    assert.equal(await outputOf(program), '1 1n\n1\n1 1n\n1\n[]\n')
   })
 
   for (const [nodes, how, kill] of [
