@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { keyOfText } from '../../src/base/ids.ts'
 import { determinesPartition, partitionOf } from '../../src/base/token.ts'
-import { orderedKey } from '../../src/client/index.ts'
+import { decodeOrderedKey, orderedKey } from '../../src/client/index.ts'
 
 const aText = fc.oneof(
   fc.string({ unit: fc.constantFrom(...Array.from('\0 !#$%az{|}~é😀\uffff')), maxLength: 4 }),
@@ -69,5 +70,46 @@ describe('orderedKey', () => {
 
   it('advises hex for ill-formed text, since it takes no bytes', () => {
     assert.throws(() => orderedKey('x', '\ud800'), /lone surrogate.*; encode binary data as hex/)
+  })
+})
+
+describe('decodeOrderedKey', () => {
+  it('returns the parts of a key', () => {
+    const aTag = fc.record({ tag: aText.filter((text) => text !== '') }, { noNullPrototype: true })
+    const types = ['string', 'bigint', 'date', { tag: 'string' }, 'number'] as const
+    const aNumber = fc.maxSafeInteger()
+    fc.assert(
+      fc.property(fc.tuple(aText, anInteger, aDate, aTag, aNumber), (parts) => {
+        assert.deepEqual(decodeOrderedKey(orderedKey(...parts), types), parts)
+      }),
+      { numRuns: 1000, seed: 1 },
+    )
+  })
+
+  it('rejects every key that orderedKey does not produce from these types', () => {
+    const bad = {
+      string: ['', 'a', 'a#b#', 'a b#', '$#', '$41#', '$7b#', '|7B#', '{a}#', '\ud800#'],
+      number: ['#', '42#', 'a42#', 'b07#', 'Z9#', 'a-#', 'p9007199254740992#', 'a1 #', 'c0x1#'],
+      date: ['1970-01-01#', '1970-02-30T00:00:00.000Z#', '+010000-01-01T00:00:00.000Z#', 'a#'],
+    }
+    const refused = { code: 'KEY_INVALID' }
+    for (const type of ['string', 'number', 'date'] as const) {
+      for (const key of bad[type]) assert.throws(() => decodeOrderedKey(key, [type]), refused, key)
+    }
+    for (const key of ['{}#', 'abc#', '{a#'])
+      assert.throws(() => decodeOrderedKey(key, [{ tag: 'string' }]), refused)
+    assert.throws(() => decodeOrderedKey(1 as never, ['string']), refused)
+    for (const types of [undefined, [], ['text'], [null], [{ tag: 'date' }], ['toString']])
+      assert.throws(() => decodeOrderedKey('a#', types as never), { code: 'INVALID_ARGUMENT' })
+  })
+
+  it('agrees with the examples of the reference', () => {
+    const page = readFileSync('docs/reference/ordered-keys.md', 'utf8').replaceAll('\\|', '|')
+    const rows = [...page.matchAll(/^\| (string|integer|date) +\| `(.*?)` +\| `(.*?)` +\|$/gm)]
+    assert(rows.length >= 10)
+    for (const [, type, shown, key] of rows) {
+      if (type === 'string') assert.deepEqual(decodeOrderedKey(key!, [type]), [JSON.parse(shown!)])
+      else assert.equal(orderedKey(type === 'date' ? new Date(shown!) : BigInt(shown!)), key)
+    }
   })
 })

@@ -11,7 +11,7 @@ import { checkText } from './texts.ts'
 export type KeyPart = string | number | bigint | Date | { readonly tag: string | number | bigint }
 
 /** Ends every part. It sorts below everything that a part can contain, so `a` precedes `ab`. */
-const END = '#'
+export const END = '#'
 /** The characters up to `$`, which include `END`, and those around the braces of a tag. */
 const ESCAPED = /[^%-z~-\u{10ffff}]/gu
 /** A letter gives the number of digits. */
@@ -24,7 +24,8 @@ const YEAR_MAX = 9999
  * themselves have no useful order.
  *
  * Every part ends with `#`, so the key of the leading parts is the prefix of exactly the keys that
- * extend them. Text never adds a part or a tag, whatever characters it has. The encoding is stable.
+ * extend them. Text never adds a part or a tag, whatever characters it has. The encoding is stable,
+ * and `decodeOrderedKey` reverses it.
  *
  * ```ts
  * orderedKey('order', 'ada', new Date(0), 42) // 'order#ada#1970-01-01T00:00:00.000Z#b42#'

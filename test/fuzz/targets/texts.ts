@@ -6,7 +6,7 @@ import { decodeText } from '../../../src/base/text-encoding.ts'
 import { LoadCheckpoint } from '../../../src/load/load-checkpoint.ts'
 import { parseLoadLine } from '../../../src/load/json-records.ts'
 import { parseScript } from '../../../src/cli/kvctl/keys/txn-parser.ts'
-import { OfflineSession } from '../../../src/client/index.ts'
+import { decodeOrderedKey, OfflineSession } from '../../../src/client/index.ts'
 import { resolveConfig, settingsOfFile } from '../../../src/config/load.ts'
 import { readHostState } from '../../../src/deploy/plan/host-state.ts'
 import { readTopology } from '../../../src/deploy/topology/read.ts'
@@ -121,6 +121,13 @@ export const TEXT_TARGETS: readonly Target[] = [
     sample: () => encryptPacket(PACKET, SECRET),
     decode: (bytes) => decodePacket(bytes, SECRET),
   },
+  text(
+    'an ordered key',
+    'text',
+    ['a$20b|7b#{a7}#1970-01-01T00:00:00.000Z#b42#Y57#', '#{Z8}#9999-12-31T23:59:59.999Z#a0#a1#'],
+    (key) => decodeOrderedKey(key, ['string', { tag: 'number' }, 'date', 'number', 'bigint']),
+    [decodeOrderedKey],
+  ),
   text('a line of kvctl load', 'json', LINES, (line) => parseLoadLine(line)),
   text('a transaction of kvctl', 'text', SCRIPTS, parseScript),
   text('what inspect.sh prints', 'text', [INSPECT_OUTPUT], (printed) =>
