@@ -48,6 +48,7 @@ export type {
   Transaction,
   TransactionRead,
   TransactionScan,
+  TransactionTagScan,
 } from './api/transactions/transaction.ts'
 export type { TransactOptions } from './api/transactions/transact.ts'
 export type {
@@ -84,6 +85,7 @@ export type {
 } from './api/reads/query.ts'
 export type { DeletePrefixOptions, DeletePrefixResult } from './api/writes/delete-prefix.ts'
 export { orderedKey, type KeyPart } from './wire/ordered-key.ts'
+export { decodeOrderedKey, type KeyPartOf, type KeyPartType } from './wire/ordered-key-decoder.ts'
 export type {
   UncoveredRange,
   WatchChange,

@@ -104,9 +104,28 @@ describe('arguments of list methods and scans', () => {
   })
 
   it('says that a scan in a transaction requires partitionOf', async () => {
-    for (const options of [undefined, {}, { prefix: '{p}' }]) {
+    for (const options of [
+      undefined,
+      {},
+      { prefix: '{p' },
+      { start: '{p}' },
+      { start: '{p}', end: '{q}' },
+    ]) {
       const call = kv.transact((tx) => tx.scan(untyped(options)))
       await fails(call, /partitionOf is required/, 'KEY_INVALID')
+    }
+  })
+
+  it('takes the partition of a scan in a transaction from its tag, and refuses another', async () => {
+    for (const range of [{ prefix: 'tag:{t}' }, { start: 'tag:{t}1', end: 'tag:{t}9' }]) {
+      await cluster.waitFor(kv.put('tag:{t}1', 'stored'))
+      const scanned = kv.transact(async (tx) => {
+        tx.put('tag:{t}2', 'own')
+        return (await tx.scan(range)).map(({ value }) => value)
+      })
+      assert.deepEqual(await cluster.waitFor(scanned), ['stored', 'own'])
+      const other = kv.transact((tx) => tx.scan({ ...range, partitionOf: '{u}' }))
+      await fails(other, /not in the partition of "\{u\}"/, 'KEY_INVALID')
     }
   })
 })

@@ -97,7 +97,7 @@ function targetOf(job: Job): Target {
     client,
     async isDefaultEmpty() {
       try {
-        const keys = (await session.kv()).scan({ keyspace: 'default', limit: 1 })
+        const keys = (await session.kv()).scan({ keyspace: 'default', limit: 1, order: 'ring' })
         return (await keys.next()).done === true
       } catch (error) {
         if (hasCode(error, 'PERMISSION_DENIED')) return false

@@ -5,6 +5,9 @@ const FLAGS = [
   [/^RingKV: /, ''],
   ['"start" and "limit"', '--start and --limit'],
   ["scanPage, or order: 'key'", '--order key, or --after'],
+  ['"limit" selects', '--limit selects'],
+  ["order: 'key';", '--order key;'],
+  ["order: 'ring'", '--order ring'],
   ['Omit "partitionOf"', 'Omit --partition-of'],
 ] as const
 

@@ -2,10 +2,9 @@
  * Warnings for scans that work as specified, but almost certainly not as their caller intends. Each
  * is emitted once per process.
  */
-import { keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
-import { quoted } from '../../../base/printable.ts'
-import { determinesPartition, partitionOf, type PartitionRule } from '../../../base/token.ts'
+import type { PartitionRule } from '../../../base/token.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
+import { partitionProblem, type Bounds } from './partition-bounds.ts'
 import type { ScanRequest, ScanResponse } from './scan-request.ts'
 
 const warned = new Set<string>()
@@ -26,33 +25,28 @@ export function warnOfRingPaging(request: ScanRequest, response: ScanResponse): 
   )
 }
 
-/** Call with the first response of a scan. */
-export function warnOfOtherPartition(request: ScanRequest, response: ScanResponse): void {
-  if (response.rows?.length || !response.partition) return
-  const [prefix, named] = [request.prefix, request.partitionOf].map((bytes) => {
-    return keyOfBytes(bytes ?? new Uint8Array())
-  })
-  warnIfDisjoint(prefix!, named!, decodePartitionRule(response.partition))
-}
-
-/** Call when no key with the prefix was found in the partition of the key `named`. */
-export function warnIfDisjoint(prefix: Key, named: Key, rule: PartitionRule): void {
-  if (prefix === '' || named === '' || mayContain(prefix, named, rule)) return
-  const [start, partition] = [prefix, partitionOf(named, rule)].map((key) => quoted(keyText(key)))
+/** Call when a scan without an `order` reaches its limit. */
+export function warnOfRingLimit(request: ScanRequest, isOfPartition: boolean): void {
+  if (request.keyOrder === true || isOfPartition || request.start?.length) return
   warnOnce(
-    'RINGKV_PARTITION_MISMATCH',
-    `RingKV: keys with the prefix ${start!} are not in the partition ${partition!}, so none was ` +
-      'found. Omit "partitionOf" to scan all partitions, or put a {tag} into the keys.',
+    'RINGKV_RING_ORDER_LIMIT',
+    'RingKV: a scan across partitions returns rows in ring order, so "limit" selects arbitrary ' +
+      "rows. For the first keys, pass order: 'key'; if any will do, pass order: 'ring'.",
   )
 }
 
-/**
- * Any key can join any partition by ending in its tag. That is assumed only of a caller who has
- * named the partition by a tag.
- */
-function mayContain(prefix: Key, named: Key, rule: PartitionRule): boolean {
-  const partition = partitionOf(named, rule)
-  if (determinesPartition(prefix, rule)) return partitionOf(prefix, rule) === partition
-  if (determinesPartition(named, rule) || prefix.includes('{')) return true
-  return partition.startsWith(prefix) || partitionOf(`${prefix}\0` as Key, rule) === partition
+/** Call with the first response of a scan. */
+export function warnOfOtherPartition(request: ScanRequest, response: ScanResponse): void {
+  if (!response.partition) return
+  warnOfPartition(request, decodePartitionRule(response.partition), !response.rows?.length)
+}
+
+/** See `partitionProblem`. */
+export function warnOfPartition(bounds: Bounds, rule: PartitionRule, isEmpty: boolean): void {
+  const problem = partitionProblem(bounds, rule, isEmpty)
+  if (problem === undefined) return
+  warnOnce(
+    'RINGKV_PARTITION_MISMATCH',
+    `RingKV: ${problem}. Omit "partitionOf" for all partitions, or put a {tag} into the keys.`,
+  )
 }

@@ -22,7 +22,7 @@ import {
   type ScanRequest,
   type ScanResponse,
 } from './scan-request.ts'
-import { warnOfOtherPartition, warnOfRingPaging } from './scan-warnings.ts'
+import { warnOfOtherPartition, warnOfRingLimit, warnOfRingPaging } from './scan-warnings.ts'
 
 const PAGE_ROWS_DEFAULT = 1000
 /** Maximum number of pages that are in flight or buffered for the reader. */
@@ -36,7 +36,10 @@ export interface ScanOptions extends ScanRange {
    * faster. Default: `ring`, unless `after` or `reverse` implies `key`.
    */
   readonly order?: 'key' | 'ring'
-  /** Stop after this many rows. Default: no limit. */
+  /**
+   * Stop after this many rows. In ring order they are arbitrary ones, which causes a warning unless
+   * `order` is set. Default: no limit.
+   */
   readonly limit?: number
   /** Rows per page, at most 10,000. Up to four pages are prefetched. Default: 1,000. */
   readonly pageRows?: number
@@ -57,6 +60,7 @@ interface Page {
   readonly rows: readonly KeyedEntry[]
   /** The pages that follow, as far as they are known. */
   readonly next: readonly PageStart[]
+  readonly isOfPartition: boolean
 }
 
 interface PageSlot {
@@ -103,6 +107,8 @@ async function* rowsOf(
   try {
     interruption.follow(options.signal)
     for (let page = await pages.take(); page !== undefined; page = await pages.take()) {
+      if (options.order === undefined && found + page.rows.length >= limit)
+        warnOfRingLimit(request, page.isOfPartition)
       for (const row of page.rows) {
         // Prefetched pages do not observe an abort.
         interruption.check()
@@ -196,7 +202,7 @@ function fetchPage(
         if (options.limit !== undefined) warnOfRingPaging(request, page)
       }
       const rows = (page?.rows ?? []).map(decodeKeyedRow)
-      return { rows, next: startsOf(page, rows.at(-1)) }
+      return { rows, next: startsOf(page, rows.at(-1)), isOfPartition: Boolean(page?.partition) }
     },
   )
 }

@@ -4,15 +4,17 @@
  * the keys up to the last returned row, so only that part of the range joins the read set.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { keyBytes, keyOfBytes, keyString, type Key } from '../../../base/ids.ts'
-import { partitionOf } from '../../../base/token.ts'
+import { keyBytes, keyOfBytes, keyString, keyText, type Key } from '../../../base/ids.ts'
+import { quoted } from '../../../base/printable.ts'
+import { determinesPartition, partitionOf } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.ts'
 import { boundsOf, toKey } from '../../wire/keys.ts'
 import { checkNumber } from '../options/options.ts'
 import { checkOrder, isReverse } from '../reads/scan-request.ts'
-import { warnIfDisjoint } from '../reads/scan-warnings.ts'
+import { isElsewhere, sharedPrefix } from '../reads/partition-bounds.ts'
+import { warnOfPartition } from '../reads/scan-warnings.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 
 /** Maximum number of stored rows that one scan may read. */
@@ -42,14 +44,31 @@ interface Range {
   readonly reverse: boolean
 }
 
-/** @throws `KEY_INVALID` if `partitionOf` is missing or is not a key. */
+/** @throws `KEY_INVALID` unless `partitionOf` or a tag in the bounds selects a partition. */
 export function partitionKeyOf(options: Options | null | undefined): Key {
   if (options?.partitionOf !== undefined) return toKey(options.partitionOf, 'partitionOf')
+  const { start, end } = boundsOf(options ?? {})
+  const prefix = sharedPrefix({ start: keyBytes(start), end: keyBytes(end) })
+  if (determinesPartition(prefix, { kind: 'key' })) return prefix
   throw new RingKvError(
     'KEY_INVALID',
-    'partitionOf is required: a scan in a transaction reads one partition; ' +
-      "pass any key of it, as in tx.scan({ partitionOf: '{user1}' })",
+    'partitionOf is required unless the prefix has a complete {tag}: a scan in a transaction ' +
+      "reads one partition, as in tx.scan({ prefix: 'order:{user1}:' })",
   )
+}
+
+/** @throws `KEY_INVALID` if no key can match. The transaction would act on an empty result. */
+function checkPartition(range: Range, { partition }: Page, isEmpty: boolean): void {
+  if (!partition) return
+  const rule = decodePartitionRule(partition)
+  const bounds = encodeRange(range)
+  const prefix = sharedPrefix(bounds)
+  if (isElsewhere(prefix, range.partitionKey, rule)) {
+    const [start, named] = [prefix, range.partitionKey].map((key) => quoted(keyText(key)))
+    const message = `keys with the prefix ${start!} are not in the partition of ${named!}: omit partitionOf`
+    throw new RingKvError('KEY_INVALID', message)
+  }
+  warnOfPartition(bounds, rule, isEmpty)
 }
 
 /** Returns the rows, and the range for the commit to validate. */
@@ -62,13 +81,11 @@ export async function scanInTransaction(
   const limit = limitOf(options)
   // Each own write may hide one stored row.
   const pageRows = Math.min(limit + keysInside(source, range).length, ROWS_MAX)
-  const hasPrefix = options.prefix !== undefined
   const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
   const first = await source.readPage(request)
   const stored = new StoredRows(source, request, first)
   const rows = await merge(stored, ownKeys(source, range, first), source, range, limit)
-  if (rows.length === 0 && hasPrefix && first.partition)
-    warnIfDisjoint(range.start, partitionKey, decodePartitionRule(first.partition))
+  checkPartition(range, first, rows.length === 0)
   const covered = rows.length < limit ? range : upTo(range, keyOfBytes(rows.at(-1)!.keyBytes))
   const { readAt = 0, keyspaceId = 0 } = first
   return { rows, range: { ...encodeRange(covered), rows: stored.taken, readAt, keyspaceId } }

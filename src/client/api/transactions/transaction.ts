@@ -89,6 +89,14 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
 }
 
 /**
+ * Options of `Transaction.scan` whose `prefix`, or whose `start` and `end`, have a complete
+ * `{tag}`. It selects the partition.
+ */
+export type TransactionTagScan = Omit<TransactionScan, 'partitionOf'> & {
+  readonly partitionOf?: never
+} & ({ readonly prefix: KeyInput } | { readonly start: KeyInput; readonly end: KeyInput })
+
+/**
  * The handle that `transact` passes to its `body`. Reads see one snapshot plus the transaction's
  * own writes. Writes are buffered and sent at commit, so the write methods are synchronous, and
  * errors that depend on stored values are thrown by `transact`.
@@ -222,10 +230,12 @@ export class Transaction {
    * Returns rows of one partition in key order, including the transaction's own writes. The commit
    * verifies that no row in the range was added, changed or removed, so there are no phantoms.
    * @throws `TXN_TOO_LARGE` if the scan has to read more than 1,000 rows.
+   * @throws `KEY_INVALID` if the options select no partition, or two different ones.
    */
+  scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
   scan<V = Value>(options: TransactionScan): Promise<KeyedEntry<V>[]>
   scan<_V = Value>(options: TransactionScan): Promise<KeyedEntry[]>
-  scan(options: TransactionScan): Promise<KeyedEntry[]> {
+  scan(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]> {
     return this.call(async () => {
       // The copy is an object even if a JavaScript caller passes no options.
       SCAN_KEYS.require(withoutCallOptions({ ...options }))

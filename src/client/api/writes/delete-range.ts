@@ -10,7 +10,7 @@ import { boundsOf, toKey, type KeyInput, type KeyRange } from '../../wire/keys.t
 import { actorField, type WriteOptions } from '../options/options.ts'
 import { markPartial } from './resolve.ts'
 import { scan } from '../reads/scan.ts'
-import { warnIfDisjoint } from '../reads/scan-warnings.ts'
+import { warnOfPartition } from '../reads/scan-warnings.ts'
 
 /** Initial number of keys per batch. */
 const BATCH_KEYS = 1000
@@ -52,7 +52,7 @@ export async function deleteRange(
     try {
       const { deleted, timestamp } = await deleteBatch(core, options, start, bound, keyspaceId)
       total = total === undefined || deleted === undefined ? undefined : total + deleted
-      if (bound === end && total === 0) warnOfNoKeys(core, options, first)
+      if (bound === end) warnOfMissedKeys(core, options, total === 0)
       if (bound === end) return { deleted: total, timestamp }
       start = bound
     } catch (error) {
@@ -67,10 +67,12 @@ export async function deleteRange(
   }
 }
 
-function warnOfNoKeys(core: ClientCore, options: DeleteRangeOptions, start: Key): void {
+function warnOfMissedKeys(core: ClientCore, options: DeleteRangeOptions, isEmpty: boolean): void {
   const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
-  if (options.prefix !== undefined && rule !== undefined)
-    warnIfDisjoint(start, toKey(options.partitionOf), rule)
+  if (rule === undefined) return
+  const { start, end } = boundsOf(options)
+  const partitionOf = keyBytes(toKey(options.partitionOf))
+  warnOfPartition({ partitionOf, start: keyBytes(start), end: keyBytes(end) }, rule, isEmpty)
 }
 
 function keyspaceIdOf(

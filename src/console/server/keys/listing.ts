@@ -81,7 +81,7 @@ async function readSample(kv: KeyReader, range: Range, limit: number): Promise<K
   const entries: KeyedEntry[] = []
   let [bytes, hasMore] = [0, false]
   try {
-    for await (const entry of kv.scan({ ...range, limit: limit + 1 })) {
+    for await (const entry of kv.scan({ ...range, order: 'ring', limit: limit + 1 })) {
       hasMore = entries.length === limit || bytes > SAMPLE_BYTES_MAX
       if (hasMore) break
       bytes += bytesOf(entry.value)

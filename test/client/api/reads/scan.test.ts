@@ -105,7 +105,7 @@ describe('client: scans', () => {
 
   it('stop at the limit without requesting more pages', async () => {
     const fake = cluster(100)
-    const rows = await collect(fake, { limit: 15 })
+    const rows = await collect(fake, { limit: 15, order: 'ring' })
     assert.equal(rows.length, 15)
     assert.equal(fake.arrivals.length, 2)
   })

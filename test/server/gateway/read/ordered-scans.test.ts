@@ -139,18 +139,22 @@ describe('a scan in key order', () => {
     assert.ok(scan!.partition)
   })
 
-  it('warns once about paging in ring order, and about a partition without the prefix', async () => {
+  it('warns once about a limit in ring order, and about a partition without the prefix', async () => {
     const warn = sinon.stub(process, 'emitWarning')
     await data.scan({ start: 'user:', limit: 2, order: 'key' })
     await data.scan({ partitionOf: '{ada}', prefix: 'note:' })
+    await data.scan({ prefix: 'user:', limit: 2, order: 'ring' })
+    await data.scan({ prefix: '{ada}:', limit: 2 })
+    await data.scan({ prefix: 'nothing:', limit: 2 })
     assert.equal(warn.callCount, 0)
     for (let round = 0; round < 2; round++) {
       await data.scan({ start: 'user:', limit: 2 })
       await data.scan({ partitionOf: 'user:00001', prefix: 'other:' })
+      await data.scan({ prefix: 'user:', limit: 2 })
     }
     assert.deepEqual(
       warn.args.map(([, options]) => (options as { code: string }).code),
-      ['RINGKV_RING_ORDER_PAGING', 'RINGKV_PARTITION_MISMATCH'],
+      ['RINGKV_RING_ORDER_PAGING', 'RINGKV_PARTITION_MISMATCH', 'RINGKV_RING_ORDER_LIMIT'],
     )
   })
 
