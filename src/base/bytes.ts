@@ -97,11 +97,19 @@ export class ByteWriter {
   /** Big-endian, 0 … 2^53 − 1, in eight bytes: sorts like the number. */
   u64be(value: number): this {
     checkInteger(value)
-    return this.u32be(Math.floor(value / 2 ** 32)).u32be(value % 2 ** 32)
+    this.reserve(8)
+    this.buffer.writeUInt32BE(Math.floor(value / 2 ** 32), this.end)
+    this.end = this.buffer.writeUInt32BE(value >>> 0, this.end + 4)
+    return this
   }
 
   /** LEB128 of a safe non-negative integer. */
   varint(value: number): this {
+    // Most lengths, counts and ids take one byte.
+    if ((value & 0x7f) === value && this.end < this.buffer.length) {
+      this.buffer[this.end++] = value
+      return this
+    }
     checkInteger(value)
     this.reserve(8)
     const { buffer } = this
@@ -150,12 +158,27 @@ export class ByteWriter {
 
   /** Length in bytes, then UTF-8. */
   utf8(text: string): this {
-    if (isShortAscii(text)) return this.latin1(text)
+    if (text.length <= SHORT_TEXT_CHARACTERS && this.tryAscii(text)) return this
     const size = Buffer.byteLength(text, 'utf8')
     this.varint(size)
     this.reserve(size)
     this.end += this.buffer.write(text, this.end, 'utf8')
     return this
+  }
+
+  /** Writes a short text as `utf8` does, in one pass. Writes nothing unless it is all ASCII. */
+  private tryAscii(text: string): boolean {
+    const { length } = text
+    this.reserve(1 + length)
+    const { buffer, end } = this
+    for (let i = 0; i < length; i++) {
+      const code = text.charCodeAt(i)
+      if (code >= 0x80) return false
+      buffer[end + 1 + i] = code
+    }
+    buffer[end] = length
+    this.end = end + 1 + length
+    return true
   }
 
   private reserve(extra: number): void {
@@ -184,12 +207,6 @@ export class ByteWriter {
 
 /** Up to this length, a JavaScript loop writes a string faster than a native call. */
 const SHORT_TEXT_CHARACTERS = 40
-
-function isShortAscii(text: string): boolean {
-  if (text.length > SHORT_TEXT_CHARACTERS) return false
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) >= 0x80) return false
-  return true
-}
 
 /**
  * Writes the characters of `text`, each 0 … 255, as bytes at `offset`. The buffer must have enough
@@ -267,23 +284,30 @@ export class ByteReader {
   }
 
   u64be(): number {
-    const value = this.u32be() * 2 ** 32 + this.u32be()
+    const start = this.take(8)
+    const value = this.buffer.readUInt32BE(start) * 2 ** 32 + this.buffer.readUInt32BE(start + 4)
     if (!Number.isSafeInteger(value)) throw new MalformedBytes(`integer beyond 2^53: ${value}`)
     return value
   }
 
   varint(): number {
+    const { buffer, position } = this
+    const limit = Math.min(position + 8, this.end)
     let value = 0
     let scale = 1
-    for (let i = 0; i < 8; i++) {
-      const byte = this.u8()
+    let at = position
+    while (at < limit) {
+      const byte = buffer[at++]!
       value += (byte & 0x7f) * scale
       if (byte < 0x80) {
-        if (!Number.isSafeInteger(value)) break
+        if (value > Number.MAX_SAFE_INTEGER) break
+        this.position = at
         return value
       }
       scale *= 128
     }
+    this.position = at
+    if (at - position < 8) throw this.truncated(1)
     throw new MalformedBytes(`varint beyond 2^53 at offset ${this.position}`)
   }
 
@@ -341,11 +365,15 @@ export class ByteReader {
 
   private take(size: number): number {
     const start = this.position
-    if (size < 0 || start + size > this.end) {
-      throw new MalformedBytes(`need ${size} bytes at offset ${start}, have ${this.end - start}`)
-    }
+    if (size < 0 || start + size > this.end) throw this.truncated(size)
     this.position = start + size
     return start
+  }
+
+  private truncated(size: number): MalformedBytes {
+    return new MalformedBytes(
+      `need ${size} bytes at offset ${this.position}, have ${this.remaining}`,
+    )
   }
 }
 
