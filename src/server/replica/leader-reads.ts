@@ -78,9 +78,13 @@ export class LeaderReads implements ReadHost {
     return this.waits.lock.length > 0
   }
 
-  /** The caller must have checked that this replica is serving. */
   submit(call: ReadCall): void {
     new ShardRead(this, call, call.deadlineMs).step()
+  }
+
+  /** Like `submit`, for a caller that has just checked that this replica is serving. */
+  serve(call: ReadCall): void {
+    new ShardRead(this, call, call.deadlineMs).start()
   }
 
   wait(read: ShardRead, reason: WaitReason): void {

@@ -118,7 +118,7 @@ export class ShardLeader {
     }
     this.recordRequest()
     if ('id' in read) this.openReservations().serve(call, read)
-    else this.reads.submit(call)
+    else this.reads.serve(call)
   }
 
   /** Executes one step of a membership change. */

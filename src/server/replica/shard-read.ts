@@ -130,6 +130,11 @@ export class ShardRead {
     this.chooseScanTimestamp()
   }
 
+  /** The first `step`, for a caller that has just seen that the host can serve. */
+  start(): void {
+    this.isolated(() => this.serve())
+  }
+
   /** Advances the read until it completes or has to wait. */
   step(): void {
     this.isolated(() => this.advance())
@@ -147,10 +152,14 @@ export class ShardRead {
   }
 
   private advance(): void {
+    if (this.host.canServe) this.serve()
+    else this.redirect()
+  }
+
+  private serve(): void {
     const { host, call } = this
     const { read } = call
-    if (!host.canServe) this.redirect()
-    else if (host.isSplitInFlight) this.wait('split')
+    if (host.isSplitInFlight) this.wait('split')
     else if (read.kind === 'conflicts') this.findConflicts(read)
     else if (read.kind === 'get' && this.at === 0) this.getNewest(read)
     else if (!this.isStable) this.awaitStable()
