@@ -41,7 +41,9 @@ const COUNTS = {
 const rows: (string | number)[][] = []
 for (const workload of workloads) {
   for (const shards of flags.shards) {
-    const { cluster, pass } = await startSimulatedLoad(workload, flags.inFlight, flags.keys, shards)
+    const { cluster, pass } = await startSimulatedLoad(workload, flags.inFlight, flags.keys, {
+      shards,
+    })
     await pass(flags.seconds * 1000)
     const traffic = new Traffic(cluster)
     let done = 0

@@ -5,6 +5,7 @@
  * steps.json by more than 5%, or if the work on a document grows faster than its size.
  *
  *   npm run check:steps
+ *   npm run check:steps -- --layers    also lists the steps by layer
  *   npm run check:steps -- --write     records new counts; explain the change in the commit
  */
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -12,8 +13,11 @@ import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import type { Workload } from '../src/cli/kvbench/plan.ts'
+import type { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
 import { LARGEST_BYTES, OPERATIONS, operationsAt, SMALL_BYTES } from './documents/operations.ts'
-import { startSimulatedLoad } from './lib/simulated-load.ts'
+import { table } from './lib/report.ts'
+import { startSimulatedLoad, type LoadOptions } from './lib/simulated-load.ts'
+import { sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
 
 const RECORD = 'bench/steps.json'
@@ -22,14 +26,26 @@ const IN_FLIGHT = 16
 const KEYS = 1_000
 /** Matches the batching delay of engine writes, so that every shard's write is counted. */
 const PERIOD_MS = 2_000
-const CASES: readonly { workload: Workload; shards?: number; warmUpMs?: number }[] = [
-  { workload: 'put' },
-  { workload: 'get' },
-  { workload: 'txn' },
-  { workload: 'txn2' },
+/** Engine reads per overwrite of an uncached key, over three replicas. */
+const COLD_READS_MAX = 3.1
+
+interface Case extends LoadOptions {
+  readonly workload: Workload
+  readonly inFlight?: number
+  readonly keys?: number
+  readonly warmUpMs?: number
+}
+
+const CASES: Readonly<Record<string, Case>> = {
+  put: { workload: 'put' },
+  get: { workload: 'get' },
+  txn: { workload: 'txn' },
+  txn2: { workload: 'txn2' },
   // Few commands share an entry here, so the cost of entries, ticks and heartbeats shows.
-  { workload: 'put', shards: 384, warmUpMs: 300 },
-]
+  'put, 384 shards': { workload: 'put', shards: 384, warmUpMs: 300 },
+  'lone put': { workload: 'put', inFlight: 1, keys: 100 },
+  'cold put': { workload: 'put', inFlight: 8, keys: 3_000, coldCacheBytes: 1.5 * 2 ** 20 },
+}
 const SOURCES = new URL('../src/', import.meta.url).href
 
 // Optimized code does not count all calls, and the moment of optimization is nondeterministic.
@@ -40,13 +56,21 @@ session.connect()
 await session.post('Profiler.enable')
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true })
 
-/** Returns the steps executed since the previous call. */
-async function takeSteps(): Promise<number> {
+/** Returns the steps executed since the previous call, by layer: a directory of src/. */
+async function takeLayers(): Promise<Map<string, number>> {
   const { result } = await session.post('Profiler.takePreciseCoverage')
-  return result
-    .filter(({ url }) => url.startsWith(SOURCES))
-    .flatMap(({ functions }) => functions)
-    .reduce((sum, each) => sum + stepsOf(each), 0)
+  const layers = new Map<string, number>()
+  for (const { url, functions } of result) {
+    if (!url.startsWith(SOURCES)) continue
+    const path = url.slice(SOURCES.length).split('/')
+    const layer = path.slice(0, path[0] === 'server' ? 2 : 1).join('/')
+    layers.set(layer, (layers.get(layer) ?? 0) + sum(functions.map(stepsOf)))
+  }
+  return layers
+}
+
+async function takeSteps(): Promise<number> {
+  return sum([...(await takeLayers()).values()])
 }
 
 /** The execution count of the function's hottest block: the function itself, or a loop body. */
@@ -54,18 +78,46 @@ function stepsOf({ ranges }: Profiler.FunctionCoverage): number {
   return Math.max(...ranges.map(({ count }) => count))
 }
 
+/** Counts the keys that the nodes get from their engines from now on. */
+function countEngineReads(cluster: RigCluster): { keys: number } {
+  const counter = { keys: 0 }
+  for (const { directory } of cluster.running) {
+    const { engine } = directory
+    const multiGet = engine.multiGet.bind(engine)
+    engine.multiGet = (keys) => {
+      counter.keys += keys.length
+      return multiGet(keys)
+    }
+  }
+  return counter
+}
+
 const counted: Record<string, number> = {}
-for (const { workload, shards, warmUpMs = PERIOD_MS } of CASES) {
-  const { pass } = await startSimulatedLoad(workload, IN_FLIGHT, KEYS, shards)
+const requirements: Target[] = []
+const stepsByLayer: Map<string, number>[] = []
+for (const [name, load] of Object.entries(CASES)) {
+  const { workload, inFlight = IN_FLIGHT, keys = KEYS, warmUpMs = PERIOD_MS } = load
+  const { cluster, pass } = await startSimulatedLoad(workload, inFlight, keys, load)
   await pass(warmUpMs)
   await takeSteps()
+  const reads = countEngineReads(cluster)
   const { done } = await pass(PERIOD_MS)
-  const name = shards === undefined ? workload : `${workload}, ${shards} shards`
-  counted[name] = Math.round((await takeSteps()) / done)
+  const layers = await takeLayers()
+  counted[name] = Math.round(sum([...layers.values()]) / done)
+  stepsByLayer.push(new Map([...layers].map(([layer, steps]) => [layer, Math.round(steps / done)])))
+  if (load.coldCacheBytes === undefined) continue
+  const title = `${name}: engine reads, all replicas`
+  requirements.push([title, reads.keys / done, '≤', COLD_READS_MAX])
+  // Fewer would mean that the keys are cached, and that the case measures something else.
+  requirements.push([title, reads.keys / done, '≥', 0.95])
+}
+if (process.argv.includes('--layers')) {
+  const layers = [...new Set(stepsByLayer.flatMap((steps) => [...steps.keys()]))].sort()
+  const rows = layers.map((layer) => [layer, ...stepsByLayer.map((steps) => steps.get(layer) ?? 0)])
+  console.log(`${table(['steps', ...Object.keys(CASES)], rows)}\n`)
 }
 if (process.argv.includes('--write')) writeFileSync(RECORD, `${JSON.stringify(counted, null, 2)}\n`)
 const recorded = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, number>
-const requirements: Target[] = []
 for (const [workload, steps] of Object.entries(counted)) {
   const expected = recorded[workload] ?? 0
   const change = Math.abs(steps / expected - 1)

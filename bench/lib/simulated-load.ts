@@ -15,6 +15,8 @@ import { ClientFactory } from '../../test/sim/world.ts'
 const NODES = 3
 const UNOBSERVED = { retried: () => undefined, missed: () => undefined }
 const FILL_AT_ONCE = 500
+/** Exceeds the delay of engine writes. */
+const WRITTEN_WITHIN_MS = 2_500
 /** Typical one-way latency on a busy machine, in milliseconds. It varies from packet to packet. */
 const HOP_MS = [2, 3, 4] as const
 
@@ -44,17 +46,41 @@ function planOf(workload: Workload, inFlight: number, keys: number): BenchPlan {
   }
 }
 
+/** Empties the head caches, once the engines have all that is applied. */
+async function evictHeads(cluster: RigCluster): Promise<void> {
+  await cluster.time.pass(WRITTEN_WITHIN_MS)
+  for (const { node } of cluster.running) {
+    for (const shard of cluster.shards) {
+      node.store.replica(shard)?.machine.internals.heads.evict(Infinity)
+    }
+  }
+}
+
+export interface LoadOptions {
+  readonly shards?: number | undefined
+  /**
+   * Overwrites the keys in rotation, with a head cache of this many bytes that starts empty. No put
+   * of the first round finds its key cached.
+   */
+  readonly coldCacheBytes?: number | undefined
+}
+
 export async function startSimulatedLoad(
   workload: Workload,
   inFlight: number,
   keys: number,
-  initialShards = defaultInitialShards(NODES),
+  { shards = defaultInitialShards(NODES), coldCacheBytes }: LoadOptions = {},
 ): Promise<{ readonly cluster: RigCluster; readonly pass: Pass }> {
   const plan = planOf(workload, inFlight, keys)
   const random = new SeededRandom(1)
   const cluster = await RigCluster.started({
     nodes: NODES,
-    settings: { initialShards, logFileSize: 2 ** 24, logMax: 2 ** 28 },
+    settings: {
+      initialShards: shards,
+      logFileSize: 2 ** 24,
+      logMax: 2 ** 28,
+      ...(coldCacheBytes === undefined ? {} : { cacheHeads: coldCacheBytes }),
+    },
   })
   const { time, network } = cluster
   network.latencyMs = () => HOP_MS[random.integer(0, HOP_MS.length - 1)]!
@@ -101,6 +127,7 @@ export async function startSimulatedLoad(
   }
 
   await fill()
+  if (coldCacheBytes !== undefined) await evictHeads(cluster)
   if (isSdkWorkload(workload)) {
     const operation = await cluster.waitFor(sdkOperation(workload, clientRun.client, plan, random))
     const repeat = async (): Promise<never> => {
@@ -108,7 +135,8 @@ export async function startSimulatedLoad(
     }
     for (let i = 0; i < inFlight; i++) void repeat()
   } else {
-    const nextTask = source.next()
+    let turn = 0
+    const nextTask = coldCacheBytes === undefined ? source.next() : () => source.fill(turn++ % keys)
     for (let i = 0; i < inFlight; i++) keepOneInFlight(nextTask)
   }
   const pass: Pass = async (ms) => {
