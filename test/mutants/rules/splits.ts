@@ -134,8 +134,8 @@ export const SPLITS: MutantGroup = {
       name: 'parent-serves-during-split',
       rule: "the parent's leader serves no reads between proposing and applying the split",
       where: 'src/server/replica/shard-read.ts',
-      find: "    else if (host.isSplitInFlight) this.wait('split')\n",
-      put: '',
+      find: 'if (host.isSplitInFlight) this.wait',
+      put: 'if (host.isSplitInFlight && false) this.wait',
       caughtBy: { tests: [READS] },
     },
     {
