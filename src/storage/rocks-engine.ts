@@ -26,16 +26,14 @@ import { CallGate, messageOf } from './rocks-call-gate.ts'
 import { blobsOf, compactRange } from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
 import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
+import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
 import type { WriteBatch } from './write-batch.ts'
 
 const MIB = 1024 * 1024
 const BLOB_FILE_BYTES = 64 * MIB
 const WRITE_BUFFER_BYTES = 16 * MIB
-const WRITE_BUFFERS_MAX = 2
 const BACKGROUND_JOBS_MAX = 2
 const OPEN_FILES_MAX = 512
-/** No row has this key, because every key starts with a table byte. */
-const UNUSED_KEY = Buffer.alloc(0)
 /**
  * Rows that a scan reads per round trip to the thread pool. With more, large values would be loaded
  * only to be dropped because of `maxBytes`.
@@ -104,7 +102,7 @@ async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
     // Replaced by blob-gc.ts.
     enableBlobGarbageCollection: false,
     writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
-    maxWriteBufferNumber: WRITE_BUFFERS_MAX,
+    maxWriteBufferNumber: NATIVE_MEMTABLES_MAX,
     // The block cache has 64 shards of 512 KiB, and the filter of a table of small rows is larger
     // than that: every get would read it from the file again. The binding cannot partition filters.
     tableCacheIndexAndFilterBlocks: false,
@@ -246,6 +244,7 @@ class RocksEngine extends RocksReader implements Engine {
       if (batch.size === 0) return
       // Passing the rows to the binding takes as long as building them did, so yield in between.
       if (batch.size > YIELD_AFTER_ROWS) await nextTurn()
+      await awaitRoom(this.database, this.gate)
       const native = this.database.write({ capacity: batch.size, autoDestroy: true })
       batch.forEach({
         put: (key, value) => native.tryPut(key, value),
@@ -266,7 +265,7 @@ class RocksEngine extends RocksReader implements Engine {
     await this.gate.runWithSpace('flush', async () => {
       // A rejected flush occupies a background job for a second, and RocksDB resumes only when it
       // has none. A write tests whether it has resumed, and starts no job.
-      if (isRetry) await this.database.delete(UNUSED_KEY)
+      if (isRetry) await probeWrite(this.database)
       isRetry = true
       await this.database.flush()
     })

@@ -73,6 +73,26 @@ describe('rocks engine', () => {
     assert(perGet < 32_768, `a get read ${perGet} bytes`)
   })
 
+  it('holds writes back itself, since a write that RocksDB stalls blocks recovery from a full disk', async () => {
+    const options = { path: directories.make(), createIfMissing: true, writeBufferBytes: 1 << 20 }
+    const engine = await openRocksEngine(options)
+    const value = randomBytes(1 << 20)
+    const WRITERS = 4
+    let fullMemtablesMax = 0
+    const writer = async (_: unknown, id: number) => {
+      for (let count = 0; count < 20; count++) {
+        await engine.write(new WriteBatch().put(bytes(`${id}-${count}`), value))
+        const full = Number(await engine.property('rocksdb.num-immutable-mem-table'))
+        fullMemtablesMax = Math.max(fullMemtablesMax, full)
+      }
+    }
+    await Promise.all(Array.from({ length: WRITERS }, writer))
+    const stalls = await engine.property('rocksdb.cf-write-stall-stats')
+    await engine.close()
+    assert.match(stalls!, /memtable-limit-delays: 0, memtable-limit-stops: 0,/)
+    assert(fullMemtablesMax <= 1 + WRITERS, `${fullMemtablesMax} memtables were full`)
+  })
+
   it('compacts a range only if its live rows fit in the free space', async () => {
     const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
     const batch = new WriteBatch()

@@ -123,6 +123,14 @@ export const STORAGE: MutantGroup = {
       caughtBy: { tests: ['test/storage/rocks-wal-repair.test.ts'] },
     },
     {
+      name: 'write-stalled-inside-rocksdb',
+      rule: 'RocksDB never stalls a write, which would block its recovery from a full disk',
+      where: 'src/storage/rocks-engine.ts',
+      find: 'maxWriteBufferNumber: NATIVE_MEMTABLES_MAX',
+      put: 'maxWriteBufferNumber: 2',
+      caughtBy: { tests: ['test/storage/rocks-engine.test.ts'] },
+    },
+    {
       name: 'snapshot-rows-not-flushed',
       rule: 'snapshot install: the rows are flushed before the install marker is written',
       where: 'src/server/snapshot/receiver.ts',
