@@ -50,7 +50,7 @@ export type {
   TransactionScan,
   TransactionTagScan,
 } from './api/transactions/transaction.ts'
-export type { TransactOptions } from './api/transactions/transact.ts'
+export type { Committed, TransactOptions } from './api/transactions/transact.ts'
 export type {
   OneShot,
   OneShotOptions,
@@ -87,12 +87,16 @@ export type { DeletePrefixOptions, DeletePrefixResult } from './api/writes/delet
 export { orderedKey, type KeyPart } from './wire/ordered-key.ts'
 export { decodeOrderedKey, type KeyPartOf, type KeyPartType } from './wire/ordered-key-decoder.ts'
 export type {
+  SyncedWatchEvent,
+  SyncedWatchOptions,
   UncoveredRange,
   WatchChange,
   WatchEvent,
   WatchOptions,
   WatchProgress,
+  WatchSynced,
 } from './api/reads/watch.ts'
+export { contextFromText, contextToText } from './wire/context-text.ts'
 export type { KeyInput } from './wire/keys.ts'
 export type {
   AnyValue,

@@ -1,6 +1,6 @@
 /** Contexts as text, and patches of existing documents. */
 import assert from 'node:assert/strict'
-import { contextFromText, contextToText } from '../../../src/client/wire/context-text.ts'
+import { contextFromText, contextToText } from '../../../src/client/index.ts'
 import { RigSdk } from '../../cluster/rig/rig-sdk.ts'
 import { assertProblem, useApi } from './api-rig.ts'
 

@@ -1,8 +1,12 @@
 /** `kvctl watch`: streams change events, one per line, until it is interrupted. */
 import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
-import type { WatchChange, WatchOptions, WatchProgress } from '../../../client/index.ts'
-import type { SyncedWatchEvent } from '../../../client/api/reads/watch.ts'
+import {
+  type SyncedWatchEvent,
+  type WatchChange,
+  type WatchOptions,
+  type WatchProgress,
+} from '../../../client/index.ts'
 import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'

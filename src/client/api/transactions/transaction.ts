@@ -20,7 +20,7 @@ import {
 } from '../../wire/entries.ts'
 import { toKey, type KeyInput, type KeyRange } from '../../wire/keys.ts'
 import type { JsonData } from '../../wire/documents.ts'
-import type { PatchOperation } from '../options/document-options.ts'
+import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys, RANGE_KEYS } from '../options/known-keys.ts'
 import {
   checkListOptions,
@@ -302,12 +302,20 @@ export class Transaction {
   }
 
   /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
-  patch(key: KeyInput, operations: readonly PatchOperation[], options: KeyspaceOption = {}): void {
+  patch(
+    key: KeyInput,
+    operations: readonly PatchOperation[],
+    options: KeyspaceOption & Pick<PatchOptions, 'ifExists'> = {},
+  ): void {
     this.write({ ...options, op: 'patch', key, patch: operations, omitValue: true })
   }
 
   /** Buffers a JSON Merge Patch of the key's document; see `RingKvClient.mergePatch`. */
-  mergePatch(key: KeyInput, changes: object, options: KeyspaceOption = {}): void {
+  mergePatch(
+    key: KeyInput,
+    changes: object,
+    options: KeyspaceOption & Pick<PatchOptions, 'ifExists'> = {},
+  ): void {
     this.write({ ...options, op: 'mergePatch', key, patch: changes, omitValue: true })
   }
 
