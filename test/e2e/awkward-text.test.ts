@@ -17,6 +17,7 @@ import { CertificateSandbox, DAY_MS } from '../security/support.ts'
 import {
   ADMIN_REQUESTS,
   anyMessage,
+  AWKWARD_INDEX,
   awkwardText,
   KV_REQUESTS,
   methodsOf,
@@ -81,7 +82,10 @@ function sendEverything(nodes: number, isSecure: boolean): void {
       await certificates.store().create({ user: 'admin' }, DAY_MS)
     }
     cluster = await Cluster.start({ nodes, shards: 3, flags: FLAGS, ...(isSecure ? { tls } : {}) })
-    const { listen } = cluster.node(1)
+    const { listen, admin } = cluster.node(1)
+    const indexes = [{ name: AWKWARD_INDEX.index, fields: ['/😀'] }]
+    const definition = { name: AWKWARD_INDEX.collection, prefix: Buffer.from('json'), indexes }
+    await admin.call('DefineCollection', definition)
     const channel = isSecure
       ? channelCredentials(readCredentials(tls.client, Date.now()))
       : credentials.createInsecure()

@@ -337,21 +337,37 @@ const someTokenRanges = fc.uniqueArray(aToken, { maxLength: 6 }).map((tokens) =>
   return ends.flatMap((end, at) => (at % 2 === 1 ? [{ start: ends[at - 1]!, end }] : []))
 })
 
+const orUndefined = <Value>(some: fc.Arbitrary<Value>) => fc.option(some, { nil: undefined })
+const aNonEmptyText = aKey.filter((key) => key !== '')
+const aBound = orUndefined(plain({ value: aNonEmptyText, inclusive: fc.boolean() }))
+const aQuery = plain({
+  prefix: aKey,
+  fields: few(fc.string({ unit: 'grapheme' })),
+  equals: few(aNonEmptyText),
+  lower: aBound,
+  upper: aBound,
+  startsWith: orUndefined(aNonEmptyText),
+  after: orUndefined(aNonEmptyText),
+})
+
+const ORDERED_READ = {
+  kind: fc.constant('ordered'),
+  keyspace: aKeyspace,
+  start: aKey,
+  end: aKey,
+  at: aTimestamp.filter((at) => at > 0),
+  limit: fc.integer({ min: 1 }),
+  maxBytes: fc.integer({ min: 1 }),
+  keysOnly: fc.boolean(),
+  reverse: fc.boolean(),
+  anyReplica: fc.boolean(),
+  ranges: someTokenRanges,
+  shards: few(fc.nat(1000)),
+}
+
 export const aRead = fc.oneof(
-  plain({
-    kind: fc.constant('ordered'),
-    keyspace: aKeyspace,
-    start: aKey,
-    end: aKey,
-    at: aTimestamp.filter((at) => at > 0),
-    limit: fc.integer({ min: 1 }),
-    maxBytes: fc.integer({ min: 1 }),
-    keysOnly: fc.boolean(),
-    reverse: fc.boolean(),
-    anyReplica: fc.boolean(),
-    ranges: someTokenRanges,
-    shards: few(fc.nat(1000)),
-  }),
+  plain(ORDERED_READ),
+  plain({ ...ORDERED_READ, query: aQuery }),
   plain({
     kind: fc.constant('export'),
     keyspace: aKeyspace,
@@ -419,7 +435,7 @@ const aRow: fc.Arbitrary<ReadRow> = plain({
   timestamp: aTimestamp,
   value: maybeValue,
   expiry: aTimestamp,
-  author: aText,
+  author: aNonEmptyText,
   context: someBytes,
 })
 
@@ -441,7 +457,7 @@ const aSide: fc.Arbitrary<ConflictSide> = fc
     timestamp: aTimestamp,
     clock: aClock,
     value: maybeValue,
-    author: aText,
+    author: aNonEmptyText,
     truncated: fc.boolean(),
   })
   .map(({ truncated, ...side }) => (truncated ? { ...side, truncated } : side))
@@ -490,7 +506,7 @@ const aCode = fc.constantFrom(...(Object.keys(ERROR_TABLE) as ErrorCode[]))
 
 const aRejection: fc.Arbitrary<Rejection> = plain({
   code: aCode,
-  message: aText,
+  message: aNonEmptyText,
   conflicts: few(plain({ ...keyed, conflict: anExplanation, newest: someBytes })),
 })
 
@@ -544,18 +560,22 @@ export const aReply = fc.oneof(
   plain({ kind: fc.constant('range-deleted'), deleted: fc.nat(), timestamp: aTimestamp }),
 ) as fc.Arbitrary<CommandReply>
 
+const anOrderedReply = plain({
+  kind: fc.constant('ordered'),
+  rows: few(aRow),
+  readAt: aTimestamp,
+  isIndexed: fc.boolean(),
+  covered: someTokenRanges,
+  completeTo: orUndefined(aNonEmptyText),
+})
+
 export const aReadReply = fc.oneof(
-  plain({
-    kind: fc.constant('ordered'),
-    rows: few(aRow),
-    readAt: aTimestamp,
-    isIndexed: fc.boolean(),
-    covered: someTokenRanges,
-    completeTo: fc.option(
-      aKey.filter((key) => key !== ''),
-      { nil: undefined },
-    ),
-  }),
+  anOrderedReply,
+  anOrderedReply.map((reply) => ({
+    ...reply,
+    positions: reply.rows.map(({ key }) => `at ${key}`),
+  })),
+  anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: reply.rows.length / 8 })),
   plain({ kind: fc.constant('export'), block: someBytes, next: aPosition, readAt: aTimestamp }),
   plain({ kind: fc.constant('rows'), rows: few(aRow), readAt: aTimestamp }),
   plain({

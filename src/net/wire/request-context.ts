@@ -5,7 +5,7 @@
  * entry.
  */
 import type { Collection } from '../../base/collections.ts'
-import { invalid, RingKvError } from '../../base/errors.ts'
+import { invalid, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import { textPrefix } from '../../base/text.ts'
@@ -44,21 +44,23 @@ export function keyspaceOf(context: RequestContext, name: string | null | undefi
   const known = name === '' || name === null || name === undefined ? DEFAULT_KEYSPACE_NAME : name
   const keyspace = context.keyspace(known)
   if (keyspace === undefined) {
-    throw new KeyspaceNotInMap(known, unknownKeyspace(context, known).message)
+    const { code, message } = unknownKeyspace(context, known)
+    throw new NotInMap(code, message, (later) => later.keyspace(known) !== undefined)
   }
   return keyspace
 }
 
 /**
- * This node knows no keyspace of this name. It may just have been created through another node,
- * even if an earlier keyspace of this name was dropped.
+ * This node knows no keyspace, collection or index of this name. It may just have been created
+ * through another node, even if an earlier one of this name was dropped.
  */
-export class KeyspaceNotInMap extends RingKvError {
-  readonly keyspace: string
+export class NotInMap extends RingKvError {
+  /** Whether a later map has it. */
+  readonly isIn: (context: RequestContext) => boolean
 
-  constructor(name: string, message: string) {
-    super('KEYSPACE_UNKNOWN', message)
-    this.keyspace = name
+  constructor(code: ErrorCode, message: string, isIn: NotInMap['isIn']) {
+    super(code, message)
+    this.isIn = isIn
   }
 }
 

@@ -21,6 +21,10 @@ export interface Definition {
   readonly indexes: readonly IndexSpec[]
 }
 
+interface HasCollections {
+  readonly collections?: readonly Collection[] | undefined
+}
+
 export interface Refusal {
   readonly error: ErrorCode
   readonly message: string
@@ -118,7 +122,7 @@ function firstRepeated(texts: readonly string[]): string | undefined {
 }
 
 export function collectionNamed(
-  { collections }: Pick<Keyspace, 'collections'>,
+  { collections }: HasCollections,
   name: string,
 ): Collection | undefined {
   return collections?.find((collection) => collection.name === name)
@@ -228,7 +232,7 @@ export function withCollection(
 }
 
 export function unknownCollection(
-  keyspace: Pick<Keyspace, 'name' | 'collections'>,
+  keyspace: HasCollections & { readonly name: string },
   name: string,
 ): string {
   const names = keyspace.collections?.map((each) => each.name) ?? []

@@ -120,7 +120,7 @@ export class AccessControl {
     const { body } = request
     if (body === undefined) return
     try {
-      specOf(body).authorize(this.authorizerFor(from.identity), request[body])
+      specOf(body).authorize(this.authorizerFor(from.identity), request[body], this.options.cluster)
     } catch (error) {
       if (error instanceof RingKvError) {
         this.denials.notify({

@@ -81,6 +81,13 @@ export class Authorizer {
     )
   }
 
+  /** Requires the permission on at least one key of the keyspace. */
+  someKey(permission: KeyPermission, keyspace: Name): void {
+    const name = keyspace || DEFAULT_KEYSPACE
+    if (this.permissions.coversSomeOf(permission, name)) return
+    throw this.permissionDenied(permission, `keyspace "${truncatedForMessage(name)}"`)
+  }
+
   /** Whether the user has the `admin` permission on the keyspace; empty = on all of them. */
   administers(name: Name): boolean {
     return this.permissions.coversRange('admin', name || EVERY_KEYSPACE, NO_BYTES, NO_BYTES)

@@ -8,17 +8,22 @@ import { keyBytes } from '../../base/ids.ts'
 import type { RequestKind } from '../../metrics/request-meters.ts'
 import { OPERATION_KINDS, OPERATIONS, READ_KINDS } from '../../net/wire/operation-table.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { DEFAULT_KEYSPACE_NAME, type RequestContext } from '../../net/wire/request-context.ts'
+import { collectionNamed } from '../../placement/state/collections.ts'
 import { scanBounds } from './scan-bounds.ts'
 import type { Authorizer } from './authorizer.ts'
 
 type RequestBody = NonNullable<wire.Request['body']>
+
+/** Finds the prefix of a collection. */
+type Names = Pick<RequestContext, 'keyspace'>
 
 interface RequestSpec<Body> {
   readonly metric: RequestKind
   /** For the slow-request log. */
   readonly firstKey: (body: Body) => KeyRef | null | undefined
   /** @throws RingKvError PERMISSION_DENIED */
-  readonly authorize: (authorizer: Authorizer, body: Body) => void
+  readonly authorize: (authorizer: Authorizer, body: Body, names: Names) => void
 }
 
 type Overwrite = wire.PutRequest.$Properties & wire.DeleteRequest.$Properties
@@ -58,7 +63,14 @@ export const REQUESTS: {
     authorize: checkScan,
   },
   query: { metric: 'query', firstKey: ownKey, authorize: checkQuery },
-  count: { metric: 'count', firstKey: ownKey, authorize: checkQuery },
+  count: {
+    metric: 'count',
+    firstKey: ownKey,
+    authorize: (authorizer, count, names) => {
+      if (count.collection) checkQuery(authorizer, count, names)
+      else authorizer.range('read', count)
+    },
+  },
   watch: {
     metric: 'watch',
     firstKey: ownKey,
@@ -89,10 +101,10 @@ export const REQUESTS: {
   transact: {
     metric: 'transact',
     firstKey: ({ then, compare }) => keyOfOperation(then?.[0]) ?? compare?.[0],
-    authorize: (authorizer, { compare, then, otherwise }) => {
+    authorize: (authorizer, { compare, then, otherwise }, names) => {
       for (const each of compare ?? []) checkRead(authorizer, each)
-      for (const operation of then ?? []) checkOperation(authorizer, operation)
-      for (const operation of otherwise ?? []) checkOperation(authorizer, operation)
+      for (const operation of then ?? []) checkOperation(authorizer, operation, names)
+      for (const operation of otherwise ?? []) checkOperation(authorizer, operation, names)
     },
   },
   // Returns only a timestamp, so no permission is required.
@@ -100,13 +112,13 @@ export const REQUESTS: {
   commit: {
     metric: 'commit',
     firstKey: ({ writes, reads }) => keyOfOperation(writes?.[0]) ?? reads?.[0],
-    authorize: (authorizer, { reads, ranges, writes }) => {
+    authorize: (authorizer, { reads, ranges, writes }, names) => {
       for (const read of reads ?? []) checkRead(authorizer, read)
       for (const range of ranges ?? []) {
         authorizer.range('read', range)
         for (const row of range.rows ?? []) authorizer.key('read', range.keyspace, row.key)
       }
-      for (const operation of writes ?? []) checkOperation(authorizer, operation)
+      for (const operation of writes ?? []) checkOperation(authorizer, operation, names)
     },
   },
   resolve: {
@@ -157,11 +169,22 @@ function checkScan(authorizer: Authorizer, scan: wire.ScanRequest.$Properties): 
   else authorizer.range('read', { keyspace, start: keyBytes(start), end: keyBytes(end) })
 }
 
+/**
+ * A query needs the permission on the collection's whole prefix. A user who may read nothing in the
+ * keyspace does not learn which collections it has. For any other, the handler rejects an unknown
+ * one, and the request is authorized again if the collection appears while it waits.
+ */
 function checkQuery(
   authorizer: Authorizer,
-  { keyspace = '' }: wire.CountRequest.$Properties,
+  { keyspace = '', collection }: wire.QueryRequest.$Properties,
+  names: Names,
 ): void {
-  authorizer.range('read', { keyspace })
+  authorizer.someKey('read', keyspace)
+  const known = collectionNamed(
+    names.keyspace(keyspace || DEFAULT_KEYSPACE_NAME) ?? {},
+    collection ?? '',
+  )
+  if (known !== undefined) authorizer.range('read', { keyspace, prefix: keyBytes(known.prefix) })
 }
 
 /** The caller's own operation may have read some of its keys and written others. */
@@ -182,7 +205,11 @@ function checkOverwrite(authorizer: Authorizer, write: Overwrite): void {
 }
 
 /** A malformed operation may set several kinds at once, so each is checked. */
-function checkOperation(authorizer: Authorizer, operation: wire.Operation.$Properties): void {
+function checkOperation(
+  authorizer: Authorizer,
+  operation: wire.Operation.$Properties,
+  names: Names,
+): void {
   for (const kind of OPERATION_KINDS)
-    if (operation[kind]) specOf(kind).authorize(authorizer, operation[kind])
+    if (operation[kind]) specOf(kind).authorize(authorizer, operation[kind], names)
 }

@@ -30,6 +30,8 @@ const COMPONENTS: Readonly<Record<string, z.ZodType>> = {
   Written: responses.written,
   TransactionResult: responses.transacted,
   Page: responses.page,
+  QueryPage: responses.queryPage,
+  Count: responses.counted,
   History: responses.history,
   ConflictSide: responses.side,
   Conflict: responses.conflict,

@@ -4,10 +4,9 @@ import { invalid } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
-import { bytesOfBase64 } from '../../versions/json/notation.ts'
-import { jsonText, RawJson } from './json-writer.ts'
 import { bodyOfValue, BYTES_TYPE, NOTATION_TYPE, TEXT_TYPE } from './media-types.ts'
 import { opaqueText } from './notation.ts'
+import { pageReply } from './page-reply.ts'
 import { ifMatchOf, isNotModified, preconditionFailed } from './preconditions.ts'
 import {
   httpError,
@@ -32,12 +31,6 @@ import { bytesOfParameter } from './target.ts'
 
 type GetQuery = z.infer<typeof getQuery>
 type ScanQuery = z.infer<typeof scanQuery>
-
-const PAGE_ROWS_DEFAULT = 100
-/**
- * A response of the gateway has about 1 MiB at most. A page ends with the one that reaches this.
- */
-const PAGE_BYTES = 4 << 20
 
 const CONSISTENCY = {
   strict: wire.Consistency.CONSISTENCY_STRICT,
@@ -162,9 +155,8 @@ function get({
   )
 }
 
-/** The gateway may return fewer rows than it is asked for, so a page can take several requests. */
-async function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promise<Reply> {
-  const { limit = PAGE_ROWS_DEFAULT, reverse = false, keysOnly = false } = query
+function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promise<Reply> {
+  const { reverse = false, keysOnly = false } = query
   const range = {
     keyspace,
     reverse,
@@ -177,35 +169,5 @@ async function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promi
     after: bytesOfParameter(query.after),
     partitionOf: bytesOfParameter(query.partitionOf),
   }
-  const rows: RawJson[] = []
-  let cursor = bytesOfBase64(query.cursor ?? '', 'cursor')
-  // A range with many deleted keys could otherwise time out at every attempt.
-  const lastRequestMs = exchange.leftMs / 2
-  for (let total = 0; ;) {
-    let bytes = 0
-    const readAt = await exchange.ask(
-      'scan',
-      { ...range, cursor, limit: limit - rows.length },
-      (response) => {
-        const page = response.scan!
-        for (const row of page.rows ?? []) {
-          const text = jsonText(rowOf(keysOnly ? { ...row, value: null } : row))
-          rows.push(new RawJson(text))
-          bytes += text.length
-        }
-        cursor = Buffer.from(page.cursor ?? [])
-        return page.readAt ?? 0
-      },
-    )
-    total += bytes
-    const wantsMore = cursor.length > 0 && rows.length < limit && total < PAGE_BYTES
-    if (
-      wantsMore &&
-      exchange.connected &&
-      exchange.leftMs > lastRequestMs &&
-      exchange.reserve(bytes)
-    )
-      continue
-    return jsonReply({ rows, cursor: opaqueText(cursor) ?? null, readAt })
-  }
+  return pageReply(exchange, 'scan', range, query)
 }

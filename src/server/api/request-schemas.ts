@@ -129,6 +129,36 @@ export const scanQuery = plainQuery.extend({
   ...readParameters,
 })
 
+const collection = z.string().min(1).describe('The name of a collection.')
+const index = z.string().min(1).describe('The name of one of its indexes.')
+const filterParameters = {
+  equals: text('A JSON array with the values of the first fields, such as ["ada","open"].'),
+  gt: text('As JSON: the exclusive lower bound of the next field.'),
+  gte: text('As JSON: the inclusive lower bound of the next field.'),
+  lt: text('As JSON: the exclusive upper bound of the next field.'),
+  lte: text('As JSON: the inclusive upper bound of the next field.'),
+  startsWith: text('As plain text: a prefix of the next field, which is a string.'),
+  minTimestamp: readParameters.minTimestamp,
+}
+
+export const indexQuery = plainQuery.extend({
+  collection,
+  index,
+  ...filterParameters,
+  reverse: flag('Descending order.'),
+  keysOnly: scanQuery.shape.keysOnly,
+  limit: scanQuery.shape.limit,
+  cursor: text('From the previous page. Repeat the index, the filter and the order of that page.'),
+})
+
+export const countQuery = plainQuery.extend({
+  prefix: text('Without a collection: only keys with this prefix.'),
+  collection: collection.optional(),
+  index: index.optional(),
+  ...filterParameters,
+  limit: limit(Number.MAX_SAFE_INTEGER, 'Stop counting at this number. Default: no limit.'),
+})
+
 export const historyQuery = keyQuery.extend({
   limit: limit(100, 'The maximum number of versions. Default: 20.'),
   at: time('Only versions at or below this timestamp.'),

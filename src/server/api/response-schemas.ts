@@ -45,6 +45,15 @@ export const page = z.object({
   readAt: timestamp,
 })
 
+export const queryPage = page.extend({
+  cursor: z
+    .string()
+    .nullable()
+    .describe('Continues the query at a new timestamp; null at its end.'),
+})
+
+export const counted = z.object({ count, readAt: timestamp })
+
 export const history = z.object({
   rows: z.array(row).describe('Newest first.'),
   complete: z.boolean().describe('Whether no older version is retained.'),

@@ -1,6 +1,7 @@
 /** The route table of the HTTP API. The server and the OpenAPI file are both built from it. */
 import { z } from 'zod'
 import { openApiDocument } from './openapi.ts'
+import { countRoute, queryRoute } from './query-routes.ts'
 import { conflictsRoute, getRoute, headRoute, historyRoute, scanRoute } from './read-routes.ts'
 import { JSON_TYPE, jsonReply, type Reply } from './replies.ts'
 import { loginBody, rawJson } from './request-schemas.ts'
@@ -42,6 +43,6 @@ const openApiRoute: Route = {
 
 export const ROUTES: readonly Route[] = [
   ...[getRoute, headRoute, putRoute, deleteRoute, patchRoute, mergeRoute],
-  ...[scanRoute, historyRoute, conflictsRoute, watchRoute],
+  ...[scanRoute, queryRoute, countRoute, historyRoute, conflictsRoute, watchRoute],
   ...[transactionRoute, resolveRoute, newOperationRoute, loginRoute, openApiRoute],
 ]

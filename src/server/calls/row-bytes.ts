@@ -1,7 +1,13 @@
 /** Estimates the size of a response while it is being assembled. */
+import type { Key } from '../../base/ids.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { WriteResult } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
+
+/** A row of a query has its position in the index. That of any other row is its key. */
+export interface PlacedRow extends ReadRow {
+  readonly position?: Key
+}
 
 /** Encoding overhead of one row in bytes, excluding key, value, context and author. */
 const ROW_OVERHEAD_BYTES = 64
@@ -28,7 +34,9 @@ export function resultsBytes(results: readonly (WriteResult | ReadRow)[]): numbe
 }
 
 /** Estimated bytes of one row in a response. */
-export function rowBytes({ key, value, context, author }: ReadRow): number {
+export function rowBytes({ key, value, context, author, position = '' as Key }: PlacedRow): number {
   const valueSize = value === undefined ? 0 : valueBytes(value)
-  return ROW_OVERHEAD_BYTES + key.length + context.length + author.length + valueSize
+  return (
+    ROW_OVERHEAD_BYTES + key.length + position.length + context.length + author.length + valueSize
+  )
 }

@@ -12,7 +12,7 @@ import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'
 import { WRITE_KINDS, type WriteKind } from '../../net/wire/operation-table.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
-import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
+import { NotInMap } from '../../net/wire/request-context.ts'
 import type {
   Requester,
   SessionHandler,
@@ -20,7 +20,7 @@ import type {
 } from '../../net/session/request-handler.ts'
 import { WRITES } from './codec/operations.ts'
 import { REQUESTS } from '../access/request-table.ts'
-import { GatewayContext, type GatewayOptions } from './shared/context.ts'
+import { GatewayContext, MAP_PROPAGATION_MS, type GatewayOptions } from './shared/context.ts'
 import { GatewayConflicts } from './read/conflicts.ts'
 import { readHistory } from './read/history.ts'
 import { readListRange } from './lists/list-reads.ts'
@@ -40,11 +40,6 @@ import type { RouteFeed } from './route-feed.ts'
  * milliseconds.
  */
 const READY_POLL_MS = 25
-/**
- * How long a new keyspace may take to propagate from the placement group to a gateway, in
- * milliseconds.
- */
-const KEYSPACE_PROPAGATION_MS = 1000
 /**
  * The timeout left to a request that has waited until its deadline, in milliseconds. 0 would select
  * the default timeout.
@@ -204,7 +199,7 @@ export class Gateway implements SessionHandler {
     try {
       this.dispatch(from, request)
     } catch (error) {
-      if (error instanceof KeyspaceNotInMap) this.awaitKeyspace(from, request, error.keyspace)
+      if (error instanceof NotInMap) this.awaitMap(from, request, error)
       else this.reject(from, request, error)
     }
   }
@@ -226,10 +221,10 @@ export class Gateway implements SessionHandler {
   }
 
   /**
-   * The keyspace may just have been created through another node, so the request waits briefly for
-   * the update.
+   * The keyspace or index may just have been created through another node, so the request waits
+   * briefly for the update.
    */
-  private awaitKeyspace(from: Requester, request: wire.Request, name: string): void {
+  private awaitMap(from: Requester, request: wire.Request, missing: NotInMap): void {
     const { cluster, router, options } = this.context
     const deadlineMs = this.context.deadlineOf(request)
     const resume = bindToScope(() => {
@@ -243,10 +238,10 @@ export class Gateway implements SessionHandler {
       }
     })
     const stop = cluster.onChange(() => {
-      if (cluster.keyspace(name) !== undefined) resume()
+      if (missing.isIn(cluster)) resume()
     })
     const remainingMs = deadlineMs - options.monotonic.monotonicMs()
-    const waitMs = Math.min(KEYSPACE_PROPAGATION_MS, remainingMs)
+    const waitMs = Math.min(MAP_PROPAGATION_MS, remainingMs)
     const timer = router.options.scheduler.after(waitMs, resume)
   }
 
@@ -315,8 +310,8 @@ function handlersOf(
     get: reads.get.bind(reads),
     batchGet: reads.batchGet.bind(reads),
     scan: reads.scan.bind(reads),
-    query: notServed,
-    count: notServed,
+    query: reads.query.bind(reads),
+    count: reads.count.bind(reads),
     ...(singleWrites as Record<WriteKind, Handler<WriteBody>>),
     listLength: (from, request, body) => readListRange(context, from, request, body, LENGTH_ONLY),
     listRange: (from, request, body) =>
@@ -335,8 +330,4 @@ function handlersOf(
     history: (from, request, body) => readHistory(context, from, request, body),
     watch: watches.poll.bind(watches),
   }
-}
-
-function notServed(): never {
-  throw new RingKvError('UNIMPLEMENTED', unknownRequest('a query or count'))
 }

@@ -118,6 +118,9 @@ const reserved: WellFormed = (each, { now }) => ({
 const none: WellFormed = () => ({})
 const permission = (each: string) => ({ name: 'read', keyspace: 'default', prefix: b(each) })
 
+/** The index that the valid queries need. */
+export const AWKWARD_INDEX = { collection: 'awkward', index: 'byText' }
+
 /** A valid request of each method. They succeed when they are sent in this order. */
 export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   Put: put,
@@ -137,6 +140,8 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   ListPop: (each) => ({ key: b(`list${each}`) }),
   ListRemove: list,
   Patch: (each) => ({ key: b(`json${each}`), mergePatch: JSON.stringify({ [each]: each }) }),
+  Query: (each) => ({ ...AWKWARD_INDEX, filter: { gte: JSON.stringify(each) } }),
+  Count: (each) => ({ ...AWKWARD_INDEX, filter: { equals: [JSON.stringify(each)] } }),
   BatchPut: (each) => ({ puts: [put(each), put(`${each}2`)] }),
   Transact: (each) => ({ then: [{ put: put(each) }, { put: put(`${each}3`) }] }),
   Reserve: reserved,

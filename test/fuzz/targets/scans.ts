@@ -8,7 +8,7 @@ import { oneOf, type Target } from '../target.ts'
 
 const KEYS = ['a', 'user:17', '\0', 'é\0\0z'].map(keyOfText)
 const keyspace = keyspaceId(1)
-const SCOPE = { clusterId: 'fuzz', keyspace, reverse: false, bounds: KEYS }
+const SCOPE = { kind: 'scan', clusterId: 'fuzz', keyspace, reverse: false, bounds: KEYS } as const
 const SYNC_SCOPE = { clusterId: 'fuzz', selection: [Buffer.from('a')] }
 const WORD = 4
 

@@ -53,12 +53,14 @@ function isAllowed(authorizer: Authorizer, body: Body): boolean {
   const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
   const kind = request.body!
   const check = specOf(kind).authorize
-  return denial(() => check(authorizer, request[kind])) === undefined
+  return denial(() => check(authorizer, request[kind], NAMES)) === undefined
 }
 
 const KEYSPACE = 'users'
 const bytes = (text: string) => Buffer.from(text, 'latin1')
 const at = (key: string) => ({ keyspace: KEYSPACE, key: bytes(key) })
+/** The collection `ones` has the keys that start with a:1, in every keyspace. */
+const NAMES = { keyspace: () => ({ collections: [{ name: 'ones', prefix: 'a:1' }] }) } as never
 const FREE = { keyspace: KEYSPACE, key: bytes('a:free') }
 
 /** Requests that touch a given key, with the permissions that they need on it. */
@@ -68,6 +70,9 @@ const OF_KEY: readonly (readonly [Needs, (key: string) => Body])[] = [
   [['read'], (key) => ({ watch: at(key) })],
   [['read'], (key) => ({ conflicts: at(key) })],
   [['read'], (key) => ({ history: at(key) })],
+  [['read'], () => ({ query: { keyspace: KEYSPACE, collection: 'ones' } })],
+  [['read'], () => ({ count: { keyspace: KEYSPACE, collection: 'ones', prefix: FREE.key } })],
+  [['read'], (key) => ({ count: { keyspace: KEYSPACE, prefix: bytes(key) } })],
   [['write'], (key) => ({ put: at(key) })],
   [['read', 'write'], (key) => ({ put: { ...at(key), ifAbsent: true } })],
   [['read', 'write'], (key) => ({ put: { ...at(key), context: bytes('c') } })],
@@ -164,6 +169,16 @@ describe('permissions of client requests', () => {
         }
       }
     }
+  })
+
+  it('do not show a user without any key of a keyspace which collections it has', () => {
+    const stranger = userWith([{ right: 'read', keyspace: 'default', prefix: '' }])
+    const messages = ['ones', 'unknown'].map((collection) => {
+      const query = { keyspace: KEYSPACE, collection }
+      return denial(() => REQUESTS.query.authorize(stranger, query, NAMES))?.message
+    })
+    const message = 'user "ada" lacks the permission "read" on keyspace "users"'
+    assert.deepEqual(messages, [message, message])
   })
 
   it('must cover a whole range: with a narrower grant the request is rejected, not filtered', () => {

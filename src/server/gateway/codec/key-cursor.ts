@@ -1,6 +1,6 @@
 /**
- * The cursor of a scan in key order. It names no shard, so it survives splits and works on any
- * node. Applications hand it to their own users, so every part of it is checked.
+ * The cursor of a scan in key order or of a query. It names no shard, so it survives splits and
+ * works on any node. Applications hand it to their own users, so every part of it is checked.
  *
  * The checksum detects damage, not forgery. A forged key can only narrow the range of the request,
  * and a forged timestamp reads history that the request's user may read anyway.
@@ -24,26 +24,40 @@ import {
 
 /** Cursors of ring-order scans have the versions 1 to 4. */
 export const KEY_CURSOR_VERSION = 5
+const KINDS = {
+  scan: {
+    version: KEY_CURSOR_VERSION,
+    issuer: 'a scan in key order',
+    other: "a scan of other keys: repeat that scan's prefix, start, end and partition",
+  },
+  query: {
+    version: 6,
+    issuer: 'a query',
+    other: "another query: repeat that query's collection, index and filter",
+  },
+}
 const CHECKSUM_BYTES = 4
 const RESTART = 'start again without a cursor'
 
 /** What a cursor is valid for. */
 export interface CursorScope {
+  readonly kind: keyof typeof KINDS
   readonly clusterId: string
   readonly keyspace: KeyspaceId
   readonly reverse: boolean
-  /** The request's prefix, start, end and partition. */
-  readonly bounds: readonly Key[]
+  /** A scan's prefix, start, end and partition, or a query's index and filter. */
+  readonly bounds: readonly string[]
 }
 
 export interface KeyCursor {
-  /** The last key that earlier pages cover. */
+  /** The last key that earlier pages cover, or for a query the last position. */
   readonly key: Key
+  /** The next page of a scan reads at this timestamp, and that of a query not below it. */
   readonly at: Timestamp
 }
 
 export function encodeKeyCursor(scope: CursorScope, { key, at }: KeyCursor): Buffer {
-  const writer = new ByteWriter(64).u8(KEY_CURSOR_VERSION)
+  const writer = new ByteWriter(64).u8(KINDS[scope.kind].version)
   writer.u32be(hashOf([keyOfText(scope.clusterId)])).varint(scope.keyspace)
   writer.bool(scope.reverse).u32be(hashOf(scope.bounds)).varint(at).rawLatin1(key)
   return writer.u32be(checksumOfBytes(writer.view())).finish()
@@ -55,7 +69,7 @@ export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCurso
     const body = bytes.subarray(0, Math.max(bytes.length - CHECKSUM_BYTES, 0))
     const isIntact = new ByteReader(bytes, body.length).u32be() === checksumOfBytes(body)
     const reader = new ByteReader(body)
-    if (!isIntact || reader.u8() !== KEY_CURSOR_VERSION) throw new MalformedBytes('checksum')
+    if (!isIntact || reader.u8() !== KINDS[scope.kind].version) throw new MalformedBytes('checksum')
     checkScope(scope, reader)
     const at = timestamp(reader.varint())
     const key = reader.rawLatin1(reader.remaining) as Key
@@ -64,7 +78,7 @@ export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCurso
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
     throw invalid(
-      `the cursor is damaged, or was not issued by a scan in key order: pass it unchanged, or ${RESTART}`,
+      `the cursor is damaged, or was not issued by ${KINDS[scope.kind].issuer}: pass it unchanged, or ${RESTART}`,
     )
   }
 }
@@ -79,16 +93,14 @@ function checkScope(scope: CursorScope, reader: ByteReader): void {
     )
   }
   if (reader.bool() !== scope.reverse)
-    throw invalid(`the cursor was issued by a scan in the opposite direction: ${RESTART}`)
+    throw invalid(`the cursor was issued by a ${scope.kind} in the opposite direction: ${RESTART}`)
   if (reader.u32be() !== hashOf(scope.bounds)) {
-    throw invalid(
-      `the cursor was issued by a scan of other keys: repeat that scan's prefix, start, end and partition, or ${RESTART}`,
-    )
+    throw invalid(`the cursor was issued by ${KINDS[scope.kind].other}, or ${RESTART}`)
   }
 }
 
-function hashOf(parts: readonly Key[]): number {
-  const add = (sum: number, part: Key): number => sumLatin1(sumU32(sum, part.length), part)
+function hashOf(parts: readonly string[]): number {
+  const add = (sum: number, part: string): number => sumLatin1(sumU32(sum, part.length), part)
   return checksumOf(parts.reduce(add, CHECKSUM_START))
 }
 

@@ -19,7 +19,7 @@ import {
   type PartitionRule,
 } from '../../../base/token.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import type { Read, ReadRow } from '../../../shard/messages/request.ts'
+import type { IndexQuery, Read, ReadRow } from '../../../shard/messages/request.ts'
 import { decodeKeyCursor, KEY_CURSOR_VERSION, type CursorScope } from './key-cursor.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -35,7 +35,7 @@ import { encodeValue } from '../../../net/wire/value-codec.ts'
 
 export type PointRead = Extract<Read, { readonly kind: 'get' }>
 
-/** One page of a scan as the gateway runs it, over one or more shards. */
+/** One page of a scan or query as the gateway runs it, over one or more shards. */
 export interface ScanPage {
   readonly keyspace: KeyspaceId
   /** The keyspace's partition rule. */
@@ -67,6 +67,10 @@ export interface ScanPage {
   readonly reverse: boolean
   /** True if followers may serve the page. */
   readonly anyReplica: boolean
+  /** Set if the page is in the order of an index. Its cursors set `query.after`. */
+  readonly query?: IndexQuery | undefined
+  /** Names that index in errors. */
+  readonly indexTitle?: string
 }
 
 export interface ScanPosition {
@@ -127,7 +131,13 @@ export function decodeScan(
   const reverse = request.reverse ?? false
   const hasAfter = optionalKeyOf(context, request.after) !== ''
   const isKeyOrder = request.keyOrder === true || hasAfter || (reverse && named === '')
-  const cursorScope = { clusterId, keyspace, reverse, bounds: [...bounds, named] }
+  const cursorScope: CursorScope = {
+    kind: 'scan',
+    clusterId,
+    keyspace,
+    reverse,
+    bounds: [...bounds, named],
+  }
   const cursor = bytesOf(request.cursor)
   const keyCursor =
     isKeyOrder && cursor.length > 0 ? decodeKeyCursor(cursorScope, cursor) : undefined

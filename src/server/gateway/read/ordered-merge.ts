@@ -1,13 +1,12 @@
 /**
- * Merges the replies to one round of a scan in key order. Each reply covers some tokens, and is
- * complete up to some key. Once the replies cover all tokens, the merged rows are complete up to
- * the least of those keys.
+ * Merges the replies to one round of a scan in key order or of a query. Each reply covers some
+ * tokens, and is complete up to some position. Once the replies cover all tokens, the merged rows
+ * are complete up to the least of those positions.
  */
 import type { Key } from '../../../base/ids.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
-import type { ReadRow } from '../../../shard/messages/request.ts'
 import { joinRanges } from '../../../shard/token-ranges.ts'
-import { rowBytes } from '../../calls/row-bytes.ts'
+import { rowBytes, type PlacedRow } from '../../calls/row-bytes.ts'
 
 interface Reply {
   readonly ranges: readonly TokenRange[]
@@ -18,7 +17,7 @@ interface Reply {
 
 export class OrderedMerge {
   /** In scan order. They fit the limits, and none is beyond `completeTo`. */
-  rows: ReadRow[] = []
+  rows: PlacedRow[] = []
   /** Undefined = the rows are complete to the end of the key range. */
   completeTo: Key | undefined
   readonly limit: number
@@ -34,20 +33,37 @@ export class OrderedMerge {
   }
 
   /** @param rows in any order */
-  add(ranges: readonly TokenRange[], rows: readonly ReadRow[], completeTo: Key | undefined): void {
-    const sorted = rows.toSorted((a, b) => this.compare(a.key, b.key))
-    this.replies.push({ ranges, isComplete: completeTo === undefined, lastRow: sorted.at(-1)?.key })
+  add(
+    ranges: readonly TokenRange[],
+    rows: readonly PlacedRow[],
+    completeTo: Key | undefined,
+  ): void {
+    const sorted = rows.toSorted((a, b) => this.compare(positionOf(a), positionOf(b)))
+    const last = sorted.at(-1)
+    this.replies.push({
+      ranges,
+      isComplete: completeTo === undefined,
+      lastRow: last && positionOf(last),
+    })
     if (completeTo !== undefined && !this.isBeyond(completeTo)) this.completeTo = completeTo
-    const all = [...this.rows, ...sorted].sort((a, b) => this.compare(a.key, b.key))
+    const all = [...this.rows, ...sorted].sort((a, b) => this.compare(positionOf(a), positionOf(b)))
     let count = 0
-    for (let bytes = 0; count < all.length && !this.isBeyond(all[count]!.key); count++) {
+    for (let bytes = 0; count < all.length && !this.isBeyond(positionOf(all[count]!)); count++) {
       if (count === this.limit || bytes >= this.maxBytes) {
-        this.completeTo = all[count - 1]!.key
+        this.completeTo = positionOf(all[count - 1]!)
         break
       }
       bytes += rowBytes(all[count]!)
     }
     this.rows = all.slice(0, count)
+  }
+
+  get bytes(): number {
+    return this.rows.reduce((sum, row) => sum + rowBytes(row), 0)
+  }
+
+  get isFull(): boolean {
+    return this.rows.length === this.limit || this.bytes >= this.maxBytes
   }
 
   /** The tokens that may have rows beyond `completeTo`. */
@@ -66,4 +82,8 @@ export class OrderedMerge {
   private compare(a: Key, b: Key): number {
     return a === b ? 0 : a < b ? -this.direction : this.direction
   }
+}
+
+function positionOf(row: PlacedRow): Key {
+  return row.position ?? row.key
 }

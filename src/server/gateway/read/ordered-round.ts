@@ -1,22 +1,25 @@
 /**
- * One round of a scan in key order: reads the next rows of a set of tokens, and merges them.
+ * One round of a scan in key order or of a query: reads the next rows of a set of tokens, and
+ * merges them.
  *
  * It sends one request per node, which names the shards that the node is believed to lead. The
  * request is routed like a read of the first of them, so the router finds that shard's leader or
  * fails the page. Tokens that the reply does not cover are requested again.
  *
  * A node whose key index is not built yet returns no rows. Its tokens are then read completely in
- * ring order, and the merge keeps the first keys.
+ * ring order, and the merge keeps the first keys. A query has no such fallback: it waits briefly
+ * for a node that has not heard of its index, and fails while a node is building it.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { Key, NodeId, ShardId, Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import { SCAN_ROWS_MAX, type ScanPosition } from '../codec/read-codec.ts'
 import type { KeyRange } from '../../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import { joinRanges, subtractRanges, tokenCount } from '../../../shard/token-ranges.ts'
-import type { ReadRow } from '../../../shard/messages/request.ts'
-import type { GatewayContext } from '../shared/context.ts'
+import type { IndexQuery, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
+import type { PlacedRow } from '../../calls/row-bytes.ts'
+import { MAP_PROPAGATION_MS, type GatewayContext } from '../shared/context.ts'
 import type { OrderedMerge } from './ordered-merge.ts'
 import type { PageReads } from './page-reads.ts'
 
@@ -27,9 +30,17 @@ const WALKS_MAX = 8
 const WALK_BYTES = 1 << 20
 /** After this many attempts the leader cache is not trusted, and each shard is routed alone. */
 const GROUPED_ATTEMPTS = 2
+/** The pause before a node that does not know an index is asked again, in milliseconds. */
+const UNKNOWN_INDEX_PAUSE_MS = 50
+const BUILDING_RETRY_MS = 250
+
+/** What is left to read. */
+export interface Remainder extends KeyRange {
+  readonly query?: IndexQuery | undefined
+}
 
 export interface RoundPlan {
-  readonly keys: KeyRange
+  readonly rest: Remainder
   readonly tokens: readonly TokenRange[]
   /** Multiplies the number of rows that each node is asked for. */
   readonly growth: number
@@ -37,6 +48,8 @@ export interface RoundPlan {
   readonly earlierRows: readonly ReadRow[]
   readonly merge: OrderedMerge
 }
+
+type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
 
 interface Group {
   readonly shards: ShardId[]
@@ -103,24 +116,40 @@ export class OrderedRound {
   }
 
   private readIndex(group: Group, attempt: number): void {
-    const { keys, tokens, growth, merge } = this.plan
+    const { rest, tokens, growth, merge } = this.plan
     const { keyspace, at, keysOnly, reverse, anyReplica } = this.reads.page
     const ranges = joinRanges(group.ranges)
     // Hashing spreads the rows binomially, so three standard deviations nearly always suffice.
     const share = (merge.limit * tokenCount(ranges)) / tokenCount(tokens)
     const limit = Math.min(Math.ceil((share + 3 * Math.sqrt(share) + 1) * growth), merge.limit)
     const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
-    const scan = { keyspace, at, ...keys, limit, maxBytes, keysOnly, reverse, anyReplica }
+    const scan = { keyspace, at, ...rest, limit, maxBytes, keysOnly, reverse, anyReplica }
     const read = { kind: 'ordered' as const, ...scan, ranges, shards: group.shards }
     this.reads.read(ranges[0]!.start, read, (reply) => {
-      if (reply instanceof RingKvError) this.fail(reply)
+      if (reply instanceof RingKvError) this.reads.fail(reply)
       else if (reply.isIndexed) {
-        merge.add(reply.covered, reply.rows, reply.completeTo)
+        merge.add(reply.covered, placedRows(reply), reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
-      } else {
+      } else if (rest.query !== undefined) this.awaitIndex(ranges, reply.progress, attempt)
+      else {
         this.isWalking = true
+        this.reads.timeoutAdvice = NO_INDEX
         for (const range of group.ranges) this.queueWalk(range, { token: range.start, key: NO_KEY })
       }
+      this.replied()
+    })
+  }
+
+  /** @param progress undefined = the node does not know the index */
+  private awaitIndex(ranges: TokenRange[], progress: number | undefined, attempt: number): void {
+    const hasWaited = attempt * UNKNOWN_INDEX_PAUSE_MS >= MAP_PROPAGATION_MS || this.reads.isLate
+    if (progress !== undefined || hasWaited) {
+      this.reads.fail(indexBuilding(this.reads.page.indexTitle!, progress))
+      return
+    }
+    this.inFlight++
+    this.context.router.options.scheduler.after(UNKNOWN_INDEX_PAUSE_MS, () => {
+      this.request(ranges, attempt + 1)
       this.replied()
     })
   }
@@ -130,14 +159,14 @@ export class OrderedRound {
   }
 
   private walk(range: TokenRange, after: ScanPosition): void {
-    const { keys, merge } = this.plan
+    const { rest, merge } = this.plan
     const { keyspace, at, rule, keysOnly, reverse, anyReplica } = this.reads.page
     const { completeTo } = merge
-    const unmerged = completeTo === undefined ? keys : upTo(keys, completeTo, reverse)
+    const unmerged = completeTo === undefined ? rest : upTo(rest, completeTo, reverse)
     const scan = { keyspace, at, ...unmerged, keysOnly, anyReplica, token: undefined, after }
     const bounds = { until: range.end, limit: SCAN_ROWS_MAX, maxBytes: WALK_BYTES }
     this.reads.read(after.token, { kind: 'scan', ...scan, ...bounds }, (reply) => {
-      if (reply instanceof RingKvError) this.fail(reply)
+      if (reply instanceof RingKvError) this.reads.fail(reply)
       else {
         // As in a ring-order scan, the reply covers at least the shard's range in the current map.
         const shardEnd = this.context.shards.byToken(after.token as Token)?.range.end
@@ -169,17 +198,27 @@ export class OrderedRound {
     this.isSending = false
     if (this.inFlight === 0 && !this.reads.isFinished) this.done()
   }
-
-  private fail(error: RingKvError): void {
-    const isSlow = this.isWalking && (error.code === 'DEADLINE' || error.code === 'NO_QUORUM')
-    this.reads.fail(isSlow ? new RingKvError(error.code, `${error.message}; ${NO_INDEX}`) : error)
-  }
 }
 
 const NO_KEY = '' as Key
 const NO_INDEX =
   'a node is still building its key index, so a scan in key order reads all keys: ' +
   '"kvctl status" shows the progress'
+
+function indexBuilding(title: string, progress: number | undefined): RingKvError {
+  const state =
+    progress === undefined
+      ? `does not know ${title}, which may just have been defined or dropped`
+      : `has built ${Math.floor(progress * 100)}% of ${title}`
+  const message = `a node ${state}: retry later; "kvctl status" shows the progress of builds`
+  return rejectionError('INDEX_BUILDING', message, { retryAfterMs: BUILDING_RETRY_MS })
+}
+
+function placedRows({ rows, positions }: OrderedReply): readonly PlacedRow[] {
+  return positions === undefined
+    ? rows
+    : rows.map((row, at) => ({ ...row, position: positions[at]! }))
+}
 
 /** The part of the range that a scan visits up to `key`, inclusive. */
 function upTo({ start, end }: KeyRange, key: Key, reverse: boolean): KeyRange {

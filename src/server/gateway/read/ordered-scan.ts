@@ -1,55 +1,98 @@
 /**
- * Reads one page of a scan in key order across partitions, all at one timestamp. The first round
- * usually fills the page. If keys are spread unevenly or many are deleted, further rounds ask the
- * nodes that have more rows for twice as many. After a few rounds, or half of the request's time,
- * the page is returned as it is.
+ * Reads rows across partitions in key order or in the order of an index, all at one timestamp: a
+ * page of a scan or query, or everything that a count selects.
+ *
+ * The first round usually fills a page. If rows are spread unevenly or many are deleted, further
+ * rounds ask the nodes that have more rows for twice as many. After a few rounds, or half of the
+ * request's time, a page is returned as it is. A count drops the rows of each round, and goes on.
  */
 import { TOKEN_END, type Key } from '../../../base/ids.ts'
 import { encodeKeyCursor } from '../codec/key-cursor.ts'
 import { encodeRow } from '../codec/read-codec.ts'
-import { rangeAfterKey, type KeyRange } from '../../access/scan-bounds.ts'
+import { rangeAfterKey } from '../../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import { rowBytes } from '../../calls/row-bytes.ts'
 import { OrderedMerge } from './ordered-merge.ts'
-import { OrderedRound } from './ordered-round.ts'
+import { OrderedRound, type Remainder } from './ordered-round.ts'
 import type { PageReads } from './page-reads.ts'
 import { PAGE_BYTES } from './scan-cursors.ts'
 
-/** Bounds the work of a request: in each round, a node passes up to 10,000 deleted keys. */
+/** Bounds the work of a page: in each round, a node passes up to 10,000 deleted keys. */
 const ROUNDS_MAX = 4
 
+interface Consumer {
+  /** The rows of earlier rounds that are still in memory. */
+  readonly held: readonly ReadRow[]
+  /** Sets the limits of the next round. */
+  newMerge(): OrderedMerge
+  /** Takes the rows of a round. Returns whether it wants more, if there are any. */
+  take(merge: OrderedMerge): boolean
+  /** @param completeTo undefined = there are no more rows */
+  end(completeTo: Key | undefined): void
+}
+
 /** The page must have a timestamp and `cursorScope`. */
-export function scanInKeyOrder(reads: PageReads): void {
-  const { page } = reads
-  const { at, reverse, keyspace } = page
-  const rows: ReadRow[] = []
+export function readOrderedPage(reads: PageReads): void {
+  const { at, reverse, keyspace, limit, query, cursorScope } = reads.page
+  const held: ReadRow[] = []
   let bytes = 0
   let rounds = 0
+  readRounds(reads, {
+    held,
+    newMerge: () => new OrderedMerge(reverse, limit - held.length, PAGE_BYTES - bytes),
+    take: (merge) => {
+      for (const row of merge.rows) held.push(row)
+      bytes += merge.bytes
+      return !merge.isFull && ++rounds < ROUNDS_MAX && !reads.isLate
+    },
+    end: (key) => {
+      const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at })
+      const page = { rows: held.map(encodeRow), cursor, readAt: at }
+      if (query !== undefined) reads.respond({ query: page })
+      else reads.respond({ scan: { ...page, keyspaceId: keyspace, reverse, keyOrder: true } })
+    },
+  })
+}
 
-  const respond = (key: Key | undefined): void => {
-    const cursor = key === undefined ? null : encodeKeyCursor(page.cursorScope!, { key, at })
-    const scan = { rows: rows.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
-    reads.respond({ ...scan, reverse, keyOrder: true })
-  }
+/** Counts the rows of the page and of all that follow it, up to `limit`. */
+export function countOrdered(reads: PageReads, limit: number): void {
+  const { page } = reads
+  let count = 0
+  readRounds(reads, {
+    held: [],
+    newMerge: () => new OrderedMerge(false, Math.min(page.limit, limit - count), PAGE_BYTES),
+    take: (merge) => {
+      count += merge.rows.length
+      reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
+      return count < limit
+    },
+    end: () => reads.respond({ count: { count, readAt: page.at } }),
+  })
+}
 
-  const readRound = (keys: KeyRange, tokens: readonly TokenRange[], growth: number): void => {
-    const merge = new OrderedMerge(reverse, page.limit - rows.length, PAGE_BYTES - bytes)
-    new OrderedRound(reads, { keys, tokens, growth, merge, earlierRows: rows }, () => {
-      for (const row of merge.rows) {
-        rows.push(row)
-        bytes += rowBytes(row)
-      }
+function readRounds(reads: PageReads, consumer: Consumer): void {
+  const { start, end, query, reverse, token } = reads.page
+
+  const readRound = (rest: Remainder, tokens: readonly TokenRange[], growth: number): void => {
+    const merge = consumer.newMerge()
+    new OrderedRound(reads, { rest, tokens, growth, merge, earlierRows: consumer.held }, () => {
       const { completeTo } = merge
-      const isFull = rows.length >= page.limit || bytes >= PAGE_BYTES
-      const isLast = ++rounds === ROUNDS_MAX || reads.isLate
-      if (completeTo === undefined || isFull || isLast) respond(completeTo)
-      else readRound(rangeAfterKey(keys, completeTo, reverse), merge.unfinished(), growth * 2)
+      if (!consumer.take(merge) || completeTo === undefined) consumer.end(completeTo)
+      else {
+        const next = remainderAfter(rest, completeTo, reverse)
+        readRound(next, merge.unfinished(), merge.isFull ? 1 : growth * 2)
+      }
     }).start()
   }
 
+  const tokens =
+    token === undefined ? { start: 0, end: TOKEN_END } : { start: token, end: token + 1 }
   // The replies of all nodes add up to about one page, and their merge is another.
-  reads.whenRoomFor(2, () =>
-    readRound({ start: page.start, end: page.end }, [{ start: 0, end: TOKEN_END }], 1),
-  )
+  reads.whenRoomFor(2, () => readRound({ start, end, query }, [tokens], 1))
+}
+
+/** A query keeps its key range, in which any key may have the next position. */
+function remainderAfter(rest: Remainder, after: Key, reverse: boolean): Remainder {
+  const { query } = rest
+  return query ? { ...rest, query: { ...query, after } } : rangeAfterKey(rest, after, reverse)
 }

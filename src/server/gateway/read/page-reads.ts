@@ -1,6 +1,6 @@
 /**
- * The reads for one page of a scan, in either order. They stop once the page has its response or
- * its caller is gone.
+ * The reads for one page of a scan or query, or for a count. They stop once the request has its
+ * response or its caller is gone.
  *
  * A page from several shards holds their rows until the slowest has responded. It therefore waits
  * for room in the `scans` pool, and is charged an estimate, or its rows if they exceed that. If
@@ -8,7 +8,8 @@
  * most half of its time, because a page that starts later would only miss its deadline.
  */
 import type { Timer } from '../../../base/clock.ts'
-import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import type { Timestamp } from '../../../base/ids.ts'
 import { bindToScope, currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -27,11 +28,17 @@ const ROW_BYTES_GUESS = 4096
  */
 const ESTIMATE_MS = 1_000
 const RETRY_AFTER_MS = 250
+/** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
+const TOO_OLD_PAUSE_MS = 25
 
 export class PageReads {
   readonly context: GatewayContext
   readonly page: ScanPage
   isFinished = false
+  /** Why the page may be slow, for the error at its deadline. */
+  timeoutAdvice: string | undefined
+  /** Set if the page may start again at a later timestamp, which this returns. */
+  newTimestamp: (() => Timestamp) | undefined
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
@@ -58,6 +65,7 @@ export class PageReads {
     this.from = from
     this.request = request
     this.run = run
+    this.newTimestamp = earlier?.newTimestamp
     this.earlierBytes = earlier?.bytes ?? 0
     this.deadlineMs = earlier?.deadlineMs ?? context.deadlineOf(request)
     this.lateMs = earlier?.lateMs ?? (this.nowMs + this.deadlineMs) / 2
@@ -114,18 +122,28 @@ export class PageReads {
     else scans.hold(this, before + growth)
   }
 
-  respond(scan: wire.ScanResponse.$Properties): void {
+  respond(response: wire.Response.$Properties): void {
     if (this.isFinished) return
     this.finish()
     const retentionMicros = this.context.cluster.rules(this.page.keyspace)?.retentionMicros ?? 0
-    scan.retentionMs = Math.floor(retentionMicros / 1000)
-    this.from.respond(this.request.id, { scan })
+    if (response.scan) response.scan.retentionMs = Math.floor(retentionMicros / 1000)
+    this.from.respond(this.request.id, response)
   }
 
   fail(error: RingKvError): void {
     if (this.isFinished) return
     this.finish()
-    this.context.respondError(this.from, this.request.id, scanError(this.page, error))
+    const { newTimestamp, timeoutAdvice, page } = this
+    if (error.code === 'SNAPSHOT_TOO_OLD' && newTimestamp !== undefined && !this.isLate) {
+      const again = (): void => this.runAgain({ ...page, at: newTimestamp() })
+      this.context.router.options.scheduler.after(TOO_OLD_PAUSE_MS, again)
+      return
+    }
+    const isSlow = timeoutAdvice && (error.code === 'DEADLINE' || error.code === 'NO_QUORUM')
+    const advised = isSlow
+      ? new RingKvError(error.code, `${error.message}; ${timeoutAdvice}`)
+      : scanError(page, error)
+    this.context.respondError(this.from, this.request.id, advised)
   }
 
   private restart(): void {
@@ -134,7 +152,11 @@ export class PageReads {
       return
     }
     this.finish()
-    this.run(new PageReads(this.context, this.from, this.request, this.page, this.run, this))
+    this.runAgain(this.page)
+  }
+
+  private runAgain(page: ScanPage): void {
+    this.run(new PageReads(this.context, this.from, this.request, page, this.run, this))
   }
 
   private finish(): void {

@@ -1,6 +1,6 @@
 /**
- * The gateway's handlers for point reads, batch reads and scans. They decode the request and choose
- * its read timestamp.
+ * The gateway's handlers for point reads, batch reads, scans, queries and counts. They decode the
+ * request and choose its read timestamp.
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature, requireFeature } from '../../../base/features.ts'
@@ -14,12 +14,13 @@ import {
   type PointRead,
   type ScanPage,
 } from '../codec/read-codec.ts'
+import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { absentContext } from '../../../versions/context.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
-import { scanInKeyOrder } from './ordered-scan.ts'
+import { countOrdered, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
@@ -88,9 +89,36 @@ export class GatewayReads {
     context.checkReadTime(page.at)
     const run =
       isKeyOrder && page.token === undefined
-        ? scanInKeyOrder
+        ? readOrderedPage
         : (reads: PageReads) => new ScanCoordinator(reads).start()
     run(new PageReads(context, from, request, this.withReadTimestamp(page, body), run))
+  }
+
+  query(from: Requester, request: wire.Request, body: wire.QueryRequest.$Properties): void {
+    const { cluster, options } = this.context
+    requireFeature(cluster.view, 'collections', 'a query')
+    this.readNow(from, request, decodeQuery(cluster, body, options.clusterId), readOrderedPage)
+  }
+
+  count(from: Requester, request: wire.Request, body: wire.CountRequest.$Properties): void {
+    const { cluster } = this.context
+    requireFeature(cluster.view, body.collection ? 'collections' : 'keyIndex', 'a count')
+    const limit = body.limit || Infinity
+    this.readNow(from, request, decodeCount(cluster, body), (reads) => countOrdered(reads, limit))
+  }
+
+  /** A shard may not serve the timestamp just after a split, so the page can take a later one. */
+  private readNow(
+    from: Requester,
+    request: wire.Request,
+    { page, floor }: QueryPage,
+    run: (reads: PageReads) => void,
+  ): void {
+    const { context } = this
+    const at = currentTimestamp(context, floor)
+    const reads = new PageReads(context, from, request, { ...page, at }, run)
+    reads.newTimestamp = () => timestamp(Math.max(context.options.clock.now(), at))
+    run(reads)
   }
 
   /**
@@ -101,11 +129,8 @@ export class GatewayReads {
     if (isStrict(body)) {
       // A partition belongs to one shard, whose leader can choose the timestamp.
       if (page.at !== 0 || page.token !== undefined) return page
-      checkClockIsCurrent(context)
-      // The client's newest write may be ahead of this node's clock.
       const floor = timestamp(page.cursorScope === undefined ? 0 : (body.floor ?? 0))
-      context.checkReadTime(floor)
-      return { ...page, at: timestamp(Math.max(context.options.clock.now(), floor)) }
+      return { ...page, at: currentTimestamp(context, floor) }
     }
     if (page.isResumed) return { ...page, anyReplica: true }
     const { shards } = context.cluster.view
@@ -117,6 +142,13 @@ export class GatewayReads {
         : [page.token]
     return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
+}
+
+/** @param floor the client's newest write, which may be ahead of this node's clock */
+function currentTimestamp(context: GatewayContext, floor: Timestamp): Timestamp {
+  checkClockIsCurrent(context)
+  context.checkReadTime(floor)
+  return timestamp(Math.max(context.options.clock.now(), floor))
 }
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {

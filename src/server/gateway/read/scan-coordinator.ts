@@ -268,7 +268,7 @@ export class ScanCoordinator {
   /** Sends the page. The next page, if any, continues after `position`. */
   private respond(position: ScanPosition | undefined): void {
     const { keyspace, token, rule, reverse, cursorScope } = this.page
-    this.reads.respond({
+    const scan = {
       rows: this.rows.map(encodeRow),
       cursor: position === undefined ? null : this.cursorAt(position),
       parts: position === undefined ? [] : this.segmentsFrom(position),
@@ -277,7 +277,8 @@ export class ScanCoordinator {
       partition: token === undefined ? null : encodePartition(rule),
       reverse,
       keyOrder: cursorScope !== undefined,
-    })
+    }
+    this.reads.respond({ scan })
   }
 
   private cursorAt(position: ScanPosition): Buffer {

@@ -15,7 +15,8 @@ const EXPIRED_CURSOR =
 
 /** Adds advice to the error for a key-order cursor whose snapshot is out of retention. */
 export function scanError(page: ScanPage, error: RingKvError): RingKvError {
-  const isExpired = error.code === 'SNAPSHOT_TOO_OLD' && page.isResumed && page.cursorScope
+  const hasSnapshot = page.isResumed && page.cursorScope?.kind === 'scan'
+  const isExpired = error.code === 'SNAPSHOT_TOO_OLD' && hasSnapshot
   return isExpired ? new RingKvError(error.code, `${EXPIRED_CURSOR} (${error.message})`) : error
 }
 

@@ -40,6 +40,8 @@ import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspac
 
 /** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
 const TIMEOUT_MS_MAX = 24 * 86_400_000
+/** How long a new keyspace or index may take to reach every node, in milliseconds. */
+export const MAP_PROPAGATION_MS = 1000
 const NO_LOCATIONS: readonly KeyLocation[] = []
 const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'

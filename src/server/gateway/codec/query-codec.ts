@@ -1,0 +1,214 @@
+/**
+ * Validates queries and counts against the definitions of the collections, and turns them into
+ * pages like those of a scan in key order.
+ */
+import type { Collection, Index } from '../../../base/collections.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { keyOfText, timestamp, type Timestamp } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import {
+  bytesOf,
+  DEFAULT_KEYSPACE_NAME,
+  keyspaceOf,
+  NotInMap,
+  type KeyspaceRef,
+  type RequestContext,
+} from '../../../net/wire/request-context.ts'
+import {
+  collectionNamed,
+  nameProblem,
+  unknownCollection,
+  unknownIndex,
+} from '../../../placement/state/collections.ts'
+import type { IndexQuery, ValueBound } from '../../../shard/messages/request.ts'
+import { parseJson } from '../../../versions/json/canonicalize.ts'
+import { describePointer, pathOf } from '../../../versions/json/text.ts'
+import { endOfPrefix } from '../../access/scan-bounds.ts'
+import { decodeKeyCursor, type CursorScope } from './key-cursor.ts'
+import { decodeScan, SCAN_ROWS_MAX, type ScanPage } from './read-codec.ts'
+
+type QueryRequest = wire.QueryRequest.$Properties
+type Filter = wire.IndexFilter.$Properties
+
+export interface QueryPage {
+  /** Its timestamp is not chosen yet. */
+  readonly page: ScanPage
+  /** The minimum read timestamp. */
+  readonly floor: Timestamp
+}
+
+const QUERY_ROWS_DEFAULT = 100
+/** The rows that a count reads in one round. It reserves memory for that many. */
+const COUNT_ROWS = 2000
+
+/** @throws RingKvError KEYSPACE_UNKNOWN, NOT_FOUND, INVALID_ARGUMENT, VALUE_TOO_LARGE */
+export function decodeQuery(
+  context: RequestContext,
+  request: QueryRequest,
+  clusterId: string,
+): QueryPage {
+  const { id: keyspace, partition: rule } = indexedKeyspace(context, request)
+  const { collection, index } = findIndex(context, request)!
+  const indexTitle = `index "${index.name}" of collection "${collection.name}"`
+  const { prefix } = collection
+  const filter = decodeFilter(context, request.filter ?? {}, index, indexTitle)
+  const query = { prefix, fields: index.fields, ...filter }
+  const reverse = request.reverse ?? false
+  const bounds = identityOf(query)
+  const cursorScope: CursorScope = { kind: 'query', clusterId, keyspace, reverse, bounds }
+  const bytes = bytesOf(request.cursor)
+  const cursor = bytes.length > 0 ? decodeKeyCursor(cursorScope, bytes) : undefined
+  const page: ScanPage = {
+    keyspace,
+    rule,
+    token: undefined,
+    isOfPartition: () => true,
+    start: prefix,
+    end: endOfPrefix(prefix),
+    cursorScope,
+    isResumed: cursor !== undefined,
+    after: undefined,
+    until: undefined,
+    at: timestamp(0),
+    limit: Math.min(request.limit || QUERY_ROWS_DEFAULT, SCAN_ROWS_MAX),
+    keysOnly: request.keysOnly ?? false,
+    reverse,
+    anyReplica: false,
+    query: { ...query, after: cursor?.key },
+    indexTitle,
+  }
+  return { page, floor: timestamp(Math.max(request.floor ?? 0, cursor?.at ?? 0)) }
+}
+
+/**
+ * The first page of the keys to count.
+ * @throws RingKvError KEY_INVALID, and as `decodeQuery`
+ */
+export function decodeCount(
+  context: RequestContext,
+  request: wire.CountRequest.$Properties,
+): QueryPage {
+  const {
+    keyspace = '',
+    collection = '',
+    index = '',
+    filter = null,
+    prefix = null,
+    floor = 0,
+  } = request
+  const rows = {
+    keyspace,
+    keysOnly: true,
+    limit: Math.min(request.limit || Infinity, COUNT_ROWS),
+  }
+  if (!collection && !index && !filter) {
+    const page = decodeScan(context, { ...rows, prefix, keyOrder: true })
+    return { page, floor: timestamp(floor ?? 0) }
+  }
+  if (prefix?.length) throw invalid('count by a prefix or by an index, not by both')
+  return decodeQuery(context, { ...rows, collection, index, filter, floor }, '')
+}
+
+/** The keyspace of the request, if it has the request's index. */
+function indexedKeyspace(context: RequestContext, request: QueryRequest): KeyspaceRef {
+  const [name, index] = [request.collection ?? '', request.index ?? '']
+  if (name === '' || index === '') throw invalid('name a collection and one of its indexes')
+  const problem = nameProblem('a collection', name) ?? nameProblem('an index', index)
+  if (problem !== undefined) throw invalid(problem)
+  const keyspace = keyspaceOf(context, request.keyspace)
+  if (findIndex(context, request) !== undefined) return keyspace
+  const collection = collectionNamed(keyspace, name)
+  const message =
+    collection === undefined
+      ? unknownCollection({ ...keyspace, name: request.keyspace || DEFAULT_KEYSPACE_NAME }, name)
+      : unknownIndex(collection, index)
+  throw new NotInMap('NOT_FOUND', message, (later) => findIndex(later, request) !== undefined)
+}
+
+function findIndex(
+  context: RequestContext,
+  request: QueryRequest,
+): { readonly collection: Collection; readonly index: Index } | undefined {
+  const keyspace = context.keyspace(request.keyspace || DEFAULT_KEYSPACE_NAME)
+  const collection = keyspace && collectionNamed(keyspace, request.collection ?? '')
+  const index = collection?.indexes.find(({ name }) => name === request.index)
+  return index && { collection: collection!, index }
+}
+
+function decodeFilter(
+  context: RequestContext,
+  filter: Filter,
+  { fields }: Index,
+  title: string,
+): Omit<IndexQuery, 'prefix' | 'fields'> {
+  checkShape(filter, fields, title)
+  const { valueBytes } = context.limits
+  let bytes = 0
+  const valueOf = (name: string, text: string): string => {
+    // All values are sent to every node in one message.
+    if ((bytes += Buffer.byteLength(text)) > valueBytes) {
+      const message = `the values of a filter may have ${valueBytes} bytes together, like a document`
+      throw new RingKvError('VALUE_TOO_LARGE', message)
+    }
+    return canonicalValue(name, text)
+  }
+  const boundOf = (open: 'gt' | 'lt', closed: 'gte' | 'lte'): ValueBound | undefined => {
+    if (isSet(filter[open]) && isSet(filter[closed]))
+      throw invalid(`set ${open} or ${closed}, not both`)
+    const name = [open, closed].find((each) => isSet(filter[each]))
+    return name && { value: valueOf(name, filter[name]!), inclusive: name === closed }
+  }
+  const startsWith = filter.startsWith ? valueOf('startsWith', filter.startsWith) : undefined
+  if (startsWith?.startsWith('"') === false)
+    throw invalid('startsWith must be a JSON string, in double quotes')
+  return {
+    equals: (filter.equals ?? []).map((text, at) => valueOf(`equals[${at}]`, text)),
+    lower: boundOf('gt', 'gte'),
+    upper: boundOf('lt', 'lte'),
+    startsWith,
+  }
+}
+
+/** Checks that the conditions fit the fields of the index. */
+function checkShape(filter: Filter, fields: readonly string[], title: string): void {
+  const count = filter.equals?.length ?? 0
+  const hasRange = [filter.gt, filter.gte, filter.lt, filter.lte].some(isSet)
+  const listed = (): string =>
+    `the fields of ${title} are ${fields.map(describePointer).join(', ')}`
+  if (count > fields.length)
+    throw invalid(`equals has ${count} values, but ${listed()}: pass at most one for each`)
+  const starred = fields.slice(count).find((field) => pathOf(field)!.includes('*'))
+  if (starred !== undefined) {
+    throw invalid(
+      `equals needs a value for each field up to ${describePointer(starred)}, or a document ` +
+        `would appear once for each element; ${listed()}`,
+    )
+  }
+  if (hasRange && filter.startsWith) throw invalid('set a range or startsWith, not both')
+  if (count === fields.length && (hasRange || filter.startsWith)) {
+    throw invalid(
+      `a range or startsWith applies to the field after those of equals, but ${listed()}: ` +
+        'pass fewer values in equals',
+    )
+  }
+}
+
+/** @throws RingKvError INVALID_ARGUMENT */
+export function canonicalValue(name: string, text: string): string {
+  try {
+    return parseJson(text).value
+  } catch (error) {
+    if (!(error instanceof RingKvError)) throw error
+    throw invalid(`${name} must be JSON text, with a string in double quotes: ${error.message}`)
+  }
+}
+
+function isSet(text: string | null | undefined): boolean {
+  return text !== null && text !== undefined
+}
+
+/** What a cursor must agree on. No value is empty, so different queries have different lists. */
+function identityOf({ prefix, fields, equals, lower, upper, startsWith }: IndexQuery): string[] {
+  const bounds = [lower, upper].map((bound) => (bound ? `${+bound.inclusive}${bound.value}` : ''))
+  return [prefix, ...fields.map(keyOfText), '', ...equals, ...bounds, startsWith ?? '']
+}
