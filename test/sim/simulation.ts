@@ -579,6 +579,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'jobs',
     'outcomes',
     'names',
+    'collections',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),

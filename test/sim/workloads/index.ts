@@ -5,6 +5,7 @@ import { Backup } from './backup.ts'
 import { Bank } from './bank.ts'
 import { Brief } from './brief.ts'
 import { Bulk } from './bulk.ts'
+import { Collections } from './collections.ts'
 import { Conflicts } from './conflicts.ts'
 import { Constant } from './constant.ts'
 import { Counters } from './counters.ts'
@@ -59,6 +60,7 @@ export const WORKLOADS = {
   jobs: (world) => new Jobs(world),
   outcomes: (world) => new Outcomes(world),
   names: (world) => new Names(world),
+  collections: (world) => new Collections(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS
