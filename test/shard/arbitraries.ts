@@ -435,7 +435,7 @@ const aRow: fc.Arbitrary<ReadRow> = plain({
   timestamp: aTimestamp,
   value: maybeValue,
   expiry: aTimestamp,
-  author: aNonEmptyText,
+  author: aText,
   context: someBytes,
 })
 
@@ -457,7 +457,7 @@ const aSide: fc.Arbitrary<ConflictSide> = fc
     timestamp: aTimestamp,
     clock: aClock,
     value: maybeValue,
-    author: aNonEmptyText,
+    author: aText,
     truncated: fc.boolean(),
   })
   .map(({ truncated, ...side }) => (truncated ? { ...side, truncated } : side))
@@ -506,7 +506,7 @@ const aCode = fc.constantFrom(...(Object.keys(ERROR_TABLE) as ErrorCode[]))
 
 const aRejection: fc.Arbitrary<Rejection> = plain({
   code: aCode,
-  message: aNonEmptyText,
+  message: aText,
   conflicts: few(plain({ ...keyed, conflict: anExplanation, newest: someBytes })),
 })
 
@@ -573,6 +573,7 @@ export const aReadReply = fc.oneof(
   anOrderedReply,
   anOrderedReply.map((reply) => ({
     ...reply,
+    isIndexed: true,
     positions: reply.rows.map(({ key }) => `at ${key}`),
   })),
   anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: reply.rows.length / 8 })),

@@ -7,15 +7,17 @@ import type { IndexQuery, OrderedRead, ReadReply, ReadRow, ValueBound } from './
 
 type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
 
-/** What may follow the fields that a reply has at cluster version 9. */
-const REPLY_SUFFIXES = ['positions', 'progress'] as const
+/** Cluster version 9 has only the first two forms of a read and of a reply. */
+const READ_FORMS = ['rows', 'keys', 'query-rows', 'query-keys'] as const
+const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions'] as const
 const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
 /** The progress of a build is sent in units of this fraction. */
 const PROGRESS_UNITS = 1000
 
 export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   writer.varint(read.keyspace).latin1(read.start).latin1(read.end)
-  writer.varint(read.limit).varint(read.maxBytes).bool(read.keysOnly).bool(read.reverse)
+  const form = `${read.query ? 'query-' : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
+  writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form)).bool(read.reverse)
   writeTokenRanges(writer, read.ranges)
   writeList(writer, read.shards, (to, shard) => to.varint(shard))
   if (read.query !== undefined) writeQuery(writer, read.query)
@@ -26,20 +28,24 @@ export function readOrderedRead(
   at: Timestamp,
   anyReplica: boolean,
 ): OrderedRead {
-  return {
-    kind: 'ordered',
-    at,
-    anyReplica,
+  const bounds = {
     keyspace: readKeyspace(reader),
     start: readKey(reader),
     end: readKey(reader),
     limit: readPositive(reader),
     maxBytes: readPositive(reader),
-    keysOnly: reader.bool(),
+  }
+  const form = readMember(reader, READ_FORMS, 'form of an ordered read')
+  return {
+    kind: 'ordered',
+    at,
+    anyReplica,
+    ...bounds,
+    keysOnly: form.endsWith('keys'),
     reverse: reader.bool(),
     ranges: readTokenRanges(reader),
     shards: readList(reader, (from) => shardId(from.varint())),
-    ...(reader.done ? {} : { query: readQuery(reader) }),
+    ...(form.startsWith('query') && { query: readQuery(reader) }),
   }
 }
 
@@ -75,14 +81,16 @@ function readBound(reader: ByteReader): ValueBound | undefined {
 
 /** Writes what follows the rows. */
 export function writeOrderedReply(writer: ByteWriter, reply: OrderedReply): void {
-  const { positions, progress } = reply
-  writeTokenRanges(writer.bool(reply.isIndexed).latin1(reply.completeTo ?? ''), reply.covered)
-  if (progress !== undefined && !reply.isIndexed) {
-    writer.u8(REPLY_SUFFIXES.indexOf('progress')).varint(Math.round(progress * PROGRESS_UNITS))
-  } else if (positions !== undefined) {
-    writer.u8(REPLY_SUFFIXES.indexOf('positions'))
-    for (const position of positions) writer.latin1(position)
-  }
+  const form = formOf(reply)
+  writer.u8(REPLY_FORMS.indexOf(form)).latin1(reply.completeTo ?? '')
+  writeTokenRanges(writer, reply.covered)
+  if (form === 'progress') writer.varint(Math.floor(reply.progress! * PROGRESS_UNITS))
+  if (form === 'positions') for (const position of reply.positions!) writer.latin1(position)
+}
+
+function formOf({ isIndexed, positions, progress }: OrderedReply): (typeof REPLY_FORMS)[number] {
+  if (isIndexed) return positions === undefined ? 'rows' : 'positions'
+  return progress === undefined ? 'not-indexed' : 'progress'
 }
 
 export function readOrderedReply(
@@ -90,14 +98,14 @@ export function readOrderedReply(
   rows: readonly ReadRow[],
   readAt: Timestamp,
 ): OrderedReply {
-  const [isIndexed, last, covered] = [reader.bool(), readKey(reader), readTokenRanges(reader)]
-  const completeTo = last || undefined
+  const form = readMember(reader, REPLY_FORMS, 'form of an ordered reply')
+  const isIndexed = form === 'rows' || form === 'positions'
+  const [completeTo, covered] = [readKey(reader) || undefined, readTokenRanges(reader)]
   const reply = { kind: 'ordered', rows, readAt, isIndexed, covered, completeTo } as const
-  if (reader.done) return reply
-  if (readMember(reader, REPLY_SUFFIXES, 'suffix') === 'positions')
-    return { ...reply, positions: rows.map(() => readKey(reader)) }
+  if (form === 'positions') return { ...reply, positions: rows.map(() => readKey(reader)) }
+  if (form !== 'progress') return reply
   const units = reader.varint()
-  if (isIndexed || units > PROGRESS_UNITS) throw new MalformedBytes('invalid progress of a build')
+  if (units > PROGRESS_UNITS) throw new MalformedBytes('a build is more than complete')
   return { ...reply, progress: units / PROGRESS_UNITS }
 }
 
