@@ -228,6 +228,17 @@ describe('kvctl: error messages', () => {
     assert.doesNotMatch(text, /--on-conflict/)
   })
 
+  it('advise rules for the members of objects that both sides put in place of null', () => {
+    const theirs = { likes: 1, by: 'ada', kind: 'post', day: { views: 2 }, extra: 1 }
+    const mine = { likes: 1, by: 'bob', kind: 'post', day: { views: 3 } }
+    const fields = [{ path: '/stats', base: null, theirs, mine, truncated: false }]
+    const conflicts = [{ ...conflict, detail: undefined, fields, fieldCount: 1 }]
+    assert.match(
+      describeError(new RingKvError('CONFLICT', 'the write conflicts', { conflicts })),
+      /--merge \/stats\/by=lww --merge \/stats\/day\/views=counter --merge \/stats\/likes=counter\n/,
+    )
+  })
+
   it('name a non-default keyspace, and explain how to see truncated values', () => {
     const theirs = { ...side('y', 'bob', 9_000_000), truncated: true }
     const elsewhere = { ...conflict, keyspace: 'notes', theirs, newestContext: new Uint8Array() }

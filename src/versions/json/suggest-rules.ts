@@ -21,7 +21,7 @@ export function suggestRules(
     side?.value?.type === 'json' ? [new JsonNode(side.value.value)] : [],
   )
   const counters = new Map<string, boolean>()
-  for (const field of fields) {
+  for (const field of fields.flatMap(insideNull)) {
     const bytes = toUtf8(field.path)
     const isCut = field.truncated && JSON.stringify(bytes).length >= PATH_TRUNCATED_BYTES
     const path = isCut || isRemoved(field) ? undefined : pathOf(bytes)
@@ -30,6 +30,33 @@ export function suggestRules(
     counters.set(pointer, mayBeCounter(field) && counters.get(pointer) !== false)
   }
   return [...counters].map(([pointer, isCounter]) => ({ pointer, isCounter }))
+}
+
+/**
+ * Objects that both sides put in place of `null` merge by member once a rule points into them. A
+ * rule for the whole object would drop one side's members.
+ */
+function insideNull(field: ConflictingField): ConflictingField[] {
+  const { path, base, theirs, mine, truncated } = field
+  if (base?.value !== 'null' || truncated || !theirs || !mine) return [field]
+  const [left, right] = [new JsonNode(theirs.value), new JsonNode(mine.value)]
+  if (!left.isObject || !right.isObject) return [field]
+  const others = right.members()
+  const inner = [...left.members()].flatMap(([name, node]) => {
+    const other = others.get(name)
+    if (other === undefined || (other.text === node.text && !node.isNumber && !node.isObject)) {
+      return []
+    }
+    const member: ConflictingField = {
+      path: path + fromUtf8(pointerOf([name])),
+      base: node.isObject ? base : undefined,
+      theirs: { type: 'json', value: node.text },
+      mine: { type: 'json', value: other.text },
+      truncated,
+    }
+    return insideNull(member)
+  })
+  return inner.length > 0 ? inner : [field]
 }
 
 /** Whether one side removed the field. */
