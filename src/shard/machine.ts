@@ -74,7 +74,8 @@ import {
 import type { CommandReply, OrderedRead, ReadRow } from './messages/request.ts'
 import type { DenseRanges } from './reads/dense-ranges.ts'
 import { freezeShard, orderedObstacle, type FrozenShard } from './reads/ordered-scan.ts'
-import type { IndexWriter } from './rows/index-rows.ts'
+import type { IndexWriter } from './indexes/index-writer.ts'
+import type { QueryPlan } from './reads/query-page.ts'
 import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
@@ -637,12 +638,12 @@ export class ShardMachine {
   }
 
   /**
-   * The shard's part of a scan in key order; undefined if it has an obstacle or has dropped the
-   * keyspace. Take the engine snapshot in the same event-loop turn.
+   * The shard's part of a scan in key order or of a query; undefined if it has an obstacle or has
+   * dropped the keyspace. Take the engine snapshot in the same event-loop turn.
    */
-  freezeForOrderedScan(read: OrderedRead): FrozenShard | undefined {
+  freezeForOrderedScan(read: OrderedRead, query?: QueryPlan): FrozenShard | undefined {
     if (this.wasDropped(read.keyspace) || this.orderedScanObstacle(read)) return undefined
-    return freezeShard(this.state, read)
+    return query === undefined ? freezeShard(this.state, read) : query.add(this.state)
   }
 
   /**

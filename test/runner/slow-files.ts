@@ -119,6 +119,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/server/intake/call-queue.test.ts',
   'test/server/intake/kv-service.test.ts',
   'test/server/intake/misbehaving-clients.test.ts',
+  'test/server/key-index/field-build.test.ts',
   'test/server/key-index/key-index.test.ts',
   'test/server/maintenance/shard-sizes.test.ts',
   'test/server/multiraft/election-throttle.test.ts',

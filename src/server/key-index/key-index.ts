@@ -1,5 +1,6 @@
 /**
- * The state of this node's key index (shard/rows/index-rows.ts).
+ * The state of this node's key index (shard/rows/index-rows.ts). All batches with heads pass through
+ * it, so it also holds the field indexes.
  *
  * Releases before 0.9.0 do not maintain the index, so it is enabled in this order:
  *
@@ -10,68 +11,79 @@
  * 4. The builder walks all heads (builder.ts). Only then do scans use the index.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import type { KeyspaceId } from '../../base/ids.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { Key, KeyspaceId } from '../../base/ids.ts'
+import { tokenOf, type PartitionRule } from '../../base/token.ts'
+import type { IndexWriter } from '../../shard/indexes/index-writer.ts'
 import { DenseRanges } from '../../shard/reads/dense-ranges.ts'
-import { indexRowOfHead, putIndexRow, type IndexWriter } from '../../shard/rows/index-rows.ts'
-import { INDEX_STALE_KEY, INDEX_STATE_KEY, isHeadKey, tableBounds } from '../../shard/rows/keys.ts'
+import type { Listing } from '../../shard/reads/query-page.ts'
+import { IndexTable } from '../../shard/rows/index-rows.ts'
+import {
+  headKeyOfLarge,
+  INDEX_STALE_KEY,
+  INDEX_STATE_KEY,
+  isHeadKey,
+  type HeadPosition,
+} from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
+import { FieldIndexes } from './field-indexes.ts'
+import {
+  LocalIndex,
+  NOTHING_BUILT,
+  readProgress,
+  writeProgress,
+  type BuildProgress,
+} from './local-index.ts'
 
-export interface BuildProgress {
-  /** The engine key from which the heads have not been walked yet. */
-  readonly from: Buffer
-  /** Number of heads walked. */
-  readonly heads: number
-  /** Whether the index was complete before, and a replica check found a row missing. */
-  readonly isRepair: boolean
-}
-
-const FIRST_HEAD = tableBounds('heads').gte
 const NO_VALUE = Buffer.alloc(0)
+const ONE_ROW: readonly string[] = ['']
 
-export class KeyIndex implements IndexWriter {
-  deletedRows = 0
-  /** Defined while the index is incomplete. */
-  build: BuildProgress | undefined
+export class KeyIndex extends LocalIndex implements IndexWriter {
+  readonly table = new IndexTable()
+  readonly keyspace = undefined
+  readonly readsValues = false
+  readonly name = 'key index'
+  readonly fields: FieldIndexes
   /** Counts the batches that deleted ranges of heads, and so left index rows behind. */
   staleMarks = 0
   readonly denseRanges = new DenseRanges()
   private readonly engine: Engine
   private readonly ruleOf: (keyspace: KeyspaceId) => PartitionRule | undefined
   private isEnabled = false
-  /** The writes in flight that were built before the index was enabled. */
-  private readonly unindexedWrites = new Set<Promise<void>>()
+  private readonly writesInFlight = new Set<Promise<void>>()
 
   /** @param ruleOf returns undefined for a keyspace that is dropped or not known yet */
   constructor(engine: Engine, ruleOf: KeyIndex['ruleOf']) {
+    super()
     this.engine = engine
     this.ruleOf = ruleOf
+    this.fields = new FieldIndexes(engine, () => this.earlierWrites())
   }
 
   /** Call before any head is written or deleted. */
   async load(): Promise<void> {
     const [state, stale] = await this.engine.multiGet([INDEX_STATE_KEY, INDEX_STALE_KEY])
+    await this.fields.load()
+    if (stale !== undefined) this.staleMarks += 1
     if (state === undefined) return
     this.isEnabled = true
-    this.build = decodeState(state)
-    if (stale !== undefined) this.staleMarks += 1
+    this.build = readProgress(new ByteReader(state))
   }
 
   /** Call once the data directory has the cluster version. */
   enable(): void {
     if (this.isEnabled) return
     this.isEnabled = true
-    this.build = { from: FIRST_HEAD, heads: 0, isRepair: false }
-  }
-
-  /** Stops serving scans until all heads have been walked again. */
-  rebuild(): void {
-    this.build ??= { from: FIRST_HEAD, heads: 0, isRepair: true }
+    this.build = NOTHING_BUILT
   }
 
   get isComplete(): boolean {
     return this.isEnabled && this.build === undefined
+  }
+
+  /** This index and the field indexes. */
+  all(): LocalIndex[] {
+    return [this, ...this.fields.all()]
   }
 
   /** Under the rule `all`, the heads themselves are in key order. */
@@ -79,27 +91,43 @@ export class KeyIndex implements IndexWriter {
     return this.isEnabled && this.ruleOf(keyspace)?.kind !== 'all'
   }
 
-  /** Whether every head of the keyspace in the engine has its index row. */
+  lists({ keyspace }: HeadPosition): boolean {
+    return this.covers(keyspace)
+  }
+
   serves(keyspace: KeyspaceId): boolean {
     return this.isComplete && this.ruleOf(keyspace) !== undefined && this.covers(keyspace)
   }
 
-  /** Adds the index row for the engine row with this key, if that is a head that needs one. */
-  addRowFor(batch: WriteBatch, key: Buffer): void {
-    if (!isHeadKey(key)) return
-    const row = indexRowOfHead(key)
-    if (this.covers(row.keyspace)) putIndexRow(batch, row.segment, row)
+  /** How the keys of a prefix can be listed without reading all heads, if at all. */
+  listingOf(keyspace: KeyspaceId): Listing | undefined {
+    const rule = this.ruleOf(keyspace)
+    if (rule?.kind === 'all') return { onlyToken: tokenOf(keyspace, '' as Key, rule) }
+    return this.serves(keyspace) ? 'key-index' : undefined
   }
 
-  /** Resolves when no write is in flight that may create a head without its index row. */
+  putState(batch: WriteBatch, progress: BuildProgress | undefined): void {
+    batch.put(INDEX_STATE_KEY, writeProgress(new ByteWriter(), progress).finish())
+  }
+
+  fieldsOfHead(): readonly string[] {
+    return ONE_ROW
+  }
+
+  /**
+   * Adds the rows of all indexes for a row of a snapshot. A large value arrives long after the row
+   * that points to it, and is taken for a head. If it is history, it gets extra rows.
+   */
+  addRowFor(batch: WriteBatch, key: Buffer, value: Buffer): void {
+    if (isHeadKey(key)) this.putRowsOf(batch, { key, value })
+    if (this.fields.isEmpty) return
+    const headKey = isHeadKey(key) ? key : headKeyOfLarge(key)
+    if (headKey !== undefined) this.fields.putRowsOf(batch, { key: headKey, value })
+  }
+
+  /** Resolves when the batches with heads that have been built so far are written. */
   async earlierWrites(): Promise<void> {
-    await Promise.all(this.unindexedWrites)
-  }
-
-  /** Writes `batch` together with the progress that it makes; undefined = the index is complete. */
-  async advance(batch: WriteBatch, progress: BuildProgress | undefined): Promise<void> {
-    await this.engine.write(batch.put(INDEX_STATE_KEY, encodeState(progress)))
-    this.build = progress
+    await Promise.all(this.writesInFlight)
   }
 
   /** Records that the rows left behind by the first `marks` batches are gone. */
@@ -109,29 +137,14 @@ export class KeyIndex implements IndexWriter {
 
   /** Like `Engine.write`. All batches with heads go through here, in the turn that builds them. */
   write(batch: WriteBatch): Promise<void> {
-    if (!this.isEnabled) {
-      const written = this.engine.write(batch)
-      const forget = (): boolean => this.unindexedWrites.delete(written)
-      this.unindexedWrites.add(written)
-      written.then(forget, forget)
-      return written
+    const leavesRows = this.isEnabled && batch.deletedRangeStarts.some(isHeadKey)
+    const written = this.engine.write(leavesRows ? batch.put(INDEX_STALE_KEY, NO_VALUE) : batch)
+    const settled = (): void => {
+      this.writesInFlight.delete(written)
+      if (leavesRows) this.staleMarks += 1
     }
-    if (!batch.deletedRangeStarts.some(isHeadKey)) return this.engine.write(batch)
-    return this.engine.write(batch.put(INDEX_STALE_KEY, NO_VALUE)).then(() => {
-      this.staleMarks += 1
-    })
+    this.writesInFlight.add(written)
+    written.then(settled, settled)
+    return written
   }
-}
-
-function encodeState(progress: BuildProgress | undefined): Buffer {
-  const writer = new ByteWriter().bool(progress === undefined)
-  if (progress !== undefined)
-    writer.bool(progress.isRepair).varint(progress.heads).bytes(progress.from)
-  return writer.finish()
-}
-
-function decodeState(bytes: Buffer): BuildProgress | undefined {
-  const reader = new ByteReader(bytes)
-  if (reader.bool()) return undefined
-  return { isRepair: reader.bool(), heads: reader.varint(), from: reader.bytes() }
 }

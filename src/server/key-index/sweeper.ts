@@ -1,44 +1,38 @@
 /**
- * Deletes rows of the key index that have no head. The index is ordered by key, so the rows of a
- * replica that was removed, replaced by a snapshot or never installed are scattered over all of it.
- * A paced pass reads the whole index to find them.
+ * Deletes index rows that no head needs. An index is not ordered by token, so the rows of a replica
+ * that was removed, replaced by a snapshot or never installed are scattered over all of it. A paced
+ * pass reads the whole index to find them.
  *
- * A row must not be deleted while its head may be created:
+ * A row must not be deleted while a head that needs it may be written:
  *
  * - A row that no writer owns is deleted directly. Its segment is first excluded from reuse.
  * - A row of an open replica is deleted by that replica (shard/state/extra-index-rows.ts).
  * - A row of an incoming snapshot or of a replica that is being created is left alone.
  */
-import type { Key, KeyspaceId, Segment } from '../../base/ids.ts'
-import { slicesOf } from '../../base/iterators.ts'
+import type { KeyspaceId, Segment } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
-import {
-  decodeIndexRow,
-  INDEX_BOUNDS,
-  INDEX_ROWS_PER_TRIP,
-  indexBounds,
-  indexKey,
-  type IndexRow,
-} from '../../shard/rows/index-rows.ts'
+import { decodeIndexRow, INDEX_ROWS_PER_TRIP, type IndexRow } from '../../shard/rows/index-rows.ts'
 import { headKey } from '../../shard/rows/keys.ts'
-import type { HeadPlace } from '../../shard/state/head-entry.ts'
-import { rangeAfter, reachedEnd, type Engine } from '../../storage/engine.ts'
+import { rangeAfter, reachedEnd, type Engine, type Row } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
-import type { KeyIndex } from './key-index.ts'
+import type { LocalIndex } from './local-index.ts'
 
 const PAGE = { limit: 500, maxBytes: 1 << 20, rowsPerTrip: INDEX_ROWS_PER_TRIP }
 /** Heads read at once. Their values may be large. */
-const HEADS_PER_READ = 64
-const NO_BOUND = '' as Key
+const HEADS_READ = { limit: 64, maxBytes: 1 << 20 }
+/** For the pacer, reading this many bytes of heads costs as much as an index row. */
+const BYTES_PER_ROW = 1024
 
 /** Who may write the head of a row: an open replica, `busy` for any other writer, or none. */
 export type RowOwner = (row: IndexRow) => ShardMachine | 'busy' | undefined
 
 export interface SweeperOptions {
-  readonly index: KeyIndex
-  /** The raw engine: large values need not be read. */
+  readonly index: LocalIndex
+  /** It must join large values if the index reads them. */
   readonly engine: Pick<Engine, 'iterate' | 'multiGet' | 'write'>
+  /** Resolves when the batches with heads that have been built so far are written. */
+  readonly earlierWrites: () => Promise<void>
   /** The result is valid in the current turn only. */
   readonly owners: () => RowOwner
   /** Keeps the segment from being allocated again in this process. */
@@ -53,17 +47,17 @@ export interface SweeperOptions {
 /** @param isThorough also look for extra rows of open replicas, which costs a get per row */
 export async function sweepIndex(options: SweeperOptions, isThorough: boolean): Promise<void> {
   const { index, engine, isPurged, pace } = options
-  let range = { ...INDEX_BOUNDS, ...PAGE }
+  let range = { ...index.table.bounds, ...PAGE }
   for (let isFirst = true; ; isFirst = false) {
     if (!isFirst) await pace(PAGE.limit)
     const stored = await engine.iterate(range)
-    if (stored.length === 0) return
+    if (stored.length === 0 || index.table.isClosed) return
     const all = stored.map(decodeIndexRow)
     const { keyspace } = all[0]!
     if (isPurged(keyspace) || !index.covers(keyspace)) {
-      const { gte, lt } = indexBounds(keyspace, NO_BOUND, NO_BOUND)
+      const { gte, lt } = index.table.between(keyspace, '', undefined)
       await engine.write(new WriteBatch().deleteRange(gte, lt))
-      index.deletedRows = Infinity
+      index.table.deletedRows = Infinity
       range = { ...range, gte: lt }
       continue
     }
@@ -75,10 +69,11 @@ export async function sweepIndex(options: SweeperOptions, isThorough: boolean): 
 }
 
 async function sweepRows(
-  { index, engine, owners, retireSegment, markDirty }: SweeperOptions,
+  options: SweeperOptions,
   rows: readonly IndexRow[],
   isThorough: boolean,
 ): Promise<void> {
+  const { index, engine, owners, retireSegment, markDirty } = options
   const ownerOf = owners()
   const unowned: IndexRow[] = []
   const owned = new Map<ShardMachine, IndexRow[]>()
@@ -93,33 +88,45 @@ async function sweepRows(
   }
   // All searches start in the turn that determined the owners.
   const searches = [...owned].map(([machine, places]) => {
-    return { machine, suspects: machine.extraIndexRows.suspects(places) }
+    return { machine, suspects: machine.extraIndexRows.suspects(index.table, places) }
   })
+  const isNeeded = (row: IndexRow, head: Row): boolean =>
+    index.fieldsOfHead(head).includes(row.fields)
   for (const { machine, suspects } of searches) {
-    const places = await withoutHead(engine, suspects.places, () => machine.segment)
-    if (places.length === 0) continue
-    machine.extraIndexRows.remove({ ...suspects, places })
+    const extra = await unneeded(options, suspects.rows, isNeeded)
+    if (extra.length === 0) continue
+    machine.extraIndexRows.remove({ ...suspects, rows: extra })
     markDirty(machine)
   }
+  if (unowned.length === 0) return
   // A replica that is being removed owns nothing, but returns after a crash if it has its heads.
-  const stale = await withoutHead(engine, unowned, ({ segment }) => segment)
+  await options.earlierWrites()
+  const stale = await unneeded(options, unowned, () => true)
   if (stale.length === 0) return
   const batch = new WriteBatch()
-  for (const row of stale) batch.delete(indexKey(row.segment, row))
+  for (const row of stale) index.table.delete(batch, row.segment, row)
   await engine.write(batch)
-  index.deletedRows += stale.length
 }
 
-async function withoutHead<Place extends HeadPlace>(
-  engine: Pick<Engine, 'multiGet'>,
-  places: readonly Place[],
-  segmentOf: (place: Place) => Segment,
-): Promise<Place[]> {
-  const found: Place[] = []
-  for (const some of slicesOf(places, HEADS_PER_READ)) {
-    const keys = some.map((each) => headKey(segmentOf(each), each.keyspace, each.token, each.key))
-    const heads = await engine.multiGet(keys)
-    found.push(...some.filter((_, at) => heads[at] === undefined))
+/** The rows that have no head, or one that does not need them. */
+async function unneeded(
+  { engine, pace }: SweeperOptions,
+  rows: readonly IndexRow[],
+  isNeeded: (row: IndexRow, head: Row) => boolean,
+): Promise<IndexRow[]> {
+  const found: IndexRow[] = []
+  for (let from = 0; from < rows.length;) {
+    const some = rows.slice(from, from + HEADS_READ.limit)
+    const keys = some.map((each) => headKey(each.segment, each.keyspace, each.token, each.key))
+    const heads = await engine.multiGet(keys, HEADS_READ.maxBytes)
+    let bytes = 0
+    heads.forEach((value, at) => {
+      bytes += value?.length ?? 0
+      if (value === undefined || !isNeeded(some[at]!, { key: keys[at]!, value }))
+        found.push(some[at]!)
+    })
+    from += heads.length
+    if (bytes >= HEADS_READ.maxBytes) await pace(bytes / BYTES_PER_ROW)
   }
   return found
 }

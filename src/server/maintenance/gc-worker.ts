@@ -34,7 +34,9 @@ const LISTS_MAX = 32
 const ROW_BYTES = 64
 
 export interface GcWorkerOptions
-  extends Pick<NodeContext, 'engine' | 'scheduler' | 'pacer' | 'fatal'>, GcPointsOptions {
+  extends
+    Pick<NodeContext, 'engine' | 'keyIndex' | 'scheduler' | 'pacer' | 'fatal'>,
+    GcPointsOptions {
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Called when the shard's state machine has rows for the next engine batch. */
   readonly markDirty: (shard: ShardId) => void
@@ -130,7 +132,7 @@ export class GcWorker {
     await this.options.pacer.pace('garbageCollection', sweep.bytes + ROW_BYTES * sweep.rows)
     const keys = garbage.requestHeads(sweep)
     for (const some of slicesOf(keys, KEYS_PER_READ))
-      garbage.fill(sweep, await engine.multiGet(some))
+      garbage.fill(sweep, await engine.multiGet(some), this.options.keyIndex)
     if (garbage.finish(sweep) && this.isCurrent(replica)) markDirty(replica.shard)
   }
 

@@ -1,15 +1,20 @@
 /**
- * Runs the background work of the key index, one job at a time: its build, the sweep of rows that
- * have no head, and its compaction. It also lets replica checks verify the index.
+ * Runs the background work of the node's indexes, one job at a time: following the definitions of
+ * collections, builds, the sweep of rows that no head needs, and compactions. It also lets replica
+ * checks verify the indexes.
  */
 import { hasCode, RingKvError } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, type KeyspaceId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
-import { INDEX_BOUNDS, indexKey, indexRowOfHead } from '../../shard/rows/index-rows.ts'
+import type { Keyspace } from '../../placement/state/keyspaces.ts'
+import type { KeyBounds } from '../../shard/rows/keys.ts'
 import type { IndexVerifier } from '../check/range-digests.ts'
 import type { NodeContext } from '../context/node-context.ts'
-import { buildIndex } from '../key-index/builder.ts'
+import { IndexBuilder } from '../key-index/builder.ts'
+import { hasRowsOf } from '../key-index/check.ts'
+import type { IndexDefinition } from '../key-index/field-index.ts'
+import type { LocalIndex } from '../key-index/local-index.ts'
 import { sweepIndex } from '../key-index/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../store/store.ts'
@@ -20,8 +25,10 @@ const RESERVE_FACTOR = 1.5
 const REST_FACTOR = 20
 /** Iterators step over deleted rows until a compaction. Fewer than this are not worth one. */
 const DELETED_ROWS_MIN = 20_000
-/** The index is compacted when its deleted rows reach this fraction of the node's keys. */
+/** An index is compacted when its deleted rows reach this fraction of the keys. */
 const DELETED_RATIO = 1 / 4
+/** A dropped index with fewer bytes than this is left to the engine's own compactions. */
+const DROPPED_BYTES_MIN = 1 << 20
 
 export type IndexedStore = Pick<Store, 'replica' | 'replicas' | 'rowOwners' | 'retireSegment'>
 
@@ -29,6 +36,7 @@ export class IndexWorker {
   private readonly context: NodeContext
   private readonly store: IndexedStore
   private readonly driver: Pick<RaftDriver, 'markDirty'>
+  private readonly builder: IndexBuilder
   private isRunning = false
   private isClosed = false
   /** The index's `staleMarks` at the start of the last completed sweep. */
@@ -41,6 +49,21 @@ export class IndexWorker {
     this.context = context
     this.store = store
     this.driver = driver
+    const { engine, keyIndex, cluster, scheduler, pacer, log } = context
+    this.builder = new IndexBuilder({
+      engine,
+      log,
+      earlierWrites: () => keyIndex.earlierWrites(),
+      isDiskShort: () => this.isDiskShort(),
+      pause: (ms) => this.unlessClosed(sleep(scheduler, ms)),
+      pace: (heads) => this.unlessClosed(pacer.pace('indexBuild', heads)),
+    })
+    cluster.onChange(({ full, keyspaces, droppedKeyspaces }) => {
+      if (!full && keyspaces.length + droppedKeyspaces.length === 0) return
+      const definitions = cluster.view.allKeyspaces().flatMap(definitionsOf)
+      keyIndex.fields.define(definitions, cluster.view.version)
+      if (definitions.length > 0) this.tick()
+    })
   }
 
   /** Starts the job that is due, if none is running. */
@@ -50,7 +73,10 @@ export class IndexWorker {
     if (job === undefined) return
     this.isRunning = true
     job.then(
-      () => (this.isRunning = false),
+      () => {
+        this.isRunning = false
+        if (this.isIncomplete()) this.tick()
+      },
       (error: unknown) => {
         if (!hasCode(error, 'SHUTTING_DOWN')) this.context.fatal(error)
       },
@@ -61,98 +87,131 @@ export class IndexWorker {
     this.isClosed = true
   }
 
-  /** The built fraction of the index. It is an estimate until it reaches 1. */
+  /** The built fraction of the key index. It is an estimate until it reaches 1. */
   get progress(): number {
-    const { isComplete, build } = this.context.keyIndex
-    if (build === undefined) return isComplete ? 1 : 0
-    return Math.min(build.heads / Math.max(this.keyCount(), 1), 0.99)
+    const { keyIndex } = this.context
+    if (keyIndex.build === undefined && !keyIndex.isComplete) return 0
+    return keyIndex.progress(this.store.replicas())
   }
 
-  /** Reports a build in progress. Only a repair is a problem. */
+  /** The same for an index of a collection; 0 if this node has not started to build it. */
+  progressOf(definition: IndexDefinition): number {
+    const index = this.context.keyIndex.fields.find(definition)
+    return index === undefined || index.isDropped ? 0 : index.progress(this.store.replicas())
+  }
+
+  /** Reports the build of the key index, and repairs. Only a repair is a problem. */
   alarms(): ReplicaAlarm[] {
-    const { self: node, keyIndex } = this.context
-    if (keyIndex.build === undefined) return []
+    const { keyIndex } = this.context
+    return keyIndex
+      .all()
+      .filter((index) => (index === keyIndex ? index.build : index.build?.isRepair))
+      .map((index) => this.alarmOf(index))
+  }
+
+  private alarmOf(index: LocalIndex): ReplicaAlarm {
+    const { self: node } = this.context
     const paused = this.isDiskShort() ? ', paused until its disk has more free space' : ''
-    const progress = `${Math.floor(this.progress * 100)}% done${paused}`
-    const [kind, text] = keyIndex.build.isRepair
-      ? (['key-index', `node ${node} is rebuilding its key index, which lacked a key`] as const)
-      : (['building-index', `node ${node} is building its key index`] as const)
-    return [{ kind, shard: PLACEMENT_SHARD, node, text: `${text}: ${progress}` }]
+    const progress = `${Math.floor(index.progress(this.store.replicas()) * 100)}% done${paused}`
+    const [kind, text] = index.build!.isRepair
+      ? (['key-index', `node ${node} is rebuilding its ${index.name}, which lacked a key`] as const)
+      : (['building-index', `node ${node} is building its ${index.name}`] as const)
+    return { kind, shard: PLACEMENT_SHARD, node, text: `${text}: ${progress}` }
   }
 
   /**
-   * Call in the turn in which a replica check takes its engine snapshot. Returns undefined if the
-   * index need not have the keyspace's keys. A sweep then looks for extra rows.
+   * Call in the turn in which a replica check takes its engine snapshot. Returns undefined if no
+   * index need have the keyspace's keys. A sweep then looks for extra rows.
    */
   verifier(keyspace: KeyspaceId): IndexVerifier | undefined {
-    const { keyIndex } = this.context
-    if (!keyIndex.serves(keyspace)) return undefined
+    const unrefuted = new Set(this.context.keyIndex.all().filter((each) => each.serves(keyspace)))
+    if (unrefuted.size === 0) return undefined
     this.isThoroughWanted = true
-    let isDamaged = false
     return async (snapshot, heads) => {
-      if (isDamaged) return
-      const rows = heads.map(({ key }) => indexRowOfHead(key))
-      const tokens = await snapshot.multiGet(rows.map((row) => indexKey(row.segment, row)))
-      isDamaged = rows.some(({ token }, at) => tokens[at]?.readUInt32BE() !== token)
-      if (!isDamaged || !keyIndex.isComplete) return
-      this.context.log('error', 'the key index lacks a key, and is rebuilt', { keyspace })
-      keyIndex.rebuild()
-      this.tick()
+      for (const index of unrefuted) {
+        if (await hasRowsOf(index, snapshot, heads)) continue
+        unrefuted.delete(index)
+        if (!index.serves(keyspace)) continue
+        this.context.log('error', `the ${index.name} lacks a key, and is rebuilt`, { keyspace })
+        index.rebuild()
+        this.tick()
+      }
     }
   }
 
   private nextJob(): Promise<void> | undefined {
-    const { keyIndex: index, rawEngine: engine, clock, scheduler, log } = this.context
-    if (index.build !== undefined) {
-      return buildIndex({
-        index,
-        engine,
-        log,
-        isDiskShort: () => this.isDiskShort(),
-        pause: (ms) => this.unlessClosed(sleep(scheduler, ms)),
-        pace: (heads) => this.unlessClosed(this.context.pacer.pace('indexBuild', heads)),
-      })
-    }
+    const { keyIndex, clock } = this.context
+    if (this.isIncomplete()) return this.complete()
     const isThorough = this.isThoroughWanted && clock.monotonicMs() >= this.restUntilMs
-    if (isThorough || index.staleMarks > this.sweptMarks) return this.sweep(isThorough)
-    if (index.deletedRows < DELETED_ROWS_MIN) return undefined
-    return index.deletedRows < this.keyCount() * DELETED_RATIO ? undefined : this.compact()
+    if (isThorough || keyIndex.staleMarks > this.sweptMarks) return this.sweep(isThorough)
+    const dropped = keyIndex.fields.uncompacted.shift()
+    if (dropped !== undefined) return this.compactDropped(dropped)
+    const sparse = keyIndex.all().find((index) => {
+      const { deletedRows } = index.table
+      if (deletedRows < DELETED_ROWS_MIN) return false
+      return deletedRows >= index.keyCount(this.store.replicas()) * DELETED_RATIO
+    })
+    return sparse && this.compact(sparse)
+  }
+
+  private isIncomplete(): boolean {
+    const { keyIndex } = this.context
+    return keyIndex.fields.hasChanges || keyIndex.all().some(({ build }) => build !== undefined)
+  }
+
+  /** Resolves when the node has exactly the defined indexes, and all are built. */
+  private async complete(): Promise<void> {
+    const { keyIndex } = this.context
+    while (this.isIncomplete()) {
+      const { fields } = keyIndex
+      await this.unlessClosed(
+        fields.hasChanges ? fields.applyChanges() : this.builder.step(keyIndex.all()),
+      )
+    }
   }
 
   private async sweep(isThorough: boolean): Promise<void> {
     const { store, driver } = this
-    const { keyIndex: index, rawEngine: engine, clock } = this.context
-    const marks = index.staleMarks
+    const { keyIndex, engine, rawEngine, clock } = this.context
+    const marks = keyIndex.staleMarks
     const startMs = clock.monotonicMs()
     if (isThorough) this.isThoroughWanted = false
-    await sweepIndex(
-      {
-        index,
-        engine,
-        owners: () => store.rowOwners(),
-        retireSegment: (segment) => store.retireSegment(segment),
-        isPurged: (keyspace) => this.isPurged(keyspace),
-        markDirty: (machine) => {
-          if (store.replica(machine.shard)?.machine === machine) driver.markDirty(machine.shard)
+    for (const index of keyIndex.all()) {
+      await sweepIndex(
+        {
+          index,
+          engine: index.readsValues ? engine : rawEngine,
+          earlierWrites: () => keyIndex.earlierWrites(),
+          owners: () => store.rowOwners(),
+          retireSegment: (segment) => store.retireSegment(segment),
+          isPurged: (keyspace) => this.isPurged(keyspace),
+          markDirty: (machine) => {
+            if (store.replica(machine.shard)?.machine === machine) driver.markDirty(machine.shard)
+          },
+          pace: async (rows) => {
+            await this.unlessClosed(this.context.pacer.pace('indexSweep', rows))
+            // A build must not wait for the end of a long sweep.
+            await this.complete()
+          },
         },
-        pace: async (rows) => {
-          await this.unlessClosed(this.context.pacer.pace('indexSweep', rows))
-          // A repair must not wait for the end of a long sweep.
-          if (index.build !== undefined) await this.nextJob()
-        },
-      },
-      isThorough,
-    )
+        isThorough,
+      )
+    }
     const endMs = clock.monotonicMs()
     if (isThorough) this.restUntilMs = endMs + (endMs - startMs) * REST_FACTOR
-    if (marks > this.sweptMarks) await index.staleRowsRemoved(marks)
+    if (marks > this.sweptMarks) await keyIndex.staleRowsRemoved(marks)
     this.sweptMarks = marks
   }
 
-  private async compact(): Promise<void> {
-    const { keyIndex } = this.context
-    keyIndex.deletedRows = 0
-    await this.context.rawEngine.compact(INDEX_BOUNDS.gte, INDEX_BOUNDS.lt)
+  private async compact({ table }: LocalIndex): Promise<void> {
+    table.deletedRows = 0
+    await this.context.rawEngine.compact(table.bounds.gte, table.bounds.lt)
+  }
+
+  private async compactDropped({ gte, lt }: KeyBounds): Promise<void> {
+    const { rawEngine: engine } = this.context
+    if ((await engine.approximateSize(gte, lt)) >= DROPPED_BYTES_MIN)
+      await engine.compact(gte, lt, 0)
   }
 
   private isPurged(keyspace: KeyspaceId): boolean {
@@ -168,16 +227,14 @@ export class IndexWorker {
     return this.context.resources().diskFreeBytes < config.diskReserve * RESERVE_FACTOR
   }
 
-  private keyCount(): number {
-    let count = 0
-    for (const { machine } of this.store.replicas()) {
-      for (const { keys } of machine.usage()) count += keys
-    }
-    return count
-  }
-
   private async unlessClosed(wait: Promise<void>): Promise<void> {
     await wait
     if (this.isClosed) throw new RingKvError('SHUTTING_DOWN', 'the node is stopping')
   }
+}
+
+function definitionsOf({ id: keyspace, collections = [] }: Keyspace): IndexDefinition[] {
+  return collections.flatMap(({ prefix, indexes }) =>
+    indexes.map(({ fields }) => ({ keyspace, prefix, fields })),
+  )
 }

@@ -1,5 +1,6 @@
 /**
- * Serves a node's part of a scan in key order, from all the requested shards that it can serve.
+ * Serves a node's part of a scan in key order or of a query, from all the requested shards that it
+ * can serve.
  *
  * Each replica first makes the read's timestamp stable, under the rules of any MVCC read
  * (shard-read.ts). That cannot be undone: whatever the replica applies later has a greater
@@ -12,12 +13,16 @@
 import type { ShardId } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
 import type { OrderedRead } from '../../shard/messages/request.ts'
-import { orderedPage } from '../../shard/reads/ordered-scan.ts'
+import { orderedPage, type OrderedPage } from '../../shard/reads/ordered-scan.ts'
+import type { EngineReads } from '../../shard/reads/page-rows.ts'
+import { QueryPlan } from '../../shard/reads/query-page.ts'
 import { joinRanges, tokenCount } from '../../shard/token-ranges.ts'
 import { abandoned, type CallRejection, type ReadCall } from '../calls/calls.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import type { KvReplica } from './kv-replica.ts'
 import { admitRead, readBytes, readInSnapshot } from './scan-page.ts'
+
+const NO_ROWS: OrderedPage = { rows: [], completeTo: undefined }
 
 interface LocalReplicas {
   replica(shard: ShardId): KvReplica | undefined
@@ -54,26 +59,45 @@ export function serveOrdered(
       return
     }
     if (!admitRead(call, environment, isolated, readPage)) return
+    const { keyIndex } = environment
+    const { keyspace, query } = read
+    const index = query && keyIndex.fields.find({ keyspace, ...query })
+    const complete = index?.serves(keyspace) === true ? index : undefined
+    const plan = query && new QueryPlan(read, query, complete)
     const shards = stable.flatMap((replica) => {
       const isOpen = !replica.isClosed && !replica.raft.isRetired
-      return (isOpen && replica.machine.freezeForOrderedScan(read)) || []
+      return (isOpen && replica.machine.freezeForOrderedScan(read, plan)) || []
     })
     const covered = joinRanges(shards.flatMap(({ ranges }) => ranges))
-    const isIndexed = environment.keyIndex.serves(read.keyspace)
-    const reply = { kind: 'ordered', readAt: read.at, isIndexed, covered } as const
-    if (!isIndexed || covered.length === 0) {
-      call.onReadOutcome({ kind: 'read', reply: { ...reply, rows: [], completeTo: undefined } })
+    const reply = { kind: 'ordered', readAt: read.at, covered } as const
+    const respond = (page: OrderedPage | undefined): void => {
+      const progress = page === undefined && index && { progress: index.progress(local.replicas()) }
+      const found = { isIndexed: page !== undefined, ...(page ?? NO_ROWS), ...progress }
+      call.onReadOutcome({ kind: 'read', reply: { ...reply, ...found } })
+    }
+    if (covered.length === 0) {
+      respond(query === undefined ? NO_ROWS : { ...NO_ROWS, positions: [] })
       return
     }
     const stored = tokenCount([...local.replicas()].map(({ descriptor }) => descriptor.range))
+    const rowsPerCandidate = stored / tokenCount(covered)
+    let reads: EngineReads<OrderedPage | undefined> | undefined
+    if (plan === undefined)
+      reads = keyIndex.serves(keyspace) ? orderedPage(read, shards, rowsPerCandidate) : undefined
+    else if (complete !== undefined) reads = plan.page(rowsPerCandidate)
+    else reads = plan.walk(keyIndex.listingOf(keyspace))
+    if (reads === undefined) {
+      respond(undefined)
+      return
+    }
     call.marks?.push({ stage: 'engine_read', atMs: environment.monotonic.monotonicMs() })
-    const reads = orderedPage(read, shards, stored / tokenCount(covered))
-    const bytes = readBytes(read, routed.machine.meanRowBytes(read.keyspace))
+    const bytes = readBytes(read, routed.machine.meanRowBytes(keyspace)) + (plan?.extraBytes ?? 0)
     readInSnapshot(reads, call, bytes, environment).then(
       (page) =>
-        isolated(() =>
-          call.onReadOutcome(page ? { kind: 'read', reply: { ...reply, ...page } } : abandoned()),
-        ),
+        isolated(() => {
+          if (call.isAbandoned === true) call.onReadOutcome(abandoned())
+          else respond(page)
+        }),
       (error: unknown) => readFailed(environment, error),
     )
   }

@@ -289,7 +289,7 @@ export class SnapshotReceiver {
         const batch = new WriteBatch()
         for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment)) {
           batch.put(key, value)
-          this.options.keyIndex.addRowFor(batch, key)
+          this.options.keyIndex.addRowFor(batch, key, value)
         }
         await this.options.engine.write(batch)
         bytes += chunk.length

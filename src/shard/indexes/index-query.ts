@@ -7,6 +7,7 @@
  */
 import type { Key } from '../../base/ids.ts'
 import type { Value } from '../../versions/value.ts'
+import type { IndexQuery, ValueBound } from '../messages/request.ts'
 import { escapeKey } from '../rows/keys.ts'
 import { pathsOf, someValueAt, type FieldPath } from './document-fields.ts'
 import {
@@ -17,27 +18,6 @@ import {
   FIELD_BYTES_MAX,
 } from './field-values.ts'
 
-export interface FieldBound {
-  readonly value: string
-  readonly inclusive: boolean
-}
-
-/** Values are canonical JSON text. A field with `*` must be among those of `equals`. */
-export interface IndexQuery {
-  /** The collection's prefix. With the keyspace and `fields`, it identifies the index. */
-  readonly prefix: Key
-  /** JSON Pointers. */
-  readonly fields: readonly string[]
-  /** The values of the leading fields. */
-  readonly equals: readonly string[]
-  /** This and the next two restrict the field that follows them. */
-  readonly lower?: FieldBound | undefined
-  readonly upper?: FieldBound | undefined
-  readonly startsWith?: string | undefined
-  /** The position after which to continue, in the direction of the read. */
-  readonly after?: Key | undefined
-}
-
 export function positionOf(fields: string, key: Key): Key {
   return (fields + escapeKey(key)) as Key
 }
@@ -46,8 +26,6 @@ export class QueryFilter {
   /** All matches have positions in [start, end). */
   readonly start: string
   readonly end: string
-  /** Whether every document with a position in that range matches. */
-  readonly isExact: boolean
   private readonly paths: readonly FieldPath[]
   /** Whole encodings. */
   private readonly equals: readonly string[]
@@ -63,8 +41,6 @@ export class QueryFilter {
     this.equals = equals.map((text) => encodeField(text))
     this.leading = equals.map((text) => encodeField(text, FIELD_BYTES_MAX)).join('')
     ;[this.least, this.beyond] = fieldRange(query, Infinity)
-    const texts = [...equals, query.lower?.value, query.upper?.value, query.startsWith]
-    this.isExact = texts.every((text = '') => text.length < FIELD_BYTES_MAX)
     const hasNext = equals.length < this.paths.length
     const [least, beyond] = fieldRange(query, FIELD_BYTES_MAX)
     this.start = hasNext ? this.leading + least : this.leading
@@ -76,6 +52,13 @@ export class QueryFilter {
 
   contains(position: string): boolean {
     return position >= this.start && position < this.end
+  }
+
+  /** The position of an index row, if it is in the range. */
+  positionInRange(fields: string, key: Key): Key | undefined {
+    if (!fields.startsWith(this.leading)) return undefined
+    const position = positionOf(fields, key)
+    return this.contains(position) ? position : undefined
   }
 
   /** The position of a document that matches; undefined for any other value. */
@@ -99,7 +82,7 @@ export class QueryFilter {
 /** The half-open range of encodings, truncated to `bytesMax`, that the next field may have. */
 function fieldRange({ lower, upper, startsWith }: IndexQuery, bytesMax: number): [string, string] {
   // Values on both sides of a bound may share its truncated encoding.
-  const includes = ({ value, inclusive }: FieldBound): boolean =>
+  const includes = ({ value, inclusive }: ValueBound): boolean =>
     inclusive || value.length >= bytesMax
   let least: string = BELOW_VALUES
   let beyond = ABOVE_VALUES

@@ -4,16 +4,23 @@
  * are fetched by key.
  *
  * The page states the key up to which it is complete. It ends when it is full or has used up its
- * work budget, so it may have no rows.
+ * work budget, so it may have no rows. Queries use the same loop (query-page.ts).
  */
 import type { Key } from '../../base/ids.ts'
 import { reachedEnd } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
 import type { TokenRange } from '../descriptor.ts'
 import type { OrderedRead, ReadRow } from '../messages/request.ts'
-import { decodeIndexRow, indexBounds, INDEX_ROWS_PER_TRIP } from '../rows/index-rows.ts'
+import {
+  decodeIndexRow,
+  indexBounds,
+  INDEX_ROWS_PER_TRIP,
+  type IndexRow,
+} from '../rows/index-rows.ts'
+import type { KeyBounds } from '../rows/keys.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { firstOverlapping, intersectRanges } from '../token-ranges.ts'
+import { isListedSince } from './change-lists.ts'
 import {
   freezeHeads,
   GROWTH,
@@ -46,7 +53,9 @@ export interface FrozenShard {
 
 export interface OrderedPage {
   readonly rows: readonly ReadRow[]
-  /** The last key that the page covers; undefined = it covers all that were requested. */
+  /** For a query: the position of each row. */
+  readonly positions?: readonly Key[]
+  /** The last key or position that the page covers; undefined = all that were requested. */
   readonly completeTo: Key | undefined
 }
 
@@ -57,6 +66,9 @@ export function orderedObstacle(
 ): ReadLocked | ReadTooOld | undefined {
   const gcPoint = state.gcPoint(read.keyspace)
   if (read.at < gcPoint) return { kind: 'too-old', gcPoint }
+  // The old index rows of keys that changed since are gone, and only the change index names them.
+  if (read.query !== undefined && state.storedUpTo > read.at && !isListedSince(state, read.at))
+    return { kind: 'too-old', gcPoint: state.storedUpTo }
   const inScan = ({ key }: Position): boolean => insideRange(read, key)
   const lock = state.prepared.locks.exclusiveInside(read.keyspace, inScan, read.at)
   return lock && { kind: 'locked', holder: lock.holder, key: lock.key }
@@ -71,62 +83,123 @@ export function freezeShard(state: ShardState, read: OrderedRead): FrozenShard {
   return { ranges, source, heads: freezeHeads(state, source, read, inScan) }
 }
 
-/**
- * @param rowsPerCandidate the expected number of index rows for each that belongs to `shards`; the
- *   others belong to replicas that this node only follows
- */
-export function* orderedPage(
+/** Finds the frozen shard that a token belongs to. */
+export class Owners {
+  private readonly ranges: readonly (TokenRange & { readonly source: HeadSource })[]
+
+  constructor(shards: readonly FrozenShard[]) {
+    this.ranges = shards
+      .flatMap(({ ranges, source }) => ranges.map(({ start, end }) => ({ start, end, source })))
+      .sort((a, b) => a.start - b.start)
+  }
+
+  sourceOf(token: number): HeadSource | undefined {
+    const owner = this.ranges[firstOverlapping(this.ranges, token)]
+    return owner !== undefined && owner.start <= token ? owner.source : undefined
+  }
+
+  /** An index row's segment is ignored, because a key's rows may be divided between two reads. */
+  candidate({ token, key }: Position, position?: Key): Candidate | undefined {
+    const source = this.sourceOf(token)
+    return source && { token, key, source, position }
+  }
+}
+
+/** The part of an index that a page reads. In the key index, the position of a row is its key. */
+interface IndexRange {
+  readonly start: string
+  readonly end: string
+  readonly boundsOf: (start: string, end: string) => KeyBounds
+  readonly positionOf: (row: IndexRow) => Key
+  /** The start of the positions that follow this one. */
+  readonly after: (position: Key) => string
+  readonly candidateOf: (row: IndexRow, position: Key) => Candidate | undefined
+}
+
+export function orderedPage(
   read: OrderedRead,
   shards: readonly FrozenShard[],
   rowsPerCandidate: number,
 ): EngineReads<OrderedPage> {
-  const { keyspace, reverse } = read
-  const order = reverse ? descending : ascending
-  const owners = shards
-    .flatMap(({ ranges, source }) => ranges.map(({ start, end }) => ({ start, end, source })))
-    .sort((a, b) => a.start - b.start)
-  const page = new PageRows(read, read.at)
-  let frozen = shards.flatMap(({ heads }) => heads)
-  let { start, end } = read
+  const owners = new Owners(shards)
+  const frozen = shards.flatMap(({ heads }) => heads)
+  return indexPage(read, frozen, rowsPerCandidate, new PageRows(read, read.at), {
+    start: read.start,
+    end: read.end,
+    boundsOf: (start, end) => indexBounds(read.keyspace, start as Key, end as Key),
+    positionOf: ({ key }) => key,
+    after: (key) => `${key}\0`,
+    candidateOf: (row) => owners.candidate(row),
+  })
+}
+
+/**
+ * @param unlisted the candidates that the index may lack, in any order
+ * @param rowsPerCandidate the expected number of index rows for each that is a candidate; the others
+ *   belong to replicas that this node only follows
+ */
+export function* indexPage(
+  read: OrderedRead,
+  unlisted: readonly Candidate[],
+  rowsPerCandidate: number,
+  page: PageRows,
+  index: IndexRange,
+): EngineReads<OrderedPage> {
+  const { reverse } = read
+  const order = orderOf(read)
+  const endAt = (completeTo: Key | undefined): OrderedPage => {
+    const { rows, positions } = page
+    return read.query === undefined ? { rows, completeTo } : { rows, positions, completeTo }
+  }
+  let { start, end } = index
   let limit = Math.min(Math.ceil(read.limit * rowsPerCandidate) + SLACK_ROWS, INDEX_ROWS)
-  for (let rowsLeft = limit + INDEX_ROWS; ;) {
+  for (let rowsLeft = limit + INDEX_ROWS, last: Key | undefined; ;) {
     const range = {
-      ...indexBounds(keyspace, start, end),
+      ...index.boundsOf(start, end),
       reverse,
       limit,
       maxBytes: INDEX_BYTES,
       rowsPerTrip: INDEX_ROWS_PER_TRIP,
     }
     const stored = (yield [range])[0]!
-    const rows = stored.map(decodeIndexRow)
-    const last = reachedEnd(range, stored) ? undefined : rows.at(-1)!
     const candidates: Candidate[] = []
-    // The row's segment is ignored, because a key's rows may be divided between two reads.
-    for (const { token, key } of rows) {
-      const owner = owners[firstOverlapping(owners, token)]
-      if (owner !== undefined && owner.start <= token)
-        candidates.push({ token, key, source: owner.source })
+    const passed = last
+    for (const row of stored.map(decodeIndexRow)) {
+      const candidate = index.candidateOf(row, (last = index.positionOf(row)))
+      if (candidate !== undefined) candidates.push(candidate)
     }
-    // Beyond `last`, the index may name keys that precede a dirty head.
-    const isReached = (head: Position): boolean => last === undefined || order(head, last) <= 0
-    const reached = frozen.filter(isReached)
-    frozen = frozen.filter((head) => !isReached(head))
+    if (reachedEnd(range, stored)) last = undefined
+    // Beyond `last`, the index may have rows that precede an unlisted candidate.
+    const isReached = ({ key, position = key }: Candidate): boolean =>
+      last === undefined || (reverse ? position >= last : position <= last)
+    const reached = unlisted.filter(isReached)
+    unlisted = unlisted.filter((candidate) => !isReached(candidate))
+    page.last = page.lastPosition = undefined
     const tookAll = yield* page.fetchAndTake(overlay(candidates, reached, order))
-    if (!tookAll) return { rows: page.rows, completeTo: page.last!.key }
+    if (!tookAll) return endAt(lastOf(page) ?? passed)
     rowsLeft -= limit
-    if (last === undefined || page.isFull || rowsLeft <= 0)
-      return { rows: page.rows, completeTo: last?.key }
-    page.last = last
-    if (reverse) end = last.key
-    else start = `${last.key}\0` as Key
+    if (last === undefined || page.isFull || rowsLeft <= 0) return endAt(last)
+    if (reverse) end = last
+    else start = index.after(last)
     limit = Math.min(limit * GROWTH, rowsLeft)
   }
 }
 
-function ascending(a: Position, b: Position): number {
-  return a.key < b.key ? -1 : a.key > b.key ? 1 : 0
+function lastOf({ last, lastPosition }: PageRows): Key | undefined {
+  return lastPosition ?? last?.key
 }
 
-function descending(a: Position, b: Position): number {
+/** Compares candidates in the order of the read. */
+export function orderOf({ reverse }: OrderedRead): (a: Candidate, b: Candidate) => number {
+  return reverse ? descending : ascending
+}
+
+function ascending(a: Candidate, b: Candidate): number {
+  const first = a.position ?? a.key
+  const second = b.position ?? b.key
+  return first < second ? -1 : first > second ? 1 : 0
+}
+
+function descending(a: Candidate, b: Candidate): number {
   return ascending(b, a)
 }

@@ -55,6 +55,8 @@ export interface HeadSource {
 /** A key that may have a head. */
 export interface Candidate extends Position {
   readonly source: HeadSource
+  /** Its position in the field index that names it. */
+  readonly position?: Key | undefined
 }
 
 export interface ScanHead extends Candidate {
@@ -113,21 +115,25 @@ export function freezeHeads(
   return frozen
 }
 
-/** Sorts candidates and frozen heads into one list. A frozen head replaces its key's candidates. */
+/** Sorts candidates and frozen heads into one list. A frozen head replaces equal candidates. */
 export function overlay(
   candidates: readonly Candidate[],
-  frozen: readonly ScanHead[],
-  order: (a: Position, b: Position) => number,
+  frozen: readonly Candidate[],
+  order: (a: Candidate, b: Candidate) => number,
 ): Candidate[] {
   // The sort is stable, so a frozen head comes first among the items of its key.
   const all = [...frozen, ...candidates].sort(order)
-  return all.filter(({ key }, index) => key !== all[index - 1]?.key)
+  return all.filter((each, index) => index === 0 || order(all[index - 1]!, each) !== 0)
 }
 
 export class PageRows {
   readonly rows: ReadRow[] = []
   /** The last position that the page covers. */
   last: Position | undefined
+  /** For candidates from a field index: the positions of the rows, and that of `last`. */
+  readonly positions: Key[] = []
+  lastPosition: Key | undefined
+  private readonly accepts: ((head: ScanHead, live: Version) => boolean) | undefined
   private readonly read: PageLimits
   private readonly at: Timestamp
   private bytes = 0
@@ -143,7 +149,9 @@ export class PageRows {
   /** The mean size of the heads that were fetched last. */
   private headBytes: number | undefined
 
-  constructor(read: PageLimits, at: Timestamp) {
+  /** @param accepts whether a live version belongs in the page; by default all do */
+  constructor(read: PageLimits, at: Timestamp, accepts?: PageRows['accepts']) {
+    this.accepts = accepts
     this.read = read
     this.at = at
     this.lookupsLeft = Math.max(read.limit, LOOKUPS)
@@ -172,9 +180,11 @@ export class PageRows {
         version = pastVersionAt(past, this.at)
       }
       this.last = { token: head.token, key: head.key }
-      if (version?.value === undefined) continue
+      this.lastPosition = head.position
+      if (version?.value === undefined || this.accepts?.(head, version) === false) continue
+      if (head.position !== undefined) this.positions.push(head.position)
       const bytes = this.read.keysOnly ? 0 : valueBytes(version.value)
-      this.bytes += head.key.length + ROW_BYTES + bytes
+      this.bytes += head.key.length + (head.position?.length ?? 0) + ROW_BYTES + bytes
       this.rows.push(this.row(head, version))
     }
     return true
@@ -187,8 +197,9 @@ export class PageRows {
       const next = candidates.slice(from, from + this.fetchCount(candidates[from]!.source))
       const { heads, count } = yield* this.fetch(next)
       if (!(yield* this.take(heads))) return false
-      const { token, key } = next[count - 1]!
+      const { token, key, position } = next[count - 1]!
       this.last = { token, key }
+      this.lastPosition = position
       from += count
     }
     return true
@@ -225,9 +236,9 @@ export class PageRows {
       const [row] = found[next++]!
       if (row === undefined) continue
       bytes += row.value.length
-      const { token, key, source } = candidate
+      const { token, key, source, position } = candidate
       const head = decodeHead(row.value, source.incarnation)
-      heads.push({ token, key, source, head, past: undefined })
+      heads.push({ token, key, source, head, past: undefined, position })
     }
     this.fetchBytesLeft -= bytes
     if (bytes > 0) this.headBytes = bytes / found.length

@@ -1,12 +1,14 @@
 /**
- * The rows of the key index, which lists the keys of all heads on a node in key order. A row has
- * the key (keyspace, escaped key, segment), and the token as its value.
+ * The rows of a node's indexes. A row has the key (table, keyspace, fields, escaped key, segment),
+ * and the token as its value. The *key index* has no fields, and so lists the keys of all heads in
+ * key order. A *field index* lists the documents of a collection by the encoded values of their
+ * fields (indexes/field-values.ts).
  *
- * The index is local and derived: it is not logged, sent in snapshots, backed up or digested. It
- * only names candidates, and the heads decide what a scan returns. An extra row is therefore
+ * Indexes are local and derived: they are not logged, sent in snapshots, backed up or digested. They
+ * only name candidates, and the heads decide what a read returns. An extra row is therefore
  * harmless, whereas a missing row is a wrong result.
  *
- * Its keys do not start with a segment, so it is not one of the tables in `TABLE`.
+ * Their keys do not start with a segment, so they are not among the tables in `TABLE`.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { keyspaceId, token, type Key, type KeyspaceId, type Segment } from '../../base/ids.ts'
@@ -18,72 +20,114 @@ import {
   escapeKey,
   SEGMENT_BYTES,
   SEGMENT_OFFSET,
+  successorOfPrefix,
   unescapeKey,
   type HeadPosition,
   type KeyBounds,
 } from './keys.ts'
 
-const INDEX_TABLE = 0x30
-
-export const INDEX_BOUNDS: KeyBounds = {
-  gte: Buffer.from([INDEX_TABLE]),
-  lt: Buffer.from([INDEX_TABLE + 1]),
-}
+const KEY_TABLE = 0x30
+/** The index's number follows this byte. */
+const FIELD_TABLE = 0x31
 
 /** Index rows are small, so an iterator can read this many per round trip to the engine. */
 export const INDEX_ROWS_PER_TRIP = 512
 
-/** The position of a head on this node. */
-export interface IndexRow extends HeadPosition {
-  readonly segment: Segment
+/** A head, and the fields under which an index lists it. */
+export interface IndexEntry extends HeadPosition {
+  /** Absent or empty in the key index. */
+  readonly fields?: string
 }
 
-/** What the writers of heads need to keep the index current. */
-export interface IndexWriter {
-  /** Whether the heads of this keyspace need index rows. */
-  covers(keyspace: KeyspaceId): boolean
-  /** Number of rows deleted since the index was last compacted. */
-  deletedRows: number
+export interface IndexRow extends IndexEntry {
+  readonly segment: Segment
+  readonly fields: string
 }
 
 const writer = new ByteWriter()
 
-export function indexKey(segment: Segment, { keyspace, key }: Omit<HeadPosition, 'token'>): Buffer {
-  return prefixOf(keyspace).rawLatin1(escapeKey(key)).u32be(segment).finish()
+/** The rows of one index. */
+export class IndexTable {
+  readonly bounds: KeyBounds
+  /** Rows put or deleted since the node started. */
+  writtenRows = 0
+  /** Rows deleted since the table was last compacted. */
+  deletedRows = 0
+  /** The key of the row that was deleted last. */
+  lastDeleted: Buffer | undefined
+  /** The index was dropped. Its rows are deleted as one range, which no write may follow. */
+  isClosed = false
+  private readonly prefix: string
+
+  /** @param number of a field index on this node; undefined = the key index */
+  constructor(number?: number) {
+    if (number === undefined) writer.reset().u8(KEY_TABLE)
+    else writer.reset().u8(FIELD_TABLE).u32be(number)
+    const gte = writer.finish()
+    this.prefix = gte.toString('latin1')
+    this.bounds = { gte, lt: successorOfPrefix(gte) }
+  }
+
+  keyOf(segment: Segment, { keyspace, key, fields = '' }: Omit<IndexEntry, 'token'>): Buffer {
+    return this.prefixOf(keyspace)
+      .rawLatin1(fields)
+      .rawLatin1(escapeKey(key))
+      .u32be(segment)
+      .finish()
+  }
+
+  put(batch: WriteBatch, segment: Segment, entry: IndexEntry): void {
+    const key = this.keyOf(segment, entry)
+    writer.reset().u32be(entry.token)
+    if (entry.fields) writer.varint(entry.fields.length)
+    batch.put(key, writer.finish())
+    this.writtenRows += 1
+  }
+
+  delete(batch: WriteBatch, segment: Segment, entry: Omit<IndexEntry, 'token'>): void {
+    if (this.isClosed) return
+    batch.delete((this.lastDeleted = this.keyOf(segment, entry)))
+    this.writtenRows += 1
+    this.deletedRows += 1
+  }
+
+  /** The rows, in all segments, whose bytes after the keyspace are in [start, end). */
+  between(keyspace: KeyspaceId, start: string, end: string | undefined): KeyBounds {
+    const gte = this.prefixOf(keyspace).rawLatin1(start).finish()
+    if (end === undefined) return { gte, lt: this.prefixOf(keyspace + 1).finish() }
+    return { gte, lt: this.prefixOf(keyspace).rawLatin1(end).finish() }
+  }
+
+  private prefixOf(keyspace: number): ByteWriter {
+    return writer.reset().rawLatin1(this.prefix).u32be(keyspace)
+  }
 }
 
-export function putIndexRow(batch: WriteBatch, segment: Segment, head: HeadPosition): void {
-  batch.put(indexKey(segment, head), writer.reset().u32be(head.token).finish())
+const KEYS = new IndexTable()
+
+/** The key index's rows of the keys in [start, end), in all segments. An empty `end` is no bound. */
+export function indexBounds(keyspace: KeyspaceId, start: Key, end: Key): KeyBounds {
+  return KEYS.between(keyspace, escapeBytes(start), end === '' ? undefined : escapeBytes(end))
 }
 
-/** The index row that belongs to the head row with this key. */
+/** The key index's row for the head row with this key. */
 export function indexRowOfHead(headKey: Buffer): IndexRow {
   const { keyspace, token: keyToken, key } = decodeHeadKey(headKey)
   const segment = headKey.readUInt32BE(SEGMENT_OFFSET) as Segment
-  return { segment, keyspace, token: keyToken, key }
+  return { segment, keyspace, token: keyToken, key, fields: '' }
 }
 
 /** @throws MalformedBytes if this is not an index row */
 export function decodeIndexRow({ key: bytes, value }: Row): IndexRow {
   const reader = new ByteReader(bytes)
-  if (reader.u8() !== INDEX_TABLE) throw new MalformedBytes('not a key of the key index')
+  const valueReader = new ByteReader(value)
+  const keyToken = token(valueReader.u32be())
+  const table = reader.u8()
+  if (table === FIELD_TABLE) reader.u32be()
+  else if (table !== KEY_TABLE) throw new MalformedBytes('not a key of an index')
   const keyspace = keyspaceId(reader.u32be())
+  const fields = table === FIELD_TABLE ? reader.rawLatin1(valueReader.varint()) : ''
   const key = unescapeKey(reader.rawLatin1(Math.max(reader.remaining - SEGMENT_BYTES, 0)))
   const segment = reader.u32be() as Segment
-  return { segment, keyspace, token: token(new ByteReader(value).u32be()), key }
-}
-
-/** The rows of the keys in [start, end), in all segments. An empty `end` means no bound. */
-export function indexBounds(keyspace: KeyspaceId, start: Key, end: Key): KeyBounds {
-  return {
-    gte: prefixOf(keyspace).rawLatin1(escapeBytes(start)).finish(),
-    lt: (end === ''
-      ? prefixOf(keyspace + 1)
-      : prefixOf(keyspace).rawLatin1(escapeBytes(end))
-    ).finish(),
-  }
-}
-
-function prefixOf(keyspace: number): ByteWriter {
-  return writer.reset().u8(INDEX_TABLE).u32be(keyspace)
+  return { segment, keyspace, token: keyToken, key, fields }
 }

@@ -115,6 +115,12 @@ export function largeKeyFor(pointing: Buffer, at: Timestamp): Buffer {
     .finish()
 }
 
+/** For the key of a large row, the key of the head of the same user key; otherwise undefined. */
+export function headKeyOfLarge(bytes: Buffer): Buffer | undefined {
+  if (bytes[0] !== TABLE.large) return undefined
+  return Buffer.concat([Buffer.from([TABLE.heads]), bytes.subarray(1, -TIMESTAMP_BYTES)])
+}
+
 export interface HistoryPosition extends HeadPosition {
   readonly timestamp: Timestamp
 }
@@ -339,6 +345,7 @@ const META_STAGED = META_SHARD + 1
 const META_LOG_MARK = 0x03
 const META_INDEX_STATE = 0x04
 const META_INDEX_STALE = 0x05
+const META_FIELD_INDEX = 0x06
 
 export function metaKey(shard: ShardId): Buffer {
   return writer.reset().u8(TABLE.meta).u8(META_SHARD).u32be(shard).finish()
@@ -363,6 +370,16 @@ export const INDEX_STATE_KEY = Buffer.from([TABLE.meta, META_INDEX_STATE])
 
 /** The key of a row that exists while the key index may have rows of deleted ranges of heads. */
 export const INDEX_STALE_KEY = Buffer.from([TABLE.meta, META_INDEX_STALE])
+
+/** The key of the row that defines a field index of this node, and records how far it is built. */
+export function fieldIndexStateKey(number: number): Buffer {
+  return writer.reset().u8(TABLE.meta).u8(META_FIELD_INDEX).u32be(number).finish()
+}
+
+export const FIELD_INDEX_STATES: KeyBounds = {
+  gte: Buffer.from([TABLE.meta, META_FIELD_INDEX]),
+  lt: Buffer.from([TABLE.meta, META_FIELD_INDEX + 1]),
+}
 
 /** The `meta` rows of all shards on a node. */
 export function metaBounds(): KeyBounds {
@@ -424,7 +441,7 @@ export function unescapeKey(escaped: string): Key {
 /**
  * The smallest byte string above all that start with `prefix`, whose bytes must not all be 0xff.
  */
-function successorOfPrefix(prefix: Buffer): Buffer {
+export function successorOfPrefix(prefix: Buffer): Buffer {
   const end = Buffer.from(prefix)
   let last = end.length - 1
   while (end[last] === 0xff) last -= 1

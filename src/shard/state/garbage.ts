@@ -29,6 +29,7 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
+import { fieldRowsOf, type HeadRows } from './field-rows.ts'
 import type { HeadCache } from './head-cache.ts'
 import type { HeadEntry } from './head-entry.ts'
 import {
@@ -47,7 +48,7 @@ import {
   largeKeyFor,
   type KeyBounds,
 } from '../rows/keys.ts'
-import { indexKey, type IndexWriter } from '../rows/index-rows.ts'
+import type { IndexWriter } from '../indexes/index-writer.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 
@@ -92,6 +93,7 @@ interface HeadOutline {
   readonly version: Version | undefined
   readonly timestamp: Timestamp | undefined
   readonly valueBytes: number
+  readonly fieldRows: readonly HeadRows[]
 }
 
 const SOME_VALUE: Value = { type: 'string', value: '' }
@@ -308,10 +310,14 @@ export class Garbage {
    * Supplies the next requested head rows, in order.
    * @throws MalformedBytes if a row is corrupt
    */
-  fill(sweep: Sweep, values: readonly (Buffer | undefined)[]): void {
+  fill(sweep: Sweep, values: readonly (Buffer | undefined)[], index?: IndexWriter): void {
+    const { keyspace } = sweep
     sweep.awaited.splice(0, values.length).forEach((head, i) => {
       const value = values[i]
-      head.found = value && outlineOf(decodeHead(value, this.state.incarnation))
+      if (value === undefined) return
+      const version = decodeHead(value, this.state.incarnation)
+      const expired = this.state.isCollected(keyspace, version) ? version.value : undefined
+      head.found = outlineOf(version, fieldRowsOf(index, { keyspace, key: head.row.key }, expired))
     })
   }
 
@@ -394,10 +400,11 @@ export class Garbage {
     if (version?.timestamp !== row.timestamp) return
     if (state.isCollected(keyspace, version)) {
       batch.delete(head.key)
-      if (index?.covers(keyspace) === true) {
-        batch.delete(indexKey(state.segment, { keyspace, key: row.key }))
-        index.deletedRows += 1
-      }
+      const place = { keyspace, key: row.key }
+      if (index?.covers(keyspace) === true) index.table.delete(batch, state.segment, place)
+      const fieldRows = entry ? fieldRowsOf(index, place, version.value) : head.found!.fieldRows
+      for (const { table, rows } of fieldRows)
+        for (const fields of rows) table.delete(batch, state.segment, { ...place, fields })
       const pointer = pointerBy(state.large, present!)
       if (pointer !== undefined) batch.delete(largeKeyFor(head.key, pointer.at))
       if (entry !== undefined) state.heads.drop(entry)
@@ -435,8 +442,9 @@ export class Garbage {
   }
 }
 
-function outlineOf({ value, ...rest }: Version): HeadOutline {
+function outlineOf({ value, ...rest }: Version, fieldRows: readonly HeadRows[]): HeadOutline {
   return {
+    fieldRows,
     version: { ...rest, value: value && SOME_VALUE },
     timestamp: rest.timestamp,
     valueBytes: value === undefined ? 0 : valueBytes(value),

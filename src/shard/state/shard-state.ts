@@ -23,6 +23,7 @@ import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { NO_FENCES, type NameFences } from './name-fences.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { ExtraIndexRows } from './extra-index-rows.ts'
+import { FieldRows } from './field-rows.ts'
 import { Garbage } from './garbage.ts'
 import { HeadCache } from './head-cache.ts'
 import { PENDING, type HeadEntry } from './head-entry.ts'
@@ -69,6 +70,9 @@ export class ShardState {
   readonly conflicts: ConflictLog
   readonly garbage: Garbage
   readonly extraIndexRows: ExtraIndexRows
+  readonly fieldRows: FieldRows
+  /** No head in the engine, or in a batch on its way there, is above this timestamp. */
+  storedUpTo: Timestamp
   /** Number of garbage lists that this replica has written. */
   garbageLists: number
   /**
@@ -115,6 +119,8 @@ export class ShardState {
     this.garbageLists = meta.garbageLists
     this.garbage = new Garbage(this)
     this.extraIndexRows = new ExtraIndexRows(this.heads)
+    this.fieldRows = new FieldRows(meta.segment, meta.descriptor.incarnation)
+    this.storedUpTo = this.newestTimestamp
     this.watcher = undefined
   }
 
@@ -124,6 +130,11 @@ export class ShardState {
 
   get incarnation(): string {
     return this.descriptor.incarnation
+  }
+
+  /** No version is above this timestamp. */
+  get newestTimestamp(): Timestamp {
+    return timestamp(Math.max(this.lastTimestamp, this.maxCommitTimestamp))
   }
 
   meta(): MetaRow {
@@ -196,7 +207,8 @@ export class ShardState {
       if (entry.valueBytes > 0) usage.valueRemoved(bytes, nonSimple?.expiry ?? NEVER)
       const stored = delta === undefined ? bytes : keyBytes + delta.row.length
       usage.superseded(version.timestamp, stored, gcPoint)
-    }
+    } else if (nonSimple?.value !== undefined)
+      this.fieldRows.replacesCollected(entry, nonSimple.value)
     if (entry.sequence !== PENDING) entry.replaced = pointerBy(this.large, entry)
     if (delta === undefined) this.heads.write(entry, version, keep)
     else this.heads.writeOverDelta(entry, version, delta)

@@ -6,8 +6,8 @@ import { assert } from '../../base/assert.ts'
 import { timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
+import type { IndexWriter } from '../indexes/index-writer.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
-import { putIndexRow, type IndexWriter } from '../rows/index-rows.ts'
 import {
   garbageBounds,
   headKey,
@@ -32,12 +32,16 @@ export function stageRows(
   batch: WriteBatch,
   index: IndexWriter | undefined,
 ): void {
-  const { segment, shard, incarnation, garbage } = state
+  const { segment, shard, incarnation, garbage, fieldRows } = state
   const listsCreated = state.listedSince !== undefined
-  if (index !== undefined) state.extraIndexRows.stage(batch, segment, index)
+  const fields = index?.fields.isEmpty === false ? index.fields : undefined
+  state.extraIndexRows.stage(batch, segment)
+  if (state.heads.pendingRows > 0) state.storedUpTo = state.newestTimestamp
   state.heads.stage(sequence, (entry, superseded) => {
     const head = putHead(batch, state, entry)
-    if (entry.isNew && index?.covers(entry.keyspace) === true) putIndexRow(batch, segment, entry)
+    if (entry.isNew && index?.covers(entry.keyspace) === true)
+      index.table.put(batch, segment, entry)
+    if (fields) fieldRows.stage(batch, fields.of(entry.keyspace, entry.key), entry, superseded)
     // A head that superseded a version is found through that version's history row.
     const supersedesNone = superseded.length === 0 || superseded.at(-1)!.successor !== head
     // An imported version ends up below the keyspace's GC point, so no reader of changes needs it.
@@ -46,6 +50,7 @@ export function stageRows(
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
+  fieldRows.staged()
   garbage.stage(sequence, batch, index)
   // Range deletes must follow all puts of versions, because a later put would resurrect a row.
   for (const keyspace of state.purges.splice(0)) purge(batch, state, keyspace)

@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
 import type { ScanOptions, ScanPageOptions } from '../../../src/client/index.ts'
-import { INDEX_BOUNDS, indexKey, indexRowOfHead } from '../../../src/shard/rows/index-rows.ts'
+import { indexRowOfHead, IndexTable } from '../../../src/shard/rows/index-rows.ts'
 import { tableBounds } from '../../../src/shard/rows/keys.ts'
 import { RigCluster, type RigOptions } from './rig-cluster.ts'
 import type { RigNode } from './rig-node.ts'
 import { RigSdk } from './rig-sdk.ts'
 
+export const KEY_TABLE = new IndexTable()
 const BATCH_KEYS = 1000
 
 export function keysFrom(prefix: string, count: number, first = 0): string[] {
@@ -106,13 +107,15 @@ export class OrderedData {
   /** The keys of the index rows that the node's engine lacks, and of those without a head. */
   async indexErrors({ directory }: RigNode): Promise<{ missing: string[]; extra: string[] }> {
     const snapshot = directory.engine.snapshot()
-    const tables = [tableBounds('heads'), INDEX_BOUNDS].map((bounds) => snapshot.iterate(bounds))
+    const tables = [tableBounds('heads'), KEY_TABLE.bounds].map((bounds) =>
+      snapshot.iterate(bounds),
+    )
     const [heads, rows] = await this.run(Promise.all(tables))
     await this.run(snapshot.close())
     const extra = new Set(rows!.map(({ key }) => key.toString('latin1')))
     const missing = heads!
       .map(({ key }) => indexRowOfHead(key))
-      .filter((row) => !extra.delete(indexKey(row.segment, row).toString('latin1')))
+      .filter((row) => !extra.delete(KEY_TABLE.keyOf(row.segment, row).toString('latin1')))
     return { missing: missing.map(({ key }) => key), extra: [...extra] }
   }
 

@@ -1,8 +1,8 @@
-/** Rows of the key index, and cursors of scans in key order. */
+/** Rows of indexes, and cursors of scans in key order. */
 import { keyOfText, keyspaceId, segment, timestamp } from '../../../src/base/ids.ts'
 import { decodeSyncToken, encodeSyncToken } from '../../../src/net/wire/sync-token.ts'
 import { decodeKeyCursor, encodeKeyCursor } from '../../../src/server/gateway/codec/key-cursor.ts'
-import { decodeIndexRow, indexKey } from '../../../src/shard/rows/index-rows.ts'
+import { decodeIndexRow, IndexTable } from '../../../src/shard/rows/index-rows.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../../src/versions/checksum.ts'
 import { oneOf, type Target } from '../target.ts'
 
@@ -11,6 +11,8 @@ const keyspace = keyspaceId(1)
 const SCOPE = { kind: 'scan', clusterId: 'fuzz', keyspace, reverse: false, bounds: KEYS } as const
 const SYNC_SCOPE = { clusterId: 'fuzz', selection: [Buffer.from('a')] }
 const WORD = 4
+/** A token and the length of the fields. */
+const VALUE_BYTES = WORD + 1
 
 export const SCAN_TARGETS: readonly Target[] = [
   {
@@ -18,11 +20,14 @@ export const SCAN_TARGETS: readonly Target[] = [
     covers: [decodeIndexRow],
     form: 'bytes',
     sample: (random) => {
-      const key = indexKey(segment(random.integer(1, 99)), { keyspace, key: oneOf(random, KEYS) })
-      return Buffer.concat([Buffer.alloc(WORD, random.integer(0, 255)), key])
+      const table = new IndexTable(oneOf(random, [undefined, 7]))
+      const fields = table.bounds.gte.length > 1 ? '\x01\x03' : ''
+      const entry = { keyspace, key: oneOf(random, KEYS), fields }
+      const value = Buffer.alloc(VALUE_BYTES, random.integer(0, 255)).fill(fields.length, WORD)
+      return Buffer.concat([value, table.keyOf(segment(random.integer(1, 99)), entry)])
     },
     decode: (bytes) =>
-      decodeIndexRow({ value: bytes.subarray(0, WORD), key: bytes.subarray(WORD) }),
+      decodeIndexRow({ value: bytes.subarray(0, VALUE_BYTES), key: bytes.subarray(VALUE_BYTES) }),
   },
   {
     name: decodeKeyCursor.name,

@@ -7,9 +7,9 @@ import { decodeReport } from '../../../src/net/peer/check-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../../src/server/admin/keyspaces.ts'
 import { checkShard } from '../../../src/server/admin/shard-checks.ts'
-import { decodeIndexRow, INDEX_BOUNDS, putIndexRow } from '../../../src/shard/rows/index-rows.ts'
+import { decodeIndexRow } from '../../../src/shard/rows/index-rows.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
-import { keysFrom, OrderedData } from '../../cluster/rig/ordered-data.ts'
+import { KEY_TABLE, keysFrom, OrderedData } from '../../cluster/rig/ordered-data.ts'
 import { releaseAt } from '../../cluster/rig/releases.ts'
 import type { RigNode } from '../../cluster/rig/rig-node.ts'
 import { RigOperator } from '../../cluster/rig/rig-operator.ts'
@@ -20,7 +20,7 @@ const release = releaseAt(8)
 const progressOf = ({ node }: RigNode): number => node.maintenance.index.progress
 
 function indexRows(data: OrderedData, { directory }: RigNode) {
-  return data.run(directory.engine.iterate(INDEX_BOUNDS))
+  return data.run(directory.engine.iterate(KEY_TABLE.bounds))
 }
 
 describe('the build of the key index', () => {
@@ -208,7 +208,11 @@ describe('a replica check of the key index', () => {
     const errors = await damaged((batch, row) => {
       const { segment, keyspace } = decodeIndexRow(row)
       const key = keyOfText('key:extra')
-      putIndexRow(batch, segment, { keyspace, key, token: tokenOf(keyspace, key, { kind: 'key' }) })
+      KEY_TABLE.put(batch, segment, {
+        keyspace,
+        key,
+        token: tokenOf(keyspace, key, { kind: 'key' }),
+      })
     })
     assert.deepEqual(errors, [])
   })

@@ -1,0 +1,255 @@
+/**
+ * A node's part of a query at timestamp T. It runs the page loop of a scan in key order
+ * (ordered-scan.ts) over a field index. That lists only the heads in the engine, so the loop also
+ * gets the positions of three more kinds of keys:
+ *
+ * - dirty heads;
+ * - keys whose stored head is newer than T, and whose row as of T may be gone. The change index
+ *   lists them;
+ * - documents with an overflow row.
+ *
+ * A candidate counts only if its version at T is live, matches, and has exactly that position.
+ */
+import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { slicesOf } from '../../base/iterators.ts'
+import { rangeAfter, reachedEnd, type Row, type ScanRange } from '../../storage/engine.ts'
+import { timestampOf } from '../../versions/packed-version.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
+import type { Version } from '../../versions/version.ts'
+import { OVERFLOW } from '../indexes/document-fields.ts'
+import { positionOf, QueryFilter, successorOf } from '../indexes/index-query.ts'
+import type { FieldIndexWriter } from '../indexes/index-writer.ts'
+import type { IndexQuery, OrderedRead } from '../messages/request.ts'
+import {
+  decodeIndexRow,
+  INDEX_ROWS_PER_TRIP,
+  indexBounds,
+  type IndexTable,
+} from '../rows/index-rows.ts'
+import { decodeHeadKey, garbageKey, partitionBounds, type KeyBounds } from '../rows/keys.ts'
+import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
+import type { ShardState } from '../state/shard-state.ts'
+import {
+  freezeShard,
+  indexPage,
+  orderOf,
+  Owners,
+  type FrozenShard,
+  type OrderedPage,
+} from './ordered-scan.ts'
+import {
+  overlay,
+  PageRows,
+  type Candidate,
+  type EngineReads,
+  type Position,
+  type ScanHead,
+} from './page-rows.ts'
+
+/** Without its index, a collection is walked if a node has at most this many keys and bytes. */
+const WALK = { limit: 2000, maxBytes: 8 << 20 }
+/** Limits of one read of overflow rows or garbage lists. */
+const LIST_READ = { limit: 512, maxBytes: 1 << 18 }
+/** Keys without a known position are read this many at a time, and up to this many bytes. */
+const PLACE_READ = { limit: 64, maxBytes: 1 << 20 }
+/** Estimated memory of a frozen dirty head, excluding its version. */
+const DIRTY_HEAD_BYTES = 128
+
+export interface QueriedIndex extends FieldIndexWriter {
+  /** False = the index has no overflow row. */
+  readonly mayOverflow: boolean
+}
+
+/** How a node can list the keys of a collection whose index is not complete. */
+export type Listing = 'key-index' | { readonly onlyToken: number }
+
+export function overflowBounds(table: IndexTable, keyspace: KeyspaceId): KeyBounds {
+  return table.between(keyspace, OVERFLOW, successorOf(OVERFLOW))
+}
+
+/** The stored changes above T in one shard. */
+interface Changes {
+  readonly lists: KeyBounds
+  readonly state: ShardState
+}
+
+/** Call `add` for each shard, and take the engine snapshot, all in one event-loop turn. */
+export class QueryPlan {
+  private readonly read: OrderedRead
+  private readonly prefix: Key
+  private readonly filter: QueryFilter
+  private readonly index: QueriedIndex | undefined
+  private readonly shards: FrozenShard[] = []
+  private readonly changes: Changes[] = []
+  private readonly dirty = new Map<Key, ScanHead>()
+  /** Dirty heads at the positions that their rows will have. */
+  private readonly dirtyCandidates: Candidate[] = []
+  /** Dirty heads that do not show the position at T. */
+  private readonly unplaced: Candidate[] = []
+  /** The first matches among the keys that `place` has read. */
+  private placed: Candidate[] = []
+  private placedBytes = 0
+
+  /** @param index undefined if it is not complete */
+  constructor(read: OrderedRead, query: IndexQuery, index: QueriedIndex | undefined) {
+    this.read = read
+    this.prefix = query.prefix
+    this.filter = new QueryFilter(query, read.reverse)
+    this.index = index
+  }
+
+  add(state: ShardState): FrozenShard {
+    const { read, index, filter } = this
+    const { keyspace, at } = read
+    const shard = freezeShard(state, read)
+    const rowsOf = index && state.fieldRows.dirtyRowsIn(index)
+    for (const head of shard.heads) {
+      this.dirty.set(head.key, head)
+      const isCurrent = timestampOf(head.head) <= at
+      const rows = isCurrent ? rowsOf?.(state.heads.peek(keyspace, head.key)!) : undefined
+      if (rows === undefined || rows[0] === OVERFLOW) this.unplaced.push(head)
+      else
+        for (const fields of rows) {
+          const position = filter.positionInRange(fields, head.key)
+          if (position !== undefined) this.dirtyCandidates.push(placedAt(head, position))
+        }
+    }
+    if (state.storedUpTo > at) {
+      const above = (due: Timestamp): Buffer =>
+        garbageKey(state.segment, state.shard, keyspace, timestamp(due + 1), 0)
+      this.changes.push({ lists: { gte: above(at), lt: above(state.storedUpTo) }, state })
+    }
+    this.shards.push(shard)
+    return shard
+  }
+
+  /** The memory that the plan needs beyond that of a scan, in bytes. */
+  get extraBytes(): number {
+    const readsMore = this.index?.mayOverflow !== false || this.changes.length > 0
+    return this.dirty.size * DIRTY_HEAD_BYTES + (readsMore ? PLACE_READ.maxBytes : 0)
+  }
+
+  /** For a complete index. */
+  *page(rowsPerCandidate: number): EngineReads<OrderedPage> {
+    const { read, filter, dirty } = this
+    const { table, mayOverflow } = this.index!
+    const owners = new Owners(this.shards)
+    const stored = (places: readonly Position[]): Candidate[] =>
+      places.flatMap((place) => (dirty.has(place.key) ? [] : (owners.candidate(place) ?? [])))
+    yield* this.place(this.unplaced)
+    for (const { lists, state } of this.changes)
+      yield* this.placeListed(lists, (rows) => stored(this.changedKeys(state, rows)))
+    if (mayOverflow) {
+      const overflows = overflowBounds(table, read.keyspace)
+      yield* this.placeListed(overflows, (rows) => stored(rows.map(decodeIndexRow)))
+    }
+    return yield* indexPage(read, this.known(), rowsPerCandidate, this.newPage(), {
+      start: filter.start,
+      end: filter.end,
+      boundsOf: (start, end) => table.between(read.keyspace, start, end),
+      positionOf: ({ fields, key }) => positionOf(fields, key),
+      after: successorOf,
+      candidateOf: (row, position) =>
+        dirty.has(row.key) ? undefined : owners.candidate(row, position),
+    })
+  }
+
+  /** Reads all documents of the collection instead. Returns undefined if there are too many. */
+  *walk(listing: Listing | undefined): EngineReads<OrderedPage | undefined> {
+    if (listing === undefined || this.dirty.size > WALK.limit) return undefined
+    const { keyspace, start, end } = this.read
+    const owners = new Owners(this.shards)
+    const token = listing === 'key-index' ? undefined : listing.onlyToken
+    const segment = token === undefined ? undefined : owners.sourceOf(token)?.segment
+    if (token !== undefined && segment === undefined)
+      return { rows: [], positions: [], completeTo: undefined }
+    const bounds =
+      token === undefined
+        ? { ...indexBounds(keyspace, start, end), rowsPerTrip: INDEX_ROWS_PER_TRIP }
+        : { ...partitionBounds(segment!, keyspace, token, start, end), needsValue: () => false }
+    const range = { ...bounds, ...WALK }
+    const rows = (yield [range])[0]!
+    if (!reachedEnd(range, rows)) return undefined
+    const keys = new Map<Key, Candidate>(this.dirty)
+    for (const row of rows) {
+      const place = token === undefined ? decodeIndexRow(row) : decodeHeadKey(row.key)
+      const candidate = keys.has(place.key) ? undefined : owners.candidate(place)
+      if (candidate !== undefined) keys.set(place.key, candidate)
+    }
+    yield* this.place([...keys.values()], WALK.maxBytes)
+    if (this.placedBytes > WALK.maxBytes) return undefined
+    const page = this.newPage()
+    const tookAll = yield* page.fetchAndTake(this.placed)
+    const completeTo = tookAll ? undefined : page.lastPosition
+    return { rows: page.rows, positions: page.positions, completeTo }
+  }
+
+  private known(): Candidate[] {
+    return this.dirtyCandidates.concat(this.placed)
+  }
+
+  private newPage(): PageRows {
+    const { read, filter } = this
+    const isAtPosition = ({ key, position }: ScanHead, { value }: Version): boolean =>
+      filter.positionOf(key, value) === position
+    return new PageRows(read, read.at, isAtPosition)
+  }
+
+  /** The keys in these garbage lists whose version at T may have been superseded. */
+  private changedKeys({ heads }: ShardState, lists: readonly Row[]): Position[] {
+    const { keyspace, at } = this.read
+    const changed = new Map<Key, Position>()
+    for (const { value } of lists) {
+      if (listsHeads(value)) continue
+      for (const row of decodeGarbageList(value)) {
+        if (row.kind === 'created' || !row.key.startsWith(this.prefix)) continue
+        // A list spans seconds of writes. A head that is not above T now was not in the snapshot.
+        if ((heads.peek(keyspace, row.key)?.timestamp ?? Infinity) > at) changed.set(row.key, row)
+      }
+    }
+    return [...changed.values()]
+  }
+
+  /** Calls `place` for the keys that the rows of a range name. */
+  private *placeListed(
+    bounds: KeyBounds,
+    candidatesOf: (rows: readonly Row[]) => Candidate[],
+  ): EngineReads<void> {
+    for (let range: ScanRange = { ...bounds, ...LIST_READ }; ;) {
+      const rows = (yield [range])[0]!
+      yield* this.place(candidatesOf(rows))
+      if (reachedEnd(range, rows)) return
+      range = rangeAfter(range, rows.at(-1)!)
+    }
+  }
+
+  /**
+   * Reads the versions at T of keys whose positions are unknown, and adds the matches to `placed`.
+   * It keeps one more than fit the page, so that the page does not seem to be the last.
+   */
+  private *place(candidates: readonly Candidate[], bytesMax = Infinity): EngineReads<void> {
+    const { read, filter } = this
+    const order = orderOf(read)
+    const note = (head: ScanHead, { value }: Version): boolean => {
+      const position = filter.positionOf(head.key, value)
+      this.placedBytes += valueBytes(value!)
+      if (position === undefined || !filter.contains(position)) return false
+      const { token, key, source } = head
+      const frozen = this.dirty.get(key)
+      this.placed.push(frozen ? placedAt(frozen, position) : { token, key, source, position })
+      return false
+    }
+    for (const slice of slicesOf(candidates, PLACE_READ.limit)) {
+      for (let rest = slice; rest.length > 0 && this.placedBytes <= bytesMax;) {
+        const reader = new PageRows({ ...read, ...PLACE_READ }, read.at, note)
+        if (yield* reader.fetchAndTake(rest)) break
+        rest = rest.slice(rest.findIndex(({ key }) => key === reader.last!.key) + 1)
+      }
+    }
+    this.placed = overlay([], this.placed, order).slice(0, read.limit + 1)
+  }
+}
+
+function placedAt({ token, key, source, head, past }: ScanHead, position: Key): ScanHead {
+  return { token, key, source, head, past, position }
+}
