@@ -2,11 +2,13 @@
  * The environment that a simulation gives its workloads: clients, randomness, simulated time, and a
  * way to report violations.
  */
-import type { RingKvError } from '../../src/base/errors.ts'
+import { RingKvError } from '../../src/base/errors.ts'
 import { nodeId, type NodeId } from '../../src/base/ids.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
+import type { AdminSession } from '../../src/client/api/client-core.ts'
 import { Client } from '../../src/client/api/client.ts'
 import { resolveConnectOptions } from '../../src/client/api/options/options.ts'
+import { callAdmin } from '../cluster/rig/rig-admin.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { NodeTime } from '../cluster/rig/rig-time.ts'
 import { ClientProcess, RecordingDispatcher } from './client-process.ts'
@@ -79,11 +81,25 @@ export class ClientFactory {
     const instance = new ClientProcess(
       id,
       time,
-      new Client(dispatcher, defaults),
+      new Client(dispatcher, defaults, () => this.adminOf(dispatcher, time)),
       dispatcher.started,
     )
     this.instances.add(instance)
     return instance
+  }
+
+  /** Sends each Admin call to a running node, preferably one to which the client is connected. */
+  private adminOf(dispatcher: RecordingDispatcher, time: NodeTime): AdminSession {
+    return {
+      call: (name, request = {}) => {
+        const { running } = this.cluster
+        const open = dispatcher.openAddresses()
+        const node = running.find(({ address }) => open.includes(address)) ?? running[0]
+        if (node === undefined) return Promise.reject(new RingKvError('NO_QUORUM', 'no node is up'))
+        return callAdmin(node, time, name, request)
+      },
+      close: () => undefined,
+    }
   }
 
   /** An unknown address maps to node 0, which does not exist. */

@@ -2,19 +2,23 @@
  * The state shared by all SDK methods: the dispatcher and the connection's defaults. This is the
  * only place where callbacks become promises; the layers below use none.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { assert } from '../../base/assert.ts'
+import { hasCode, RingKvError } from '../../base/errors.ts'
 import { FEATURES, requireFeature } from '../../base/features.ts'
 import type { Key } from '../../base/ids.ts'
 import type { Policy } from '../../versions/version.ts'
 import type { CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
+import { shownKeyspace } from '../wire/keys.ts'
 import { onAbort, reasonOf } from './abort.ts'
+import type { AdminClient } from './admin/admin-client.ts'
 import { failedCall } from './caller-stack.ts'
 import { gatedOption, type GatedOption } from './options/gated-options.ts'
 import { keyspaceOr } from './writes/operations.ts'
 import {
   checkTimeout,
+  decodePolicy,
   encodeConsistency,
   type CallOptions,
   type ClientDefaults,
@@ -43,8 +47,11 @@ export interface Invocation {
   readonly completes?: boolean
 }
 
-/** Looks up the conflict policy of a keyspace, for nodes that do not report it in sessions. */
-export type PolicyLookup = (keyspace: string) => Promise<Policy | undefined>
+/** Opens connections to the Admin service, whose calls have this timeout. */
+export type AdminDialer = (timeoutMs: number) => AdminSession
+
+/** The connections of one operation to the Admin service. */
+export type AdminSession = Pick<AdminClient, 'call' | 'close'>
 
 const NO_KEY = '' as Key
 
@@ -55,10 +62,10 @@ export class ClientCore {
   noReservationsUntilMs = -Infinity
   /** The highest cluster version that a node has reported; 0 = none was asked. */
   private clusterVersion = 0
-  private readonly lookUpPolicy: PolicyLookup | undefined
+  private readonly dialAdmin: AdminDialer | undefined
 
-  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, lookUpPolicy?: PolicyLookup) {
-    this.lookUpPolicy = lookUpPolicy
+  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, dialAdmin?: AdminDialer) {
+    this.dialAdmin = dialAdmin
     this.dispatcher = dispatcher
     this.defaults = defaults
   }
@@ -94,9 +101,17 @@ export class ClientCore {
     )
   }
 
+  /** The caller must close the result. */
+  openAdmin(timeoutMs: number): AdminSession {
+    if (this.dispatcher.isClosed) throw closedError()
+    assert(this.dialAdmin !== undefined, 'this client has no connection to the Admin service')
+    return this.dialAdmin(timeoutMs)
+  }
+
   /** The conflict policy of a keyspace, from a node before release 0.10.0. */
   async policyOf(keyspace: string): Promise<Policy> {
-    const policy = await this.lookUpPolicy?.(keyspace)
+    const policy =
+      this.dialAdmin && (await lookUpPolicy(this.openAdmin(this.defaults.timeoutMs), keyspace))
     if (policy !== undefined) return policy
     throw new RingKvError(
       'UNIMPLEMENTED',
@@ -201,6 +216,19 @@ export class ClientCore {
       this.dispatcher.ids.acknowledge(header.id)
       throw error
     }
+  }
+}
+
+/** Undefined if the user may not list keyspaces. */
+async function lookUpPolicy(admin: AdminSession, keyspace: string): Promise<Policy | undefined> {
+  try {
+    const { keyspaces } = await admin.call('ListKeyspaces')
+    return decodePolicy(keyspaces.find(({ name }) => name === shownKeyspace(keyspace))?.policy)
+  } catch (error) {
+    if (hasCode(error, 'PERMISSION_DENIED')) return undefined
+    throw error
+  } finally {
+    admin.close()
   }
 }
 

@@ -9,8 +9,17 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import {
+  defineCollection,
+  dropCollection,
+  dropIndex,
+  getCollection,
+  listCollections,
+  type CollectionInfo,
+  type DefineCollectionOptions,
+} from './admin/collections.ts'
 import { batchPut, getMany, type BatchEntry } from './writes/batch.ts'
-import { ClientCore, type PolicyLookup } from './client-core.ts'
+import { ClientCore, type AdminDialer } from './client-core.ts'
 import {
   readConflicts,
   type ConflictHistory,
@@ -147,8 +156,8 @@ export class Client implements AsyncDisposable {
   readonly core: ClientCore
 
   /** @internal */
-  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, lookUpPolicy?: PolicyLookup) {
-    this.core = new ClientCore(dispatcher, defaults, lookUpPolicy)
+  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, dialAdmin?: AdminDialer) {
+    this.core = new ClientCore(dispatcher, defaults, dialAdmin)
   }
 
   /**
@@ -167,6 +176,49 @@ export class Client implements AsyncDisposable {
   // Each generic method ends with an overload that ignores its type parameter. `ReturnType` and
   // `Parameters` use the last overload, and would otherwise make every value `unknown`. It still
   // declares the parameter, or TypeScript would not infer the parameter types of a wrapper.
+
+  // ---- collections ------------------------------------------------------------------------------
+
+  /**
+   * Creates a collection, or adds indexes to it and sets its merge rules. It never drops an index,
+   * so an application can call it at every start. A change needs the permission `admin` on the
+   * keyspace; repeating the stored definition needs a permission on any of the collection's keys.
+   * @throws `ALREADY_EXISTS` if the collection has another prefix, or an index has other fields.
+   * @throws `INVALID_ARGUMENT` for a bad name, pointer or rule, a nested prefix or too many indexes.
+   * @throws `UNIMPLEMENTED` below cluster version 10.
+   */
+  defineCollection(name: string, options: DefineCollectionOptions): Promise<CollectionInfo> {
+    return defineCollection(this.core, name, options)
+  }
+
+  /**
+   * Returns the stored definition of a collection, and how far its indexes are built.
+   * @throws `NOT_FOUND` if it does not exist.
+   */
+  getCollection(name: string, options: KeyspaceOptions = {}): Promise<CollectionInfo> {
+    return getCollection(this.core, name, options)
+  }
+
+  /** Lists the collections of a keyspace that the user may see, ordered by prefix. */
+  listCollections(options: KeyspaceOptions = {}): Promise<CollectionInfo[]> {
+    return listCollections(this.core, options)
+  }
+
+  /**
+   * Drops a collection's merge rules and indexes. Its keys stay.
+   * @throws `NOT_FOUND` if it does not exist.
+   */
+  dropCollection(name: string, options: KeyspaceOptions = {}): Promise<void> {
+    return dropCollection(this.core, name, options)
+  }
+
+  /**
+   * Drops an index. Its name can then be defined with other fields.
+   * @throws `NOT_FOUND` if it does not exist.
+   */
+  dropIndex(collection: string, index: string, options: KeyspaceOptions = {}): Promise<void> {
+    return dropIndex(this.core, collection, index, options)
+  }
 
   // ---- reads ------------------------------------------------------------------------------------
 

@@ -1,4 +1,5 @@
 /** Applies the commands that define and drop collections and their indexes. */
+import type { Collection } from '../../base/collections.ts'
 import {
   collectionNamed,
   defined,
@@ -31,7 +32,7 @@ export function defineCollection(
   if ('error' in collection) return reject(collection.error, collection.message)
   if (collection === stored) return { reply: { kind: 'keyspace', keyspace: known, existed: true } }
   state.next.index = firstId + collection.indexes.length - (stored?.indexes.length ?? 0)
-  return changed(withCollection(known, collection.name, collection))
+  return changed(state, known, collection.name, collection)
 }
 
 export function dropCollection(
@@ -42,11 +43,11 @@ export function dropCollection(
   if ('reply' in known) return known
   const collection = collectionNamed(known, name)
   if (collection === undefined) return reject('NOT_FOUND', unknownCollection(known, name))
-  if (index === undefined) return changed(withCollection(known, name, undefined))
+  if (index === undefined) return changed(state, known, name, undefined)
   const indexes = collection.indexes.filter((each) => each.name !== index)
   return indexes.length === collection.indexes.length
     ? reject('NOT_FOUND', unknownIndex(collection, index))
-    : changed(withCollection(known, name, { ...collection, indexes }))
+    : changed(state, known, name, { ...collection, indexes })
 }
 
 /**
@@ -57,7 +58,13 @@ function nextIndexId({ next, view }: PlacementState): number {
   return next.index ?? recoveryEpochOf(view.placement) * COUNTER_GAP + 1
 }
 
-function changed(keyspace: Keyspace): Outcome {
+function changed(
+  { view }: PlacementState,
+  known: Keyspace,
+  name: string,
+  collection: Collection | undefined,
+): Outcome {
+  const keyspace = withCollection(known, name, collection, view.version + 1)
   return {
     reply: { kind: 'keyspace', keyspace, existed: false },
     changes: { keyspaces: [keyspace] },

@@ -37,6 +37,8 @@ const FIELDS_MAX = 4
 const FIELD_BYTES_MAX = 256
 /** Maximum size of all definitions of a keyspace as JSON, in bytes. Every node's map has them. */
 const DEFINITIONS_BYTES_MAX = 128 * 1024
+/** Maximum size of the merge rules, in bytes. They are logged with every write that has a context. */
+const RULES_BYTES_MAX = 4096
 const NAME = /^[A-Za-z][A-Za-z0-9._-]{0,63}$/
 const NOT_LATIN_1 = /[\u0100-\uffff]/
 
@@ -65,6 +67,9 @@ function rulesProblem(rules: unknown): string | undefined {
   } catch (error) {
     if (error instanceof RingKvError) return error.message
     throw error
+  }
+  if (Buffer.byteLength(pairs.flat().join(''), 'utf8') > RULES_BYTES_MAX) {
+    return `the merge rules of a collection have at most ${RULES_BYTES_MAX} bytes together`
   }
   const repeated = firstRepeated(pairs.map(([path]) => path))
   return repeated === undefined
@@ -218,17 +223,26 @@ function limitRefusal(collection: Collection, others: readonly Collection[]): Re
   )
 }
 
-/** The keyspace with this collection in place of the one with its name; undefined removes that. */
+/**
+ * The keyspace with this collection in place of the one with its name; undefined removes that.
+ * @param version above that of the map before the change, and not above the next one
+ */
 export function withCollection(
   { collections: former = [], ...keyspace }: Keyspace,
   name: string,
   collection: Collection | undefined,
+  version: number,
 ): Keyspace {
   const collections = former.filter((each) => each.name !== name)
   if (collection !== undefined) collections.push(collection)
   collections.sort((a, b) => (a.prefix < b.prefix ? -1 : 1))
-  const collectionsRevision = (keyspace.collectionsRevision ?? 0) + 1
-  return { ...keyspace, collectionsRevision, ...(collections.length > 0 && { collections }) }
+  const formerRules = collectionNamed({ collections: former }, name)?.merge ?? []
+  return {
+    ...keyspace,
+    collectionsVersion: version,
+    ...(!isSame(formerRules, collection?.merge ?? []) && { rulesVersion: version }),
+    ...(collections.length > 0 && { collections }),
+  }
 }
 
 export function unknownCollection(

@@ -47,8 +47,10 @@ export interface Keyspace {
   readonly formerNames?: readonly { readonly name: string; readonly until: Timestamp }[]
   /** Sorted by prefix; absent if there are none. No prefix starts with another. */
   readonly collections?: readonly Collection[]
-  /** Counts the changes of `collections`; absent = 0. */
-  readonly collectionsRevision?: number
+  /** A map has the last change of `collections` if its version is at least this; absent = 0. */
+  readonly collectionsVersion?: number
+  /** Likewise for the last change of their merge rules. */
+  readonly rulesVersion?: number
 }
 
 /** The record that remains of a dropped keyspace. It has `partition` from cluster version 8. */
@@ -69,7 +71,8 @@ export type KeyspaceSpec = Omit<
   | 'restored'
   | 'formerNames'
   | 'collections'
-  | 'collectionsRevision'
+  | 'collectionsVersion'
+  | 'rulesVersion'
 >
 
 export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({

@@ -65,9 +65,11 @@ export class UserPermissions {
     return this.isRoot || this.keys[permission].byKeyspace.size > 0
   }
 
-  /** Whether the permission covers any key of the keyspace. */
-  coversSomeOf(permission: KeyPermission, keyspace: string): boolean {
-    return this.isRoot || this.prefixes(permission, keyspace).length > 0
+  /** Whether the permission covers any key with this prefix. */
+  coversPartOf(permission: KeyPermission, keyspace: string, prefix: Uint8Array): boolean {
+    const overlaps = ({ start }: Prefix): boolean =>
+      startsWith(prefix, start) || startsWith(start, prefix)
+    return this.isRoot || this.prefixes(permission, keyspace).some(overlaps)
   }
 
   /** Whether the permission covers all of [`start`, `end`). An empty `end` is unbounded. */

@@ -4,6 +4,7 @@ import { isReplacedName } from '../../base/replaced-name.ts'
 import { ADMIN_CALLS, type AdminMethod, type AdminRequest } from '../../net/wire/admin-calls.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
+import { collectionNamed } from '../../placement/state/collections.ts'
 import type { Authorizer } from './authorizer.ts'
 
 type Check<Request> = (authorizer: Authorizer, request: Request, view: ClusterView) => void
@@ -24,9 +25,15 @@ const REQUEST_CHECKS: RequestChecks = {
   AlterKeyspace: (authorizer, { name }) => authorizer.keyspace(name),
   DropKeyspace: (authorizer, { name }) => authorizer.keyspace(name),
   RenameKeyspace: (authorizer, { name, newName }) => checkRename(authorizer, name, newName),
-  DefineCollection: checkCollections,
-  DropCollection: checkCollections,
-  DropIndex: checkCollections,
+  // The handler lets a user without `admin` only repeat the stored definition.
+  DefineCollection: checkCollection,
+  ShowCollection: checkCollection,
+  // The handler leaves out the collections that the user may not see.
+  ListCollections: (authorizer, { keyspace, allKeyspaces }) => {
+    if (!allKeyspaces) authorizer.collection(keyspace || DEFAULT_KEYSPACE_NAME)
+  },
+  DropCollection: checkDrop,
+  DropIndex: checkDrop,
   TakeHold: (authorizer, { keyspace }) => authorizer.keyspace(keyspace),
   RenewHold: checkProtectedTimestamp,
   ReleaseHold: checkProtectedTimestamp,
@@ -64,7 +71,17 @@ export function checkAdminCall(
   else (REQUEST_CHECKS[name as keyof RequestChecks] as Check<unknown>)(authorizer, request, view)
 }
 
-function checkCollections(authorizer: Authorizer, { keyspace }: { keyspace: string }): void {
+function checkCollection(
+  authorizer: Authorizer,
+  request: { readonly keyspace: string; readonly name: string },
+  view: ClusterView,
+): void {
+  const keyspace = request.keyspace || DEFAULT_KEYSPACE_NAME
+  authorizer.collection(keyspace)
+  authorizer.collection(keyspace, collectionNamed(view.keyspaceNamed(keyspace) ?? {}, request.name))
+}
+
+function checkDrop(authorizer: Authorizer, { keyspace }: { keyspace: string }): void {
   authorizer.keyspace(keyspace || DEFAULT_KEYSPACE_NAME)
 }
 

@@ -3,8 +3,9 @@
  * permission. Authorization precedes any lookup, so the error reveals neither stored data nor
  * whether the keyspace exists.
  */
+import type { Collection } from '../../base/collections.ts'
 import { rejectionError, type RingKvError } from '../../base/errors.ts'
-import { keyOfBytes, keyText } from '../../base/ids.ts'
+import { keyBytes, keyOfBytes, keyText, type Key } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
 import { bytesOf } from '../../net/wire/request-context.ts'
 import { endOfPrefix } from './scan-bounds.ts'
@@ -27,6 +28,7 @@ export interface KeyRange {
 }
 
 const DEFAULT_KEYSPACE = 'default'
+const KEY_PERMISSIONS: readonly KeyPermission[] = ['read', 'write', 'admin']
 const NO_BYTES = new Uint8Array(0)
 const MESSAGE_CHARS_MAX = 100
 
@@ -84,7 +86,7 @@ export class Authorizer {
   /** Requires the permission on at least one key of the keyspace. */
   someKey(permission: KeyPermission, keyspace: Name): void {
     const name = keyspace || DEFAULT_KEYSPACE
-    if (this.permissions.coversSomeOf(permission, name)) return
+    if (this.permissions.coversPartOf(permission, name, NO_BYTES)) return
     throw this.permissionDenied(permission, `keyspace "${truncatedForMessage(name)}"`)
   }
 
@@ -100,6 +102,22 @@ export class Authorizer {
     const which =
       keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${truncatedForMessage(keyspace)}"`
     throw this.permissionDenied('admin', which)
+  }
+
+  /** Whether the user may read the definition of a collection with this prefix. */
+  seesCollection(keyspace: string, prefix: Key): boolean {
+    const { permissions } = this
+    return (
+      permissions.allows('observe') ||
+      KEY_PERMISSIONS.some((each) => permissions.coversPartOf(each, keyspace, keyBytes(prefix)))
+    )
+  }
+
+  /** Requires `seesCollection`. Without a collection, that is a permission on any key. */
+  collection(keyspace: string, collection?: Pick<Collection, 'name' | 'prefix'>): void {
+    if (this.seesCollection(keyspace, collection?.prefix ?? ('' as Key))) return
+    const keys = collection === undefined ? 'the keys' : `collection "${collection.name}"`
+    throw this.permissionDenied('read', `${keys} of keyspace "${truncatedForMessage(keyspace)}"`)
   }
 
   private permissionDenied(

@@ -14,7 +14,8 @@ import type { Audit } from './audit.ts'
 import { backupMethods } from './backup-handlers.ts'
 import { clusterStatus, listNodes } from './cluster-status.ts'
 import { finalizeVersion, showVersion } from './cluster-version.ts'
-import { defineCollection, dropCollection, listCollections } from './collections.ts'
+import { listCollections, showCollection } from './collection-info.ts'
+import { Collections } from './collections.ts'
 import {
   listProtectedTimestamps,
   releaseProtectedTimestamp,
@@ -86,6 +87,7 @@ export function adminService(
 ): Handlers<typeof ADMIN_SERVICE> {
   const rebalancing = new Rebalancing(node)
   const invitations = new Invitations(node)
+  const collections = new Collections(node)
   const methods: Methods = {
     ...backupMethods(node),
     ...diagnosticsMethods(node),
@@ -116,10 +118,11 @@ export function adminService(
     AlterKeyspace: (request) => alterKeyspace(node, request),
     ShowKeyspace: (request) => showKeyspace(node, request),
     DropKeyspace: (request) => dropKeyspace(node, request),
-    DefineCollection: (request) => defineCollection(node, request),
-    DropCollection: (request) => dropCollection(node, request),
-    DropIndex: (request) => dropCollection(node, request, request.index),
-    ListCollections: (request) => listCollections(node, request),
+    DefineCollection: (request, timeoutMs) => collections.define(request, timeoutMs),
+    DropCollection: (request, timeoutMs) => collections.drop(request, undefined, timeoutMs),
+    DropIndex: (request, timeoutMs) => collections.drop(request, request.index, timeoutMs),
+    ListCollections: (request, timeoutMs) => listCollections(node, request, timeoutMs),
+    ShowCollection: (request, timeoutMs) => showCollection(node, request, timeoutMs),
     TakeHold: (request) => protectTimestamp(node, request),
     RenewHold: (request) => renewProtectedTimestamp(node, request),
     ReleaseHold: (request) => releaseProtectedTimestamp(node, request),

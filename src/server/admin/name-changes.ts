@@ -4,6 +4,7 @@
  * instead, and then refuses gateways whose map is older. See
  * docs/internals/placement.md "Keyspaces".
  */
+import type { Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { token, TOKEN_END, type KeyspaceId } from '../../base/ids.ts'
@@ -33,19 +34,41 @@ export async function completeNameChange(
 ): Promise<boolean> {
   const { view } = node.cluster
   const { placement } = node.membership
-  const { clock, scheduler } = node.requests.router.options
-  const deadlineMs = clock.monotonicMs() + DELIVERY_MS
   await placement.waitForMap(isInMap, PROPAGATION_TIMEOUT_MS)
   if (!hasFeature(view, 'nameFences')) return true
   const deliver = async (): Promise<boolean> => {
     await placement.waitForMap(isInMap, DELIVERY_MS)
     if (!isInMap()) return false
     const keyspaces = formerHolders()
-    const fence = { kind: 'fence-names', keyspaces, mapVersion: view.version } as const
-    return keyspaces.length === 0 || fenceRange(node, WHOLE_RING, fence, deadlineMs)
+    return keyspaces.length === 0 || fenceKeyspaces(node, keyspaces, view.version)
   }
-  const late = new Promise<boolean>((resolve) => scheduler.after(WAIT_MS, () => resolve(false)))
-  return Promise.race([deliver(), late])
+  return (await inTime(node, deliver(), WAIT_MS)) ?? false
+}
+
+/**
+ * Makes every shard refuse requests for these keyspaces from a gateway whose map is older than
+ * `mapVersion`. Returns false if it gives up on a shard.
+ */
+export function fenceKeyspaces(
+  node: Node,
+  keyspaces: readonly KeyspaceId[],
+  mapVersion: number,
+): Promise<boolean> {
+  const deadlineMs = node.environment.clock.monotonicMs() + DELIVERY_MS
+  return fenceRange(node, WHOLE_RING, { kind: 'fence-names', keyspaces, mapVersion }, deadlineMs)
+}
+
+/** The result of `work`, or undefined after `waitMs`. The work then goes on in the background. */
+export async function inTime<Result>(
+  { environment: { scheduler } }: Node,
+  work: Promise<Result>,
+  waitMs: number,
+): Promise<Result | undefined> {
+  let timer: Timer | undefined
+  const late = new Promise<undefined>((resolve) => {
+    timer = scheduler.after(waitMs, () => resolve(undefined))
+  })
+  return Promise.race([work, late]).finally(() => timer!.cancel())
 }
 
 async function fenceRange(

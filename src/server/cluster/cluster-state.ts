@@ -29,6 +29,8 @@ export class ClusterState implements RequestContext {
   lastCreatedAt = 0
   /** When the newest restored keyspace was published; 0 = there is none. */
   lastRestoredAt = 0
+  /** The newest `rulesVersion` of any keyspace. */
+  rulesVersion = 0
   private readonly release: Release
   private byName = new Map<string, KeyspaceRef>()
   /** The versions at which this node saw keyspaces lose their names. */
@@ -141,7 +143,7 @@ export class ClusterState implements RequestContext {
     const rules = new Map<KeyspaceId, KeyspaceRules>()
     const former = this.byName
     this.byName = new Map()
-    this.lastCreatedAt = this.lastRestoredAt = 0
+    this.lastCreatedAt = this.lastRestoredAt = this.rulesVersion = 0
     for (const keyspace of this.view.allKeyspaces()) {
       const { id, name, partition, policy, retentionMs } = keyspace
       const full = fullnessOf(keyspace)
@@ -149,6 +151,7 @@ export class ClusterState implements RequestContext {
       rules.set(id, { id, partition, policy, retentionMicros, full, ...readability(keyspace) })
       if (keyspace.hidden !== undefined) continue
       this.byName.set(name, { id, partition, collections: keyspace.collections })
+      this.rulesVersion = Math.max(this.rulesVersion, keyspace.rulesVersion ?? 0)
       this.lastCreatedAt = Math.max(this.lastCreatedAt, keyspace.createdAt)
       if (keyspace.restored) this.lastRestoredAt = Math.max(this.lastRestoredAt, keyspace.createdAt)
     }

@@ -43,6 +43,8 @@ export type WriteOperation =
       readonly ifAbsent: boolean
       /** How the fields of a document merge; never empty. Needs evaluation version 5. */
       readonly mergeRules?: readonly PathRule[]
+      /** How many of the last `mergeRules` the gateway took from a collection. Not logged. */
+      readonly storedRuleCount?: number
       /** Only with own dots and a document. Needs evaluation version 6. */
       readonly editTimes?: EditTimes
     }

@@ -71,8 +71,8 @@ export const KEYSPACES: MutantGroup = {
       name: 'swap-returns-before-fences',
       rule: 'a change of a name is confirmed only when every shard has its fence',
       where: 'src/server/admin/name-changes.ts',
-      find: 'Promise.race([deliver(), late])',
-      put: 'Promise.race([deliver(), late, true])',
+      find: 'inTime(node, deliver(), WAIT_MS)',
+      put: 'Promise.race([deliver(), true])',
       caughtBy: { tests: [FENCES] },
     },
     {

@@ -76,8 +76,8 @@ export const OUTCOMES_GROUP: MutantGroup = {
       name: 'request-hash-of-keyspace-id',
       rule: 'a retry has the hash of its first attempt after the name has passed to another keyspace',
       where: 'src/server/gateway/shared/request-hash.ts',
-      find: 'operation, ANY_KEYSPACE)',
-      put: 'operation)',
+      find: 'sent, ANY_KEYSPACE)',
+      put: 'sent)',
       caughtBy: { tests: [HTTP] },
     },
     {

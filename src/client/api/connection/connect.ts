@@ -4,8 +4,6 @@ import { addressProblem } from '../../../base/address.ts'
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
 import { sessionDialer } from '../../../net/session/session-client.ts'
-import type { Policy } from '../../../versions/version.ts'
-import { shownKeyspace } from '../../wire/keys.ts'
 import { onAbort } from '../abort.ts'
 import { Admin } from '../admin/admin-api.ts'
 import { AdminClient } from '../admin/admin-client.ts'
@@ -19,7 +17,6 @@ import { ClusterPin } from '../../dispatch/cluster-pin.ts'
 import { Dispatcher } from '../../dispatch/dispatcher.ts'
 import { ElapsedClock } from '../../dispatch/elapsed-clock.ts'
 import {
-  decodePolicy,
   resolveConnectOptions,
   type AdminConnectOptions,
   type ConnectOptions,
@@ -28,6 +25,8 @@ import { randomClientId, randomJitter } from '../../dispatch/random.ts'
 
 /** Time that one node gets to accept a session, in milliseconds. */
 const SESSION_TIMEOUT_MS = 3000
+/** The number of nodes that a client's call of the Admin service may try. */
+const ADMIN_ADDRESSES_MAX = 8
 
 /**
  * Connects to a cluster, given the addresses (`host:port`) of some of its nodes. The other nodes
@@ -89,26 +88,14 @@ export async function connect(
     throw await diagnoseTlsError(error, addresses, options.tls)
   }
   const { user, password, token, tls } = options
-  const { timeoutMs } = defaults
-  const admin = { user, password, token, tls, timeoutMs, clusterId: dispatcher.clusterId }
-  return new Client(dispatcher, defaults, (keyspace) =>
-    lookUpPolicy(new AdminClient(dispatcher.openAddresses(), admin), keyspace),
-  )
-}
-
-/** Undefined if the user may not list keyspaces. */
-async function lookUpPolicy(admin: AdminClient, keyspace: string): Promise<Policy | undefined> {
-  try {
-    const found = (await admin.list('keyspaces')).find(
-      ({ name }) => name === shownKeyspace(keyspace),
-    )
-    return decodePolicy(found?.policy)
-  } catch (error) {
-    if (hasCode(error, 'PERMISSION_DENIED')) return undefined
-    throw error
-  } finally {
-    admin.close()
-  }
+  const admin = { user, password, token, tls, clusterId: dispatcher.clusterId }
+  return new Client(dispatcher, defaults, (timeoutMs) => {
+    const known = [...dispatcher.openAddresses(), ...seeds, ...dispatcher.routes.addresses()]
+    return new AdminClient([...new Set(known)].slice(0, ADMIN_ADDRESSES_MAX), {
+      ...admin,
+      timeoutMs,
+    })
+  })
 }
 
 /** Creates an admin client, which connects at its first call. */

@@ -8,7 +8,7 @@ import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch, PATCH_ENVELOPE } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
-import { flagOf, type MergeRules, type WriteOptions } from './options.ts'
+import { flagOf, type MergeRule, type MergeRules, type WriteOptions } from './options.ts'
 
 /**
  * One operation of a JSON Patch (RFC 6902). `path` and `from` are JSON Pointers, such as
@@ -83,11 +83,17 @@ export function patchText({ op, patch }: GivenPatch, keyName: string): string {
 }
 
 /** Throws `INVALID_ARGUMENT` as the server would. */
-export function encodeRules(rules: MergeRules): wire.MergeRule.$Properties[] {
+export function encodeRules(rules: MergeRules, owner?: string): wire.MergeRule.$Properties[] {
   if (!isDocument(rules)) {
     throw invalid('merge must be an object of rules by path, such as { "/qty": "counter" }')
   }
   const pairs = Object.entries<string>(rules)
-  parseRules(pairs)
+  parseRules(pairs, owner)
   return pairs.map(([path, rule]) => ({ path, rule }))
+}
+
+export function decodeRules(
+  rules: readonly wire.MergeRule.$Properties[] | null | undefined,
+): MergeRules {
+  return Object.fromEntries((rules ?? []).map(({ path, rule }) => [path ?? '', rule as MergeRule]))
 }

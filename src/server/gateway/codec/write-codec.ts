@@ -12,6 +12,7 @@ import type { ListEdit } from '../../../versions/edit.ts'
 import { expiryProblem } from '../../../versions/expiry.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
+import { withStoredRules } from '../../cluster/stored-rules.ts'
 import { decodeEditTimes, decodeRules, decodeValueOf } from './document-codec.ts'
 import type { VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
@@ -36,7 +37,7 @@ export function decodePut(
   context: VersionedContext,
   request: wire.PutRequest.$Properties,
 ): WriteOperation {
-  const keyspace = keyspaceOf(context, request.keyspace).id
+  const { id: keyspace, collections } = keyspaceOf(context, request.keyspace)
   const key = keyOf(context, request.key)
   const value = decodeValueOf(context, key, request.value)
   checkValueSize(context, key, valueBytes(value))
@@ -52,6 +53,7 @@ export function decodePut(
     ifAbsent: request.ifAbsent ?? false,
   }
   if (request.merge?.length) put = { ...put, mergeRules: decodeRules(value, request.merge) }
+  if (collections !== undefined) put = withStoredRules(put, collections)
   if (request.editTimes && hasFeature(context.view, 'fieldMerges')) {
     put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
   }

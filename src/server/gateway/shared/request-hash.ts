@@ -3,8 +3,9 @@
  * request with its outcome, and the gateway refuses a request whose id has another hash.
  *
  * The hash covers the decoded operations, so it is the same for every protocol and encoding. It
- * leaves out what may differ between attempts: the header, the actor, the priority, and the id of
- * the keyspace that a name refers to. Hashes are stored, so the function must never change.
+ * leaves out what may differ between attempts: the header, the actor, the priority, a
+ * collection's merge rules, and the id of the keyspace that a name refers to. Hashes are stored, so
+ * the function must never change.
  */
 import { xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../../../base/bytes.ts'
@@ -16,6 +17,7 @@ import { writeOperation } from '../../../shard/evaluation/operations.ts'
 import type { Compare, TransactOperation } from '../../../shard/messages/command.ts'
 import { writeCompare } from '../../../shard/messages/operation-codec.ts'
 import type { RangeCheck, ReadCheck, RequestFacts } from '../../../txn/types.ts'
+import { withoutStoredRules } from '../../cluster/stored-rules.ts'
 import type { KeyRef } from './shard-fragments.ts'
 
 /** What a write request asks for. */
@@ -90,7 +92,8 @@ function contradicts(compare: Compare, first: Compare): boolean {
 }
 
 function addOperation(view: View, operation: TransactOperation): void {
-  writeOperation(addName(view, operation), operation, ANY_KEYSPACE)
+  const sent = 'storedRuleCount' in operation ? withoutStoredRules(operation) : operation
+  writeOperation(addName(view, operation), sent, ANY_KEYSPACE)
 }
 
 function addName(view: View, { keyspace }: { readonly keyspace: KeyspaceId }): ByteWriter {
