@@ -26,7 +26,7 @@ import { checkTargets } from './lib/targets.ts'
 const values = parseFlags('mixed', {
   phases: [['indexed', 'building'], 'indexed, building or both'],
   seconds: [30, 'duration of each phase'],
-  clients: [2, 'clients of each kind and protocol on each node'],
+  clients: [8, 'clients of each kind and protocol on each node'],
   memory: [512, 'the memory setting of each node, in MiB'],
   program: ['', 'the kvd.js to measure instead of the current build'],
 })

@@ -12,7 +12,25 @@ import { FatalError } from './errors.ts'
 import type { OperationId } from './ids.ts'
 import type { RequestTiming } from './request-timing.ts'
 
+/** Charges the rows that a client request reads to its ticket. All sizes are in bytes. */
+export interface ReadAccount {
+  /** Whether nobody waits for the response, and nothing has been written. */
+  readonly isAbandoned: boolean
+  /** Returns false, and charges nothing, if the rows do not fit and `mayWait` is set. */
+  takeRows(bytes: number, mayWait: boolean): boolean
+  /** Calls `done` once the bytes are charged, or after `waitMs` without them. */
+  awaitRows(bytes: number, waitMs: number, done: (hasRoom: boolean) => void): void
+  /** The request now has `bytes` of rows, and is charged at least `expected`. */
+  keepRows(bytes: number, expected: number): void
+}
+
 export interface RequestScope {
+  readonly account?: ReadAccount | undefined
+  /**
+   * For a forwarded request: whether its stream has room for a reply of this many bytes. If not,
+   * `resume` is called when it has.
+   */
+  admitsReply?(bytes: number, resume: () => void): boolean
   /** Where the router records the request's routes; set on its gateway. */
   readonly timing?: RequestTiming
   /** A command of this request was handed to the router, so it may reach a log. */

@@ -4,10 +4,52 @@ import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, type Key } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { KeyIndex } from '../../src/server/key-index/key-index.ts'
+import type { Node } from '../../src/server/node/node.ts'
+import { Ticket } from '../../src/server/intake/ticket.ts'
+import { testIntake } from '../server/intake/support.ts'
 import { keysFrom, OrderedData } from './rig/ordered-data.ts'
 
 const KEYS = 3000
 const LATENCY_MS = 20
+
+/** Sends a request through an intake, as a unary call would. */
+function ask(node: Node, request: wire.Request.$Properties) {
+  const { clock, scheduler } = node.environment
+  const intake = testIntake({ clock, scheduler, pools: node.pools })
+  let settle!: (response: wire.Response.$Properties) => void
+  const response = new Promise<wire.Response.$Properties>((resolve) => (settle = resolve))
+  const from = {
+    client: '',
+    actor: '',
+    peer: 'test',
+    connected: true,
+    respond: (_id: number, given: wire.Response.$Properties): void => {
+      assert(ticket instanceof Ticket)
+      ticket.release()
+      settle(given)
+    },
+    requestFailed: () => assert.fail('the request threw'),
+  }
+  const ticket = intake.admit(from, 0)
+  assert(ticket instanceof Ticket)
+  const encoded = wire.Request.encode({ id: 1, timeoutMs: 30_000, ...request }).finish()
+  ticket.submit(node.requests.gateway, wire.Request.decode(encoded))
+  return { from, response }
+}
+
+/** Fills a pool with what a client that keeps reading holds. Returns a function that empties it. */
+function fill(pool: Node['pools']['reads' | 'responses']): () => void {
+  let progress = 0
+  const holder = {
+    peer: 'other',
+    evict: () => assert.fail('a client that reads was evicted'),
+    get progress() {
+      return progress++
+    },
+  }
+  pool.hold(holder, pool.limit)
+  return () => pool.hold(holder, 0)
+}
 
 describe('the reads of scans', () => {
   let data: OrderedData
@@ -25,22 +67,12 @@ describe('the reads of scans', () => {
     sinon.restore()
     await data.cluster.time.pass(2_000)
     for (const { node } of data.cluster.running)
-      assert.deepEqual([node.pools.reads.usedBytes, node.pools.scans.usedBytes], [0, 0])
+      assert.deepEqual([node.pools.reads.usedBytes, node.pools.responses.usedBytes], [0, 0])
     data.cluster.assertHealthy()
   })
 
   function scan(options: wire.ScanRequest.$Properties, timeoutMs = 100_000) {
-    let respond!: (id: number, response: wire.Response.$Properties) => void
-    const response = new Promise<wire.Response.$Properties>((resolve) => {
-      respond = (_id, given) => resolve(given)
-    })
-    const from = { client: '', actor: '', peer: 'test', connected: true, respond }
-    const request = { id: 1, timeoutMs, scan: { keyOrder: true, limit: 10_000, ...options } }
-    gateway().requests.gateway.request(
-      from,
-      wire.Request.decode(wire.Request.encode(request).finish()),
-    )
-    return { from, response }
+    return ask(gateway(), { timeoutMs, scan: { keyOrder: true, limit: 10_000, ...options } })
   }
 
   it('stop on every node at the deadline', async () => {
@@ -74,27 +106,25 @@ describe('the reads of scans', () => {
       const routed = sinon.spy(gateway().requests.router, 'read')
       const prefix = Buffer.from('k0001')
       const burst = Array.from({ length: 12 }, () => scan({ ...options, prefix }).response)
-      assert(routed.callCount <= 2 * 4, `${routed.callCount} reads`)
+      assert(routed.callCount <= 4 * 3, `${routed.callCount} reads`)
       for (const { scan: page } of await data.run(Promise.all(burst)))
         assert.equal(page?.rows?.length, 10)
     })
   }
 
   it('get OVERLOADED if their turn does not come in time', async () => {
-    const { scans } = gateway().pools
-    scans.hold(data, scans.limit)
+    const empty = fill(gateway().pools.responses)
     const { error } = await data.run(scan({}, 500).response)
-    scans.release(data)
+    empty()
     assert.equal(error?.name, 'OVERLOADED')
   })
 
-  for (const pool of ['scans', 'reads'] as const) {
+  for (const pool of ['responses', 'reads'] as const) {
     it(`get OVERLOADED rather than start too late, behind a full \`${pool}\` pool`, async () => {
-      const pools = data.cluster.running.map(({ node }) => node.pools[pool])
-      for (const each of pools) each.hold(data, each.limit)
+      const filled = data.cluster.running.map(({ node }) => fill(node.pools[pool]))
       const responses = [true, false].map((keyOrder) => scan({ keyOrder }, 500).response)
       await data.cluster.time.pass(300)
-      for (const each of pools) each.release(data)
+      for (const empty of filled) empty()
       for (const { error } of await data.run(Promise.all(responses)))
         assert.equal(error?.name, 'OVERLOADED', error?.message ?? '')
     })
@@ -102,10 +132,10 @@ describe('the reads of scans', () => {
 
   it('that wait for a slow shard do not keep out other scans for long', async () => {
     const routed = sinon.stub(gateway().requests.router, 'read')
-    for (let i = 0; i < 2; i++) scan({})
+    for (let i = 0; i < 4; i++) scan({})
     routed.restore()
-    const { scan: page } = await data.run(scan({ limit: 5 }, 3_000).response)
-    assert.equal(page?.rows?.length, 5)
+    const { scan: page } = await data.run(scan({}, 10_000).response)
+    assert.equal(page?.rows?.length, KEYS)
   })
 
   it('take turns on a replica, from whichever gateway they come', async () => {
@@ -157,25 +187,20 @@ describe('a burst of reads whose rows are far larger than estimated', () => {
   afterEach(() => sinon.restore())
 
   async function burst(body: wire.Request.$Properties): Promise<wire.Response.$Properties[]> {
-    const { requests, pools } = data.cluster.node(1).node
-    const encoded = wire.Request.encode({ id: 1, timeoutMs: 30_000, ...body }).finish()
-    const ask = () =>
-      new Promise<wire.Response.$Properties>((resolve) => {
-        const respond = (_id: number, response: wire.Response.$Properties) => resolve(response)
-        const from = { client: '', actor: '', peer: 'test', connected: true, respond }
-        requests.gateway.request(from, wire.Request.decode(encoded))
-      })
-    const responses = await data.run(Promise.all(Array.from({ length: 48 }, ask)))
+    const { node } = data.cluster.node(1)
+    const { pools } = node
+    const asked = Array.from({ length: 48 }, () => ask(node, body).response)
+    const responses = await data.run(Promise.all(asked))
     await data.cluster.time.pass(2_000)
-    assert.deepEqual([pools.reads.usedBytes, pools.scans.usedBytes], [0, 0])
+    assert.deepEqual([pools.reads.usedBytes, pools.responses.usedBytes], [0, 0])
     return responses
   }
 
   it('of scans waits, and all succeed', async () => {
-    const { scans } = data.cluster.node(1).node.pools
-    scans.limitTo(1 / 32)
+    const { responses: pool } = data.cluster.node(1).node.pools
+    pool.limitTo(1 / 32)
     const responses = await burst({ scan: { keyOrder: true, limit: 5 } })
-    scans.limitTo(1)
+    pool.limitTo(1)
     for (const { scan, error } of responses) assert.equal(scan?.rows?.length, 5, error?.name ?? '')
   })
 
@@ -192,5 +217,48 @@ describe('a burst of reads whose rows are far larger than estimated', () => {
     const responses = await burst({ batchGet: { keys: keys.map((key) => Buffer.from(key)) } })
     for (const { batchGet } of responses) assert.equal(batchGet?.rows?.length, keys.length)
     assert(most > keys.length && most * 120_000 <= node.pools.reads.bytesMax, `${most} values`)
+  })
+})
+
+describe('every kind of read', () => {
+  const key = Buffer.from('large')
+  const READS: Record<string, wire.Request.$Properties> = {
+    get: { get: { key } },
+    'batch get': { batchGet: { keys: [key, Buffer.from('small')] } },
+    history: { history: { key } },
+  }
+  let data: OrderedData
+
+  before(async () => {
+    data = await OrderedData.started({ seed: 3, settings: { initialShards: 2 } })
+    await data.put(['small'])
+    await data.put(['large'], 'x'.repeat(100_000))
+  })
+
+  for (const [name, request] of Object.entries(READS)) {
+    it(`${name} waits for memory, for half of its time and while its caller is there`, async () => {
+      for (const { node } of data.cluster.running) {
+        const empty = fill(node.pools.responses)
+        const [patient, gone] = [ask(node, request), ask(node, request)]
+        const hasty = await data.run(ask(node, { ...request, timeoutMs: 500 }).response)
+        const small = await data.run(ask(node, { get: { key: Buffer.from('small') } }).response)
+        gone.from.connected = false
+        empty()
+        const late = await data.run(Promise.all([patient.response, gone.response]))
+        assert.deepEqual(
+          [hasty, small, ...late].map(({ error }) => error?.name),
+          ['OVERLOADED', undefined, undefined, 'DEADLINE'],
+        )
+        assert.equal(node.pools.responses.usedBytes, 0)
+      }
+    })
+  }
+
+  it('of the conflict log takes its turn on the replica', async () => {
+    const filled = data.cluster.running.map(({ node }) => fill(node.pools.reads))
+    const { response } = ask(data.cluster.node(1).node, { timeoutMs: 500, conflicts: { key } })
+    await data.cluster.time.pass(300)
+    for (const empty of filled) empty()
+    assert.equal((await data.run(response)).error?.name, 'OVERLOADED')
   })
 })

@@ -81,6 +81,12 @@ export function cutOff(stream: ServerHttp2Stream | undefined): void {
   stream?.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)
 }
 
+/** Changes while the stream's connection sends data. Pings hardly change it. */
+export function progressOf(stream: ServerHttp2Stream | undefined): number {
+  const session = stream?.session
+  return session === undefined || session.destroyed ? 0 : session.socket.bytesWritten >>> 12
+}
+
 /** @param call as passed to its handler */
 export function streamOf(call: object): ServerHttp2Stream | undefined {
   return (call as { readonly call?: ServerCall }).call?.stream

@@ -1,7 +1,7 @@
 /**
  * The server side of `Internal.Forward`. It passes each request to the node, batches the responses
  * of one event loop turn into a frame, and applies backpressure by not reading requests while the
- * caller does not read its responses.
+ * caller does not read its responses. Large replies to reads wait long before that.
  */
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
@@ -20,6 +20,9 @@ import type { ForwardResponse, NodeHandlers } from './transport.ts'
 const FRAME_BYTES = 1 << 18
 /** Bytes of unsent responses at which the caller's requests are no longer read. */
 const UNSENT_BYTES_MAX = 32 << 20
+/** Unsent and reserved bytes at which a reply of more than `SMALL_BYTES` waits. */
+const BACKLOG_BYTES_MAX = 4 << 20
+const SMALL_BYTES = 16 << 10
 
 /** A reply carries at most one client response, plus the overhead of its own encoding. */
 const FORWARD_BYTES_MAX = RESPONSE_BYTES_MAX + (4 << 20)
@@ -40,6 +43,9 @@ export class ForwardServer {
   private readonly options: ForwardServerOptions
   private readonly handlers: NodeHandlers
   private readonly responses: FrameQueue
+  /** The requests that wait for room, in order, and the bytes promised to those that have waited. */
+  private readonly waiting = new Set<() => void>()
+  private reservedBytes = 0
   private from: NodeId | undefined
   private ended = false
 
@@ -93,12 +99,24 @@ export class ForwardServer {
   private handle(from: NodeId, request: wire.ForwardRequest.$Properties): void {
     const id = request.id ?? 0
     let hasResponded = false
+    let reserved = 0
     const respond = (sendResponse: ForwardResponse): void => {
+      this.reservedBytes -= reserved
+      reserved = 0
       if (!this.ended && !hasResponded) this.sendResponse(id, sendResponse)
       hasResponded = true
     }
     const scope: RequestScope = {
       commandSent: () => undefined,
+      admitsReply: (bytes, resume) => {
+        if (bytes <= SMALL_BYTES || reserved > 0 || this.hasRoom) return true
+        this.waiting.add(() => {
+          if (hasResponded) return
+          this.reservedBytes += reserved = bytes
+          runInScope(scope, resume)
+        })
+        return false
+      },
       failed: (error) => {
         this.options.log({ kind: 'handler-failed', where: 'forwarded request', error })
         const message = `node ${this.options.node} failed on this request; see its log`
@@ -121,7 +139,16 @@ export class ForwardServer {
     }
   }
 
+  private get hasRoom(): boolean {
+    return this.responses.unsentBytes + this.reservedBytes < BACKLOG_BYTES_MAX
+  }
+
   private throttle(): void {
+    for (const start of this.waiting) {
+      if (!this.hasRoom) break
+      this.waiting.delete(start)
+      start()
+    }
     const stuck = this.responses.unsentBytes >= UNSENT_BYTES_MAX
     if (stuck === this.call.isPaused()) return
     if (stuck) this.call.pause()

@@ -27,7 +27,7 @@ export async function readBody(
 ): Promise<Buffer> {
   const declared = Number(request.headers['content-length'] ?? 0)
   if (declared > bytesMax) throw tooLarge(bytesMax)
-  const { requests, transfers } = intake.pools
+  const { requests, uploads } = intake.pools
   // A body that would not be admitted now is refused before the client sends it.
   if (declared > UNRESERVED_BYTES && requests.usedBytes > 0 && !requests.fits(declared))
     throw tooManyOpen()
@@ -64,7 +64,7 @@ export async function readBody(
         if (size === declared) return
         silence.cancel()
         silence = awaitMore()
-        if (body.length > UNRESERVED_BYTES) transfers.hold(upload, body.length, chunk.length)
+        if (body.length > UNRESERVED_BYTES) uploads.hold(upload, body.length, chunk.length)
       }
       const closed = (): void => reject(badRequest(400, 'the connection ended within the body'))
       detach = () => {
@@ -77,7 +77,7 @@ export async function readBody(
     return body.subarray(0, size)
   } finally {
     detach()
-    transfers.hold(upload, 0)
+    uploads.hold(upload, 0)
   }
 }
 

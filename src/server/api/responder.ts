@@ -34,6 +34,16 @@ export class Responder implements Evictable {
     return this.response.req.method === 'HEAD'
   }
 
+  get peer(): string {
+    return this.options.connections.of(this.response.req.socket).peer
+  }
+
+  /** Only the handle knows how much of a write is left. The timeouts of Node.js read it too. */
+  get progress(): number {
+    const { _handle } = this.response.req.socket as { _handle?: { writeQueueSize: number } | null }
+    return _handle?.writeQueueSize ?? 0
+  }
+
   private get isGone(): boolean {
     return this.response.req.socket.destroyed || this.response.writableEnded
   }
@@ -115,11 +125,11 @@ export class Responder implements Evictable {
         response.off(event, done).off('close', done).off('timeout', expired)
         // After `finish`, the server has set the timeout for an idle connection.
         if (event === 'drain') response.setTimeout(0)
-        intake.pools.transfers.hold(this, 0)
+        intake.pools.responses.hold(this, 0)
         resolve()
       }
       response.on(event, done).on('close', done).setTimeout(timeouts.slowReaderMs, expired)
-      intake.pools.transfers.hold(this, response.writableLength)
+      intake.pools.responses.hold(this, response.writableLength)
     })
   }
 }

@@ -8,6 +8,7 @@ import { FatalError, invalid, rejectionError, RingKvError } from '../../base/err
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
 import { overloaded } from '../intake/call-queue.ts'
 import type { Connection } from '../intake/connections.ts'
+import { UNCOUNTED_BYTES } from '../intake/pools.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { hasBody, readBody } from './body.ts'
 import { authenticate, checkHeaders, checkNotFromPage } from './checks.ts'
@@ -24,8 +25,6 @@ import { bytesOfParameter, percentDecoded, queryOf, utf8Of } from './target.ts'
 
 /** The limit on the body of a request that needs no credentials, in bytes. */
 const ANONYMOUS_BYTES_MAX = 8 << 10
-/** About as much of a body arrives before Node.js stops reading its connection, in bytes. */
-const BUFFERED_BYTES_MAX = 64 << 10
 const NO_BYTES = Buffer.alloc(0)
 
 /** What all requests of a server share. */
@@ -110,16 +109,27 @@ export class Call {
   }
 
   /** Resolves with the milliseconds that the request has waited, or undefined if it is refused. */
-  private awaitStart(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
-    const declared = Number(raw.headers['content-length'] ?? (hasBody(raw) ? Infinity : 0))
-    const bytes = Math.min(declared, BUFFERED_BYTES_MAX)
-    return new Promise((start) => {
-      this.serving.options.intake.queue.submit({
-        timeoutMs,
-        bytes,
-        start,
-        refuse: () => start(undefined),
-      })
+  private async awaitStart(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
+    const { queue, pools } = this.serving.options.intake
+    let start!: (waitedMs?: number) => void
+    const started = new Promise<number | undefined>((resolve) => (start = resolve))
+    queue.submit({ timeoutMs, start, refuse: start })
+    if (queue.waiting === 0 || !hasBody(raw)) return started
+    // Up to 64 KiB of the body arrive meanwhile, without an event.
+    const upload = { evict: start }
+    const push = raw.push.bind(raw)
+    const count = (): void => {
+      if (raw.readableLength > UNCOUNTED_BYTES) pools.uploads.hold(upload, raw.readableLength)
+    }
+    raw.push = (chunk) => {
+      const wantsMore = push(chunk)
+      count()
+      return wantsMore
+    }
+    count()
+    return started.finally(() => {
+      raw.push = push
+      pools.uploads.hold(upload, 0)
     })
   }
 

@@ -13,7 +13,7 @@ export type LoadLevel =
   | 'serving'
   /** Serving, and in the last second the node's event loop lagged or its disk was slow. */
   | 'strained'
-  /** The node refuses calls for lack of processor time, or did so a moment ago. */
+  /** The node refuses calls for lack of processor time, or lags behind a backlog. */
   | 'overloaded'
 
 export interface NodeLoadOptions {
@@ -21,7 +21,7 @@ export interface NodeLoadOptions {
   readonly meters: Meters
   /** The total time for which the event loop has waited for events, in milliseconds. */
   readonly idleMs: () => number
-  /** How long the node stays overloaded after it has stopped refusing calls, in milliseconds. */
+  /** How long the node stays overloaded, in milliseconds. */
   readonly holdMs: number
 }
 
@@ -39,6 +39,9 @@ const INTERVAL_MS = 500
 const REFUSALS_MIN = 32
 /** With an event loop that is idle for more than this share, calls wait for something else. */
 const IDLE_SHARE_MAX = 0.1
+/** Large messages overload a node without any refusal: it lags by this much with this backlog. */
+const OVERLOAD_LAG_MS = 50
+const OVERLOAD_BACKLOG_BYTES = 8 << 20
 
 export class NodeLoad {
   private readonly options: NodeLoadOptions
@@ -81,6 +84,12 @@ export class NodeLoad {
     const { idleMs } = this
     const wasBusy = idleMs - this.interval.idleMs < elapsedMs * IDLE_SHARE_MAX
     this.interval = { startMs, idleMs, refusals: 0, wasBusy }
+  }
+
+  /** @param bytes of the requests and responses that were in transit at a tick with this lag */
+  recordBacklog(bytes: number, lateMs: number): void {
+    if (lateMs <= OVERLOAD_LAG_MS || bytes <= OVERLOAD_BACKLOG_BYTES) return
+    this.overloadedUntilMs = this.options.clock.monotonicMs() + this.options.holdMs
   }
 
   /** Records that a call was refused because it could not start in time. */

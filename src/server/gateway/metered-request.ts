@@ -34,6 +34,7 @@ export class MeteredRequest implements Requester, RequestScope {
   private readonly startMs: number
   /** The scope of the network layer, which handles exceptions. */
   private readonly outer = currentScope()
+  readonly account = this.outer?.account
   private isCounted = false
 
   constructor(observer: RequestObserver, from: Requester, request: wire.Request) {

@@ -15,8 +15,6 @@ import type { Pool } from './pool.ts'
 export interface WaitingCall {
   /** How long its client waits for the response, in milliseconds. */
   readonly timeoutMs: number
-  /** The bytes of its message that may arrive while it waits, unless they are counted elsewhere. */
-  readonly bytes?: number
   /** Reads the call's message, and then executes it under `CallQueue.run`. Must not throw. */
   start(waitedMs: number): void
   /** Responds with `overloaded()`. Must not throw. */
@@ -114,7 +112,7 @@ export class CallQueue {
       return
     }
     const delayMs = nowMs - (queue[0]?.sinceMs ?? nowMs)
-    if (isTooLate(call, delayMs) || !this.pool.take(bytesOf(call))) {
+    if (isTooLate(call, delayMs) || !this.pool.take(CALL_BYTES)) {
       this.refuse(call)
       return
     }
@@ -202,13 +200,9 @@ export class CallQueue {
   }
 
   private dequeued(call: WaitingCall): WaitingCall {
-    this.pool.release(bytesOf(call))
+    this.pool.release(CALL_BYTES)
     return call
   }
-}
-
-function bytesOf({ bytes = 0 }: WaitingCall): number {
-  return CALL_BYTES + bytes
 }
 
 function isTooLate({ timeoutMs }: WaitingCall, waitedMs: number): boolean {

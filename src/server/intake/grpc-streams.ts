@@ -20,6 +20,7 @@ import { noSlot, type Connection, type Connections } from './connections.ts'
 import type { Intake } from './intake.ts'
 import { METHODS, type RequestBody } from './kv-service.ts'
 import type { Evictable } from './pool.ts'
+import { UNCOUNTED_BYTES } from './pools.ts'
 import { ReceiveWindows } from './receive-windows.ts'
 
 export interface GrpcStreamOptions {
@@ -41,8 +42,6 @@ const ARRIVALS_PER_TURN = 1024
 const STALL_MS = 10_000
 /** The rest of a refused message is discarded for this many milliseconds, and then stopped. */
 const RESET_MS = 100
-/** A message of up to this many bytes takes less memory than its stream, and is not counted. */
-const UNCOUNTED_BYTES = 4096
 /** A gRPC message starts with a compression flag of one byte and a length of four. */
 const PREFIX_BYTES = 5
 const TIMEOUT = /^(\d{1,8})\s*([HMSmun])/
@@ -79,7 +78,7 @@ export class GrpcStreams {
     const { intake, connections, background } = options
     this.options = options
     this.intake = intake
-    this.windows = new ReceiveWindows(() => intake.pools.transfers.limit / 2, background)
+    this.windows = new ReceiveWindows(() => intake.pools.uploads.limit / 2, background)
     this.refusal = this.headersOf(overloaded())
     this.stallCheck = background.every(STALL_MS, () => this.cutOffStalled())
     for (const listener of http2ServersOf(server)) connections.watch(listener)
@@ -128,7 +127,7 @@ export class GrpcStreams {
 
   /** Each stalled call costs memory, and a client can open very many. */
   private cutOffStalled(): void {
-    this.intake.pools.transfers.evictStalled()
+    this.intake.pools.uploads.evictStalled(2)
     for (const [call, hasStalled] of this.incomplete) {
       if (hasStalled) cutOff(call.stream)
       else this.incomplete.set(call, true)
@@ -289,7 +288,7 @@ class IncomingStream implements WaitingCall, Evictable {
     }
     connection.unreadBytes += bytes - (this.heldBytes ?? 0)
     this.heldBytes = bytes
-    this.streams.intake.pools.transfers.hold(this, bytes)
+    this.streams.intake.pools.uploads.hold(this, bytes)
   }
 }
 

@@ -8,7 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import { responseMarginMs } from '../../base/response-margin.ts'
 import { credentialsOf, type Identity } from '../../net/grpc/caller.ts'
-import { cutOff, streamOf } from '../../net/grpc/grpc-internals.ts'
+import { cutOff, progressOf, streamOf } from '../../net/grpc/grpc-internals.ts'
 import { EncodedResponse, type Handlers, type KV_SERVICE } from '../../net/grpc/services.ts'
 import type { RequestHandler, SessionHandler } from '../../net/session/request-handler.ts'
 import { encodeError, statusOfError } from '../../net/wire/error-codec.ts'
@@ -111,6 +111,7 @@ class Call implements TicketOwner, Evictable {
   /** One margin for the whole call, so that a stream ends with an error trailer however long. */
   private marginMs = 0
   private isEnded = false
+  private address: string | undefined = undefined
 
   constructor(
     handler: RequestHandler,
@@ -128,7 +129,11 @@ class Call implements TicketOwner, Evictable {
   }
 
   get peer(): string {
-    return this.call.getPeer()
+    return (this.address ??= this.call.getPeer())
+  }
+
+  get progress(): number {
+    return progressOf(streamOf(this.call))
   }
 
   get connected(): boolean {
@@ -155,7 +160,7 @@ class Call implements TicketOwner, Evictable {
     this.marginMs = responseMarginMs(leftMs)
     // gRPC also emits `cancelled` after the last byte has been sent.
     call.on('cancelled', () => {
-      intake.pools.transfers.hold(this, 0)
+      intake.pools.responses.hold(this, 0)
       // A unary request may be a write, which continues until it has its response.
       if (this.callback === undefined) this.end()
     })
@@ -188,6 +193,7 @@ class Call implements TicketOwner, Evictable {
     const encoded = encodeResponse(this.bodies[1], response)
     const isFailure = !(encoded instanceof EncodedResponse)
     if (isFailure || callback !== undefined) this.end()
+    else this.ticket!.keepRows(0, 0)
     if (call.cancelled) return
     if (isFailure) {
       if (callback === undefined) call.emit('error', statusOfError(encoded))
@@ -200,7 +206,7 @@ class Call implements TicketOwner, Evictable {
       const hasMore = this.advance(response)
       call.write(encoded, () => this.sent(hasMore))
     }
-    intake.pools.transfers.hold(this, encoded.bytes.length)
+    intake.pools.responses.hold(this, encoded.bytes.length)
   }
 
   /** Updates the request of a stream for its next response. Returns false after the last one. */
@@ -211,7 +217,7 @@ class Call implements TicketOwner, Evictable {
   }
 
   private sent(hasMore: boolean): void {
-    this.intake.pools.transfers.hold(this, 0)
+    this.intake.pools.responses.hold(this, 0)
     if (!this.connected) return
     const timeoutMs = this.leftMs - this.marginMs
     if (!hasMore) {

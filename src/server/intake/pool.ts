@@ -72,10 +72,10 @@ export class Pool extends BasePool {
   }
 }
 
-/** For holders that stay: a lower limit would free nothing, and only refuse new ones. */
+/** Always has its maximum. What it holds beyond its own bytes, the others cannot borrow. */
 export class FixedPool extends Pool {
-  override limitTo(): void {
-    // The limit is constant.
+  override get limit(): number {
+    return this.bytesMax
   }
 }
 
@@ -141,7 +141,22 @@ export class WaitingPool extends BasePool {
 export interface Evictable {
   /** Drops the holder's bytes, and ends the work that needs them. */
   evict(): void
+  /** Changes while its bytes move, if that does not change what it holds. */
+  readonly progress?: number
 }
+
+interface Holding {
+  readonly bytes: number
+  /** The pool's `flow` at the last change. */
+  readonly since: number
+  /** The checks since the last change, and since the last progress. */
+  checks: number
+  idleChecks: number
+  progress?: number | undefined
+}
+
+/** Progress may be that of a whole connection, so it excuses a holder for only this many checks. */
+const CHECKS_MAX = 30
 
 /**
  * For bytes that cannot be reserved in advance, because a client decides when they arrive or leave.
@@ -149,19 +164,19 @@ export interface Evictable {
  * that stall or hoard do not displace those that make progress. A lowered limit applies only to
  * stalled holders.
  */
-export class EvictingPool extends BasePool {
-  private readonly held = new Map<Evictable, { bytes: number; since: number }>()
+export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool {
+  private readonly held = new Map<Holder, Holding>()
   /** The pool's measure of time: the sum of all changes, in bytes. */
   private flow = 0
-  private flowAtCheck = 0
 
   /**
    * Sets the holder's bytes. May evict this holder or another.
    * @param moved bytes that it has transferred, if that does not change what it holds
    */
-  hold(holder: Evictable, bytes: number, moved = 0): void {
+  hold(holder: Holder, bytes: number, moved = 0): void {
     this.set(holder, bytes, moved)
     while (!this.fits(0) && this.used > (this.held.size > 1 ? this.limitAt(1) : this.bytesMax)) {
+      if (!this.held.has(holder)) return
       let [victim, highest] = [holder, 0]
       for (const [each, { bytes: held, since }] of this.held) {
         // A short pause counts for little, so among active holders the largest is evicted.
@@ -173,23 +188,33 @@ export class EvictingPool extends BasePool {
     }
   }
 
-  /** While the limit is exceeded, evicts holders that have made no progress since the last call. */
-  evictStalled(): void {
-    for (const [holder, { since }] of this.held) {
-      if (this.fits(0)) break
-      if (since >= this.flowAtCheck) continue
+  /** While the pool is short, evicts holders that have made no progress in this many calls. */
+  evictStalled(checks: number): void {
+    for (const [holder, holding] of this.held) {
+      const { progress } = holder
+      holding.idleChecks = progress === holding.progress ? holding.idleChecks + 1 : 0
+      holding.progress = progress
+      const isStalled = ++holding.checks > CHECKS_MAX || holding.idleChecks >= checks
+      if (!isStalled || !this.isShort) continue
       this.set(holder, 0, 0)
       holder.evict()
     }
-    this.flowAtCheck = this.flow
   }
 
-  private set(holder: Evictable, bytes: number, moved: number): void {
+  protected get isShort(): boolean {
+    return !this.fits(0)
+  }
+
+  protected changed(_holder: unknown, change: number): void {
+    this.used += change
+  }
+
+  private set(holder: Holder, bytes: number, moved: number): void {
     const change = bytes - (this.held.get(holder)?.bytes ?? 0)
     if (change === 0 && moved === 0) return
     if (bytes === 0) this.held.delete(holder)
-    else this.held.set(holder, { bytes, since: this.flow })
-    this.used += change
+    else this.held.set(holder, { bytes, since: this.flow, checks: 0, idleChecks: 0 })
     this.flow += Math.max(Math.abs(change), moved)
+    this.changed(holder, change)
   }
 }

@@ -21,7 +21,7 @@ import { unknownRequest } from '../../base/version.ts'
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
 import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../net/wire/response-size.ts'
 import { asRingKvError, encodeError, statusOfError } from '../../net/wire/error-codec.ts'
-import { cutOff, streamOf } from '../../net/grpc/grpc-internals.ts'
+import { cutOff, progressOf, streamOf } from '../../net/grpc/grpc-internals.ts'
 import { useDirectServerFrames } from '../../net/grpc/direct-frames.ts'
 import { FrameQueue, MessageTooLarge } from '../../net/grpc/frame-queue.ts'
 import { credentialsOf, type Identify, type Identity } from '../../net/grpc/caller.ts'
@@ -32,6 +32,7 @@ import { actorOf } from '../../net/wire/request-context.ts'
 import { noSlot, type Connections } from './connections.ts'
 import { tooManyOpen, type Intake } from './intake.ts'
 import type { Evictable } from './pool.ts'
+import { SMALL_BYTES } from './response-pool.ts'
 import type { Ticket, TicketOwner } from './ticket.ts'
 import type { SessionHandler, SessionRequester } from '../../net/session/request-handler.ts'
 
@@ -133,6 +134,10 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
       },
       flushed: () => this.flushed(),
     })
+  }
+
+  get progress(): number {
+    return progressOf(streamOf(this.call))
   }
 
   start(): void {
@@ -377,12 +382,14 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     response.id = id
     try {
       const { responses, intake } = this
-      intake.bytes.sent += responses.add(
+      const size = responses.add(
         SERVER_FRAME_RESPONSES,
         wire.Response,
         response,
         RESPONSE_BYTES_MAX,
       )
+      intake.bytes.sent += size
+      if (size > SMALL_BYTES) intake.pools.responses.hold(this, responses.pendingBytes)
     } catch (error) {
       if (error instanceof MessageTooLarge) {
         const shrunk = { ...shrinkResponse(response, error.size), id }
@@ -398,7 +405,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   /** Runs after each flush. Ends a draining call once its last response has been sent. */
   private flushed(): void {
     const { unsentBytes, pendingBytes } = this.responses
-    this.intake.pools.transfers.hold(this, pendingBytes)
+    this.intake.pools.responses.hold(this, pendingBytes)
     if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
     if (!this.connected) return
     this.pauseOrResume()
@@ -437,7 +444,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     this.connected = false
     this.slowReaderTimer?.cancel()
     this.responses.stop()
-    this.intake.pools.transfers.hold(this, 0)
+    this.intake.pools.responses.hold(this, 0)
     if (this.hasHello) this.handler.closed(this)
   }
 }

@@ -1,16 +1,18 @@
 /**
- * An admitted request. The ticket holds the request's memory until `release`. It is also its scope,
- * which turns an exception into a log entry and an error response.
+ * An admitted request. The ticket holds the memory of the request, and of the rows that it reads,
+ * until `release`. It is also its scope, which turns an exception into a log entry and an error
+ * response.
  */
+import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
-import { runInScope, type RequestScope } from '../../base/request-scope.ts'
+import { runInScope, type ReadAccount, type RequestScope } from '../../base/request-scope.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
 import type { Requester, RequestHandler } from '../../net/session/request-handler.ts'
 import { asRingKvError, encodeError } from '../../net/wire/error-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { Pool } from './pool.ts'
-import { REQUEST_BYTES } from './pools.ts'
+import { REQUEST_BYTES, type Pools } from './pools.ts'
+import { SMALL_BYTES } from './response-pool.ts'
 
 /** The session or call on which a request arrived. */
 export interface TicketOwner extends Requester {
@@ -19,13 +21,13 @@ export interface TicketOwner extends Requester {
 }
 
 interface Issuer {
-  readonly pools: { readonly requests: Pool }
-  readonly options: { readonly log: NetLog }
+  readonly pools: Pools
+  readonly options: { readonly log: NetLog; readonly scheduler: Scheduler }
   readonly queue: { run(): () => void }
   tickets: number
 }
 
-export class Ticket implements RequestScope {
+export class Ticket implements RequestScope, ReadAccount {
   /** Those of the request that was submitted last. */
   id = 0
   body: wire.Request['body'] = undefined
@@ -37,6 +39,9 @@ export class Ticket implements RequestScope {
   private bytes: number
   private finished: (() => void) | undefined = undefined
   private cleanUp: (() => void) | undefined = undefined
+  /** The bytes of its rows, and what the pool holds for them and for those that are expected. */
+  private rowBytes = 0
+  private heldBytes = 0
   private mayBeLogged = false
   private operation: OperationId | undefined = undefined
 
@@ -45,6 +50,19 @@ export class Ticket implements RequestScope {
     this.owner = owner
     this.size = size
     this.bytes = REQUEST_BYTES + size
+  }
+
+  get peer(): string {
+    return this.owner.peer
+  }
+
+  /** The reads of long polls are shared, and have pools of their own. */
+  get account(): ReadAccount | undefined {
+    return this.body === 'watch' || this.body === 'listWait' ? undefined : this
+  }
+
+  get isAbandoned(): boolean {
+    return (this.bytes === 0 || !this.owner.connected) && !this.mayBeLogged
   }
 
   /** Passes the request to the gateway. A stream submits one for each of its responses. */
@@ -59,6 +77,39 @@ export class Ticket implements RequestScope {
     if (this.bytes === 0 || !this.intake.pools.requests.take(bytes)) return false
     this.bytes += bytes
     return true
+  }
+
+  /** A write never waits, because it could not be refused any more. */
+  takeRows(bytes: number, mayWait: boolean): boolean {
+    const total = this.rowBytes + bytes
+    if (total > SMALL_BYTES && total > this.heldBytes) {
+      const fits = this.intake.pools.responses.hasRoom(this, total - this.heldBytes)
+      if (!fits && mayWait && !this.mayBeLogged) return false
+      this.keepRows(total, 0)
+    }
+    this.rowBytes = total
+    return true
+  }
+
+  awaitRows(bytes: number, waitMs: number, done: (hasRoom: boolean) => void): void {
+    const { pools, options } = this.intake
+    const timer = options.scheduler.after(Math.max(0, waitMs), () => {
+      cancel()
+      runInScope(this, () => done(false))
+    })
+    const start = (): void => {
+      timer.cancel()
+      if (!this.isAbandoned) this.takeRows(bytes, false)
+      // Not within the response of another request.
+      options.scheduler.endOfTurn(() => done(true))
+    }
+    const cancel = pools.responses.wait({ reader: this, bytes, start })
+  }
+
+  keepRows(bytes: number, expected: number): void {
+    this.rowBytes = bytes
+    const held = this.bytes === 0 ? 0 : Math.max(bytes, expected)
+    if (held !== this.heldBytes) this.intake.pools.responses.holdRows(this, (this.heldBytes = held))
   }
 
   /** Counts a call from the queue as running, until `detach` or `release`. */
@@ -76,6 +127,7 @@ export class Ticket implements RequestScope {
     this.intake.pools.requests.release(this.bytes)
     this.intake.tickets--
     this.bytes = 0
+    if (this.heldBytes > 0) this.keepRows(0, 0)
     this.detach()
   }
 

@@ -12,6 +12,8 @@ import { GracefulShutdown } from './graceful-shutdown.ts'
 const SECOND_MS = 1_000
 /** Interval between checks of the clock, the free disk space and the cache sizes. */
 const POLL_MS = 200
+/** While reads wait for memory, a client that reads nothing for this long is evicted. */
+const STALLED_SECONDS = 2
 
 export class Node extends ComposedNode {
   private timers: Timer[] = []
@@ -144,6 +146,7 @@ export class Node extends ComposedNode {
   private everySecond(): void {
     this.load.everySecond(this.driver.takeSlowness())
     this.pacer.everySecond()
+    this.pools.responses.evictStalled(STALLED_SECONDS)
     this.membership.everySecond()
     this.peers.everySecond()
     this.maintenance.everySecond()

@@ -1,44 +1,42 @@
 /**
- * Keeps a node near its memory limit. Caches, tables and buffers each have a share of the limit
+ * Keeps a node within its memory limit. Caches, tables and pools each have a share of the limit
  * (config/memory.ts), but the process also uses memory that they do not count: garbage,
- * fragmentation and bursts of large requests. While the resident size exceeds the limit, each check
- * halves the caches. If that is not enough, it halves all pools of the intake, so that requests
- * wait or fail with `OVERLOADED`. They never reach zero, because a node that rejects everything
- * could not recover.
+ * fragmentation and copies of large messages. These grow with the bytes in transit, so the limiter
+ * keeps a multiple of those free, and thus acts before the limit is reached.
  *
- * Both limits are restored step by step, more slowly than they were lowered.
+ * Its first steps halve the caches. The next ones halve the pools, so that requests wait or fail
+ * with `OVERLOADED`. They never reach zero, because a node that rejects everything could not
+ * recover.
  */
-import { assert } from '../../base/assert.ts'
 
-/** A cache or a budget whose limit can be lowered temporarily. */
-export interface MemoryConsumer {
-  /** Sets the limit to `share` of the configured one: above 0, at most 1. */
-  limitTo(share: number): void
-}
+/** Sets a limit to `share` of the configured one: above 0, at most 1. */
+type LimitTo = (share: number) => void
 
 const CACHE_STEPS = 3
-const REQUEST_STEPS = 3
-/** Hysteresis: a limit is raised only while usage is below this fraction of the memory limit. */
+const POOL_STEPS = 3
+/** The bytes to keep free for each byte in transit. */
+const HEADROOM_FACTOR = 3
+/** An excess takes one step at once for each such fraction of the limit. */
+const EXCESS_PER_STEP = 1 / 32
+/** An excess that lasts for this many milliseconds takes another step. */
+const STEP_MS = 1_000
+/** Hysteresis: a step is undone only while usage is below this fraction of the limit. */
 const LOW_USAGE_RATIO = 0.9
-/** Number of consecutive checks with low usage after which one step is undone. */
-const LOW_USAGE_CHECKS = 6
+/** Milliseconds of low usage after which a step of the caches is undone. Pools need `STEP_MS`. */
+const CACHE_RECOVERY_MS = 6_000
 
 export class MemoryLimiter {
   private readonly limitBytes: number
-  private readonly caches: readonly MemoryConsumer[]
-  private readonly requests: readonly MemoryConsumer[]
+  private readonly limitCaches: LimitTo
+  private readonly limitPools: LimitTo
   private steps = 0
-  private lowUsageChecks = 0
+  private steppedMs = -Infinity
+  private lowSinceMs = 0
 
-  constructor(
-    limitBytes: number,
-    caches: readonly MemoryConsumer[],
-    requests: readonly MemoryConsumer[],
-  ) {
-    assert(limitBytes > 0, () => `the memory limit must be positive, not ${limitBytes}`)
+  constructor(limitBytes: number, limitCaches: LimitTo, limitPools: LimitTo) {
     this.limitBytes = limitBytes
-    this.caches = caches
-    this.requests = requests
+    this.limitCaches = limitCaches
+    this.limitPools = limitPools
   }
 
   /** Whether any limit is currently lowered. */
@@ -46,24 +44,24 @@ export class MemoryLimiter {
     return this.steps > 0
   }
 
-  /** Adjusts the limits to the current resident size. Call at regular intervals. */
-  update(bytes: number): void {
-    if (bytes > this.limitBytes) {
-      this.lowUsageChecks = 0
-      this.stepTo(Math.min(this.steps + 1, CACHE_STEPS + REQUEST_STEPS))
-    } else if (bytes < this.limitBytes * LOW_USAGE_RATIO && this.steps > 0) {
-      this.lowUsageChecks++
-      if (this.lowUsageChecks < LOW_USAGE_CHECKS) return
-      this.lowUsageChecks = 0
-      this.stepTo(this.steps - 1)
-    } else this.lowUsageChecks = 0
+  update(residentBytes: number, bytesInTransit: number, nowMs: number): void {
+    const { steps } = this
+    const usage = (residentBytes + HEADROOM_FACTOR * bytesInTransit) / this.limitBytes
+    if (usage >= LOW_USAGE_RATIO) this.lowSinceMs = nowMs
+    if (usage > 1) {
+      const least = nowMs - this.steppedMs >= STEP_MS ? steps + 1 : steps
+      this.stepTo(Math.max(least, Math.ceil((usage - 1) / EXCESS_PER_STEP)), nowMs)
+    } else if (nowMs - this.lowSinceMs >= (steps > CACHE_STEPS ? STEP_MS : CACHE_RECOVERY_MS))
+      this.stepTo(steps - 1, nowMs)
   }
 
-  private stepTo(steps: number): void {
+  private stepTo(wanted: number, nowMs: number): void {
+    const steps = Math.max(0, Math.min(wanted, CACHE_STEPS + POOL_STEPS))
     if (steps === this.steps) return
     this.steps = steps
+    this.steppedMs = this.lowSinceMs = nowMs
     const cacheSteps = Math.min(steps, CACHE_STEPS)
-    for (const cache of this.caches) cache.limitTo(2 ** -cacheSteps)
-    for (const requests of this.requests) requests.limitTo(2 ** (cacheSteps - steps))
+    this.limitCaches(2 ** -cacheSteps)
+    this.limitPools(2 ** (cacheSteps - steps))
   }
 }

@@ -39,6 +39,7 @@ import { openRocksEngine } from '../../storage/rocks-engine.ts'
 import { joinCluster } from '../membership/join.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
+import { bytesInTransit, limitPools } from '../intake/pools.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { cpuProfile } from './cpu-profile.ts'
@@ -51,7 +52,7 @@ import { MemoryLimiter } from './memory-limiter.ts'
 import { openFilesLimit, planOpenFiles, type OpenFilesPlan } from './open-files.ts'
 import { checkOwnAddress } from './own-address.ts'
 import type { ProcessLog } from './process-log.ts'
-import { ResourceMonitor } from './resource-monitor.ts'
+import { residentBytes, ResourceMonitor } from './resource-monitor.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
 import { TABLE_CHECK_INTERVAL_MS, TableMemory } from './table-memory.ts'
 
@@ -292,11 +293,7 @@ async function createAndStartNode(
     audit: auditLog?.audit,
     log: netLog,
   })
-  const caches = { limitTo: (share: number) => node.limitCachesTo(share) }
-  const limiter = new MemoryLimiter(config.memory, [caches], Object.values(node.pools))
-  resources.watch(limiter, (isUnderPressure) =>
-    logMemory(log, isUnderPressure, config.memory, resources.latest.memoryBytes),
-  )
+  limitMemory(node, log)
   const health = addHealthAndReflection(server)
   await bind(server, config.listen, security.serverCredentials)
   clients.applyLimits()
@@ -462,16 +459,25 @@ function systemSeed(): SeededRandom {
   return new SeededRandom(randomBytes(6).readUIntBE(0, 6))
 }
 
-function logMemory(
-  log: NodeLog,
-  isUnderPressure: boolean,
-  limitBytes: number,
-  bytes: number,
-): void {
-  const message = isUnderPressure
-    ? 'memory usage exceeds the limit: shrinking the caches; raise the limit with --memory'
-    : 'memory usage is within the limit again: the caches have their full size'
-  log(isUnderPressure ? 'warn' : 'info', message, { bytes, limitBytes })
+/** Checks at every tick, because large messages can add 100 MiB in a second. */
+function limitMemory(node: Node, log: NodeLog): void {
+  const { pools, config } = node
+  const limiter = new MemoryLimiter(
+    config.memory,
+    (share) => node.limitCachesTo(share),
+    (share) => limitPools(pools, share),
+  )
+  node.load.onTick((lateMs) => {
+    const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
+    node.load.recordBacklog(inTransit, lateMs)
+    const wasUnderPressure = limiter.isUnderPressure
+    if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
+    if (limiter.isUnderPressure === wasUnderPressure) return
+    const message = wasUnderPressure
+      ? 'memory usage is within the limit again: the caches have their full size'
+      : 'memory usage is near the limit: shrinking the caches; raise the limit with --memory'
+    log(wasUnderPressure ? 'info' : 'warn', message, { bytes, limitBytes: config.memory })
+  })
 }
 
 function logNetEvent(log: NodeLog, event: NetEvent): void {

@@ -1,14 +1,13 @@
 /** Reads one page of a scan (shard/reads/page-rows.ts) from an engine snapshot. */
 import type { EngineReads, EngineRequest } from '../../shard/reads/page-rows.ts'
-import type { EngineReader, Row } from '../../storage/engine.ts'
-import { rejected, type ReadCall } from '../calls/calls.ts'
+import type { EngineReader, Row, ScanRange } from '../../storage/engine.ts'
+import type { ReadCall } from '../calls/calls.ts'
+import { noRoom } from '../calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../calls/row-bytes.ts'
 import type { ReplicaEnvironment } from './environment.ts'
 
 /** The least charge for an engine read, in bytes, because its rows may be larger than the mean. */
 const READ_BYTES_MIN = 128 << 10
-const NO_ROOM = 'a replica has no memory for another read: retry with backoff'
-const RETRY_AFTER_MS = 250
 
 /** What a read of up to `limit` rows is charged in the `reads` pool, in bytes. */
 export function readBytes(
@@ -22,8 +21,7 @@ export function readBytes(
 
 /**
  * Whether the `reads` pool has room for the call now. If not, `resume` runs when it is its turn.
- * A call that has then waited for half of its time gets `OVERLOADED` instead. Otherwise a standing
- * queue would start each read just before its deadline, and none would finish.
+ * A call that has then waited for half of its time gets `OVERLOADED` instead.
  */
 export function admitRead(
   call: ReadCall,
@@ -34,7 +32,7 @@ export function admitRead(
   let lateMs = Infinity
   const onTurn = (): void => {
     if (monotonic.monotonicMs() < lateMs) resume()
-    else call.onReadOutcome(rejected('OVERLOADED', NO_ROOM, { retryAfterMs: RETRY_AFTER_MS }))
+    else call.onReadOutcome(noRoom())
   }
   if (pools.reads.admits(onTurn, () => isolated(onTurn))) return true
   lateMs = (monotonic.monotonicMs() + call.deadlineMs) / 2
@@ -68,6 +66,10 @@ export async function readInSnapshot<Page>(
     await snapshot.close()
     pools.reads.release(snapshot)
   }
+}
+
+export function* rowsIn(range: ScanRange): EngineReads<Row[]> {
+  return (yield [range])[0]!
 }
 
 async function rowsOf(snapshot: EngineReader, request: EngineRequest): Promise<Row[][]> {

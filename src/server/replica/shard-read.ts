@@ -48,7 +48,7 @@ import { KEYS_PER_READ, loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
-import { admitRead, readBytes, readInSnapshot } from './scan-page.ts'
+import { admitRead, readBytes, readInSnapshot, rowsIn } from './scan-page.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -393,12 +393,19 @@ export class ShardRead {
       this.handleNoResult(plan)
       return
     }
-    const { clock, engine } = environment
+    const { clock } = environment
     this.enter('engine_read')
-    engine.iterate(plan.bounds).then(
+    if (this.endIfAbandoned() || !this.admit(() => this.advance())) return
+    readInSnapshot(
+      rowsIn(plan.bounds),
+      this.call,
+      readBytes({ limit: 1, maxBytes: Infinity }, plan.bytes),
+      environment,
+    ).then(
       (rows) =>
         this.isolated(() => {
-          if (!this.host.canServe) this.redirect()
+          if (rows === undefined) this.respond(abandoned())
+          else if (!this.host.canServe) this.redirect()
           else
             this.respondIfLeader({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
         }),

@@ -13,7 +13,7 @@ import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommand } from '../../shard/entries/command-codec.ts'
 import { encodeCommandReply, encodeReadReply } from '../../shard/messages/reply-codec.ts'
 import { decodeRead } from '../../shard/messages/request-codec.ts'
-import type { CommandReply, Read } from '../../shard/messages/request.ts'
+import type { CommandReply, Read, ReadReply } from '../../shard/messages/request.ts'
 import {
   rejected,
   type CommandCall,
@@ -23,6 +23,7 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { Deadlines, type Expiring } from '../calls/deadlines.ts'
+import { isRepeatable, noRoom, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
 import type { LocalShards } from './local-shards.ts'
@@ -174,7 +175,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
 
   onReadOutcome(outcome: ReadOutcome): void {
     if (outcome.kind === 'rejected') this.reject(outcome)
-    else {
+    else if (!this.hasResponded && this.hasRoomFor(outcome.reply)) {
       runInScope(this.scope, () => {
         const reply = encodeReadReply(outcome.reply)
         this.finish({ kind: 'read-reply', reply, leaderTerm: this.ownTerm() })
@@ -187,6 +188,18 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     const consequence = isCommand ? 'the request may still take effect' : 'nothing was read'
     const message = `the leader did not finish in time and may be partitioned from its followers: ${consequence}`
     this.reject(rejected('DEADLINE', message, { maybeLogged: isCommand }))
+  }
+
+  /** A reply that the stream has no room for is dropped, and read again in its turn. */
+  private hasRoomFor(reply: ReadReply): boolean {
+    if (!isRepeatable(this.read)) return true
+    return this.scope?.admitsReply?.(replyBytes(reply), () => this.readAgain()) !== false
+  }
+
+  private readAgain(): void {
+    const { clock, shards } = this.options
+    if (clock.monotonicMs() > (this.startMs + this.deadlineMs) / 2) this.reject(noRoom())
+    else shards.read(this.shard, this)
   }
 
   private ownTerm(): number {

@@ -12,6 +12,9 @@
  * Between rounds the request backs off exponentially with jitter, and for longer if many requests
  * are searching for the same leader. A shard map update or a leader announcement ends the backoff,
  * and the first request that succeeds wakes the others.
+ *
+ * The reply to a read is charged to the ticket of its request. If it does not fit, it is dropped,
+ * and the read is repeated once that much memory is reserved.
  */
 import { backoffMs } from '../../base/backoff.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
@@ -24,7 +27,7 @@ import {
 } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
-import { currentScope, runInScope } from '../../base/request-scope.ts'
+import { currentScope, runInScope, type ReadAccount } from '../../base/request-scope.ts'
 import {
   RECORDED_MAX,
   type Attempt,
@@ -36,7 +39,12 @@ import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../shard/messages/reply-codec.ts'
 import { encodeRead } from '../../shard/messages/request-codec.ts'
-import { allowsFollowerRead, type CommandReply, type Read } from '../../shard/messages/request.ts'
+import {
+  allowsFollowerRead,
+  type CommandReply,
+  type Read,
+  type ReadReply,
+} from '../../shard/messages/request.ts'
 import {
   abandoned,
   type CommandCall,
@@ -46,6 +54,7 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { keyspacesOfCommand, keyspacesOfRead } from '../calls/named-keyspaces.ts'
+import { isRepeatable, noRoomError, replyBytes } from '../calls/read-replies.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { LocalShards } from './local-shards.ts'
@@ -104,6 +113,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   private readonly request: RoutedRequest
   /** The client request that this retry loop belongs to, if any. */
   private readonly scope = currentScope()
+  /** Undefined once the reply is charged. */
+  private account: ReadAccount | undefined = this.scope?.account
   private readonly route: Route
   /** The latest attempt on any node. */
   private attempt: Attempt | undefined = undefined
@@ -169,7 +180,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   get isAbandoned(): boolean {
-    return this.finished || this.request.options?.isAbandoned?.() === true
+    if (this.finished || this.request.options?.isAbandoned?.() === true) return true
+    return this.scope?.account?.isAbandoned === true && isRepeatable(this.read)
   }
 
   private get isCommand(): boolean {
@@ -182,7 +194,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   dispatch(): void {
-    if (this.request.options?.isAbandoned?.() === true) {
+    if (this.request.read !== undefined && this.isAbandoned) {
       this.finish(rejectionError('DEADLINE', abandoned().message))
       return
     }
@@ -404,7 +416,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   onReadOutcome(outcome: ReadOutcome): void {
     if (outcome.kind === 'rejected') this.onRejection(this.routing.options.self, outcome)
-    else this.finish(outcome.reply)
+    else this.onReadReply(outcome.reply)
   }
 
   /** @param relayed the response may come from the leader behind `node` */
@@ -416,7 +428,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         break
       case 'read-reply':
         if (!relayed) this.routing.observeLeader(this.shard, node, response.leaderTerm)
-        this.finish(decodeReadReply(response.reply))
+        this.onReadReply(decodeReadReply(response.reply))
         break
       case 'error': {
         const code = errorCodeOfWire(response.code)
@@ -428,6 +440,25 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         break
       }
     }
+  }
+
+  private onReadReply(reply: ReadReply): void {
+    const { account } = this
+    const bytes = account === undefined || this.finished ? 0 : replyBytes(reply)
+    if (bytes === 0 || account!.takeRows(bytes, isRepeatable(this.read))) this.finish(reply)
+    else this.awaitMemory(account!, bytes)
+  }
+
+  private awaitMemory(account: ReadAccount, bytes: number): void {
+    this.account = this.target = undefined
+    this.timer?.cancel()
+    this.setSearching(false)
+    const lateMs = (this.route.startMs + this.deadlineMs) / 2
+    const waitMs = this.isAbandoned ? 0 : lateMs - this.routing.options.clock.monotonicMs()
+    account.awaitRows(bytes, waitMs, (hasRoom) => {
+      if (hasRoom || this.isAbandoned) this.resume(true)
+      else this.finish(noRoomError())
+    })
   }
 
   private onReply(reply: CommandReply): void {

@@ -29,6 +29,8 @@ export type ConflictsPlan =
       readonly kind: 'plan'
       /** The rows to read from the engine. They may be read at any later time. */
       readonly bounds: KeyBounds
+      /** Their total size. */
+      readonly bytes: number
       /** @throws MalformedBytes if a row is corrupt */
       readonly found: (rows: readonly Row[]) => FoundConflicts
     }
@@ -63,7 +65,7 @@ export function planConflicts(
     const since = rows.length === 0 ? timestamp(0) : decodeConflictKey(rows[0]!.key).at
     return { records: at === 0 ? records.map(cutFor(records.length)) : records, since }
   }
-  return { kind: 'plan', bounds: log.bounds, found }
+  return { kind: 'plan', bounds: log.bounds, bytes: log.size, found }
 }
 
 function cutFor(count: number): (record: ConflictRecord) => ConflictRecord {

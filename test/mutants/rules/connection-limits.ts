@@ -81,10 +81,10 @@ export const CONNECTION_LIMITS: MutantGroup = {
     },
     {
       name: 'scan-outlives-its-caller',
-      rule: 'a scan stops when its caller is gone',
-      where: 'src/server/gateway/read/page-reads.ts',
-      find: 'this.isFinished || !this.from.connected',
-      put: 'this.isFinished',
+      rule: 'a read stops when its caller is gone',
+      where: 'src/server/intake/ticket.ts',
+      find: 'this.bytes === 0 || !this.owner.connected',
+      put: 'this.bytes === 0',
       caughtBy: SCANS,
     },
     {
@@ -99,8 +99,16 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'pages-unbounded',
       rule: 'a gateway assembles only as many pages at once as its memory allows',
       where: 'src/server/gateway/read/page-reads.ts',
-      find: 'if (scans.admits(this, bindToScope(begin))) begin()',
+      find: 'if (account === undefined || account.takeRows(bytes, true)) begin()',
       put: 'if (limit > 0) begin()',
+      caughtBy: SCANS,
+    },
+    {
+      name: 'replies-uncharged',
+      rule: 'the rows of every read are charged to the ticket of its request',
+      where: 'src/server/routing/retry-loop.ts',
+      find: 'account!.takeRows(bytes, isRepeatable(this.read))',
+      put: 'bytes > 0',
       caughtBy: SCANS,
     },
     {

@@ -158,7 +158,7 @@ describe('bad requests to the HTTP API', () => {
       raw.socket.write('part')
     }
     await api.ok('PUT /keys/large', 'a'.repeat(100_000))
-    const uploads = api.options.intake.pools.transfers
+    const uploads = api.options.intake.pools.uploads
     assert.equal(uploads.usedBytes, 0)
     for (const { socket } of slow) socket.write('a'.repeat(MIB))
     await api.until(() => uploads.usedBytes > 2 * MIB)
@@ -170,7 +170,7 @@ describe('bad requests to the HTTP API', () => {
   })
 
   it('get 429 before or within a large body while the memory for it is used up', async () => {
-    const { requests, transfers } = api.options.intake.pools
+    const { requests, uploads } = api.options.intake.pools
     const large = head('PUT /keys/refused', 'Content-Length: 100000', 'Expect: 100-continue')
     const raw = await api.connect()
     raw.socket.write(large)
@@ -181,12 +181,12 @@ describe('bad requests to the HTTP API', () => {
     await api.ok('PUT /keys/small', 'a')
     requests.release(taken)
     raw.socket.write('a'.repeat(50_000))
-    await api.until(() => transfers.usedBytes >= 50_000)
+    await api.until(() => uploads.usedBytes >= 50_000)
     // Smaller uploads fill the memory while this one stalls.
-    const others = Array.from({ length: Math.floor(transfers.limit / 20_000) }, () => ({
+    const others = Array.from({ length: Math.floor(uploads.limit / 20_000) }, () => ({
       evict: () => assert.fail('the wrong upload was refused'),
     }))
-    for (const bytes of [20_000, 0]) for (const other of others) transfers.hold(other, bytes)
+    for (const bytes of [20_000, 0]) for (const other of others) uploads.hold(other, bytes)
     raw.socket.write('a'.repeat(50_000) + head('GET /keys/refused'))
     await api.until(() => statusesOf(raw.received).length === 3)
     assert.deepEqual(statusesOf(raw.received), [100, 429, 404])
@@ -225,7 +225,7 @@ describe('bad requests to the HTTP API', () => {
     const { meters } = impatient.options
     const raw = await impatient.connect()
     raw.socket.pause().write(head('GET /keys/big').repeat(40))
-    await impatient.until(() => impatient.options.intake.pools.transfers.usedBytes > 0)
+    await impatient.until(() => impatient.options.intake.pools.responses.usedBytes > 0)
     await impatient.until(() => meters.httpConnections === 0)
     raw.socket.destroy()
   })

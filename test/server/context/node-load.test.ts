@@ -51,7 +51,15 @@ describe('the load of a node', () => {
     assert.equal(afterSecond(1000, [300, 5]), 'serving')
   })
 
-  it('is overloaded only with many refusals and a busy event loop, and a while longer', () => {
+  it('is overloaded at once if it lags behind a backlog, but by neither alone', () => {
+    load.recordBacklog(1 << 20, 1000)
+    load.recordBacklog(100 << 20, 10)
+    assert.equal(load.level, 'idle')
+    load.recordBacklog(20 << 20, 100)
+    assert.equal(load.level, 'overloaded')
+  })
+
+  it('is overloaded with many refusals and a busy event loop, and a while longer', () => {
     assert.equal(afterHalfSecond(0.5, 1000), 'idle')
     for (let i = 0; i < 4; i++) assert.equal(afterHalfSecond(1, 25), 'idle')
     assert.equal(afterHalfSecond(1, 40), 'overloaded')

@@ -12,6 +12,7 @@ import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { Pool } from '../../../src/server/intake/pool.ts'
+import { limitPools } from '../../../src/server/intake/pools.ts'
 import { kvService } from '../../../src/server/intake/kv-service.ts'
 import type { Requester } from '../../../src/net/session/request-handler.ts'
 import { GrpcStreams } from '../../../src/server/intake/grpc-streams.ts'
@@ -54,12 +55,11 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
   return Object.assign(state, {
     intake,
     admission,
-    submit(count: number, { timeoutMs = 60_000, bytes = 0 } = {}) {
+    submit(count: number, { timeoutMs = 60_000 } = {}) {
       for (let i = 0; i < count; i++) {
         const own = id++
         admission.submit({
           timeoutMs,
-          bytes,
           refuse: () => state.refused.push(own),
           start: () => {
             state.started.push(own)
@@ -159,17 +159,6 @@ describe('the queue of calls', () => {
       return node.wasOverloaded
     })
     assert.deepEqual(saturations, [false, true])
-  })
-
-  it('counts the messages of calls that it is about to refuse against its memory', () => {
-    const node = manual(32 * MIB, { isBusy: true })
-    node.submit(1024)
-    node.turns(40)
-    node.submit(1024, { bytes: 24 << 10 })
-    node.nowMs += 300
-    node.submit(1000, { bytes: 24 << 10 })
-    node.turns(1)
-    assert.equal(node.admission.waiting, 1024)
   })
 
   describe('on a node that finishes 400 calls a second', () => {
@@ -280,13 +269,15 @@ describe('the queue of calls', () => {
     }
   })
 
-  it('refuses the newest waiting calls if their messages exceed its memory', () => {
-    const node = manual(10 * MIB)
-    node.submit(1024)
-    node.turns(40)
-    node.submit(12, { bytes: MIB - 8192 })
-    node.turns(1)
-    assert.deepEqual(node.refused, [1034, 1035])
+  it('holds a burst of 3,400 calls whatever the other pools hold, and refuses the newest', () => {
+    const pools = testPools()
+    pools.watchers.force(pools.watchers.limit)
+    limitPools(pools, 1 / 8)
+    const node = manual(pools.calls.limit)
+    node.submit(64 + 3400)
+    assert.deepEqual(node.refused, [])
+    node.submit(100)
+    assert.equal(node.refused.at(-1), 64 + 3499)
   })
 })
 

@@ -10,6 +10,7 @@ import {
 import { connect, type Socket } from 'node:net'
 import { Client, credentials, Metadata, Server, type ServiceError } from '@grpc/grpc-js'
 import { EvictingPool, Pool } from '../../../src/server/intake/pool.ts'
+import { ResponsePool } from '../../../src/server/intake/response-pool.ts'
 import { systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
 import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import type { Connections } from '../../../src/server/intake/connections.ts'
@@ -85,6 +86,7 @@ describe('a server with misbehaving clients', () => {
   let connections: Connections
   let budget: Pool
   let untaken: EvictingPool
+  let unsent: ResponsePool
   let sockets: Socket[]
   let sessions: ClientHttp2Session[]
   /** Requests for "hold" wait here. */
@@ -95,8 +97,12 @@ describe('a server with misbehaving clients', () => {
     log = new RecordingLog()
     budget = new Pool(MIB)
     untaken = new EvictingPool(UNTAKEN_MAX)
+    unsent = new ResponsePool(UNTAKEN_MAX)
     const shared = { scheduler: timeouts.scheduler, log: log.log }
-    intake = testIntake({ ...shared, pools: testPools({ requests: budget, transfers: untaken }) })
+    intake = testIntake({
+      ...shared,
+      pools: testPools({ requests: budget, uploads: untaken, responses: unsent }),
+    })
     connections = testConnections({ ...shared, perAddress: PER_ADDRESS })
     server = new Server({ ...SERVER_OPTIONS, 'grpc.max_concurrent_streams': STREAMS_MAX })
     const service = kvService(
@@ -303,12 +309,11 @@ describe('a server with misbehaving clients', () => {
     const prefix = Buffer.alloc(5)
     prefix.writeUInt32BE(frame.length, 1)
     stream.write(Buffer.concat([prefix, frame]))
-    await until(() => untaken.usedBytes > MIB)
-    timeouts.pass(SESSION_LIMITS.slowReaderMs)
-    await until(() => stream.closed)
+    await until(() => unsent.usedBytes > MIB)
+    await until(() => (timeouts.pass(SESSION_LIMITS.slowReaderMs), stream.closed))
     assert(wasCutOff(stream))
     assert(log.has('slow-reader'))
-    assert.equal(untaken.usedBytes, 0)
+    assert.equal(unsent.usedBytes, 0)
     await get()
   })
 
@@ -317,10 +322,20 @@ describe('a server with misbehaving clients', () => {
       Array.from({ length: STREAMS_MAX }, () => open(session, 'Get').end(requestOf('k'))),
     )
     await until(() => streams.some(wasCutOff))
-    assert(untaken.usedBytes <= UNTAKEN_MAX)
+    assert(unsent.usedBytes <= UNTAKEN_MAX)
     await get()
     for (const session of sessions) session.destroy()
-    await until(() => untaken.usedBytes === 0)
+    await until(() => unsent.usedBytes === 0)
+  })
+
+  it('cuts off a response that is not read once the memory is needed', async () => {
+    const stream = open(http2(), 'Get').end(requestOf('k'))
+    await until(() => unsent.usedBytes > VALUE.length)
+    for (let i = 0; i < 5; i++) unsent.evictStalled(2)
+    assert(unsent.usedBytes > 0)
+    unsent.limitTo(1 / 64)
+    await until(() => (unsent.evictStalled(2), stream.closed))
+    assert(wasCutOff(stream))
   })
 
   it('counts unary calls like session requests, and suggests a retry delay', async () => {
@@ -338,7 +353,7 @@ describe('a server with misbehaving clients', () => {
     held[0]!()
     await waiting
     assert.deepEqual([intake.tickets, budget.usedBytes], [0, 0])
-    await until(() => untaken.usedBytes === 0)
+    await until(() => unsent.usedBytes === 0)
   })
 
   it('accepts nodes even if clients at the same address have used all their connections', async () => {

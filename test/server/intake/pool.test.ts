@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { partsOf } from '../../../src/config/memory.ts'
-import { EvictingPool, Pool, WaitingPool, type BasePool } from '../../../src/server/intake/pool.ts'
-import { createPools } from '../../../src/server/intake/pools.ts'
+import { EvictingPool, Pool, WaitingPool } from '../../../src/server/intake/pool.ts'
+import { bytesInTransit, createPools, limitPools } from '../../../src/server/intake/pools.ts'
 import { testPools } from './support.ts'
 
 describe('a pool', () => {
@@ -37,35 +37,39 @@ describe('the pools of a node', () => {
     assert.equal(first.limit, 10)
   })
 
-  it('have room for 65,536 watchers at any memory and load, and lose none to them', () => {
+  it('have room for 65,536 watchers at any memory and load', () => {
     for (const memory of [256 << 20, 512 << 20]) {
-      const { watchers, reads, deliveries } = createPools({ memory, ...partsOf(memory) })
-      const limits = [reads.limit, deliveries.limit]
-      reads.hold(reads, reads.limit)
-      for (const pool of [watchers, reads] as BasePool[]) pool.limitTo(1 / 8)
+      const pools = createPools({ memory, ...partsOf(memory) })
+      pools.reads.hold(pools, pools.reads.limit)
+      limitPools(pools, 1 / 8)
       let count = 0
-      while (watchers.take(1024)) count++
+      while (pools.watchers.take(1024)) count++
       assert.equal(count, 65_536)
-      reads.release(reads)
-      reads.limitTo(1)
-      assert.deepEqual([reads.limit, deliveries.limit], limits)
     }
   })
 
-  it('hold less than a third of the default memory besides watchers, and less when lowered', () => {
-    for (const share of [1, 1 / 8]) {
+  it('hold at most 219 MiB of the default memory, and less when lowered', () => {
+    const totals = [1, 1 / 8].map((share) => {
+      const all = testPools()
+      limitPools(all, share)
       // The quotas of long polls are parts of `requests`.
-      const pools = Object.entries(testPools()).filter(
-        ([name]) => !/^(watches|listWaits|watchers)$/.test(name),
-      )
-      for (const [, pool] of pools) pool.limitTo(share)
-      for (const [, pool] of pools) {
+      const { watches: _watches, listWaits: _listWaits, watchers, ...others } = all
+      const pools = [watchers, ...Object.values(others)]
+      for (const pool of pools) {
         if (pool instanceof Pool) pool.force(pool.limit)
-        else pool.hold({ evict: () => assert.fail() }, pool.limit)
+        else pool.hold({ peer: '', evict: () => assert.fail() }, pool.limit)
       }
-      const total = pools.reduce((sum, [, pool]) => sum + pool.usedBytes, 0) / 2 ** 20
-      assert(total > 0.25 * 512 * share && total < (512 / 3) * share, `${total} MiB`)
-    }
+      return Math.round(pools.reduce((sum, pool) => sum + pool.usedBytes, 0) / 2 ** 20)
+    })
+    assert.deepEqual(totals, [219, 107])
+  })
+
+  it('admit requests beside idle watches, however much they are lowered', () => {
+    const pools = testPools()
+    for (const pool of [pools.watches, pools.requests]) pool.force(pools.watches.limit)
+    limitPools(pools, 1 / 8)
+    assert.equal(bytesInTransit(pools), 0)
+    assert(pools.requests.take(4 << 20))
   })
 })
 
@@ -123,13 +127,21 @@ describe('an evicting pool', () => {
     const [large, stalled] = [holder('large'), holder('stalled')]
     pool.hold(large, 50)
     pool.hold(stalled, 20)
-    for (let i = 0; i < 2; i++) pool.evictStalled()
+    for (let i = 0; i < 2; i++) pool.evictStalled(1)
     pool.limitTo(1 / 8)
     pool.hold(holder('small'), 1)
     assert.deepEqual(gone, [])
     pool.hold(large, 50, 1)
-    pool.evictStalled()
+    pool.evictStalled(2)
     assert.deepEqual([gone, pool.usedBytes], [['stalled'], 51])
+  })
+
+  it('spares a holder whose connection makes progress, but not forever', () => {
+    const slow = { ...holder('slow'), progress: 0 }
+    pool.hold(slow, 50)
+    pool.limitTo(1 / 8)
+    for (; gone.length === 0; slow.progress++) pool.evictStalled(2)
+    assert.equal(slow.progress, 31)
   })
 
   it('lets a lone holder exceed a lowered limit, but not the full one', () => {

@@ -59,7 +59,7 @@ describe('receive windows', () => {
     )
     address = await listen(server)
     const intake = testIntake({
-      pools: testPools({ transfers: new EvictingPool(2 * LARGE_WINDOW_BYTES) }),
+      pools: testPools({ uploads: new EvictingPool(2 * LARGE_WINDOW_BYTES) }),
     })
     const connections = testConnections()
     new GrpcStreams(server, { intake, connections, clusterId: 'c', timeoutMs: 1, background: time })

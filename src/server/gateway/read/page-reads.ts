@@ -3,19 +3,18 @@
  * response or its caller is gone.
  *
  * A page from several shards holds their rows until the slowest has responded. It therefore waits
- * for room in the `scans` pool, and is charged an estimate, or its rows if they exceed that. If
- * those do not fit, it drops them, and waits to start again with a higher estimate. It waits for at
- * most half of its time, because a page that starts later would only miss its deadline.
+ * until its ticket has room for an estimate, and for at most half of its time.
  */
 import type { Timer } from '../../../base/clock.ts'
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { RingKvError } from '../../../base/errors.ts'
 import type { Timestamp } from '../../../base/ids.ts'
 import { bindToScope, currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
-import { ROW_OBJECT_BYTES, rowBytes } from '../../calls/row-bytes.ts'
+import { decodedBytes, noRoomError } from '../../calls/read-replies.ts'
+import { ROW_OBJECT_BYTES } from '../../calls/row-bytes.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { PAGE_BYTES, scanError } from './scan-cursors.ts'
@@ -27,7 +26,6 @@ const ROW_BYTES_GUESS = 4096
  * wait for a lock or a leader do not keep out the others.
  */
 const ESTIMATE_MS = 1_000
-const RETRY_AFTER_MS = 250
 /** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
 const TOO_OLD_PAUSE_MS = 25
 
@@ -42,11 +40,10 @@ export class PageReads {
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
-  /** What the page had outgrown its estimate to before it started again; 0 = the first attempt. */
-  private readonly earlierBytes: number
+  private readonly account = currentScope()?.account
   private readonly deadlineMs: number
   private readonly lateMs: number
-  private readonly routeOptions = { isAbandoned: () => this.isFinished || !this.from.connected }
+  private readonly routeOptions = { isAbandoned: () => this.isFinished }
   private timer: Timer | undefined
   private estimate = 0
   private bytes = 0
@@ -66,7 +63,6 @@ export class PageReads {
     this.request = request
     this.run = run
     this.newTimestamp = earlier?.newTimestamp
-    this.earlierBytes = earlier?.bytes ?? 0
     this.deadlineMs = earlier?.deadlineMs ?? context.deadlineOf(request)
     this.lateMs = earlier?.lateMs ?? (this.nowMs + this.deadlineMs) / 2
   }
@@ -82,24 +78,22 @@ export class PageReads {
 
   /** Calls `start` once there is room for this many full replies. */
   whenRoomFor(replies: number, start: () => void): void {
-    const { scans } = this.context.options.pools
-    const { scheduler } = this.context.router.options
+    const { account } = this
     const { limit } = this.page
-    const begin = (): void => {
-      this.timer?.cancel()
-      this.timer = scheduler.after(ESTIMATE_MS, () => {
-        this.estimate = 0
-        scans.hold(this, this.bytes)
+    const bytes =
+      replies * (Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES)
+    const begin = bindToScope(() => {
+      account?.keepRows(0, (this.estimate = bytes))
+      this.timer = this.context.router.options.scheduler.after(ESTIMATE_MS, () => {
+        account?.keepRows(this.bytes, (this.estimate = 0))
       })
-      const guess = this.earlierBytes > 0 ? PAGE_BYTES : limit * ROW_BYTES_GUESS
-      const replyBytes = Math.min(PAGE_BYTES, guess) + limit * ROW_OBJECT_BYTES
-      this.estimate = Math.max(replies * replyBytes, this.earlierBytes)
-      scans.hold(this, this.estimate)
       start()
+    })
+    if (account === undefined || account.takeRows(bytes, true)) begin()
+    else {
+      const done = (hasRoom: boolean): void => (hasRoom ? begin() : this.fail(noRoomError()))
+      account.awaitRows(bytes, this.lateMs - this.nowMs, done)
     }
-    currentScope()?.onFailure?.(() => this.finish())
-    if (scans.admits(this, bindToScope(begin))) begin()
-    else this.timer = scheduler.after(this.lateMs - this.nowMs, () => this.fail(noRoom()))
   }
 
   read<Kind extends 'scan' | 'ordered'>(
@@ -110,16 +104,9 @@ export class PageReads {
     this.context.router.read<Kind>(token, read, this.deadlineMs, done, this.routeOptions)
   }
 
-  /** Charges the page for the rows that it holds now, and starts it again if they do not fit. */
+  /** Charges the ticket for only the rows that the page still holds. */
   hold(rows: readonly ReadRow[]): void {
-    const { scans } = this.context.options.pools
-    if (this.isFinished) return
-    const before = Math.max(this.estimate, this.bytes)
-    this.bytes = rows.reduce((sum, row) => sum + rowBytes(row) + ROW_OBJECT_BYTES, 0)
-    const growth = Math.max(this.estimate, this.bytes) - before
-    // A lone page always fits.
-    if (growth > 0 && scans.holders > 1 && !scans.fits(growth)) this.restart()
-    else scans.hold(this, before + growth)
+    if (!this.isFinished) this.account?.keepRows((this.bytes = decodedBytes(rows)), this.estimate)
   }
 
   respond(response: wire.Response.$Properties): void {
@@ -135,7 +122,9 @@ export class PageReads {
     this.finish()
     const { newTimestamp, timeoutAdvice, page } = this
     if (error.code === 'SNAPSHOT_TOO_OLD' && newTimestamp !== undefined && !this.isLate) {
-      const again = (): void => this.runAgain({ ...page, at: newTimestamp() })
+      const { context, from, request, run } = this
+      const again = (): void =>
+        run(new PageReads(context, from, request, { ...page, at: newTimestamp() }, run, this))
       this.context.router.options.scheduler.after(TOO_OLD_PAUSE_MS, again)
       return
     }
@@ -146,27 +135,9 @@ export class PageReads {
     this.context.respondError(this.from, this.request.id, advised)
   }
 
-  private restart(): void {
-    if (this.isLate) {
-      this.fail(noRoom())
-      return
-    }
-    this.finish()
-    this.runAgain(this.page)
-  }
-
-  private runAgain(page: ScanPage): void {
-    this.run(new PageReads(this.context, this.from, this.request, page, this.run, this))
-  }
-
   private finish(): void {
     this.isFinished = true
     this.timer?.cancel()
-    this.context.options.pools.scans.forget(this)
+    this.account?.keepRows(0, 0)
   }
-}
-
-function noRoom(): RingKvError {
-  const message = 'this node has no memory for another scan: retry with backoff, or a lower limit'
-  return rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
 }

@@ -1,0 +1,88 @@
+/**
+ * The memory of responses, from the arrival of their rows until they are sent. Reads wait for room
+ * well below the limit, so a client that reads its responses is delayed but not evicted.
+ */
+import { EvictingPool, type Evictable } from './pool.ts'
+
+/** A request never waits for this many bytes of rows. */
+export const SMALL_BYTES = 16 << 10
+/** The share of the limit up to which reads start. The rest is for what cannot wait. */
+const READS_SHARE = 2 / 3
+/** The same for a connection that holds nothing, so that one which hoards delays only itself. */
+const FIRST_READS_SHARE = 5 / 6
+
+export interface Reader {
+  /** Identifies the connection. */
+  readonly peer: string
+}
+
+export interface Waiter {
+  readonly reader: Reader
+  readonly bytes: number
+  /** Must hold the bytes. */
+  start(): void
+}
+
+export class ResponsePool extends EvictingPool<Evictable & Reader> {
+  /** The bytes of the requests that are gathering rows, oldest first. */
+  private readonly rows = new Map<Reader, number>()
+  private rowBytes = 0
+  private readonly byPeer = new Map<string, number>()
+  /** A queue for each connection, and one for each request that holds rows and needs more. */
+  private readonly waiting = new Map<unknown, Set<Waiter>>()
+
+  /** The oldest request ignores the rows of others, or all might wait for each other. */
+  hasRoom(reader: Reader, bytes: number): boolean {
+    const [oldest = reader] = this.rows.keys()
+    const used = oldest === reader ? this.used - this.rowBytes : this.used
+    const limit = this.limit * (this.byPeer.has(reader.peer) ? READS_SHARE : FIRST_READS_SHARE)
+    return used + Math.min(bytes, limit / 2) <= limit
+  }
+
+  holdRows(reader: Reader, bytes: number): void {
+    const change = bytes - (this.rows.get(reader) ?? 0)
+    if (bytes === 0) this.rows.delete(reader)
+    else this.rows.set(reader, bytes)
+    this.rowBytes += change
+    this.changed(reader, change)
+  }
+
+  /** Returns a function that ends the wait. */
+  wait(waiter: Waiter): () => void {
+    const key = this.rows.has(waiter.reader) ? waiter.reader : waiter.reader.peer
+    const queue = this.waiting.get(key) ?? new Set()
+    this.waiting.set(key, queue.add(waiter))
+    return () => void queue.delete(waiter)
+  }
+
+  override evictStalled(checks: number): void {
+    // The limit may have risen.
+    this.startWaiting()
+    super.evictStalled(checks)
+  }
+
+  protected override get isShort(): boolean {
+    return this.waiting.size > 0 || super.isShort
+  }
+
+  protected override changed(holder: Reader, change: number): void {
+    super.changed(holder, change)
+    const bytes = (this.byPeer.get(holder.peer) ?? 0) + change
+    if (bytes === 0) this.byPeer.delete(holder.peer)
+    else this.byPeer.set(holder.peer, bytes)
+    if (change < 0) this.startWaiting()
+  }
+
+  /** The queues take turns: one that was served moves to the end, and is visited again. */
+  private startWaiting(): void {
+    for (const [key, queue] of this.waiting) {
+      const [first] = queue
+      if (first !== undefined && !this.hasRoom(first.reader, first.bytes)) continue
+      this.waiting.delete(key)
+      if (first === undefined) continue
+      queue.delete(first)
+      this.waiting.set(key, queue)
+      first.start()
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict'
+import { ResponsePool } from '../../../src/server/intake/response-pool.ts'
+
+describe('the pool of responses', () => {
+  let pool: ResponsePool
+  let events: string[]
+
+  beforeEach(() => {
+    pool = new ResponsePool(120)
+    events = []
+  })
+
+  function unsent(peer: string, bytes: number) {
+    const holder = { peer, evict: () => void events.push(`evicted ${peer}`) }
+    pool.hold(holder, bytes)
+    return holder
+  }
+
+  function wait(reader: { readonly peer: string }, bytes: number): () => void {
+    assert(!pool.hasRoom(reader, bytes))
+    const start = (): void => {
+      events.push(reader.peer)
+      pool.holdRows(reader, bytes)
+    }
+    return pool.wait({ reader, bytes, start })
+  }
+
+  it('keeps room for other connections beside one that hoards', () => {
+    unsent('hoarder', 80)
+    assert.deepEqual(
+      ['hoarder', 'other'].map((peer) => pool.hasRoom({ peer }, 10)),
+      [false, true],
+    )
+  })
+
+  it('starts the waiting reads of the connections in turns, and skips those that have ended', () => {
+    const full = unsent('full', 100)
+    for (const peer of ['a', 'a', 'a', 'b', 'b']) wait({ peer }, 20)
+    wait({ peer: 'c' }, 20)()
+    pool.hold(full, 0)
+    assert.deepEqual([events, pool.usedBytes], [['a', 'b', 'a', 'b'], 80])
+  })
+
+  it('lets the oldest request grow, when all hold some rows and need more', () => {
+    const [oldest, later] = [{ peer: 'oldest' }, { peer: 'later' }]
+    for (const reader of [oldest, later]) pool.holdRows(reader, 40)
+    wait(later, 10)
+    assert(pool.hasRoom(oldest, 10))
+    pool.holdRows(oldest, 0)
+    assert.deepEqual(events, ['later'])
+  })
+
+  it('evicts a stalled response only for a read that waits', () => {
+    unsent('stalled', 100)
+    wait({ peer: 'gone' }, 10)()
+    for (let i = 0; i < 5; i++) pool.evictStalled(2)
+    assert.deepEqual(events, [])
+    wait({ peer: 'reader' }, 10)
+    pool.evictStalled(2)
+    assert.deepEqual(events, ['reader', 'evicted stalled'])
+  })
+})
