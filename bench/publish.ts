@@ -11,9 +11,8 @@ import { runBlock } from './compare/measure.ts'
 import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
 import type { LoadableSystem } from './compare/system.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
-import { cpuShares } from './lib/process-usage.ts'
+import { settled } from './lib/process-usage.ts'
 import { shown } from './lib/report.ts'
-import { sum } from './lib/statistics.ts'
 import { failed } from './lib/targets.ts'
 import { publishComparison } from './publish/comparison.ts'
 import { publishCost } from './publish/cost.ts'
@@ -24,9 +23,6 @@ import { publishYcsb } from './publish/ycsb.ts'
 const PARTS = ['comparison', 'ycsb', 'cost']
 /** The defaults, which are also the least that the repository's pages may be measured with. */
 const LEAST = { keys: 1_000_000, seconds: 10, warmUp: 12, rounds: 5, roundSeconds: 5 }
-/** Servers that use less than this share of a core have finished their background work. */
-const IDLE_SHARE = 0.15
-const SETTLE_SECONDS_MAX = 30
 
 const { parts, into, ...flags } = parseFlags('publish', {
   parts: [PARTS, 'the parts to measure'],
@@ -56,13 +52,6 @@ async function step(title: string, work: () => Promise<unknown>): Promise<void> 
   await work()
 }
 
-/** Waits for compactions and the like, which would take CPU time from the other system's turn. */
-async function settle({ pids }: LoadableSystem): Promise<void> {
-  for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
-    if (sum(await cpuShares(pids, 1)) < IDLE_SHARE) return
-  }
-}
-
 /** Fills the caches. V8 optimizes the code of each workload separately, also in this client. */
 async function warmUp(system: LoadableSystem): Promise<void> {
   const [keys, ms] = [loadedKeys(settings), settings.warmUp * 1000]
@@ -75,7 +64,7 @@ async function warmUp(system: LoadableSystem): Promise<void> {
 async function prepare(system: LoadableSystem): Promise<void> {
   await step(`loading ${system.name}`, () => system.load(settings.keys))
   await step('restarting', () => system.restart())
-  await step('settling', () => settle(system))
+  await step('settling', () => settled(system.pids))
   await step('warming up', () => warmUp(system))
 }
 

@@ -36,7 +36,7 @@ export function installedEtcd(): string | undefined {
 export class EtcdCluster {
   /** The client address of the member that was elected at the last start. */
   leader = ''
-  private readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-etcd-'))
+  readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-etcd-'))
   private readonly members: readonly { name: string; client: string; peer: string }[]
   private processes: readonly ChildProcess[] = []
 
@@ -62,8 +62,9 @@ export class EtcdCluster {
     return this.processes.map(({ pid }) => pid!)
   }
 
-  async restart(): Promise<void> {
+  async restart(whileStopped?: () => void): Promise<void> {
     await this.end('SIGTERM')
+    whileStopped?.()
     await this.startMembers()
   }
 

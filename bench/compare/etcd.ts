@@ -49,7 +49,9 @@ export async function startEtcd(): Promise<
   const put =
     (variant: Variant): StartOperation =>
     (done) => {
-      const request = Put!.encode({ key: Buffer.from(anyKey(variant)), value: anyValue() }).finish()
+      const request = Put!
+        .encode({ key: Buffer.from(anyKey(variant)), value: anyValue(variant) })
+        .finish()
       kv.puts.call(request, ended(done))
     }
   const get =
@@ -62,8 +64,8 @@ export async function startEtcd(): Promise<
         else ended(done)(message)
       })
     }
-  const load = async (keys: number): Promise<void> => {
-    await loadPartitions(keys, (rows) => {
+  const load = async (keys: number, valueBytes?: number): Promise<void> => {
+    const write: Parameters<typeof loadPartitions>[1] = (rows) => {
       const success = rows.map(({ key, value }) => ({ put: { key: Buffer.from(key), value } }))
       return new Promise<void>((resolve, reject) => {
         kv.txns.call(
@@ -71,7 +73,8 @@ export async function startEtcd(): Promise<
           ended((error) => (error ? reject(error) : resolve())),
         )
       })
-    })
+    }
+    await loadPartitions(keys, write, valueBytes)
     isLoaded = true
   }
   const rmw: StartOperation = (done) => addAll(kv.txns, [['bench:counter', 1]], done)
@@ -97,10 +100,11 @@ export async function startEtcd(): Promise<
         ? transfer(variant.keys ?? KEYS)
         : { put: put(variant), get: get(variant), rmw }[workload as 'put'],
     load,
+    directory: cluster.directory,
     ignoresLock: true,
-    restart: async () => {
+    restart: async (whileStopped) => {
       disconnect()
-      await cluster.restart()
+      await cluster.restart(whileStopped)
       kv = await connect(cluster.leader)
     },
     stop: () => {

@@ -148,15 +148,19 @@ export async function startRingKv(
       return pidsOf(cluster)
     },
     begin,
-    load: async (keys) => {
-      await loadPartitions(keys, (rows) => {
-        return kv.transactOnce({ then: rows.map((row) => ({ op: 'put', ...row })) })
-      })
+    load: async (keys, valueBytes) => {
+      await loadPartitions(
+        keys,
+        (rows) => kv.transactOnce({ then: rows.map((row) => ({ op: 'put', ...row })) }),
+        valueBytes,
+      )
       isLoaded = true
     },
-    restart: async () => {
+    directory: cluster.directory,
+    restart: async (whileStopped) => {
       cluster.shards = (await admin.call('Status')).shards
       await Promise.all(cluster.nodes.map((node) => node.stop()))
+      whileStopped?.()
       await cluster.revive()
     },
     kv,

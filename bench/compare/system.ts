@@ -30,41 +30,49 @@ export interface System {
 
 export interface LoadableSystem extends System {
   /** Writes the keys of the `partitioned` variant. Afterward, a read that finds nothing fails. */
-  readonly load: (keys: number) => Promise<void>
+  readonly load: (keys: number, valueBytes?: number) => Promise<void>
+  /** Contains the data of all servers. */
+  readonly directory: string
   /** Stops all servers and starts them on the same data, which drops what a load left in memory. */
-  readonly restart: () => Promise<void>
+  readonly restart: (whileStopped?: () => void) => Promise<void>
 }
 
 const LOAD_IN_FLIGHT = 32
+/** The values of one request. The client of etcd sends at most 64 KiB. */
+const LOAD_BYTES_MAX = 60_000
 export const KEYS = 10_000
 export const VALUE_BYTES = 256
+export const VALUE_BYTES_MAX = 8192
 
 const random = new SeededRandom(1)
-const VALUES = Array.from({ length: 16 }, (_, at) => Buffer.alloc(VALUE_BYTES, 97 + at))
+const VALUES = Array.from({ length: 16 }, () => randomBytes(VALUE_BYTES_MAX))
 
 export function anyKey({ keys = KEYS, partitioned }: Variant = {}): string {
   const index = random.integer(0, keys - 1)
   return partitioned === true ? partitionedKey(index) : `bench:${index}`
 }
 
-/** Calls `write` for each partition of the keys. The values are random, so they do not compress. */
+/** Calls `write` with rows of one partition at a time. Random values do not compress. */
 export async function loadPartitions(
   keys: number,
   write: (rows: readonly { readonly key: string; readonly value: Buffer }[]) => Promise<unknown>,
+  valueBytes = VALUE_BYTES,
 ): Promise<void> {
-  const writePartition = (partition: number): Promise<unknown> => {
-    const first = partition * PARTITION_KEYS
-    const length = Math.min(PARTITION_KEYS, keys - first)
-    const bytes = randomBytes(length * VALUE_BYTES)
-    const valueAt = (at: number): Buffer => bytes.subarray(at * VALUE_BYTES, (at + 1) * VALUE_BYTES)
+  let perWrite = Math.min(PARTITION_KEYS, Math.floor(LOAD_BYTES_MAX / valueBytes))
+  while (PARTITION_KEYS % perWrite !== 0) perWrite--
+  const writeRows = (index: number): Promise<unknown> => {
+    const first = index * perWrite
+    const length = Math.min(perWrite, keys - first)
+    const bytes = randomBytes(length * valueBytes)
+    const valueAt = (at: number): Buffer => bytes.subarray(at * valueBytes, (at + 1) * valueBytes)
     return write(
       Array.from({ length }, (_, at) => ({ key: partitionedKey(first + at), value: valueAt(at) })),
     )
   }
-  const count = Math.ceil(keys / PARTITION_KEYS)
-  await startLoad(writePartition, { inFlight: LOAD_IN_FLIGHT, count }).finished()
+  const count = Math.ceil(keys / perWrite)
+  await startLoad(writeRows, { inFlight: LOAD_IN_FLIGHT, count }).finished()
 }
 
-export function anyValue(): Buffer {
-  return VALUES[random.integer(0, VALUES.length - 1)]!
+export function anyValue({ valueBytes = VALUE_BYTES }: Variant = {}): Buffer {
+  return VALUES[random.integer(0, VALUES.length - 1)]!.subarray(0, valueBytes)
 }

@@ -7,6 +7,7 @@ export const BENCHMARKS = {
   console: 'time until the web console shows 1,000 nodes and 100,000 shards',
   contention: 'hot keys, long lists, and scans behind deleted keys',
   counts: 'log entries, messages, log writes and allocated bytes per operation, simulated',
+  disk: 'puts and gets beside etcd, with several times more data than memory and page cache',
   documents: 'history, CPU time and rates of JSON documents, against their targets',
   failover: 'the outage when a node is killed, paused or isolated',
   grow: 'latency and moved replicas while a cluster grows and shrinks',

@@ -1,9 +1,13 @@
 /** Reads the CPU and memory usage of processes from Linux's /proc. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
+import { mean } from './statistics.ts'
 
 /** Clock ticks per second in /proc (USER_HZ). */
 const TICKS_PER_SECOND = 100
+/** A server that uses less than this share of a core has finished its background work. */
+const IDLE_SHARE = 0.05
+const SETTLE_SECONDS_MAX = 30
 
 /** The cumulative CPU time of a process, in seconds. */
 export function cpuSeconds(pid: number): number {
@@ -48,4 +52,16 @@ export async function cpuShares(pids: readonly number[], seconds: number): Promi
   const before = pids.map(cpuSeconds)
   await pause(seconds * 1000)
   return pids.map((pid, at) => (cpuSeconds(pid) - before[at]!) / seconds)
+}
+
+/** Waits for compactions and the like, which would take CPU time from another system's turn. */
+export async function settled(pids: readonly number[]): Promise<void> {
+  for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
+    if (mean(await cpuShares(pids, 1)) < IDLE_SHARE) return
+  }
+}
+
+/** The bytes that a process has read from the disk, not from the page cache. */
+export function diskReadBytes(pid: number): number {
+  return Number(/^read_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1])
 }

@@ -1,0 +1,107 @@
+/**
+ * Compares RingKV with etcd when the data is several times larger than the memory. The three
+ * servers of each store start in one cgroup, which limits their memory and page cache together.
+ *
+ * Requires root, the `memory` controller of cgroups v1 or v2, and etcd 3.5 or newer on the PATH.
+ */
+import { execFileSync } from 'node:child_process'
+import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
+import { startEtcd } from './compare/etcd.ts'
+import { inTurns, runBlock, titleOf, type Block, type Measure } from './compare/measure.ts'
+import { startRingKv } from './compare/ringkv.ts'
+import { VALUE_BYTES_MAX, type LoadableSystem } from './compare/system.ts'
+import { Cgroup } from './lib/cgroup.ts'
+import { parseFlags, refuse } from './lib/flags.ts'
+import { diskReadBytes, settled } from './lib/process-usage.ts'
+import { machineText, shown, shownSpread, table } from './lib/report.ts'
+import { latenciesOf, median, percentileMs, ratios, sum } from './lib/statistics.ts'
+
+const flags = parseFlags('disk', {
+  keys: [700_000, 'keys to load'],
+  valueBytes: [3_000, 'size of each value'],
+  mib: [512, 'memory and page cache per server'],
+  rounds: [3, 'runs per store and workload'],
+  seconds: [5, 'measured duration of each run'],
+})
+if (flags.valueBytes > VALUE_BYTES_MAX) refuse(`--value-bytes must be at most ${VALUE_BYTES_MAX}`)
+if (installedEtcd() === undefined) refuse(ETCD_NEEDED)
+
+const MIB = 2 ** 20
+const WARM_UP_MS = 10_000
+const { keys, valueBytes } = flags
+const PUTS: Measure = { workload: 'put', inFlight: 256, keys, valueBytes, partitioned: true }
+const GETS: Measure = { ...PUTS, workload: 'get' }
+
+/** etcd keeps its log in memory until a snapshot. Its default of 100,000 entries does not fit. */
+process.env.ETCD_SNAPSHOT_COUNT = '5000'
+/** Go collects garbage earlier as it nears this limit. */
+process.env.GOMEMLIMIT = `${Math.round(0.6 * flags.mib)}MiB`
+
+interface Turn extends Block {
+  readonly diskKib: number
+}
+
+/** Pages that are cached already would not count against the limit. */
+function evictFromPageCache(directory: string): void {
+  execFileSync('sync', ['--file-system', directory])
+  const evict = ['dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none']
+  execFileSync('find', [directory, '-type', 'f', '-exec', ...evict, ';'])
+}
+
+async function prepare(system: LoadableSystem): Promise<void> {
+  console.error(`loading ${system.name}`)
+  await system.load(keys, valueBytes)
+  // The load's large entries leave the log, so that a restart does not read them again.
+  await runBlock(system, PUTS, WARM_UP_MS / 2, 0)
+  await settled(system.pids)
+  let group: Cgroup | undefined
+  await system.restart(() => {
+    evictFromPageCache(system.directory)
+    group = Cgroup.limitMemory(process.pid, 3 * flags.mib * MIB)
+  })
+  group!.release(process.pid)
+  for (const measure of [PUTS, GETS]) await runBlock(system, measure, WARM_UP_MS, 0)
+  await settled(system.pids)
+}
+
+async function takeTurn(system: LoadableSystem, measure: Measure): Promise<Turn> {
+  const readBytes = (): number => sum(system.pids.map(diskReadBytes))
+  const before = readBytes()
+  const block = await runBlock(system, measure, flags.seconds * 1000)
+  console.error(`${titleOf(measure)}, ${system.name}: ${shown(block.rate)}/s`)
+  return { ...block, diskKib: (readBytes() - before) / block.operations / 1024 }
+}
+
+async function compare(systems: readonly LoadableSystem[], measure: Measure): Promise<string[]> {
+  const turns = systems.map((): Turn[] => [])
+  for (let round = 0; round < flags.rounds; round++) {
+    for (const system of inTurns(systems, round)) {
+      turns[systems.indexOf(system)]!.push(await takeTurn(system, measure))
+    }
+  }
+  const both = (figure: (turn: Turn) => number): string =>
+    turns.map((each) => shown(Math.round(median(each.map(figure))))).join(' / ')
+  return [
+    measure.workload,
+    both(({ rate }) => rate),
+    shownSpread(ratios(turns[0]!, turns[1]!, ({ rate }) => rate)),
+    turns.map((each) => shown(percentileMs(latenciesOf(each), 99))).join(' / '),
+    both(({ serverMicros }) => serverMicros),
+    both(({ diskKib }) => diskKib),
+  ]
+}
+
+const systems: LoadableSystem[] = []
+try {
+  for (const start of [() => startRingKv({ flags: ['--memory', `${flags.mib}MiB`] }), startEtcd]) {
+    systems.push((await start())!)
+    await prepare(systems.at(-1)!)
+  }
+  const rows = [await compare(systems, PUTS), await compare(systems, GETS)]
+  const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB`
+  console.log(`etcd ${systems[1]!.version}; ${size}; ${machineText()}\n`)
+  const titles = ['ops/s', 'ratio', 'p99 ms', 'server CPU µs/op', 'KiB read from disk per op']
+  console.log(table(['RingKV / etcd', ...titles], rows))
+} finally {
+  for (const system of systems) await system.stop()
+}

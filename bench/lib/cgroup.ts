@@ -1,0 +1,57 @@
+/** Limits the CPU time or the memory of processes, with cgroups v1 or v2. Needs root. */
+import { existsSync, mkdtempSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+const ROOT = '/sys/fs/cgroup'
+/** Short, so that a throttled process never pauses for long. */
+const CPU_PERIOD_MICROS = 10_000
+const IS_FIRST_VERSION = existsSync(join(ROOT, 'cpu'))
+
+type Controller = 'cpu' | 'memory'
+
+/** Version 2 allows no children with controllers in a group that has processes. */
+function parentOf(controller: Controller): string {
+  if (!IS_FIRST_VERSION) return ROOT
+  const own = new RegExp(`[:,]${controller}(?:,\\w+)*:(.*)`)
+  return join(ROOT, controller, own.exec(readFileSync('/proc/self/cgroup', 'utf8'))![1]!)
+}
+
+/** Holds a process, and the children that it starts, until `remove`. */
+export class Cgroup {
+  private readonly path: string
+
+  private constructor(controller: Controller, pid: number, files: Record<string, string>) {
+    this.path = mkdtempSync(join(parentOf(controller), 'ringkv-'))
+    process.once('exit', this.remove)
+    for (const [name, content] of Object.entries({ ...files, 'cgroup.procs': `${pid}` })) {
+      writeFileSync(join(this.path, name), content)
+    }
+  }
+
+  /** @param share a fraction of one core */
+  static limitCpu(pid: number, share: number): Cgroup {
+    const quota = Math.round(share * CPU_PERIOD_MICROS)
+    const files: Record<string, string> = IS_FIRST_VERSION
+      ? { 'cpu.cfs_period_us': `${CPU_PERIOD_MICROS}`, 'cpu.cfs_quota_us': `${quota}` }
+      : { 'cpu.max': `${quota} ${CPU_PERIOD_MICROS}` }
+    return new Cgroup('cpu', pid, files)
+  }
+
+  /** Covers the memory and the page cache that the process allocates from now on. */
+  static limitMemory(pid: number, bytes: number): Cgroup {
+    const file = IS_FIRST_VERSION ? 'memory.limit_in_bytes' : 'memory.max'
+    return new Cgroup('memory', pid, { [file]: `${bytes}` })
+  }
+
+  release(pid: number): void {
+    writeFileSync(join(this.path, '..', 'cgroup.procs'), `${pid}`)
+  }
+
+  /** Lifts the limit. */
+  readonly remove = (): void => {
+    process.off('exit', this.remove)
+    const held = readFileSync(join(this.path, 'cgroup.procs'), 'utf8').match(/\d+/g) ?? []
+    for (const pid of held) this.release(Number(pid))
+    rmdirSync(this.path)
+  }
+}
