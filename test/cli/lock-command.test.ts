@@ -28,7 +28,15 @@ describe('the arguments of kvctl lock', () => {
   })
 
   it('are a usage error if --help or --version follows the command', () => {
-    for (const flag of ['--help', '-h', '--version', '-V', '-Vv', 'up --ttl 1s --help']) {
+    for (const flag of [
+      '--help',
+      '-h',
+      '--version',
+      '-V',
+      '-Vv',
+      'up --ttl 1s --help',
+      '--wait --version 1.2',
+    ]) {
       const { parse, output } = programOf(`--keyspace lock lock name migrate ${flag}`)
       assert.throws(parse, { exitCode: 2, message: /was not run: put -- before the command/ })
       assert.equal(output.text, '')
@@ -41,6 +49,7 @@ describe('the arguments of kvctl lock', () => {
     for (const [rest, taken] of [
       ['purge --keyspace staging', '--keyspace'],
       ['curl -ofile --wait=1s url', '-o, --wait'],
+      ['helm --wait --keyspace a', '--wait, --keyspace'],
       ['git log -- --ttl', '--'],
     ]) {
       assert(programOf(`lock name ${rest}`).warning()?.startsWith(`kvctl takes ${taken} for`))

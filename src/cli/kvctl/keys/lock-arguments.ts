@@ -36,7 +36,9 @@ export function checkLockArguments(
     const option = options.find(({ long, short }) => name === long || name === short)
     if (isAfterProgram && (option !== undefined || argument === '--')) taken.push(name)
     if (argument === '--') break
-    if (option?.required === true && name === argument) index++
+    // The program does not know the options of `lock`, so `--wait --version` prints its version.
+    const hasValue = option?.required === true && name === argument
+    if (hasValue && args[index + 1]?.startsWith('-') !== true) index++
   }
   if (taken.length === 0) return undefined
   return `kvctl takes ${taken.join(', ')} for itself, and does not pass it to the command: ${ADVICE}`
