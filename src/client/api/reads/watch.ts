@@ -22,6 +22,7 @@ import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { checkTimestamp, flagOf } from '../options/options.ts'
 import { boundBytes, checkOrder } from './scan-request.ts'
+import { warnOfPartition } from './scan-warnings.ts'
 
 /**
  * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
@@ -375,6 +376,8 @@ class Poll {
       decodePollResult,
     )
     checkConfirmed(this.request, response)
+    const rule = core.dispatcher.routes.ruleOf(this.request.keyspace!)
+    if (!this.isEstablished && rule !== undefined) warnOfPartition(this.request, rule, false)
     this.token = response.token
     this.isEstablished = true
     return response
