@@ -4,7 +4,8 @@ import { interruptible, type Interruption } from '../api/reads/interruptible.ts'
 import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
 import type { KeyInput } from '../wire/keys.ts'
 import { acquire } from './acquire.ts'
-import { checkOptions, SIGNAL_KEYS, type SignalOptions } from './arguments.ts'
+import { checkFunction, checkOptions, SIGNAL_KEYS, type SignalOptions } from './arguments.ts'
+import { stayCandidate } from './candidacy.ts'
 import type { HeldLock } from './held-lock.ts'
 import { holderOf, type Holder, type LockKey } from './lock-key.ts'
 import { lockKeyOf, type LockOptions } from './lock.ts'
@@ -27,8 +28,24 @@ export class Election<Value = JsonData> {
    */
   async campaign(value: Value, options: SignalOptions = {}): Promise<HeldLock> {
     checkOptions(SIGNAL_KEYS, options)
-    const copy = dataOf(documentText(value, () => 'the value of a candidate'))
-    return (await acquire(this.key, copy, Infinity, options.signal))!
+    return (await acquire(this.key, copyOf(value), Infinity, options.signal))!
+  }
+
+  /**
+   * Stays a candidate until the signal is aborted, and calls `lead` each time this client is
+   * elected. A term lasts until the signal of `leadership` is aborted, even if `lead` returns
+   * earlier. The next campaign starts once `lead` has settled. An abort ends the term, waits for
+   * `lead`, resigns and resolves. If `lead` throws during its term, the client resigns and the call
+   * rejects, unless the cause passes, like an outage or the loss of this leadership.
+   */
+  async run(
+    value: Value,
+    lead: (leadership: HeldLock) => unknown,
+    options: SignalOptions = {},
+  ): Promise<void> {
+    checkFunction('the second argument of run', lead)
+    checkOptions(SIGNAL_KEYS, options)
+    await stayCandidate(this.key, copyOf(value), lead, options.signal)
   }
 
   /** Returns the value of the current leader, or `undefined` if there is none. */
@@ -81,4 +98,8 @@ export class Election<Value = JsonData> {
       await key.waitForChange(seen, seenAt, Infinity, signal)
     }
   }
+}
+
+function copyOf(value: unknown): JsonData {
+  return dataOf(documentText(value, () => 'the value of a candidate'))
 }

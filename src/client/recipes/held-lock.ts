@@ -102,6 +102,11 @@ export class HeldLock implements AsyncDisposable {
     return this.release().catch(ignore)
   }
 
+  /** @internal Aborts the signal and stops the renewals. The lease lasts until `release`. */
+  stop(): void {
+    this.end('is being released')
+  }
+
   private get hasEnded(): boolean {
     return this.controller.signal.aborted
   }
@@ -118,7 +123,10 @@ export class HeldLock implements AsyncDisposable {
   private checkHolderIn(tx: Transaction): Promise<void> {
     return tx.track(async () => {
       if ((await this.key.holderIn(tx)) === this.holder.holder) return
-      throw new LeaseLost(`the lock "${this.key.name}" is lost: it has expired or was deleted`)
+      throw new LeaseLost(
+        `the lock "${this.key.name}" is lost: it has expired or was deleted`,
+        this,
+      )
     })
   }
 

@@ -2,8 +2,15 @@
 import { RingKvError } from '../../base/errors.ts'
 
 export class LeaseLost extends RingKvError {
-  constructor(message: string) {
+  readonly #lease: object | undefined
+
+  constructor(message: string, lease?: object) {
     super('CONFLICT', message)
+    this.#lease = lease
+  }
+
+  isOf(lease: object): boolean {
+    return this.#lease === lease
   }
 }
 
