@@ -149,11 +149,19 @@ export type { HeldLock } from './recipes/held-lock.ts'
 export { Election } from './recipes/election.ts'
 export {
   WorkQueue,
+  type CancelOptions,
   type DeadLetter,
-  type EnqueueOptions,
-  type JobCounts,
   type WorkQueueOptions,
 } from './recipes/work-queue.ts'
+export type { EnqueueOptions } from './recipes/queue-enqueue.ts'
+export type {
+  Backlog,
+  JobCounts,
+  JobInfo,
+  JobPage,
+  JobState,
+  ListJobsOptions,
+} from './recipes/queue-listing.ts'
 export type { FailOptions, Job } from './recipes/job.ts'
 export type { ProcessOptions } from './recipes/queue-worker.ts'
 export type { SignalOptions, WaitOptions } from './recipes/arguments.ts'

@@ -62,7 +62,7 @@ export function checkFunction(what: string, value: unknown): void {
   throw invalid(`${what} must be a function, not ${describeTyped(value)}`)
 }
 
-export function isTransaction(value: unknown): boolean {
+function isTransaction(value: unknown): boolean {
   return typeof value === 'object' && value !== null && 'commitRequest' in value
 }
 
@@ -70,6 +70,19 @@ export function isTransaction(value: unknown): boolean {
 export function checkTransaction(tx: unknown): void {
   if (isTransaction(tx)) return
   throw invalid(`expected the transaction that transact passes, not ${describeTyped(tx)}`)
+}
+
+/** The transaction in options that are not checked yet, or in their place. */
+export function transactionOf(options: unknown): unknown {
+  return isTransaction(options) ? options : (options as { tx?: unknown } | null | undefined)?.tx
+}
+
+/** Like `checkOptions`, for options with a `tx`. */
+export function checkStepOptions<Options>(keys: KnownKeys<Options>, options: unknown): void {
+  if (isTransaction(options)) throw invalid('pass the transaction as an option: { tx }')
+  checkOptions(keys, options)
+  const tx = transactionOf(options)
+  if (tx !== undefined) checkTransaction(tx)
 }
 
 /** Runs `step`. If `tx` is a transaction, its commit waits for the step and fails with it. */

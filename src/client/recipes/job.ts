@@ -12,6 +12,7 @@ import type { Entry } from '../wire/entries.ts'
 import { checkFlag, checkOptions, checkRange, checkTransaction, stepOf } from './arguments.ts'
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
+import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
 import type { Candidate } from './queue-survey.ts'
@@ -80,11 +81,13 @@ export class Job<Payload = JsonData> {
    */
   ack(tx?: Transaction): Promise<void> {
     return stepOf(tx, async () => {
+      const { context } = this
       if (tx === undefined) {
-        await this.write({ op: 'delete', ...this.context.keys.scope, key: this.key })
+        const finishing = await finishingOf(context, this.record)
+        await this.write({ op: 'delete', ...context.keys.scope, key: this.key }, finishing)
       } else {
         checkTransaction(tx)
-        await this.deleteIn(tx)
+        await inOrder(context, tx, this.id, () => this.ackIn(tx))
       }
       this.settle()
     })
@@ -104,14 +107,14 @@ export class Job<Payload = JsonData> {
     checkOptions(FAIL_KEYS, options)
     checkFlag('retry', options.retry)
     const { kv, keys, maxAttempts } = this.context
-    const { record } = this
-    const backoffMs = Math.min(BACKOFF_MS * 2 ** (record.attempts - 1), BACKOFF_MS_MAX)
+    const backoffMs = Math.min(BACKOFF_MS * 2 ** (this.record.attempts - 1), BACKOFF_MS_MAX)
     const delayMs = checkRange('delayMs', options.delayMs ?? backoffMs, 0, DELAY_MS_MAX)
     const message = wellFormed(truncated(failureText(error), ERROR_UNITS_MAX))
+    const record = await withKeepTime(this.context, this.record)
     await kv.transact(async (tx) => {
       await this.deleteIn(tx)
       if (options.retry !== false && record.attempts < maxAttempts) {
-        await this.producer.addIn(tx, record, delayMs)
+        await this.producer.addIn(tx, record, { delayMs })
       } else tx.put(keys.deadKey(record.id), { ...record, error: message }, keys.scope)
     })
     this.settle()
@@ -122,6 +125,14 @@ export class Job<Payload = JsonData> {
     this.freeSlot()
   }
 
+  private async ackIn(tx: Transaction): Promise<void> {
+    const finishing = await finishingOf(this.context, this.record)
+    await this.deleteIn(tx)
+    const { scope } = this.context.keys
+    if (finishing?.op === 'delete') tx.delete(finishing.key, scope)
+    else if (finishing) tx.put(finishing.key, finishing.value, { ...scope, ttlMs: finishing.ttlMs })
+  }
+
   private async deleteIn(tx: Transaction): Promise<void> {
     const { scope } = this.context.keys
     // The snapshot may be older than the last extension, and a locking read moves it forward.
@@ -130,12 +141,13 @@ export class Job<Payload = JsonData> {
   }
 
   /** An extension whose response was lost leaves a newer version that is still this delivery. */
-  private async write(operation: AnyOperation): Promise<void> {
+  private async write(operation: AnyOperation, other?: AnyOperation): Promise<void> {
     const { kv, keys } = this.context
     const slot = { ...keys.scope, key: this.key }
+    const then = other === undefined ? [operation] : [operation, other]
     for (;;) {
       const compare = [{ ...slot, is: '=', timestamp: this.timestamp } as const]
-      const { succeeded, timestamp } = await kv.transactOnce({ compare, then: [operation] })
+      const { succeeded, timestamp } = await kv.transactOnce({ compare, then })
       if (succeeded) {
         // A tombstone has a timestamp too, which a second call must not match.
         if (operation.op === 'put') this.timestamp = timestamp

@@ -1,4 +1,5 @@
 /** The writes that take a job from where a survey found it. Each needs its key to be unchanged. */
+import { optional } from './arguments.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
 import type { Slots } from './queue-slots.ts'
 import type { Candidate } from './queue-survey.ts'
@@ -51,7 +52,8 @@ function claimedRecord({ key, record }: Candidate, slot: string, id: string): Jo
   const growth = `${slot}${attempts}`.length - `${key}${record.attempts}`.length
   const room = typeof record.claim === 'string' ? record.claim.length - growth : CLAIM_DIGITS
   const digits = Math.min(Math.max(room, CLAIM_DIGITS_MIN), CLAIM_DIGITS)
-  return { id: record.id, attempts, payload: record.payload, claim: id.slice(0, digits) }
+  const kept = { id: record.id, payload: record.payload, ...optional('keepIdMs', record.keepIdMs) }
+  return { ...kept, attempts, claim: id.slice(0, digits) }
 }
 
 /** Makes a dead letter of a job whose last attempt has timed out. False if the job has changed. */

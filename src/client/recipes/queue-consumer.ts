@@ -29,11 +29,6 @@ const CANDIDATE_LIFE_MS = 1_000
 const LOSSES_MAX = 4
 /** How long an empty first survey waits for its sweep, in milliseconds. */
 const FIRST_SWEEP_MS = 1_000
-/**
- * The longest idle wait, in milliseconds. A watch misses the jobs of a keyspace that takes the name
- * between the survey and the start of the watch.
- */
-const IDLE_MS_MAX = 60_000
 /** When a worker looks again at an overdue job that it still runs itself, in milliseconds. */
 const OVERDUE_MS = 1_000
 
@@ -182,11 +177,11 @@ export class Consumer {
     const { runtime } = this.context
     const dueMs = this.sweeper.dueMs(positions, readAt, isIdle)
     const nowMs = runtime.nowMs()
-    if (dueMs > nowMs) return Math.min(dueMs, nowMs + IDLE_MS_MAX)
+    if (dueMs > nowMs) return dueMs
     const sweep = this.sweeper.sweep(positions.cursor)
     // A process that finds no job may exit.
     const isReset = isFirst && (await runtime.race(sweep, nowMs + FIRST_SWEEP_MS, undefined))
-    return isReset === true ? 0 : nowMs + IDLE_MS_MAX
+    return isReset === true ? 0 : Infinity
   }
 
   private async deliver(

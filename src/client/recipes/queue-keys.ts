@@ -6,6 +6,8 @@
  *   queue#{NAME}#active#TIMEOUT#SLOT#    with a worker, until its timestamp plus the timeout
  *   queue#{NAME}#dead#ID#                out of attempts
  *
+ * A job with an id of the caller's also has the key `id#ID#` (queue-ids.ts).
+ *
  * Scans pass over tombstones, so finished jobs must leave none where workers look. Active jobs
  * reuse a few slots, and workers read ready jobs from a cursor (queue-cursor.ts).
  */
@@ -14,6 +16,7 @@ import { RingKvError } from '../../base/errors.ts'
 import type { Client } from '../api/client.ts'
 import type { JsonData } from '../wire/documents.ts'
 import { orderedKey } from '../wire/ordered-key.ts'
+import { decodeOrderedKey } from '../wire/ordered-key-decoder.ts'
 import type { Runtime, Scope } from './runtime.ts'
 
 /** The value of a job's key. */
@@ -24,6 +27,8 @@ export interface JobRecord {
   readonly payload: JsonData
   /** Only for a ready job that was delayed: its due time, in microseconds. */
   readonly due?: number
+  /** Only for an id of the caller's: how long it stays taken after the acknowledgment, in ms. */
+  readonly keepIdMs?: number
   /** Identifies a delivery. Each claim writes a new one, and a ready job has none. */
   readonly claim?: string
   /** Only for a dead letter. */
@@ -48,6 +53,7 @@ export class QueueKeys {
   readonly ready: string
   readonly active: string
   readonly dead: string
+  readonly ids: string
   readonly cursor: string
   readonly floor: string
   readonly floorMarks: string
@@ -65,6 +71,7 @@ export class QueueKeys {
     this.ready = keyOf('ready')
     this.active = keyOf('active')
     this.dead = keyOf('dead')
+    this.ids = keyOf('id')
     this.cursor = keyOf('cursor')
     this.floor = keyOf('floor')
     this.floorMarks = keyOf('floor-mark')
@@ -78,6 +85,15 @@ export class QueueKeys {
 
   readyKey(due: number, id: string): string {
     return this.ready + orderedKey(due, id)
+  }
+
+  /** The due time in the key of a ready job, in microseconds; 0 for any other key. */
+  dueOf(readyKey: string): number {
+    try {
+      return decodeOrderedKey(readyKey.slice(this.ready.length), ['number', 'string'])[0]
+    } catch {
+      return 0
+    }
   }
 
   slotKey(visibilityMs: number, slot: number): string {
@@ -94,6 +110,10 @@ export class QueueKeys {
     return this.dead + orderedKey(id)
   }
 
+  idKey(id: string): string {
+    return this.ids + orderedKey(id)
+  }
+
   floorMark(floor: number): string {
     return this.floorMarks + orderedKey(floor)
   }
@@ -106,9 +126,9 @@ export class QueueKeys {
 
 /** @throws `TYPE_MISMATCH` if a program has written another value in the range of a queue. */
 export function recordOf(key: string, value: unknown): JobRecord {
-  const { id, attempts, payload, due } = (value ?? {}) as Partial<JobRecord>
-  const isDue = due === undefined || typeof due === 'number'
-  if (typeof id === 'string' && Number.isInteger(attempts) && payload !== undefined && isDue) {
+  const { id, attempts, payload, due, keepIdMs } = (value ?? {}) as Partial<JobRecord>
+  const hasTimes = [due, keepIdMs].every((time) => time === undefined || typeof time === 'number')
+  if (typeof id === 'string' && Number.isInteger(attempts) && payload !== undefined && hasTimes) {
     return value as JobRecord
   }
   throw new RingKvError('TYPE_MISMATCH', `the key "${key}" does not hold a job: delete it`)

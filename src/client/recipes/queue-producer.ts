@@ -9,10 +9,18 @@
 import { RingKvError } from '../../base/errors.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import { expectInt } from '../wire/entries.ts'
+import { optional } from './arguments.ts'
+import { GENERATED_ID_LENGTH, generatedId, type IdRecord } from './queue-ids.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
 
 /** The most by which a repeated write stays ahead of the floor, in microseconds. */
-const HEAD_START_MICROS_MAX = 10_000_000
+export const HEAD_START_MICROS_MAX = 10_000_000
+
+/** A job to write. One without an id gets a generated one. */
+export type NewJob = Omit<JobRecord, 'id'> & { readonly id?: string }
+
+/** When a job is due: after a delay, or at a cluster time in microseconds. */
+export type Schedule = { readonly delayMs: number } | { readonly at: number }
 
 export class Producer {
   private readonly context: QueueContext
@@ -25,19 +33,21 @@ export class Producer {
     this.context = context
   }
 
-  async add(record: JobRecord, delayMs: number): Promise<void> {
+  /** Returns the job's id. An id of the caller's needs `addIn`. */
+  async add(job: NewJob, schedule: Schedule): Promise<string> {
     const { kv, keys, runtime } = this.context
     const floorKey = { ...keys.scope, key: keys.floor }
     const startMs = runtime.nowMs()
     for (let atLeast = 0; ;) {
       const sentMs = runtime.nowMs()
       const time = this.nextTime(atLeast)
+      const { key, value } = this.readyRow(job, time, schedule)
       const { succeeded: isLate, results } = await kv.transactOnce({
         compare: [{ ...floorKey, is: '>', value: time }],
         then: [{ op: 'get', ...floorKey }],
-        else: [{ op: 'put', ...keys.scope, ...this.readyRow(record, time, delayMs) }],
+        else: [{ op: 'put', ...keys.scope, key, value }],
       })
-      if (!isLate) return
+      if (!isLate) return value.id
       if (runtime.nowMs() - startMs >= runtime.timeoutMs) {
         const message = `the job was too late for the queue "${keys.name}" in every attempt, and was not added. It is safe to retry`
         throw new RingKvError('RETRY', message)
@@ -49,11 +59,16 @@ export class Producer {
     }
   }
 
-  async addIn(tx: Transaction, record: JobRecord, delayMs: number): Promise<void> {
+  async addIn(tx: Transaction, job: NewJob, schedule: Schedule): Promise<string> {
+    const { keys } = this.context
     const floor = this.floors.get(tx) ?? this.floorIn(tx)
     this.floors.set(tx, floor)
-    const { key, value } = this.readyRow(record, this.nextTime(await floor), delayMs)
-    tx.put(key, value, this.context.keys.scope)
+    const { key, value, due } = this.readyRow(job, this.nextTime(await floor), schedule)
+    const { id, keepIdMs } = value
+    tx.put(key, value, keys.scope)
+    if (keepIdMs !== undefined)
+      tx.put(keys.idKey(id), { due, keepIdMs } satisfies IdRecord, keys.scope)
+    return id
   }
 
   /** Returns a time that the floor cannot pass before `tx` commits. */
@@ -76,12 +91,25 @@ export class Producer {
 
   /** A job without a delay is due at once, even if this client's time is ahead of the shard's. */
   private readyRow(
-    { id, attempts, payload }: JobRecord,
+    job: NewJob,
     time: number,
-    delayMs: number,
-  ): { key: string; value: JobRecord } {
-    const due = time + Math.ceil(delayMs * 1000)
-    const value = { id, attempts, payload, ...(delayMs > 0 ? { due } : {}) }
-    return { key: this.context.keys.readyKey(due, id), value }
+    schedule: Schedule,
+  ): { key: string; value: JobRecord; due: number } {
+    const { keys, runtime } = this.context
+    const wanted = 'at' in schedule ? schedule.at : time + Math.ceil(schedule.delayMs * 1000)
+    const due = Math.max(wanted, time)
+    const { id = generatedId(due, runtime), attempts, payload, keepIdMs } = job
+    const isDelayed = 'at' in schedule || schedule.delayMs > 0
+    // A keyspace over its quota refuses a claim that makes the job larger (queue-claim.ts).
+    const padding = '-'.repeat(Math.max(GENERATED_ID_LENGTH - id.length, 0))
+    const value = {
+      id,
+      attempts,
+      payload,
+      ...optional('due', isDelayed ? wanted : undefined),
+      ...optional('keepIdMs', keepIdMs),
+      ...optional('padding', padding || undefined),
+    }
+    return { key: keys.readyKey(due, id), value, due }
   }
 }

@@ -4,11 +4,18 @@ import type { KeyedEntry } from '../wire/entries.ts'
 import { readPositions, type Positions } from './queue-cursor.ts'
 import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
 import type { Obstacles } from './queue-obstacles.ts'
+import { HEAD_START_MICROS_MAX } from './queue-producer.ts'
 
 /** The shortest wait for a due time, in milliseconds, since the shard's clock may be behind. */
 const DUE_WAIT_MS_MIN = 20
 /** How late a worker may notice the expiry of another's shorter timeout, in milliseconds. */
 const QUIET_MS_MAX = 5_000
+/**
+ * How far a survey reads ahead, in microseconds. It passes neither later jobs nor the tombstones of
+ * those that were canceled. This also bounds an idle wait, whose watch misses the jobs of a
+ * keyspace that takes the name between the survey and the start of the watch.
+ */
+const HORIZON_MICROS = 30_000_000
 
 /** A job as it was read. A claim succeeds only if that version is still the newest. */
 export interface Candidate {
@@ -55,10 +62,10 @@ export async function survey(
   const { runtime } = context
   const positions = await readPositions(context)
   runtime.sawKeyspace()
-  const { jobs, readAt } = await surveyReady(context, obstacles, positions, limit)
+  const { jobs, readAt, horizon } = await surveyReady(context, obstacles, positions, limit)
   const readMs = runtime.nowMs()
   const due: Candidate[] = []
-  let next = Infinity
+  let next = Math.min(horizon, readAt + HORIZON_MICROS)
   for (const candidate of jobs) {
     const time = candidate.record.due ?? 0
     if (time <= readAt) due.push(candidate)
@@ -75,16 +82,23 @@ export async function survey(
 
 /** Reads on until a page has a job that is not skipped. */
 async function surveyReady(
-  { kv, keys }: QueueContext,
+  context: QueueContext,
   obstacles: Obstacles,
   positions: Positions,
   limit: number,
-): Promise<{ jobs: Candidate[]; readAt: number }> {
-  const ready = { ...keys.range(keys.ready), start: positions.cursor, limit }
+  now = context.runtime.clusterTime(),
+): Promise<{ jobs: Candidate[]; readAt: number; horizon: number }> {
+  const { kv, keys } = context
+  const horizon = Math.max(now, positions.floor) + HORIZON_MICROS
+  const end = keys.readyFrom(horizon)
+  const ready = { ...keys.range(keys.ready), end, start: positions.cursor, limit }
   for (let page = await kv.scanPage(ready); ;) {
     const { rows, cursor, readAt } = page
     const jobs = rows.flatMap((row) => candidateOf(row, obstacles) ?? [])
-    if (jobs.length > 0 || cursor === undefined) return { jobs, readAt }
+    // After a pause of the process, jobs beyond the horizon may be due.
+    if (jobs.length === 0 && readAt + HEAD_START_MICROS_MAX > horizon)
+      return surveyReady(context, obstacles, positions, limit, readAt)
+    if (jobs.length > 0 || cursor === undefined) return { jobs, readAt, horizon }
     page = await kv.scanPage({ ...ready, cursor })
   }
 }
@@ -122,7 +136,7 @@ async function surveyActive(
 }
 
 /**
- * Resolves when a job was added after the survey, or when the next known one is available. Returns
+ * Resolves when a due job was added after the survey, or when the next known one is available. Returns
  * true if a job was written below the cursor.
  */
 export async function waitForJob(
@@ -138,7 +152,12 @@ export async function waitForJob(
       const { type, key, value } = event
       if (key === keys.cursor && (typeof value !== 'string' || value < cursor)) return false
       if (type === 'delete') continue
-      if (key.startsWith(keys.ready)) return key < cursor
+      if (key.startsWith(keys.ready)) {
+        const { due } = (value ?? {}) as Partial<JobRecord>
+        const leftMs = typeof due === 'number' ? (due - runtime.clusterTime()) / 1000 : 0
+        if (key < cursor || leftMs <= 0) return key < cursor
+        endMs = Math.min(endMs, runtime.nowMs() + leftMs)
+      }
       // A revert or a load can bring back an active job, which has no worker.
       if (key.startsWith(keys.active)) {
         endMs = Math.min(endMs, runtime.nowMs() + keys.visibilityMsOf(key))

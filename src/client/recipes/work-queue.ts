@@ -1,24 +1,36 @@
 /** A work queue; see docs/guide/work-queues.md. queue-keys.ts describes how it is stored. */
-import { describeTyped } from '../../base/describe-value.ts'
-import { invalid, RingKvError } from '../../base/errors.ts'
 import type { Client } from '../api/client.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
-import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
+import type { JsonData } from '../wire/documents.ts'
 import {
   checkCount,
   checkOptions,
   checkRange,
-  checkTransaction,
-  isTransaction,
+  checkStepOptions,
   LEASE_MS_MAX,
   WAIT_KEYS,
   type WaitOptions,
   stepOf,
+  transactionOf,
 } from './arguments.ts'
-import { DELAY_MS_MAX, type Job } from './job.ts'
+import type { Job } from './job.ts'
 import { Consumer } from './queue-consumer.ts'
+import { enqueue, type EnqueueOptions } from './queue-enqueue.ts'
+import { cancelJob, checkIdType, findJob, withKeepTime } from './queue-ids.ts'
 import { QueueKeys, recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
+import {
+  backlogOf,
+  infoOf,
+  listedJob,
+  listJobs,
+  type Backlog,
+  type JobCounts,
+  type JobInfo,
+  type JobPage,
+  type JobState,
+  type ListJobsOptions,
+} from './queue-listing.ts'
 import { Producer } from './queue-producer.ts'
 import { processJobs, type ProcessOptions } from './queue-worker.ts'
 import { Runtime } from './runtime.ts'
@@ -26,8 +38,6 @@ import { Runtime } from './runtime.ts'
 const VISIBILITY_MS_MIN = 100
 const VISIBILITY_MS_DEFAULT = 30_000
 const ATTEMPTS_DEFAULT = 5
-/** It leaves room in a value for a job's other fields, which change after it is enqueued. */
-const PAYLOAD_BYTES_MAX = 512 * 1024
 
 /** Options of a `WorkQueue`. Those about deliveries apply to the jobs that this object receives. */
 export interface WorkQueueOptions {
@@ -45,11 +55,9 @@ export interface WorkQueueOptions {
   readonly keyspace?: string | undefined
 }
 
-/** Options of `queue.enqueue`. */
-export interface EnqueueOptions {
-  /** Milliseconds from the call until the job is due, at most ten years. Default: 0. */
-  readonly delayMs?: number | undefined
-  /** The job is added if and only if this transaction commits. Default: none. */
+/** Options of `queue.cancel`. */
+export interface CancelOptions {
+  /** The job is canceled if and only if this transaction commits. Default: none. */
   readonly tx?: Transaction | undefined
 }
 
@@ -65,22 +73,12 @@ export interface DeadLetter<Payload = JsonData> {
   readonly error: string
 }
 
-/** The result of `queue.count`. */
-export interface JobCounts {
-  /** Jobs that wait for a worker or for the end of their delay. */
-  readonly waiting: number
-  /** Jobs that a worker has received and not finished, even if their timeout has passed. */
-  readonly active: number
-  /** Dead letters. */
-  readonly dead: number
-}
-
 const QUEUE_KEYS = new KnownKeys<WorkQueueOptions>('the options of a queue', {
   visibilityTimeoutMs: 1,
   maxAttempts: 1,
   keyspace: 1,
 })
-const ENQUEUE_KEYS = new KnownKeys<EnqueueOptions>('the options of enqueue', { delayMs: 1, tx: 1 })
+const CANCEL_KEYS = new KnownKeys<CancelOptions>('the options of cancel', { tx: 1 })
 
 /**
  * A durable queue that delivers each job at least once, roughly in the order in which the jobs are
@@ -106,13 +104,25 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /**
-   * Adds a job, and returns its id.
+   * Adds a job, and returns its id. If the option `id` is taken, it adds nothing.
    * @throws `VALUE_TOO_LARGE` if the payload has more than 512 KiB as JSON.
-   * @throws `OUTCOME_UNKNOWN` if the job may have been added.
+   * @throws `OUTCOME_UNKNOWN` if the job may have been added. With an `id`, repeat the call.
    */
   enqueue(payload: Payload, options: EnqueueOptions = {}): Promise<string> {
-    const tx = isTransaction(options) ? options : (options as EnqueueOptions | null)?.tx
-    return stepOf(tx, () => this.add(payload, options))
+    return stepOf(transactionOf(options), async () => {
+      return (await enqueue(this.context, this.producer, payload, options)).id
+    })
+  }
+
+  /** Like `enqueue` with an `id`, but returns whether it has added the job. */
+  tryEnqueue(
+    payload: Payload,
+    options: EnqueueOptions & { readonly id: string },
+  ): Promise<boolean> {
+    return stepOf(transactionOf(options), async () => {
+      checkIdType((options as EnqueueOptions | null | undefined)?.id)
+      return (await enqueue(this.context, this.producer, payload, options)).isAdded
+    })
   }
 
   /**
@@ -140,59 +150,72 @@ export class WorkQueue<Payload = JsonData> {
 
   /** Counts the jobs in one snapshot. It reads the key of each, and of recently finished ones. */
   async count(): Promise<JobCounts> {
-    const { kv, keys } = this.context
-    const { readAt: at } = await kv.scanPage({ ...keys.range(keys.cursor), limit: 1 })
-    const countOf = async (prefix: string): Promise<number> => {
-      const rows = kv.scan({ ...keys.range(prefix), at, keysOnly: true })
-      let count = 0
-      while ((await rows.next()).done !== true) count++
-      return count
-    }
-    const counts = [countOf(keys.ready), countOf(keys.active), countOf(keys.dead)] as const
-    const [waiting, active, dead] = await Promise.all(counts)
+    const { waiting, active, dead } = await this.backlog()
     return { waiting, active, dead }
+  }
+
+  /** Like `count`, but also tells how many of the waiting jobs are due, and since when. */
+  backlog(): Promise<Backlog> {
+    return backlogOf(this.context)
+  }
+
+  /**
+   * Returns one page of the jobs in a state. Waiting jobs are in the order in which they are due.
+   * All pages read the same snapshot, as those of `scanPage` do.
+   */
+  list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Payload>> {
+    return listJobs(this.context, state, options) as Promise<JobPage<Payload>>
+  }
+
+  /** Returns the job with this id without taking it, or `undefined` if it is not in the queue. */
+  async get(id: string): Promise<JobInfo<Payload> | undefined> {
+    const job = await findJob(this.context, checkIdType(id))
+    return job && (infoOf(this.context, job) as JobInfo<Payload>)
+  }
+
+  /**
+   * Deletes a waiting job, and frees its id. If it returns true, no worker receives the job from
+   * then on. It returns false if the job is active, dead, finished or unknown.
+   */
+  cancel(id: string, options: CancelOptions = {}): Promise<boolean> {
+    return stepOf(transactionOf(options), async () => {
+      checkIdType(id)
+      checkStepOptions(CANCEL_KEYS, options)
+      return cancelJob(this.context, id, options.tx)
+    })
   }
 
   /** Iterates over the dead letters, in no particular order. They stay until they are removed. */
   async *deadLetters(): AsyncGenerator<DeadLetter<Payload>, void, undefined> {
     const { kv, keys } = this.context
-    for await (const { key, value } of kv.scan(keys.range(keys.dead))) {
-      const { id, payload, attempts, error = '' } = recordOf(key, value)
+    for await (const row of kv.scan(keys.range(keys.dead))) {
+      const job = listedJob(this.context, row)
+      if (job === undefined) continue
+      const { id, payload, attempts, error = '' } = job.record
       yield { id, payload: payload as Payload, attempts, error }
     }
   }
 
   /** Returns a dead letter to the queue, with no attempts used. False if there is none. */
   requeue(id: string): Promise<boolean> {
-    return this.removeDead(id, (tx, record) =>
-      this.producer.addIn(tx, { ...record, attempts: 0 }, 0),
-    )
+    return this.removeDead(id, async (tx, record) => {
+      const job = { ...(await withKeepTime(this.context, record)), attempts: 0 }
+      await this.producer.addIn(tx, job, { delayMs: 0 })
+    })
   }
 
-  /** Deletes a dead letter. Returns false if there is no such letter. */
+  /** Deletes a dead letter, and frees its id. Returns false if there is no such letter. */
   discard(id: string): Promise<boolean> {
-    return this.removeDead(id, () => undefined)
-  }
-
-  private async add(payload: Payload, options: EnqueueOptions): Promise<string> {
-    if (isTransaction(options)) throw invalid('pass the transaction as an option: { tx }')
-    checkOptions(ENQUEUE_KEYS, options)
-    const { tx } = options
-    if (tx !== undefined) checkTransaction(tx)
-    const delayMs = checkRange('delayMs', options.delayMs ?? 0, 0, DELAY_MS_MAX)
-    const record = { id: this.context.runtime.uniqueId(), attempts: 0, payload: copyOf(payload) }
-    if (tx === undefined) await this.producer.add(record, delayMs)
-    else await this.producer.addIn(tx, record, delayMs)
-    return record.id
+    const { keys } = this.context
+    return this.removeDead(id, (tx) => tx.delete(keys.idKey(id), keys.scope))
   }
 
   private async removeDead(
-    id: unknown,
-    use: (tx: Transaction, record: JobRecord) => Promise<void> | undefined,
+    id: string,
+    use: (tx: Transaction, record: JobRecord) => unknown,
   ): Promise<boolean> {
-    if (typeof id !== 'string') throw invalid(`a job's id is a string, not ${describeTyped(id)}`)
     const { kv, keys } = this.context
-    const key = keys.deadKey(id)
+    const key = keys.deadKey(checkIdType(id))
     return kv.transact(async (tx) => {
       const entry = await tx.get(key, keys.scope)
       if (entry === undefined) return false
@@ -201,14 +224,4 @@ export class WorkQueue<Payload = JsonData> {
       return true
     })
   }
-}
-
-function copyOf(payload: unknown): JsonData {
-  const text = documentText(payload, () => 'the payload')
-  const bytes = Buffer.byteLength(text)
-  if (bytes <= PAYLOAD_BYTES_MAX) return dataOf(text)
-  throw new RingKvError(
-    'VALUE_TOO_LARGE',
-    `the payload has ${bytes} bytes, and the limit is ${PAYLOAD_BYTES_MAX}: store the data under a key of its own, and enqueue that key`,
-  )
 }

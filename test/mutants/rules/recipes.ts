@@ -3,6 +3,8 @@ import type { MutantGroup } from '../mutant.ts'
 
 const LOCK = { tests: ['test/client/recipes/lock.test.ts'] }
 const QUEUE = { tests: ['test/client/recipes/work-queue.test.ts'] }
+const IDS = { tests: ['test/client/recipes/queue-ids.test.ts'] }
+const SCHEDULE = { tests: ['test/client/recipes/queue-schedule.test.ts'] }
 const FENCING = { workloads: ['fencing'], faults: ['crash', 'isolate'], seconds: 20 }
 const JOBS = { workloads: ['jobs'], faults: ['crash', 'isolate'], seconds: 20 }
 
@@ -113,6 +115,86 @@ export const RECIPES: MutantGroup = {
       find: 'start: positions.cursor, limit',
       put: 'limit',
       caughtBy: QUEUE,
+    },
+    {
+      name: 'job-id-used-twice',
+      rule: 'a job whose id is taken is not added',
+      where: 'src/client/recipes/queue-enqueue.ts',
+      find: 'if (await isTaken(context, within, id)) return false',
+      put: '',
+      caughtBy: { ...IDS, sim: JOBS },
+    },
+    {
+      name: 'job-id-raced-in-transaction',
+      rule: 'the steps of a transaction for one id see each other',
+      where: 'src/client/recipes/queue-ids.ts',
+      find: 'steps.get(name)?.then(step, step) ?? step()',
+      put: 'step()',
+      caughtBy: IDS,
+    },
+    {
+      name: 'job-id-freed-at-acknowledgment',
+      rule: 'an id stays taken for its time after the acknowledgment',
+      where: 'src/client/recipes/queue-ids.ts',
+      find: 'if (keepIdMs === 0) return',
+      put: 'if (keepIdMs >= 0) return',
+      caughtBy: IDS,
+    },
+    {
+      name: 'job-id-taken-for-good',
+      rule: 'the id of a job that an older worker has finished becomes free',
+      where: 'src/client/recipes/queue-ids.ts',
+      find: 'return (await findIn(context, tx, id)) !== undefined',
+      put: 'return true',
+      caughtBy: IDS,
+    },
+    {
+      name: 'job-id-trusts-its-hint',
+      rule: 'a job that an older worker has moved keeps its id',
+      where: 'src/client/recipes/queue-ids.ts',
+      find: 'if (key.endsWith(suffix)) return read(key)',
+      put: '',
+      caughtBy: IDS,
+    },
+    {
+      name: 'job-canceled-after-claim',
+      rule: 'a cancellation succeeds only while the job is waiting',
+      where: 'src/client/recipes/queue-ids.ts',
+      find: 'forUpdate: true })) === undefined) return false',
+      put: 'forUpdate: true })) === null) return false',
+      caughtBy: IDS,
+    },
+    {
+      name: 'job-with-short-id-grows',
+      rule: 'taking a job with a short id does not make it larger',
+      where: 'src/client/recipes/queue-producer.ts',
+      find: 'padding || undefined',
+      put: 'undefined',
+      caughtBy: IDS,
+    },
+    {
+      name: 'job-delivered-before-due-time',
+      rule: 'a job is not delivered before its dueAt',
+      where: 'src/client/recipes/queue-producer.ts',
+      find: "'at' in schedule || schedule.delayMs > 0",
+      put: "'delayMs' in schedule && schedule.delayMs > 0",
+      caughtBy: SCHEDULE,
+    },
+    {
+      name: 'queue-reads-later-jobs',
+      rule: 'workers do not read the jobs that are due much later',
+      where: 'src/client/recipes/queue-survey.ts',
+      find: 'keys.range(keys.ready), end,',
+      put: 'keys.range(keys.ready),',
+      caughtBy: SCHEDULE,
+    },
+    {
+      name: 'lock-resigned-before-leader-stops',
+      rule: 'a candidate that stops keeps the lease until its leader function has ended',
+      where: 'src/client/recipes/candidacy.ts',
+      find: '() => held.stop()',
+      put: '() => void held.release()',
+      caughtBy: { tests: ['test/client/recipes/candidacy.test.ts'] },
     },
     {
       name: 'job-never-runs-alone',

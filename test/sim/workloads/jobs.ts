@@ -3,10 +3,18 @@
  * acknowledge, fail, extend and abandon them, and pause for longer than the visibility timeout.
  * Others run `process`, which nothing may end. Unknown outcomes are resolved, disks fill up, and
  * two keyspaces take turns under the queue's name (operator.ts).
- * Every added job is acknowledged exactly once or ends as a dead letter [ONCE, DUR].
+ * Some jobs compete for an id, and one client lists the waiting jobs and cancels some.
+ * Every added job is acknowledged or canceled exactly once, or ends as a dead letter [ONCE, DUR].
+ * Of the jobs that share an id, at most one is added to each keyspace.
  */
 import assert from 'node:assert/strict'
-import { RingKvError, WorkQueue, type Job } from '../../../src/client/index.ts'
+import {
+  isOutcomeUnknown,
+  RingKvError,
+  WorkQueue,
+  type EnqueueOptions,
+  type Job,
+} from '../../../src/client/index.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
 import { Operator } from './operator.ts'
@@ -19,11 +27,16 @@ const DONE = 'jobs-done'
 const OPTIONS = { visibilityTimeoutMs: 800, maxAttempts: 3 }
 const PRODUCERS = 2
 const WORKERS = 4
+/** This many consecutive jobs have the same id, if they have a shared one. */
+const JOBS_PER_ID = 6
+const SHARED = 'shared-'
 const FREEZE_MS = 1_500
 /** How long one call of `process` lasts. */
 const SHIFT_MS = 3_000
 /** A worker waits this long for a keyspace that it has used. */
 const MISSING_MS = 60_000
+
+class Taken extends Error {}
 
 export class Jobs implements Workload {
   readonly name = 'jobs'
@@ -31,7 +44,9 @@ export class Jobs implements Workload {
   private readonly operator: Operator
   /** The outcome of each enqueue. A job's payload is its index. */
   private readonly added: Outcome[] = []
-  /** The acknowledgments outside transactions. */
+  /** The jobs that were enqueued with each shared id, and whether one was told that it is taken. */
+  private readonly shared = new Map<string, { numbers: number[]; wasTaken: boolean }>()
+  /** The cancellations, and the acknowledgments outside transactions. */
   private readonly acks: { readonly number: number; outcome: Outcome }[] = []
   private readonly deliveries = new Set<string>()
 
@@ -50,7 +65,11 @@ export class Jobs implements Workload {
         return i < PRODUCERS + WORKERS ? () => this.work(actor, queue) : this.shifts(queue)
       }),
     )
-    await Promise.all([operator.run(), ...clients])
+    const canceler = repeat(world, 300, (actor) => {
+      const queue = new WorkQueue<number>(actor.process.client, NAME, options)
+      return () => this.cancel(actor, queue)
+    })
+    await Promise.all([operator.run(), canceler, ...clients])
   }
 
   async verify(): Promise<void> {
@@ -61,12 +80,20 @@ export class Jobs implements Workload {
       const queue = new WorkQueue<number>(client, NAME, { ...OPTIONS, keyspace })
       ends.push(...(await retryUntilOk(world, () => this.drain(queue))))
     }
+    const ended = new Set<number>()
     for (const [number, added] of this.added.entries()) {
       const acks = (outcome: Outcome) =>
         this.acks.filter((ack) => ack.number === number && ack.outcome === outcome).length
       const count = ends.filter((each) => each === number).length + acks('ok')
       assert(count <= (added === 'fail' ? 0 : 1), `job ${number} (${added}) ended ${count} times`)
       assert(added !== 'ok' || count + acks('info') > 0, `job ${number} is lost`)
+      if (count > 0) ended.add(number)
+    }
+    for (const [id, { numbers, wasTaken }] of this.shared) {
+      const owners = numbers.filter((number) => ended.has(number))
+      assert(owners.length <= (this.operator.renames ? 2 : 1), `${owners.join()} had the id ${id}`)
+      const mayBeTaken = numbers.some((number) => this.added[number] !== 'fail')
+      assert(!wasTaken || mayBeTaken, `the id ${id} was taken by no job`)
     }
   }
 
@@ -85,23 +112,71 @@ export class Jobs implements Workload {
   private async produce({ process, random, freeze }: Actor, queue: WorkQueue<number>) {
     const number = this.added.push('info') - 1
     const delayMs = choose(random, [0, 0, 0, 300, 2_000])
-    const alone = () => queue.enqueue(number, { delayMs })
+    const dueAt = new Date(process.client.dispatcher.clusterClock.now() / 1000 + delayMs)
+    const sharedId = `${SHARED}${Math.floor(number / JOBS_PER_ID)}`
+    const id = choose(random, [undefined, undefined, `own-${number}`, sharedId, sharedId])
+    const options = { id, ...choose<EnqueueOptions>(random, [{ delayMs }, { dueAt }]) }
+    const group = this.shared.get(sharedId) ?? { numbers: [], wasTaken: false }
+    if (id === sharedId) this.shared.set(id, group).get(id)!.numbers.push(number)
+    const add = async (tx?: EnqueueOptions['tx']): Promise<boolean> => {
+      if (id !== undefined) return queue.tryEnqueue(number, { ...options, id, tx })
+      await queue.enqueue(number, { ...options, tx })
+      return true
+    }
+    let isRepeated = false
+    const alone = () =>
+      add().catch((error: unknown) => {
+        // Another keyspace does not know the id.
+        if (id !== sharedId || this.operator.renames || !isOutcomeUnknown(error)) throw error
+        isRepeated = true
+        return add()
+      })
     const inTransaction = (pauseMs: number) =>
       process.client.transact(async (tx) => {
         tx.increment('jobs-added')
-        await queue.enqueue(number, { tx, delayMs })
+        const isAdded = await add(tx)
         await this.world.pause(pauseMs)
         pauseMs = 0
+        // An unknown outcome that resolves as committed must mean that the job was added.
+        if (!isAdded) throw new Taken()
+        return true
       })
     const ways = [
       ...[alone, alone, alone, alone, () => inTransaction(0), () => inTransaction(0)],
       () => inTransaction(2 * FREEZE_MS),
     ]
     const isFrozen = random.float() < 1 / 8
-    const adding = outcomeOf(process, isFrozen ? alone() : choose(random, ways)())
+    const call = (isFrozen ? alone() : choose(random, ways)())
+      .catch((error: unknown) => (error instanceof Taken ? false : Promise.reject(error as Error)))
+      .then((isAdded) => {
+        assert(isAdded || id === sharedId, `the new id ${id} was taken`)
+        if (!isAdded) group.wasTaken = true
+        return isAdded
+      })
+    const adding = outcomeOf(process, call)
     // A pause beyond the timeout of the call leaves its outcome unknown.
     if (isFrozen) await freeze(choose(random, [2, 8]) * FREEZE_MS)
-    this.added[number] = await adding
+    const outcome = await adding
+    this.added[number] = isRepeated && outcome === 'fail' ? 'info' : outcome
+  }
+
+  /** Cancels a job of the first pages, for which workers compete. A shared id must stay taken. */
+  private async cancel({ process, random }: Actor, queue: WorkQueue<number>) {
+    const first = await queue.list('waiting', { limit: 2 })
+    const { cursor } = first
+    const rest = cursor === undefined ? [] : (await queue.list('waiting', { cursor })).jobs
+    const jobs = [...first.jobs, ...rest]
+    assert(new Set(jobs.map(({ id }) => id)).size === jobs.length, 'an id is listed twice')
+    const candidates = jobs.filter(({ id }) => !id.startsWith(SHARED))
+    if (candidates.length === 0) return
+    const { id, payload } = choose(random, candidates)
+    const ack = { number: payload, outcome: 'info' as Outcome }
+    this.acks.push(ack)
+    const ways = [
+      () => queue.cancel(id),
+      () => process.client.transact((tx) => queue.cancel(id, { tx })),
+    ]
+    ack.outcome = await outcomeOf(process, choose(random, ways)())
   }
 
   private async work({ process, random, freeze }: Actor, queue: WorkQueue<number>) {
@@ -171,9 +246,10 @@ export class Jobs implements Workload {
   }
 }
 
+/** A call that returns false has done nothing. */
 function outcomeOf({ client }: Actor['process'], call: Promise<unknown>): Promise<Outcome> {
   return call.then(
-    () => 'ok',
+    (result) => (result === false ? 'fail' : 'ok'),
     (error: unknown) => resolvedOutcome(client, error),
   )
 }

@@ -1,0 +1,106 @@
+/** `WorkQueue.enqueue`: its options, and the choice between one request and a transaction. */
+import { types } from 'node:util'
+import { describeTyped } from '../../base/describe-value.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
+import { KnownKeys } from '../api/options/known-keys.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
+import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
+import { checkText } from '../wire/texts.ts'
+import { checkRange, checkStepOptions } from './arguments.ts'
+import { DELAY_MS_MAX } from './job.ts'
+import { checkIdType, inOrder, isTaken } from './queue-ids.ts'
+import type { QueueContext } from './queue-keys.ts'
+import type { Producer, Schedule } from './queue-producer.ts'
+
+/** It leaves room in a value for a job's other fields, which change after it is enqueued. */
+const PAYLOAD_BYTES_MAX = 512 * 1024
+const ID_BYTES_MAX = 256
+/** One day. */
+const KEEP_ID_MS_DEFAULT = 86_400_000
+
+/** Options of `queue.enqueue`. */
+export interface EnqueueOptions {
+  /**
+   * The job's id, of 1 to 256 bytes. No other job gets it while this one is in the queue, or for
+   * `keepIdMs` after its acknowledgment. Default: a new, unique id.
+   */
+  readonly id?: string | undefined
+  /**
+   * How long `id` stays taken after the job is acknowledged, in milliseconds, from 0 to ten years.
+   * Default: one day.
+   */
+  readonly keepIdMs?: number | undefined
+  /** Milliseconds from the call until the job is due, at most ten years. Default: 0. */
+  readonly delayMs?: number | undefined
+  /**
+   * When the job is due by the cluster's clock, at most ten years ahead. A time in the past means
+   * now. It excludes `delayMs`. Default: now.
+   */
+  readonly dueAt?: Date | undefined
+  /** The job is added if and only if this transaction commits. Default: none. */
+  readonly tx?: Transaction | undefined
+}
+
+const ENQUEUE_KEYS = new KnownKeys<EnqueueOptions>('the options of enqueue', {
+  id: 1,
+  keepIdMs: 1,
+  delayMs: 1,
+  dueAt: 1,
+  tx: 1,
+})
+
+export async function enqueue(
+  context: QueueContext,
+  producer: Producer,
+  payload: unknown,
+  options: EnqueueOptions,
+): Promise<{ id: string; isAdded: boolean }> {
+  checkStepOptions(ENQUEUE_KEYS, options)
+  const { id, tx } = options
+  const schedule = scheduleOf(options, context.runtime.clusterTime())
+  const job = { attempts: 0, payload: copyOf(payload) }
+  if (id === undefined) {
+    if (options.keepIdMs !== undefined) throw invalid('keepIdMs needs an id')
+    const adding =
+      tx === undefined ? producer.add(job, schedule) : producer.addIn(tx, job, schedule)
+    return { id: await adding, isAdded: true }
+  }
+  checkId(id)
+  const keepIdMs = checkRange('keepIdMs', options.keepIdMs ?? KEEP_ID_MS_DEFAULT, 0, DELAY_MS_MAX)
+  const addIn = (within: Transaction): Promise<boolean> =>
+    inOrder(context, within, id, async () => {
+      if (await isTaken(context, within, id)) return false
+      await producer.addIn(within, { ...job, id, keepIdMs: Math.ceil(keepIdMs) }, schedule)
+      return true
+    })
+  return { id, isAdded: await (tx === undefined ? context.kv.transact(addIn) : addIn(tx)) }
+}
+
+/** @param now cluster time in microseconds */
+function scheduleOf({ delayMs, dueAt }: EnqueueOptions, now: number): Schedule {
+  if (dueAt === undefined) return { delayMs: checkRange('delayMs', delayMs ?? 0, 0, DELAY_MS_MAX) }
+  if (delayMs !== undefined) throw invalid('pass either dueAt or delayMs, not both')
+  if (!types.isDate(dueAt) || Number.isNaN(dueAt.getTime())) {
+    throw invalid(`dueAt must be a valid Date, not ${describeTyped(dueAt)}`)
+  }
+  const at = Math.max(dueAt.getTime() * 1000, 0)
+  if (at - now <= DELAY_MS_MAX * 1000) return { at }
+  throw invalid(`dueAt must be at most ten years ahead, not ${dueAt.toISOString()}`)
+}
+
+function checkId(id: string): void {
+  checkText(checkIdType(id), "a job's id", 'INVALID_ARGUMENT', 'encode binary data as hex')
+  const bytes = Buffer.byteLength(id)
+  if (bytes > 0 && bytes <= ID_BYTES_MAX) return
+  throw invalid(`a job's id must have from 1 to ${ID_BYTES_MAX} bytes, not ${bytes}`)
+}
+
+function copyOf(payload: unknown): JsonData {
+  const text = documentText(payload, () => 'the payload')
+  const bytes = Buffer.byteLength(text)
+  if (bytes <= PAYLOAD_BYTES_MAX) return dataOf(text)
+  throw new RingKvError(
+    'VALUE_TOO_LARGE',
+    `the payload has ${bytes} bytes, and the limit is ${PAYLOAD_BYTES_MAX}: store the data under a key of its own, and enqueue that key`,
+  )
+}

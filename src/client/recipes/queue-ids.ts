@@ -1,0 +1,184 @@
+/**
+ * Finds a job by its id, and keeps an id of the caller's from being used twice.
+ *
+ * Such an id has a key of its own, which is written with the job. It holds the due time, and so the
+ * ready key. The acknowledgment gives it a TTL, after which the id is free. A generated id has no
+ * key, and starts with its job's first due time instead.
+ *
+ * Both are only hints. A claim does not update them, and clients of release 0.9 move and finish
+ * jobs without knowing of them. A job that is not where its hint says is therefore searched for.
+ */
+import { describeTyped } from '../../base/describe-value.ts'
+import { invalid } from '../../base/errors.ts'
+import type { Transaction } from '../api/transactions/transaction.ts'
+import type { Entry } from '../wire/entries.ts'
+import { orderedKey } from '../wire/ordered-key.ts'
+import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
+import type { Candidate } from './queue-survey.ts'
+import type { Runtime, Scope } from './runtime.ts'
+
+export const GENERATED_ID_LENGTH = 32
+/** The hexadecimal digits of the due time in a generated id. */
+const DUE_DIGITS = 13
+/** Also matches the ids of release 0.9, which are random, and some of the caller's. */
+const GENERATED = /^[0-9a-f]{32}$/
+
+/** The value of an id's key while its job exists. */
+export interface IdRecord {
+  /** The time in the job's last known ready key, in microseconds. */
+  readonly due: number
+  readonly keepIdMs: number
+}
+
+/** The write of an id's key that goes with the acknowledgment of its job. */
+type Finishing = Scope & { readonly key: string } & (
+    | { readonly op: 'delete' }
+    | { readonly op: 'put'; readonly value: string; readonly ttlMs: number }
+  )
+
+export function generatedId(due: number, runtime: Runtime): string {
+  const time = due.toString(16).padStart(DUE_DIGITS, '0').slice(-DUE_DIGITS)
+  return time + runtime.uniqueId().slice(0, GENERATED_ID_LENGTH - DUE_DIGITS)
+}
+
+export function checkIdType(id: unknown): string {
+  if (typeof id === 'string') return id
+  throw invalid(`a job's id is a string, not ${describeTyped(id)}`)
+}
+
+/** Whether a job with this id exists or was acknowledged recently. The commit validates a no. */
+export async function isTaken(
+  context: QueueContext,
+  tx: Transaction,
+  id: string,
+): Promise<boolean> {
+  const { keys, runtime } = context
+  const entry = await tx.get(keys.idKey(id), keys.scope)
+  const hint = hintOf(context, id, entry)
+  if (hint === undefined) return entry !== undefined
+  const stored = idRecordOf(entry)
+  if (stored === undefined) {
+    const jobs = await tx.getMany([hint, keys.deadKey(id)], keys.scope)
+    return jobs.some((job) => job !== undefined)
+  }
+  // A worker of release 0.9 does not record when it acknowledges a job. It was due by then.
+  const { due, keepIdMs } = stored
+  if (keepIdMs > 0 && runtime.clusterTime() < due + keepIdMs * 1000) return true
+  return (await findIn(context, tx, id)) !== undefined
+}
+
+/** Reads one snapshot, in which a job that moves is in exactly one place. */
+export async function findJob(context: QueueContext, id: string): Promise<Candidate | undefined> {
+  const { kv, keys } = context
+  const idKey = keys.idKey(id)
+  const { rows, readAt: at } = await kv.scanPage({ ...keys.range(idKey), limit: 1 })
+  const hint = hintOf(context, id, rows[0])
+  if (hint === undefined) return undefined
+  const read = async (key: string): Promise<Candidate | undefined> =>
+    jobAt(key, await kv.get(key, { ...keys.scope, at }))
+  const [ready, dead] = await Promise.all([read(hint), read(keys.deadKey(id))])
+  if ((ready ?? dead) !== undefined) return ready ?? dead
+  for await (const row of kv.scan({ ...keys.range(keys.active), at })) {
+    if ((row.value as Partial<JobRecord> | null)?.id === id) return jobAt(row.key, row)
+  }
+  const suffix = orderedKey('', id)
+  for await (const { key } of kv.scan({ ...keys.range(keys.ready), at, keysOnly: true })) {
+    if (key.endsWith(suffix)) return read(key)
+  }
+  return undefined
+}
+
+/** See `WorkQueue.cancel`. */
+export async function cancelJob(
+  context: QueueContext,
+  id: string,
+  tx: Transaction | undefined,
+): Promise<boolean> {
+  const { kv, keys } = context
+  const isWaiting = (job: Candidate | undefined): job is Candidate =>
+    job?.key.startsWith(keys.ready) === true
+  const remove = async (within: Transaction, { key }: Candidate): Promise<boolean> => {
+    // The search may have read a later snapshot, to which a locking read moves the transaction.
+    if ((await within.get(key, { ...keys.scope, forUpdate: true })) === undefined) return false
+    within.delete(key, keys.scope)
+    within.delete(keys.idKey(id), keys.scope)
+    return true
+  }
+  if (tx !== undefined) {
+    return inOrder(context, tx, id, async () => {
+      const job = await findIn(context, tx, id)
+      return isWaiting(job) && remove(tx, job)
+    })
+  }
+  for (;;) {
+    const job = await findJob(context, id)
+    if (!isWaiting(job)) return false
+    if (await kv.transact((own) => remove(own, job))) return true
+  }
+}
+
+/** Restores the field that marks an id of the caller's, which a worker of release 0.9 drops. */
+export async function withKeepTime({ kv, keys }: QueueContext, job: JobRecord): Promise<JobRecord> {
+  if (job.keepIdMs !== undefined || GENERATED.test(job.id)) return job
+  const stored = idRecordOf(await kv.get(keys.idKey(job.id), keys.scope))
+  return stored === undefined ? job : { ...job, keepIdMs: stored.keepIdMs }
+}
+
+export async function finishingOf(
+  context: QueueContext,
+  job: JobRecord,
+): Promise<Finishing | undefined> {
+  const { id, keepIdMs } = await withKeepTime(context, job)
+  if (keepIdMs === undefined) return undefined
+  const target = { ...context.keys.scope, key: context.keys.idKey(id) }
+  if (keepIdMs === 0) return { ...target, op: 'delete' }
+  return { ...target, op: 'put', value: 'finished', ttlMs: keepIdMs }
+}
+
+/** The last step for each id in a transaction, of all queue objects. */
+const STEPS = new WeakMap<Transaction, Map<string, Promise<unknown>>>()
+
+/** Runs the steps for one id in the order of their calls, so that each sees the earlier writes. */
+export function inOrder<Result>(
+  { keys }: QueueContext,
+  tx: Transaction,
+  id: string,
+  step: () => Promise<Result>,
+): Promise<Result> {
+  const steps = STEPS.get(tx) ?? new Map<string, Promise<unknown>>()
+  STEPS.set(tx, steps)
+  const name = `${keys.scope.keyspace} ${keys.ids}${id}`
+  const result = steps.get(name)?.then(step, step) ?? step()
+  steps.set(name, result)
+  return result
+}
+
+/** Like `findJob`, but with the transaction's own writes. */
+async function findIn(
+  context: QueueContext,
+  tx: Transaction,
+  id: string,
+): Promise<Candidate | undefined> {
+  const { keys } = context
+  const hint = hintOf(context, id, await tx.get(keys.idKey(id), keys.scope))
+  if (hint === undefined) return undefined
+  return jobAt(hint, await tx.get(hint, keys.scope)) ?? findJob(context, id)
+}
+
+/** The ready key that the job probably has; undefined = there is no job with this id. */
+function hintOf({ keys }: QueueContext, id: string, entry: Entry | undefined): string | undefined {
+  const stored = idRecordOf(entry)
+  if (stored !== undefined) return keys.readyKey(stored.due, id)
+  if (entry !== undefined || !GENERATED.test(id)) return undefined
+  return keys.readyKey(Number.parseInt(id.slice(0, DUE_DIGITS), 16), id)
+}
+
+/** Undefined = the id is free, or its job was acknowledged. */
+function idRecordOf(entry: Entry | undefined): IdRecord | undefined {
+  const { due, keepIdMs } = (entry?.value ?? {}) as Partial<IdRecord>
+  return due === undefined || keepIdMs === undefined ? undefined : { due, keepIdMs }
+}
+
+function jobAt(key: string, entry: Entry | undefined): Candidate | undefined {
+  return entry && { key, timestamp: entry.timestamp, record: recordOf(key, entry.value) }
+}
