@@ -27,7 +27,10 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     scan: async () => (await import('./keys/scan-command.ts')).addScanCommand,
     txn: async () => (await import('./keys/txn-command.ts')).addTransactionCommand,
     watch: async () => (await import('./keys/watch-command.ts')).addWatchCommand,
+  },
+  'Locks and work queues': {
     lock: async () => (await import('./keys/lock-command.ts')).addLockCommand,
+    queue: async () => (await import('./queues/queue-commands.ts')).addWorkQueueCommands,
   },
   'Conflicts and history': {
     why: async () => (await import('./keys/why-command.ts')).addWhyCommand,
