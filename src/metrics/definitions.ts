@@ -248,6 +248,21 @@ const STORAGE = [
     'Fraction of the key index that is built; 0 below cluster version 9. Until it is 1, scans by prefix read all keys.',
     ({ node }) => node.keyIndexRatio,
   ),
+  gauge(
+    'ringkv_indexes_building',
+    'Indexes of collections that this node has not finished building.',
+    ({ node }) => node.indexesBuilding,
+  ),
+  gauge(
+    'ringkv_index_built_ratio',
+    'Mean built fraction of the indexes that this node is building; 1 if there are none.',
+    ({ node }) => node.indexBuiltRatio,
+  ),
+  counter(
+    'ringkv_index_rows_written_total',
+    'Rows that this node has added to or deleted from the indexes of collections.',
+    ({ node }) => node.indexRowsWritten,
+  ),
   counter(
     'ringkv_scan_engine_rows_total',
     'Engine rows that scans have read. It is far above the rows returned if they pass many deleted keys.',

@@ -27,6 +27,10 @@ export interface NodeMeasures extends ShardMeasures {
   readonly logBytes: number
   readonly cacheBytes: number
   readonly keyIndexRatio: number
+  /** Of the indexes of collections: how many are unfinished, and their mean progress. */
+  readonly indexesBuilding: number
+  readonly indexBuiltRatio: number
+  readonly indexRowsWritten: number
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number

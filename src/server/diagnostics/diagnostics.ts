@@ -6,12 +6,13 @@
 import { shardId } from '../../base/ids.ts'
 import { resultOfSliced, runSliced, type Sliced } from '../../base/sliced.ts'
 import { printedConfigJson } from '../../config/print.ts'
-import { type MetricsHistory } from '../../metrics/history.ts'
+import type { MetricsHistory } from '../../metrics/history.ts'
 import type { SlowRequests } from '../../metrics/slow-requests.ts'
 import type { Inspection, InspectionResult } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { StalledWatch } from '../gateway/watch/stalled-watches.ts'
+import type { IndexBuild } from '../maintenance/index-builds.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 import { hottest } from './hot-spots.ts'
@@ -26,6 +27,7 @@ export interface DiagnosticsSources {
   readonly store: Store
   readonly history: MetricsHistory
   readonly slow: SlowRequests
+  readonly indexBuilds: () => readonly IndexBuild[]
   readonly stalledWatches: () => readonly StalledWatch[]
 }
 
@@ -65,6 +67,7 @@ export class Diagnostics {
       const ofPeers = symptoms.ofPeers === true ? this.symptoms.ofPeers() : []
       return { symptoms: { symptoms: [...(await this.finish(this.symptoms.own())), ...ofPeers] } }
     }
+    if (request.indexes) return { indexes: this.indexProgress(request.indexes.ids ?? []) }
     if (request.log) return { log: { lines: [...(this.context.recentLog?.() ?? [])] } }
     if (request.config) return { config: { settings: this.settings() } }
     if (profile && this.context.profile)
@@ -80,6 +83,11 @@ export class Diagnostics {
     const samples = this.sources.history.samples(request.after ?? 0)
     const chosen = request.latestOnly === true ? samples.slice(-1) : samples
     return { points: chosen.map((sample) => historyPoint(sample, request.names ?? [])) }
+  }
+
+  private indexProgress(ids: readonly number[]): wire.IndexProgress.$Properties {
+    const known = new Map(this.sources.indexBuilds().map(({ id, progress }) => [id, progress]))
+    return { progress: ids.map((id) => known.get(id) ?? 0) }
   }
 
   private slowRequests(limit: number): wire.SlowRequestInfo.$Properties[] {

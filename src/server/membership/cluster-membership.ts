@@ -11,6 +11,7 @@ import type { LeaderHint } from '../cluster/leader-table.ts'
 import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
 import { PlacementSearch } from '../cluster/placement-search.ts'
 import type { NodeContext } from '../context/node-context.ts'
+import { buildNotices } from '../maintenance/index-builds.ts'
 import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -225,6 +226,7 @@ export class ClusterMembership {
       alarms: () => [
         ...maintenance.checks.alarms(),
         ...maintenance.index.alarms(),
+        ...buildNotices(this.context.self, this.context.cluster.view, maintenance.index),
         ...store.alarms(),
         ...catchUpAlarms(
           [...store.replicas(), ...(store.placement ? [store.placement] : [])],

@@ -22,6 +22,7 @@ import { Ticker } from '../context/ticker.ts'
 import { Diagnostics } from '../diagnostics/diagnostics.ts'
 import { createPools, type Pools } from '../intake/pools.ts'
 import { KeyIndex } from '../key-index/key-index.ts'
+import { indexBuilds } from '../maintenance/index-builds.ts'
 import { Maintenance } from '../maintenance/maintenance.ts'
 import { ClusterMembership } from '../membership/cluster-membership.ts'
 import { createRaftDriver } from '../multiraft/multiraft.ts'
@@ -150,6 +151,7 @@ export class ComposedNode implements Subsystems {
       store,
       history: this.stats.history,
       slow: requests.slow,
+      indexBuilds: () => indexBuilds(context.cluster.view, maintenance.index),
       stalledWatches: () => requests.gateway.stalledWatches(),
     })
     driver.onElection(({ cause }) => context.meters.elections[cause]++)

@@ -7,6 +7,7 @@ import { decodeWork } from '../../placement/scheduler/placement-work.ts'
 import type { WaitingCode } from '../../placement/scheduler/waiting.ts'
 import type { NodeRecord } from '../../placement/state/nodes.ts'
 import type { NodeContext } from '../context/node-context.ts'
+import { buildMeasures, indexBuilds } from '../maintenance/index-builds.ts'
 import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { ClusterMembership } from '../membership/cluster-membership.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -62,6 +63,8 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     logBytes: context.raftLog.totalBytes,
     cacheBytes: store.cacheBytes,
     keyIndexRatio: node.maintenance.index.progress,
+    ...buildMeasures(indexBuilds(view, node.maintenance.index)),
+    indexRowsWritten: context.keyIndex.fields.writtenRows,
     memoryLimitBytes: config.memory,
     ...peerMeasures(context.self, peers),
     ...protectionMeasures(context, peers.time.wallMicros()),

@@ -1,0 +1,46 @@
+/** How far this node has built the indexes of collections, for status and metrics. */
+import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
+import type { NodeMeasures } from '../../metrics/measures.ts'
+import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
+import type { ClusterView } from '../../placement/map/cluster-view.ts'
+import type { IndexWorker } from './index-worker.ts'
+
+export interface IndexBuild {
+  readonly id: number
+  /** `KEYSPACE/COLLECTION/INDEX`. */
+  readonly name: string
+  readonly progress: number
+}
+
+/** One for each index in a visible keyspace, finished or not. */
+export function indexBuilds(view: ClusterView, worker: IndexWorker): IndexBuild[] {
+  return view.keyspaces().flatMap(({ id: keyspace, name: keyspaceName, collections = [] }) =>
+    collections.flatMap(({ name: collection, prefix, indexes }) =>
+      indexes.map(({ id, name, fields }) => ({
+        id,
+        name: `${keyspaceName}/${collection}/${name}`,
+        progress: worker.progressOf({ keyspace, prefix, fields }),
+      })),
+    ),
+  )
+}
+
+/** At most one, since a restore can start a thousand builds. */
+export function buildNotices(node: NodeId, view: ClusterView, worker: IndexWorker): ReplicaAlarm[] {
+  const unfinished = indexBuilds(view, worker).filter(({ progress }) => progress < 1)
+  const [furthest, ...others] = unfinished.sort((a, b) => b.progress - a.progress)
+  if (furthest === undefined) return []
+  const progress = `${Math.floor(furthest.progress * 100)}% done`
+  const more = others.length === 0 ? '' : ` (and ${others.length} more)`
+  const text = `node ${node} is building the index ${furthest.name}: ${progress}${more}`
+  return [{ kind: 'building-index', shard: PLACEMENT_SHARD, node, text }]
+}
+
+export function buildMeasures(
+  builds: readonly IndexBuild[],
+): Pick<NodeMeasures, 'indexesBuilding' | 'indexBuiltRatio'> {
+  const unfinished = builds.filter(({ progress }) => progress < 1)
+  const sum = unfinished.reduce((total, { progress }) => total + progress, 0)
+  const indexBuiltRatio = unfinished.length === 0 ? 1 : sum / unfinished.length
+  return { indexesBuilding: unfinished.length, indexBuiltRatio }
+}
