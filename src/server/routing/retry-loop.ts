@@ -57,6 +57,7 @@ import { keyspacesOfCommand, keyspacesOfRead } from '../calls/named-keyspaces.ts
 import { isRepeatable, noRoomError, replyBytes } from '../calls/read-replies.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
+import { withCurrentRules } from '../cluster/stored-rules.ts'
 import type { LocalShards } from './local-shards.ts'
 import type { RoutedRequest } from './routed-request.ts'
 import type { RequestClass, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
@@ -110,7 +111,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   rangeEpoch = 0
   mapVersion: number
   private readonly routing: Routing
-  private readonly request: RoutedRequest
+  private request: RoutedRequest
   /** The client request that this retry loop belongs to, if any. */
   private readonly scope = currentScope()
   /** Undefined once the reply is charged. */
@@ -234,6 +235,10 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     const keyspaces = this.isCommand ? keyspacesOfCommand(this.command) : keyspacesOfRead(this.read)
     const lost = keyspaces.find((keyspace) => cluster.hasLostName(keyspace, this.mapVersion))
     if (lost === undefined) {
+      if (this.isCommand && cluster.rulesVersion > this.mapVersion) {
+        this.request = { ...this.request, command: withCurrentRules(this.command, cluster.view) }
+        this.encoded = undefined
+      }
       this.mapVersion = cluster.view.version
       return true
     }
