@@ -321,9 +321,10 @@ export class ShardMachine {
     return this.state.heads.pendingRows
   }
 
-  /** Approximate bytes of the values in those rows. */
+  /** Approximate bytes of the values in those rows, and of unusually many index rows. */
   get pendingBytes(): number {
-    return this.state.heads.pendingBytes
+    const { heads, fieldRows } = this.state
+    return heads.pendingBytes + heads.pendingRows * fieldRows.bytesPerHead
   }
 
   /** The keyspace's GC point. 0 = nothing has been collected, so every timestamp is readable. */

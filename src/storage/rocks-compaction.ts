@@ -19,7 +19,7 @@ const STEP_BYTES_MAX = 1600 * MIB
 /** Rows outside the range that are rewritten with it: up to one SSTable at each end. */
 const NEIGHBOR_BYTES_MAX = 128 * MIB
 
-interface CompactionRange {
+export interface CompactionRange {
   readonly gte: Buffer
   readonly lt: Buffer
   /** The estimated fraction of the range's bytes that the compaction keeps. */

@@ -13,17 +13,18 @@
  * The engine's memory is two memtables, a 32 MiB block cache (RocksDB's default, which the binding
  * cannot change), and the index and Bloom filter of each open SSTable.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import RocksDB from 'rocksdb-native'
-import { systemScheduler } from '../base/clock.ts'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import RocksDB, { type CompactOptions } from 'rocksdb-native'
+import { systemClock, systemScheduler } from '../base/clock.ts'
 import { FatalError } from '../base/errors.ts'
 import { freeBlobSpace } from './blob-gc.ts'
+import { DeletedRuns } from './deleted-runs.ts'
 import { withDescriptorRetry } from './descriptor-retry.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
 import { isDiskFull } from './file-system.ts'
 import { CallGate, messageOf } from './rocks-call-gate.ts'
-import { blobsOf, compactRange } from './rocks-compaction.ts'
+import { blobsOf, compactRange, type CompactionRange } from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
 import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
 import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
@@ -49,6 +50,10 @@ const KEYS_PER_READ_BATCH = 64
  * binding.
  */
 const YIELD_AFTER_ROWS = 256
+/** Otherwise a table that overlaps no other is moved to the last level with its deleted rows. */
+const REWRITE_LAST_LEVEL: CompactOptions = {
+  bottommostLevelCompaction: RocksDB.constants.bottommostLevelCompaction.FORCE,
+}
 
 interface RocksEngineOptions {
   /** Directory of the database. */
@@ -231,12 +236,20 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
 
 class RocksEngine extends RocksReader implements Engine {
   private readonly infoLog: InfoLog
+  private readonly deletedRuns: DeletedRuns
   private freeing: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
   constructor(database: RocksDB, infoLog: InfoLog) {
     super(database, new CallGate())
     this.infoLog = infoLog
+    this.deletedRuns = new DeletedRuns({
+      clock: systemClock,
+      sleep: (delayMs) => sleep(delayMs, undefined, { ref: false }),
+      iterate: (range) => this.iterate(range),
+      approximateSize: (gte, lt) => this.approximateSize(gte, lt),
+      compact: (gte, lt) => this.compactWith({ gte, lt, liveShare: 1 }, REWRITE_LAST_LEVEL),
+    })
   }
 
   write(batch: WriteBatch): Promise<void> {
@@ -257,7 +270,7 @@ class RocksEngine extends RocksReader implements Engine {
 
   snapshot(): EngineSnapshot {
     this.gate.check()
-    return new RocksSnapshot(this.database.snapshot(), this.gate)
+    return new RocksSnapshot(this.database.snapshot(), this.gate, this.deletedRuns)
   }
 
   async flush(): Promise<void> {
@@ -279,9 +292,13 @@ class RocksEngine extends RocksReader implements Engine {
     })
   }
 
-  async compact(gte: Buffer, lt: Buffer, liveShare = 1): Promise<boolean> {
+  compact(gte: Buffer, lt: Buffer, liveShare = 1): Promise<boolean> {
+    return this.compactWith({ gte, lt, liveShare }, {})
+  }
+
+  private async compactWith(range: CompactionRange, options: CompactOptions): Promise<boolean> {
     try {
-      const run = () => compactRange(this.database, { gte, lt, liveShare }, {})
+      const run = () => compactRange(this.database, range, options)
       if (!(await this.gate.run('compact', run))) return false
     } catch (error) {
       // Not repeated here: each attempt would fill the disk again and stall all writes.
@@ -316,7 +333,18 @@ class RocksEngine extends RocksReader implements Engine {
 }
 
 class RocksSnapshot extends RocksReader implements EngineSnapshot {
+  private readonly deletedRuns: DeletedRuns
   private closed: Promise<void> | undefined
+
+  constructor(database: RocksDB, gate: CallGate, deletedRuns: DeletedRuns) {
+    super(database, gate)
+    this.deletedRuns = deletedRuns
+  }
+
+  /** Scans and queries read from snapshots. Most other iterators pass their range only once. */
+  override iterate(range: ScanRange): Promise<Row[]> {
+    return this.deletedRuns.observe(range, () => super.iterate(range))
+  }
 
   close(): Promise<void> {
     this.closed ??= this.database.close()

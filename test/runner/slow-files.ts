@@ -120,6 +120,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/server/intake/kv-service.test.ts',
   'test/server/intake/misbehaving-clients.test.ts',
   'test/server/key-index/field-build.test.ts',
+  'test/server/key-index/field-rows.test.ts',
   'test/server/key-index/key-index.test.ts',
   'test/server/maintenance/shard-sizes.test.ts',
   'test/server/multiraft/election-throttle.test.ts',

@@ -29,6 +29,8 @@ const DELETED_ROWS_MIN = 20_000
 const DELETED_RATIO = 1 / 4
 /** A dropped index with fewer bytes than this is left to the engine's own compactions. */
 const DROPPED_BYTES_MIN = 1 << 20
+/** An index is probed for a run of deleted rows whenever it has lost this many. */
+const PROBE_ROWS = 1000
 
 export type IndexedStore = Pick<Store, 'replica' | 'replicas' | 'rowOwners' | 'retireSegment'>
 
@@ -151,7 +153,27 @@ export class IndexWorker {
       if (deletedRows < DELETED_ROWS_MIN) return false
       return deletedRows >= index.keyCount(this.store.replicas()) * DELETED_RATIO
     })
-    return sparse && this.compact(sparse)
+    return sparse ? this.compact(sparse) : this.probeDeletions()
+  }
+
+  /**
+   * Reads where an index has lost many rows. If they form a run, the engine then finds that read slow
+   * and compacts them (storage/deleted-runs.ts), possibly before a query meets them.
+   */
+  private probeDeletions(): Promise<void> | undefined {
+    const { keyIndex, rawEngine } = this.context
+    const keys = keyIndex.all().flatMap(({ table }) => {
+      if (table.deletedSinceProbe < PROBE_ROWS) return []
+      table.deletedSinceProbe = 0
+      return [table.lastDeleted!]
+    })
+    if (keys.length === 0) return undefined
+    const snapshot = rawEngine.snapshot()
+    const reads = keys.flatMap((key) => [
+      snapshot.iterate({ gte: key, lt: Buffer.from([key[0]! + 1]), limit: 1 }),
+      snapshot.iterate({ gte: key.subarray(0, 1), lt: key, limit: 1, reverse: true }),
+    ])
+    return Promise.all(reads).then(() => snapshot.close())
   }
 
   private isIncomplete(): boolean {

@@ -53,7 +53,8 @@ export class IndexTable {
   writtenRows = 0
   /** Rows deleted since the table was last compacted. */
   deletedRows = 0
-  /** The key of the row that was deleted last. */
+  /** Rows deleted since the table was last probed for a run of them, and the key of the last. */
+  deletedSinceProbe = 0
   lastDeleted: Buffer | undefined
   /** The index was dropped. Its rows are deleted as one range, which no write may follow. */
   isClosed = false
@@ -89,6 +90,7 @@ export class IndexTable {
     batch.delete((this.lastDeleted = this.keyOf(segment, entry)))
     this.writtenRows += 1
     this.deletedRows += 1
+    this.deletedSinceProbe += 1
   }
 
   /** The rows, in all segments, whose bytes after the keyspace are in [start, end). */

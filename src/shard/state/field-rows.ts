@@ -23,7 +23,19 @@ interface Extracted {
   readonly rows: readonly string[]
 }
 
+/** A head with up to this many index rows needs no allowance for them. */
+const USUAL_ROWS = 16
+/** Estimated memory of an index row in a write batch, beyond its key and value, in bytes. */
+const ROW_BYTES = 300
+
 export class FieldRows {
+  /**
+   * The memory that the index rows of a pending head are expected to take, judging by the last
+   * batches, in bytes. A small document can have a thousand rows in each index.
+   */
+  bytesPerHead = 0
+  private stagedHeads = 0
+  private stagedBytes = 0
   private readonly segment: Segment
   private readonly incarnation: string
   /** Collected documents that a pending head has replaced. They leave no history. */
@@ -50,6 +62,7 @@ export class FieldRows {
   ): void {
     if (indexes.length === 0) return
     const { keyspace, token, key, isNew } = entry
+    const { size, byteSize } = batch
     const value = entry.version?.value
     const former = isNew
       ? this.collected.get(entry)
@@ -64,10 +77,18 @@ export class FieldRows {
       for (const fields of unneeded)
         index.table.delete(batch, this.segment, { keyspace, key, fields })
     }
+    const rows = batch.size - size
+    this.stagedHeads += 1
+    if (rows > USUAL_ROWS) this.stagedBytes += rows * ROW_BYTES + batch.byteSize - byteSize
   }
 
   /** Call after each batch is built. */
   staged(): void {
+    if (this.stagedHeads > 0) {
+      const mean = this.stagedBytes / this.stagedHeads
+      this.bytesPerHead = Math.floor(Math.max(mean, this.bytesPerHead / 2))
+      this.stagedHeads = this.stagedBytes = 0
+    }
     this.collected.clear()
     this.extracted.clear()
   }
