@@ -3,6 +3,7 @@ export const BENCHMARKS = {
   admission: 'useful rate, memory and elections when unary gRPC or HTTP clients overload nodes',
   backup: 'rate and memory of backup and restore, and their effect on latency',
   bulk: 'scans and gets of more data than the caches hold, and puts of 1 MiB',
+  collections: 'rows, memory and time of queries and indexed writes, beside MongoDB',
   compare: 'throughput and latency beside etcd and Redis, or beside another build',
   console: 'time until the web console shows 1,000 nodes and 100,000 shards',
   contention: 'hot keys, long lists, and scans behind deleted keys',

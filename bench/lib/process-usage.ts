@@ -1,5 +1,5 @@
 /** Reads the CPU and memory usage of processes from Linux's /proc. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { mean } from './statistics.ts'
 
@@ -45,6 +45,11 @@ export function residentMib(pid: number): number {
 /** The peak resident memory of a process, in MiB. */
 export function peakMib(pid: number): number {
   return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
+}
+
+/** Makes `peakMib` start again from the current resident memory. */
+export function resetPeak(pid: number): void {
+  writeFileSync(`/proc/${pid}/clear_refs`, '5')
 }
 
 /** The fraction of a core that each process uses over `seconds`. */

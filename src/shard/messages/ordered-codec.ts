@@ -84,7 +84,7 @@ export function writeOrderedReply(writer: ByteWriter, reply: OrderedReply): void
   const form = formOf(reply)
   writer.u8(REPLY_FORMS.indexOf(form)).latin1(reply.completeTo ?? '')
   writeTokenRanges(writer, reply.covered)
-  if (form === 'progress') writer.varint(Math.floor(reply.progress! * PROGRESS_UNITS))
+  if (form === 'progress') writer.varint(Math.round(reply.progress! * PROGRESS_UNITS))
   if (form === 'positions') for (const position of reply.positions!) writer.latin1(position)
 }
 

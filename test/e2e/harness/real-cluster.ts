@@ -3,7 +3,7 @@
  * fault injection: kill, pause and partition. `destroy` stops all processes and removes all files.
  */
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
@@ -20,6 +20,11 @@ export interface ClusterOptions {
   readonly shards?: number
   /** How long the cluster may take to become healthy. Default: a minute. */
   readonly startTimeoutMs?: number
+  /**
+   * Where the nodes keep their data. `destroy` leaves it, and a later cluster continues with it,
+   * with any number of shards. Default: a temporary directory.
+   */
+  readonly directory?: string
   /** Additional flags for every node. */
   readonly flags?: readonly string[]
   /** Whether the nodes serve their metrics, at `metricsPorts`. */
@@ -125,13 +130,14 @@ export class ClusterNode {
 }
 
 export class Cluster {
-  readonly clusterId = `e2e-${randomBytes(4).toString('hex')}`
-  readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-e2e-'))
+  readonly clusterId: string
+  readonly directory: string
   readonly nodes: ClusterNode[]
   /** The metrics ports of the initial members, in order; empty without the `metrics` option. */
   readonly metricsPorts: readonly number[]
   /** As `metricsPorts`, for the `api` option. */
   readonly apiPorts: readonly number[]
+  private readonly isKept: boolean
   private readonly clients: RingKvClient[] = []
   private readonly network: Namespaces | undefined
   private readonly tls: CredentialFiles | undefined
@@ -144,6 +150,10 @@ export class Cluster {
     apiPorts: readonly number[],
     options: ClusterOptions,
   ) {
+    this.isKept = options.directory !== undefined
+    this.clusterId = `e2e-${this.isKept ? 'kept' : randomBytes(4).toString('hex')}`
+    this.directory = options.directory ?? mkdtempSync(join(tmpdir(), 'ringkv-e2e-'))
+    mkdirSync(this.directory, { recursive: true })
     this.metricsPorts = metricsPorts
     this.apiPorts = apiPorts
     this.shards = options.shards ?? 8
@@ -245,7 +255,8 @@ export class Cluster {
               throw new Error(`node ${node.id} exited: ${node.process?.stderr ?? ''}`)
             const status = await node.admin.call('Status')
             seen.set(node.id, JSON.stringify(status))
-            if (status.shards !== this.shards || status.shardsWithLeader !== status.shards) return
+            const hasShards = this.isKept ? status.shards > 0 : status.shards === this.shards
+            if (!hasShards || status.shardsWithLeader !== status.shards) return
             if (status.nodesUp !== this.nodes.length) return
           }
           return true
@@ -305,7 +316,7 @@ export class Cluster {
       if (node.running) await node.kill()
     }
     this.network?.remove()
-    rmSync(this.directory, { recursive: true, force: true })
+    if (!this.isKept) rmSync(this.directory, { recursive: true, force: true })
   }
 }
 
