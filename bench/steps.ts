@@ -5,15 +5,19 @@
  * steps.json by more than 5%, or if the work on a document grows faster than its size.
  *
  *   npm run check:steps
- *   npm run check:steps -- --layers    also lists the steps by layer
- *   npm run check:steps -- --write     records new counts; explain the change in the commit
+ *   npm run check:steps -- --layers      also lists the steps by layer
+ *   npm run check:steps -- --collection  only puts and gets, beside a collection, within 2%
+ *   npm run check:steps -- --write       records new counts; explain the change in the commit
  */
+import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 import { setFlagsFromString } from 'node:v8'
 import type { Workload } from '../src/cli/kvbench/plan.ts'
+import { defineCommand, isAccepted } from '../test/cluster/rig/query-model.ts'
 import type { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
+import { INDEXES } from './collections/issues.ts'
 import { LARGEST_BYTES, OPERATIONS, operationsAt, SMALL_BYTES } from './documents/operations.ts'
 import { table } from './lib/report.ts'
 import { startSimulatedLoad, type LoadOptions } from './lib/simulated-load.ts'
@@ -22,6 +26,9 @@ import { checkTargets, type Target } from './lib/targets.ts'
 
 const RECORD = 'bench/steps.json'
 const TOLERANCE = 0.05
+/** How much a collection may add to the steps of keys outside it. */
+const COLLECTION_COST_MAX = 1.02
+const HAS_COLLECTION = process.argv.includes('--collection')
 const IN_FLIGHT = 16
 const KEYS = 1_000
 /** Matches the batching delay of engine writes, so that every shard's write is counted. */
@@ -92,12 +99,19 @@ function countEngineReads(cluster: RigCluster): { keys: number } {
   return counter
 }
 
+async function defineCollection(cluster: RigCluster): Promise<void> {
+  const command = defineCommand({ keyspace: 'default', name: 'issues', prefix: 'issue:' }, INDEXES)
+  assert(await cluster.waitFor(isAccepted(cluster.node(1), command)))
+}
+
 const counted: Record<string, number> = {}
 const requirements: Target[] = []
 const stepsByLayer: Map<string, number>[] = []
 for (const [name, load] of Object.entries(CASES)) {
+  if (HAS_COLLECTION && name !== 'put' && name !== 'get') continue
   const { workload, inFlight = IN_FLIGHT, keys = KEYS, warmUpMs = PERIOD_MS } = load
   const { cluster, pass } = await startSimulatedLoad(workload, inFlight, keys, load)
+  if (HAS_COLLECTION) await defineCollection(cluster)
   await pass(warmUpMs)
   await takeSteps()
   const reads = countEngineReads(cluster)
@@ -118,6 +132,14 @@ if (process.argv.includes('--layers')) {
 }
 if (process.argv.includes('--write')) writeFileSync(RECORD, `${JSON.stringify(counted, null, 2)}\n`)
 const recorded = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, number>
+if (HAS_COLLECTION) {
+  for (const [name, steps] of Object.entries(counted)) {
+    const title = `${name}: ${steps} steps beside a collection / ${recorded[name]} recorded`
+    requirements.push([title, steps / recorded[name]!, '≤', COLLECTION_COST_MAX])
+  }
+  checkTargets({ requirements })
+  process.exit()
+}
 for (const [workload, steps] of Object.entries(counted)) {
   const expected = recorded[workload] ?? 0
   const change = Math.abs(steps / expected - 1)

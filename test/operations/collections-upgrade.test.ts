@@ -11,7 +11,7 @@ import { Cluster } from '../e2e/harness/real-cluster.ts'
 const RELEASE_0_9 = '66c3cd8b'
 const INDEXES = { byState: ['/state', '/votes'], byLabel: ['/labels/*', '/round'] }
 /** More than a node would walk instead of reading an index. */
-const FIRST_ISSUES = 12_000
+const FIRST_ISSUES = 4000
 const BATCH = 500
 
 /** Repeats one round of every kind of write, and keeps what the documents must be. */

@@ -1,6 +1,6 @@
 /** What a query must return: documents, filtered and sorted without any code of the indexes. */
 import { timestamp, type Key } from '../../../src/base/ids.ts'
-import type { JsonData, KeyedEntry, QueryFilter } from '../../../src/client/index.ts'
+import type { JsonData, QueryFilter } from '../../../src/client/index.ts'
 import { documentText, isDocument, rootOf } from '../../../src/client/wire/documents.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import type { RigNode } from './rig-node.ts'
@@ -19,7 +19,10 @@ export interface Match<Row> {
   readonly values: readonly JsonData[]
 }
 
-type Document = Pick<KeyedEntry, 'key' | 'value'>
+interface Document {
+  readonly key: string
+  readonly value: unknown
+}
 
 /** The matching documents in the order of the query. Keys must be ASCII. */
 export function modelQuery<Row extends Document>(
@@ -66,7 +69,8 @@ function valuesAt(value: JsonData, [step, ...rest]: readonly string[]): JsonData
 function compare(a: JsonData, b: JsonData, bytesMax = Infinity): number {
   const [rank, other] = [rankOf(a), rankOf(b)]
   if (rank !== other) return rank - other
-  if (typeof a === 'number' || typeof a === 'bigint') return a < b! ? -1 : a > b! ? 1 : 0
+  if (typeof a === 'number' || typeof a === 'bigint')
+    return a < (b as number) ? -1 : a > (b as number) ? 1 : 0
   const bytesOf = (value: JsonData): Buffer =>
     Buffer.from(typeof value === 'string' ? value : documentText(value, String))
   return Buffer.compare(bytesOf(a).subarray(0, bytesMax), bytesOf(b).subarray(0, bytesMax))

@@ -284,7 +284,8 @@ export class Collections implements Workload {
     if (rows.length > 0) await backups.importRows(id, Buffer.concat(rows))
     const { finishedAt } = await backups.finishImport(id)
     await backups.publish([{ keyspace: id, name, finishedAt }])
-    this.restored.push(name)
+    if (await this.proposeOnce(defineCommand({ ...ISSUES, keyspace: name }, INDEXES)))
+      this.restored.push(name)
   }
 
   private knownKeyspace() {

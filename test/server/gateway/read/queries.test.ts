@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { RingKvError } from '../../../../src/base/errors.ts'
+import { timestamp } from '../../../../src/base/ids.ts'
+import type { JsonObject, QueryOptions } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../../src/server/admin/keyspaces.ts'
 import type { OrderedRead, ReadReply } from '../../../../src/shard/messages/request.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
-import type { ModelQuery } from '../../../cluster/rig/query-model.ts'
+import { modelQuery, type ModelQuery } from '../../../cluster/rig/query-model.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
@@ -126,7 +128,7 @@ describe('queries and counts', () => {
   })
 
   it('count a prefix over several rounds, and stop at the limit', async () => {
-    const count = (prefix: string, limit?: number) => data.run(data.kv.count({ prefix, limit }))
+    const count = (prefix: string, limit = Infinity) => data.run(data.kv.count({ prefix, limit }))
     await data.put(keysFrom('{ada}:', 3))
     assert.deepEqual(
       [await count('other:'), await count('{ada}:'), await count('no')],
@@ -142,16 +144,18 @@ describe('queries and counts', () => {
   it('say how far a count has come at its deadline', async () => {
     const late = new RingKvError('DEADLINE', 'too late')
     rewriteReplies((reply, { start }) => (start === 'other:' ? reply : late))
-    const { error } = await ask({ count: { prefix: Buffer.from('other:') } })
-    assert.match(error!.message!, /^too late; the count had reached \d+: set a limit/)
+    const counting = data.cluster.client(1).ask({ count: { prefix: Buffer.from('other:') } })
+    await assertRejected(counting, 'DEADLINE', /^too late; the count had reached \d+: set a limit/)
   })
 
   it('read no earlier than the floor, the previous page, and the newest write', async () => {
     const floor = data.cluster.node(1).node.clock.now() + 200_000
     const first = (await ask({ query: { ...byRank, limit: 1, floor } })).query!
     assert(first.readAt! >= floor)
-    const behind = sinon.stub(data.cluster.node(1).node.clock, 'now').returns(floor - 100_000)
-    assert((await ask({ query: { ...byRank, cursor: first.cursor } })).query!.readAt! >= floor)
+    const behind = sinon
+      .stub(data.cluster.node(1).node.clock, 'now')
+      .returns(timestamp(floor - 100_000))
+    assert((await ask({ query: { ...byRank, cursor: first.cursor! } })).query!.readAt! >= floor)
     assert((await ask({ count: { ...byRank, floor } })).count!.readAt! >= floor)
     behind.restore()
     const newest = data.cluster.node(1).node.clock.now() + 200_000
@@ -188,7 +192,11 @@ describe('queries and counts', () => {
     const building = /has built 25% of index "byRank" of collection "issues": retry/
     await assertRejected(query('byRank', { timeoutMs: 1_000 }), 'INDEX_BUILDING', building)
     progress = undefined
-    assert.match((await ask({ count: byRank })).error!.message!, /a node does not know index/)
+    await assertRejected(
+      data.cluster.client(1).ask({ count: byRank }),
+      'INDEX_BUILDING',
+      /does not know index/,
+    )
     progress = 0.5
     const retried = query('byRank')
     await data.cluster.time.pass(1_000)
@@ -232,7 +240,8 @@ describe('queries and counts', () => {
       [{ ...byRank, filter: { gt: '' } }, /gt must be JSON text/],
       [{ ...byRank, filter: { startsWith: '1' } }, /must be a JSON string/],
     ]
-    for (const [count, text] of requests) assert.match((await ask({ count })).error!.message!, text)
+    for (const [count, text] of requests)
+      await assertRejected(data.cluster.client(1).ask({ count }), 'INVALID_ARGUMENT', text)
   })
 
   it('reject a cursor that is damaged or belongs to another query', async () => {
@@ -302,8 +311,8 @@ describe('a query, in a cluster of its own,', () => {
   it('is refused below cluster version 10, unlike the count of a prefix', async () => {
     const data = await OrderedData.started({ nodes: 1, release: releaseAt(9) })
     await data.put(['a', 'b'])
-    for (const name of ['query', 'count'] as const)
-      assert.equal((await data.sdk.errorOf(data.kv[name]('issues', 'mine'))).code, 'UNIMPLEMENTED')
+    assert.equal((await data.sdk.errorOf(data.kv.query('issues', 'mine'))).code, 'UNIMPLEMENTED')
+    assert.equal((await data.sdk.errorOf(data.kv.count('issues', 'mine'))).code, 'UNIMPLEMENTED')
     assert.equal(await data.run(data.kv.count()), 2)
   })
 })
