@@ -106,6 +106,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/server/api/notation.test.ts',
   'test/server/api/operation-ids.test.ts',
   'test/server/api/protocol.test.ts',
+  'test/server/api/queries.test.ts',
   'test/server/api/routes.test.ts',
   'test/server/gateway/lists/list-wait.test.ts',
   'test/server/gateway/read/ordered-scans.test.ts',

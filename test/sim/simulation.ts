@@ -597,6 +597,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 7 === 0) workloads.push('jobs')
   if (options.seed % 14 === 1) workloads.push('outcomes')
   if (options.seed % 14 === 8) workloads.push('names')
+  if (options.seed % 14 === 10 || options.seed % 14 === 13) workloads.push('collections')
   // `bulk` makes followers need snapshots.
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])

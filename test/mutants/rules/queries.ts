@@ -79,7 +79,7 @@ export const QUERIES: MutantGroup = {
       rule: 'a query waits for a lock anywhere in the prefix',
       where: 'src/shard/reads/ordered-scan.ts',
       find: '  return lock && { kind',
-      put: "  return read.query ? undefined : lock && { kind",
+      put: '  return read.query ? undefined : lock && { kind',
       caughtBy: { sim: { workloads: ['collections'], faults: ['delay'] } },
     },
     {

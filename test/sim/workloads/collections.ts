@@ -278,8 +278,7 @@ export class Collections implements Workload {
     const name = `collections-${++this.restores}`
     const { at } = await backups.metadata({})
     const rows = await exportAll(backups, { keyspace: source.id, at, maxBytes: 1 << 20 })
-    const collections = [defineCommand(ISSUES, INDEXES).definition]
-    const spec = { ...DEFAULT_KEYSPACE_SPEC, collections, label: name, asOf: at }
+    const spec = { ...DEFAULT_KEYSPACE_SPEC, label: name, asOf: at }
     const { keyspace: id } = await backups.beginImport({ ...spec, lastSourceId: source.id })
     if (rows.length > 0) await backups.importRows(id, Buffer.concat(rows))
     const { finishedAt } = await backups.finishImport(id)

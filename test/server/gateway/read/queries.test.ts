@@ -119,6 +119,19 @@ describe('queries and counts', () => {
     assert.deepEqual(await all('mine', { limit: 5, pageRows: 3 }), expected('mine').slice(0, 5))
   })
 
+  it('fill a page in further rounds if the nodes return too few rows', async () => {
+    rewriteReplies((reply) => {
+      const positions = reply.positions?.slice(0, 2) ?? []
+      const cut = { rows: reply.rows.slice(0, 2), positions, completeTo: positions[1] }
+      return reply.rows.length > 2 ? { ...reply, ...cut } : reply
+    })
+    for (const reverse of [false, true]) {
+      const keys = await all('mine', { reverse, limit: documents.size })
+      assert.deepEqual(keys, expected('mine', { reverse }))
+    }
+    assert.equal(await data.run(data.kv.count('issues', 'mine')), documents.size)
+  })
+
   it('return whole rows, or only their keys', async () => {
     const [row] = (await data.run(query('byRank', { limit: 1 }))).rows
     const { key, keyBytes, ...entry } = row!
