@@ -70,6 +70,14 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       caughtBy: { tests: [PATCH] },
     },
     {
+      name: 'if-exists-not-logged',
+      rule: 'a patch with ifExists keeps that condition in the log',
+      where: 'src/shard/evaluation/operations.ts',
+      find: 'tag = `${operation.op}-if-exists`',
+      put: 'tag = operation.op',
+      caughtBy: { tests: ['test/cluster/existing-patches.test.ts'] },
+    },
+    {
       name: 'patch-depth-unchecked',
       rule: 'a patch cannot nest a document too deeply',
       where: 'src/versions/json/patch.ts',

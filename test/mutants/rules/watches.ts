@@ -17,7 +17,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/net/wire/synced-watch.ts',
       find: 'token.length > 0 ? 0 : resolved)',
       put: '0)',
-      caughtBy: { tests: [SYNCED] },
+      caughtBy: { tests: [SYNCED], sim: { workloads: ['watch'] } },
     },
     {
       name: 'initial-rows-of-two-snapshots',
@@ -25,7 +25,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/net/wire/synced-watch.ts',
       find: ': { at, ...(this.cursor',
       put: ': { ...(this.cursor',
-      caughtBy: { tests: [SYNCED] },
+      caughtBy: { tests: [SYNCED], sim: { workloads: ['watch'] } },
     },
     {
       name: 'synced-watch-repeats-changes',

@@ -21,10 +21,13 @@ const PAGE_ROWS = 3
 const RETENTION_MICROS = 1000
 /** How far the resolved timestamp, and the clock of a gateway, trail the newest write. */
 const LAG_MICROS = 6
+const CLOCK_LAG_MICROS = 40
 
 class Store implements WatchCalls<Row, Polled<Row>> {
   clusterId = 'one'
   keyspaceId = 1
+  /** No change up to this timestamp is sent again. */
+  maxResolved = 0
   readonly versions: Row[] = []
   private readonly random: SeededRandom
 
@@ -56,7 +59,7 @@ class Store implements WatchCalls<Row, Polled<Row>> {
     after,
     cursor,
   }: wire.ScanRequest.$Properties): Promise<ScannedPage<Row>> {
-    const readAt = this.retained(at ?? Math.max(floor ?? 0, this.now() - LAG_MICROS))
+    const readAt = this.retained(at ?? Math.max(floor ?? 0, this.now() - CLOCK_LAG_MICROS))
     const last = (cursor ?? after)?.[0] ?? 0
     const rest = this.rowsAt(readAt).filter(({ keyBytes }) => keyBytes[0]! > last)
     const rows = rest.slice(0, PAGE_ROWS)
@@ -69,9 +72,10 @@ class Store implements WatchCalls<Row, Polled<Row>> {
   async poll(token: Uint8Array, from: number): Promise<Polled<Row>> {
     this.write(1)
     const start = token.length > 0 ? Number(Buffer.from(token).toString()) : from || this.now()
-    const end = Math.min(this.now(), this.retained(start) + this.random.integer(10, 200))
+    const end = Math.min(this.now(), this.retained(start) + this.random.integer(10, 800))
     const resolved = token.length > 0 ? Math.max(start, end - LAG_MICROS) : start
     const changes = token.length > 0 ? this.versions.slice(start, end) : []
+    this.maxResolved = Math.max(this.maxResolved, resolved)
     return { changes, token: Buffer.from(String(resolved)), resolved }
   }
 
@@ -120,6 +124,11 @@ async function follow(seed: number, writesPerRow: number, resumeChance: number) 
     if (batch.kind === 'rows') {
       for (const { row, token } of batch.rows) {
         assert.ok(!copy.has(row.keyBytes[0]!), `seed ${seed}: a row came twice`)
+        const skipped = store.versions.slice(row.timestamp, store.maxResolved)
+        assert.ok(
+          skipped.every((other) => byKey(other, row) !== 0),
+          `seed ${seed}: a stale row`,
+        )
         apply(row)
         store.write(writesPerRow)
         if (resumes(token)) break

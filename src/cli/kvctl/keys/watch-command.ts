@@ -1,11 +1,11 @@
 /** `kvctl watch`: streams change events, one per line, until it is interrupted. */
 import type { Command } from 'commander'
 import { printable } from '../../../base/printable.ts'
-import {
-  type SyncedWatchEvent,
-  type WatchChange,
-  type WatchOptions,
-  type WatchProgress,
+import type {
+  SyncedWatchEvent,
+  WatchChange,
+  WatchOptions,
+  WatchProgress,
 } from '../../../client/index.ts'
 import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
