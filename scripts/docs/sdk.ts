@@ -11,6 +11,7 @@ import { code, codeBlock, link, sentence, table, type PageBuilder } from './mark
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   Connecting: ['RingKv'],
   'Reading and writing': ['RingKvClient'],
+  Collections: ['Collection'],
   Transactions: ['Transaction'],
   'Error handling': [
     'RingKvError',
@@ -29,6 +30,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
 /** The variable that stands for an instance of each class in method headings. */
 const RECEIVERS: Readonly<Record<string, string>> = {
   RingKvClient: 'kv',
+  Collection: 'collection',
   Transaction: 'tx',
   OfflineSession: 'session',
   Lock: 'lock',
@@ -41,7 +43,13 @@ const RECEIVERS: Readonly<Record<string, string>> = {
 }
 
 /** Types that appear in signatures, but that applications neither construct nor inspect. */
-const OPAQUE_TYPES: ReadonlySet<string> = new Set(['Brand', 'OfflineState'])
+const OPAQUE_TYPES: ReadonlySet<string> = new Set([
+  'Brand',
+  'OfflineState',
+  'FieldSteps',
+  'JsonLeaf',
+  'ValueAt',
+])
 
 /** Descriptions for SDK users of declarations that are shared with the server. */
 const SHARED_DESCRIPTIONS: Readonly<Record<string, string>> = {

@@ -43,6 +43,24 @@ export type {
   KeyspaceUsage,
   NewKeyspace,
 } from './api/admin/admin-api.ts'
+export type {
+  Collection,
+  CollectionDefinition,
+  CollectionEvent,
+  CollectionPage,
+  CollectionRow,
+  CollectionWatchOptions,
+} from './api/collections/collection.ts'
+export type {
+  ChangesOf,
+  EqualsOf,
+  FieldOf,
+  IndexesOf,
+  MergeRulesOf,
+  PatchOperationOf,
+  PathOf,
+} from './api/collections/document-types.ts'
+export type { CollectionInfo, DefineCollectionOptions, IndexInfo } from './api/admin/collections.ts'
 export type { PartitionRule } from '../base/token.ts'
 export type {
   Transaction,

@@ -14,6 +14,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/checkers/list-append.test.ts',
   'test/cli/hints.test.ts',
   'test/cli/views.test.ts',
+  'test/client/api/collections/misspellings.test.ts',
   'test/client/close-and-abort.test.ts',
   'test/client/overload.test.ts',
   'test/client/recipes/lock.test.ts',

@@ -18,6 +18,8 @@ import {
   type CollectionInfo,
   type DefineCollectionOptions,
 } from './admin/collections.ts'
+import { Collection, type CollectionDefinition } from './collections/collection.ts'
+import type { IndexesOf } from './collections/document-types.ts'
 import { batchPut, getMany, type BatchEntry } from './writes/batch.ts'
 import { ClientCore, type AdminDialer } from './client-core.ts'
 import {
@@ -42,7 +44,7 @@ import {
   type PatchOperation,
   type PatchOptions,
 } from './options/document-options.ts'
-import type { JsonData, JsonDocument } from '../wire/documents.ts'
+import type { JsonData, JsonDocument, JsonObject } from '../wire/documents.ts'
 import { readWithContext, update, type Reading, type UpdateOptions } from './writes/edit-loop.ts'
 import {
   decodeRow,
@@ -180,15 +182,35 @@ export class Client implements AsyncDisposable {
   // ---- collections ------------------------------------------------------------------------------
 
   /**
-   * Creates a collection, or adds indexes to it and sets its merge rules. It never drops an index,
-   * so an application can call it at every start. A change needs the permission `admin` on the
-   * keyspace; repeating the stored definition needs a permission on any of the collection's keys.
+   * Creates a collection, or adds indexes to it and sets its merge rules, and returns its handle.
+   * It never drops an index, so an application can call it at every start. A change needs the
+   * permission `admin` on the keyspace; repeating the stored definition needs a permission on any
+   * of the collection's keys.
+   *
+   * `T` is the type of the documents, against which the compiler checks the fields. To have it check
+   * the index names of queries too, declare the indexes `as const` and pass their type as `Indexes`.
    * @throws `ALREADY_EXISTS` if the collection has another prefix, or an index has other fields.
    * @throws `INVALID_ARGUMENT` for a bad name, pointer or rule, a nested prefix or too many indexes.
    * @throws `UNIMPLEMENTED` below cluster version 10.
    */
-  defineCollection(name: string, options: DefineCollectionOptions): Promise<CollectionInfo> {
-    return defineCollection(this.core, name, options)
+  async defineCollection<
+    T extends object = JsonObject,
+    const Indexes extends IndexesOf<T> = IndexesOf<T>,
+  >(name: string, definition: CollectionDefinition<T, Indexes>): Promise<Collection<T, Indexes>> {
+    const options = definition as DefineCollectionOptions
+    return new Collection(this, await defineCollection(this.core, name, options))
+  }
+
+  /**
+   * Returns the handle of an existing collection. It needs a permission on any of its keys. The type
+   * arguments are those of `defineCollection`.
+   * @throws `NOT_FOUND` if it does not exist.
+   */
+  async collection<T extends object = JsonObject, Indexes extends IndexesOf<T> = IndexesOf<T>>(
+    name: string,
+    options: KeyspaceOptions = {},
+  ): Promise<Collection<T, Indexes>> {
+    return new Collection(this, await this.getCollection(name, options))
   }
 
   /**

@@ -1,0 +1,253 @@
+/** The typed handle of a collection. It only calls public methods of the client. */
+import { isUtf8 } from 'node:buffer'
+import { describeTyped } from '../../../base/describe-value.ts'
+import { invalid } from '../../../base/errors.ts'
+import { keyOfBytes, keyString } from '../../../base/ids.ts'
+import { isDocument, type JsonObject } from '../../wire/documents.ts'
+import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
+import type { CollectionInfo, DefineCollectionOptions } from '../admin/collections.ts'
+import type { Client } from '../client.ts'
+import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
+import { KnownKeys } from '../options/known-keys.ts'
+import type { CallOptions, OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
+import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
+import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
+import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
+import type {
+  ChangesOf,
+  EqualsOf,
+  IndexesOf,
+  MergeRulesOf,
+  PatchOperationOf,
+} from './document-types.ts'
+
+/** The definition of a collection of `T`, and the options of the call. */
+export interface CollectionDefinition<T, Indexes = IndexesOf<T>> extends Omit<
+  DefineCollectionOptions,
+  'merge' | 'indexes'
+> {
+  /**
+   * The rules for every write with a context, after the write's own. They replace the stored rules.
+   * Default: the stored rules stay.
+   */
+  readonly merge?: MergeRulesOf<T>
+  /**
+   * Indexes by name, at most 16. Each has 1 to 4 fields, as JSON Pointers. One field may contain
+   * `*`, which indexes every element. Stored indexes that are not listed stay. Default: none.
+   */
+  readonly indexes?: Indexes
+}
+
+/** A document of a collection, with its id. */
+export interface CollectionRow<T> extends KeyedEntry<T> {
+  /** The key without the collection's prefix. */
+  readonly id: string
+}
+
+/** The result of `Collection.query`. */
+export interface CollectionPage<T> extends QueryPage<T> {
+  /** In the order of the index, and then of the ids. */
+  readonly rows: CollectionRow<T>[]
+}
+
+/** Options of `Collection.watch`. */
+export interface CollectionWatchOptions extends Pick<
+  WatchOptions,
+  'from' | 'progress' | 'progressIntervalMs' | 'signal'
+> {
+  /** Watch only this document. Default: all. */
+  readonly id?: string
+  /** First deliver the current documents, and then a `synced` event. Default: false. */
+  readonly initial?: boolean
+}
+
+/** An event of `Collection.watch`, distinguished by `type`. */
+export type CollectionEvent<T> =
+  | (WatchChange<T> & { readonly type: 'put'; readonly id: string; readonly value: T })
+  | (WatchChange<T> & { readonly type: 'delete'; readonly id: string; readonly value: undefined })
+  | WatchProgress
+  | WatchSynced
+
+/** The options of a call, without the keyspace, which is the collection's. */
+type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
+
+/** The options of a query or count, with `equals` typed by the fields of the index. */
+type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
+  Options,
+  'keyspace' | 'equals'
+> & {
+  readonly equals?: EqualsOf<T, Fields> | undefined
+}
+
+/** The fields of indexes, by name. */
+type AnyIndexes = Readonly<Record<string, readonly string[]>>
+
+const WATCH_KEYS = new KnownKeys<CollectionWatchOptions>("the options of a collection's watch", {
+  id: 1,
+  initial: 1,
+  from: 1,
+  progress: 1,
+  progressIntervalMs: 1,
+  signal: 1,
+})
+const COUNT_KEYS = new KnownKeys<CallOptions & Pick<CountOptions, 'limit'>>(
+  'the options of a count without an index',
+  { limit: 1, timeoutMs: 1, signal: 1 },
+)
+
+/**
+ * A collection of documents of type `T`, addressed by id. `RingKvClient.defineCollection` and
+ * `RingKvClient.collection` return one. Each method is that of the client with the same name, for
+ * the collection's keys and keyspace. Stored documents are not checked against `T`.
+ */
+export class Collection<T extends object = JsonObject, Indexes extends AnyIndexes = AnyIndexes> {
+  /** The collection's name. */
+  readonly name: string
+  /** The name of its keyspace. */
+  readonly keyspace: string
+  /** The prefix of its keys. */
+  readonly prefix: string
+  private readonly prefixBytes: Uint8Array
+  private readonly kv: Client
+
+  /** @internal */
+  constructor(kv: Client, { name, keyspace, prefix, prefixBytes }: CollectionInfo) {
+    this.kv = kv
+    this.name = name
+    this.keyspace = keyspace
+    this.prefix = prefix
+    this.prefixBytes = prefixBytes
+  }
+
+  /**
+   * The key of a document, for transactions and other calls. Pass them `keyspace` too, unless it is
+   * the client's default.
+   * @throws `INVALID_ARGUMENT` unless `id` is a string that is not empty.
+   */
+  key(id: string): string {
+    if (typeof id !== 'string' || id === '') {
+      throw invalid(`an id must be a string that is not empty, not ${describeTyped(id)}`)
+    }
+    if (isUtf8(this.prefixBytes)) return this.prefix + id
+    throw invalid(`the prefix of "${this.name}" is not text: address its documents by key`)
+  }
+
+  /** Reads a document, with the context for a later `put`. Returns `undefined` if there is none. */
+  async get(id: string, options: WithoutKeyspace<ReadOptions> = {}): Promise<Entry<T> | undefined> {
+    return this.kv.get<T>(this.key(id), this.own(options))
+  }
+
+  /** Like `get`, but also returns a context if there is no document, so that two creations merge. */
+  async read(id: string, options: WithoutKeyspace<ReadOptions> = {}): Promise<Reading<T>> {
+    return this.kv.read<T>(this.key(id), this.own(options))
+  }
+
+  /** Writes a document. With a `context`, it merges under the collection's rules. */
+  async put(
+    id: string,
+    document: T,
+    options: Omit<PutOptions, 'keyspace' | 'merge'> & { readonly merge?: MergeRulesOf<T> } = {},
+  ): Promise<WriteResult<T>> {
+    const written = this.kv.put(this.key(id), checked(document), this.own(options) as PutOptions)
+    return written as Promise<WriteResult<T>>
+  }
+
+  /**
+   * Changes fields of an existing document atomically. An object is a JSON Merge Patch, and an
+   * array a JSON Patch. `ifExists` defaults to true.
+   * @throws `NOT_FOUND` if there is no such document.
+   */
+  async patch(
+    id: string,
+    patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
+    options: WithoutKeyspace<PatchOptions> = {},
+  ): Promise<WriteResult<T>> {
+    const own = { ...this.own(options), ifExists: options.ifExists ?? true }
+    return Array.isArray(patch)
+      ? this.kv.patch<T>(this.key(id), patch as PatchOperation[], own)
+      : this.kv.mergePatch<T>(this.key(id), patch, own)
+  }
+
+  /**
+   * Writes what `change` returns for the document, and starts again if that changed in between.
+   * `change` receives `undefined` if there is none, and can throw to write nothing.
+   */
+  async update(
+    id: string,
+    change: (document: T | undefined) => T | Promise<T>,
+    options: WithoutKeyspace<UpdateOptions> = {},
+  ): Promise<T> {
+    const next = async (document: T | undefined): Promise<T> => checked(await change(document))
+    return this.kv.update<T>(this.key(id), next, this.own(options))
+  }
+
+  /** Deletes a document. Succeeds if there is none. */
+  async delete(
+    id: string,
+    options: WithoutKeyspace<OverwriteOptions> = {},
+  ): Promise<WriteResult<T>> {
+    return this.kv.delete(this.key(id), this.own(options)) as Promise<WriteResult<T>>
+  }
+
+  /** Returns one page of documents in the order of an index. */
+  async query<Index extends keyof Indexes & string>(
+    index: Index,
+    options: WithEqualsOf<QueryOptions, T, Indexes[Index]> = {},
+  ): Promise<CollectionPage<T>> {
+    const page = await this.kv.query<T>(this.name, index, this.own(options) as QueryOptions)
+    return { ...page, rows: page.rows.map((row) => this.withId(row)) }
+  }
+
+  /** Counts the documents that `query` would return or, without an index, all keys. */
+  count<Index extends keyof Indexes & string>(
+    index: Index,
+    options?: WithEqualsOf<CountOptions, T, Indexes[Index]>,
+  ): Promise<number>
+  count(options?: CallOptions & Pick<CountOptions, 'limit'>): Promise<number>
+  async count(index?: string | CallOptions, options?: object): Promise<number> {
+    if (typeof index === 'string') return this.kv.count(this.name, index, this.own(options ?? {}))
+    if (options !== undefined || !(index === undefined || isDocument(index)))
+      throw invalid(`the name of an index must be a string, not ${describeTyped(index)}`)
+    const all = index ?? {}
+    COUNT_KEYS.require(all)
+    return this.kv.count({ ...this.own(all), prefix: this.prefixBytes })
+  }
+
+  /**
+   * Iterates over the changes of the collection, or of one document.
+   * @throws `INVALID_ARGUMENT`, synchronously, for an unknown option or a bad id.
+   */
+  watch(options: CollectionWatchOptions = {}): AsyncGenerator<CollectionEvent<T>, void, undefined> {
+    WATCH_KEYS.require(options)
+    const { id, initial = false, ...rest } = options
+    // An `id` that is undefined by mistake must not select every document.
+    const keys = 'id' in options ? { key: this.key(id!) } : { prefix: this.prefixBytes }
+    const events = this.kv.watch<T>({ ...this.own(rest), ...keys, initial })
+    // A generator around it could not be ended while it waits for an event.
+    const next = events.next.bind(events)
+    events.next = async () => {
+      const step = await next()
+      if (step.done === true || !('key' in step.value)) return step
+      return { done: false, value: this.withId(step.value) }
+    }
+    return events as AsyncGenerator<CollectionEvent<T>, void, undefined>
+  }
+
+  private own<Options extends object>(options: Options): Options & { keyspace: string } {
+    const { keyspace = this.keyspace } = options as { keyspace?: unknown }
+    if (keyspace === this.keyspace) return { ...options, keyspace: this.keyspace }
+    throw invalid(
+      `collection "${this.name}" is in keyspace "${this.keyspace}", not ${describeTyped(keyspace)}`,
+    )
+  }
+
+  private withId<Row extends { readonly keyBytes: Uint8Array }>(row: Row): Row & { id: string } {
+    return { ...row, id: keyString(keyOfBytes(row.keyBytes.subarray(this.prefixBytes.length))) }
+  }
+}
+
+/** Any other value would be stored, but no query would find it. */
+function checked<T>(document: T): T {
+  if (isDocument(document)) return document
+  throw invalid(`a document must be an object or json(value), not ${describeTyped(document)}`)
+}

@@ -1,0 +1,108 @@
+/** Types that the compiler derives from the type of a document. They have no effect at run time. */
+import type { MergeRule } from '../options/options.ts'
+import type { IndexValue } from '../reads/query.ts'
+
+type Escaped<Name> = Replaced<Replaced<`${Name & (string | number)}`, '~', '~0'>, '/', '~1'>
+
+type Replaced<
+  Text extends string,
+  From extends string,
+  To extends string,
+> = Text extends `${infer Head}${From}${infer Rest}`
+  ? `${Head}${To}${Replaced<Rest, From, To>}`
+  : Text
+
+/** Stored as a scalar. */
+type JsonLeaf = string | number | bigint | boolean | null | undefined | { toJSON(): unknown }
+
+/** `Element` is the steps into an array, and `Member` the extra steps into an object. */
+type FieldSteps<
+  T,
+  Element extends string,
+  Member extends string,
+  Depth extends unknown[],
+> = unknown extends T
+  ? `/${string}`
+  : T extends JsonLeaf
+    ? never
+    : // Bounds the work for a recursive type.
+      Depth['length'] extends 5
+      ? `/${string}`
+      : T extends readonly (infer Item)[]
+        ? `/${Element}${'' | FieldSteps<Item, Element, Member, [...Depth, 0]>}`
+        : string extends keyof T
+          ? `/${string}`
+          : {
+              [
+                Name in keyof T
+              ]-?: `/${Escaped<Name> | Member}${'' | FieldSteps<T[Name], Element, Member, [...Depth, 0]>}`
+            }[keyof T]
+
+/**
+ * The JSON Pointers of the fields of `T`, in which `*` is any member or element. Only the first
+ * five steps are checked, and none below a `Record<string, …>`.
+ */
+export type FieldOf<T> = FieldSteps<T, '*' | `${number}`, '*', []>
+
+/** The JSON Pointers that a patch of a `T` may use. */
+export type PathOf<T> = '' | FieldSteps<T, '-' | `${number}`, never, []>
+
+/** The indexes of a collection of `T`, by name. */
+export type IndexesOf<T> = Readonly<Record<string, readonly FieldOf<T>[]>>
+
+/** Merge rules for the fields of `T`. */
+export type MergeRulesOf<T> = { readonly [Field in FieldOf<T> | '']?: MergeRule }
+
+/** A `PatchOperation` whose paths exist in `T`. */
+export type PatchOperationOf<T> =
+  | {
+      readonly op: 'add' | 'replace' | 'test' | 'include' | 'exclude'
+      readonly path: PathOf<T>
+      readonly value: unknown
+    }
+  | { readonly op: 'remove'; readonly path: PathOf<T> }
+  | { readonly op: 'move' | 'copy'; readonly from: PathOf<T>; readonly path: PathOf<T> }
+  | { readonly op: 'increment'; readonly path: PathOf<T>; readonly value: number | bigint }
+
+/** A JSON Merge Patch of a `T`. `null` removes a member, so only an optional one accepts it. */
+export type ChangesOf<T> = T extends JsonLeaf | readonly unknown[]
+  ? T
+  : T extends object
+    ? {
+        readonly [Name in keyof T]?:
+          | ChangesOf<T[Name]>
+          | (string extends Name ? null : undefined extends T[Name] ? null : never)
+      }
+    : T
+
+type Child<T, Step> = T extends readonly (infer Item)[]
+  ? Item
+  : T extends JsonLeaf
+    ? null
+    : Step extends '*'
+      ? T[keyof T]
+      : Step extends keyof T
+        ? T[Step]
+        : Step extends `${string}~${string}` | `${number}`
+          ? unknown
+          : null
+
+type ValueAt<T, Field> = unknown extends T
+  ? IndexValue
+  : Field extends `/${infer Step}/${infer Rest}`
+    ? ValueAt<Child<T, Step>, `/${Rest}`>
+    : Field extends `/${infer Step}`
+      ? ValueAt<Child<T, Step>, ''>
+      : T extends undefined
+        ? null
+        : T
+
+/** Values for the leading fields of an index. Without a tuple of fields, they are not checked. */
+export type EqualsOf<T, Fields extends readonly unknown[]> = Fields extends readonly [
+  infer First,
+  ...infer Rest,
+]
+  ? readonly [] | readonly [ValueAt<T, First>, ...EqualsOf<T, Rest>]
+  : Fields extends readonly []
+    ? readonly []
+    : readonly IndexValue[]
