@@ -170,6 +170,17 @@ describe("a job's id", () => {
     assert.deepEqual([await run(queue.count()), setup.warnings], [EMPTY, []])
   })
 
+  it('lets an operator cancel and discard jobs while the disks are full', async () => {
+    for (const id of ['dead', 'waiting']) await add(id)
+    await run((await receive()).fail('x', { retry: false }))
+    await setup.setDiskFull(true)
+    await assert.rejects(add('more'), { code: 'DISK_FULL' })
+    assert.deepEqual(await run(Promise.all([queue.cancel('waiting'), queue.discard('dead')])), [
+      true,
+      true,
+    ])
+  })
+
   it('is checked, and nothing is added otherwise', async () => {
     const invalid = { code: 'INVALID_ARGUMENT' }
     for (const id of ['', 17, null, '\ud800', 'é'.repeat(129)])

@@ -68,6 +68,13 @@ describe('a job that is written back', () => {
     await until('the jobs', () => found === 3, 80_000)
   })
 
+  it('is found if the cursor is beyond all jobs, as in the dump of another queue', async () => {
+    const queue = setup.queueOf(setup.first)
+    await run(queue.enqueue('loaded'))
+    await run(setup.first.client.put('queue#{mail}#cursor#', 'queue#{other}#ready#'))
+    assert.equal((await run(queue.receive({ waitMs: 10_000 })))?.payload, 'loaded')
+  })
+
   it('is not searched for by every new worker if the search is slow', async () => {
     await finishJobs('ready')
     const { client } = setup.second
