@@ -15,6 +15,7 @@ import { FAILURE_DOMAINS } from './failure-domains.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { CONNECTION_LIMITS } from './connection-limits.ts'
 import { PROCESS_GROUP } from './process.ts'
+import { FIELD_INDEXES } from './field-indexes.ts'
 import { KEY_INDEX } from './key-index.ts'
 import { HTTP_API } from './http-api.ts'
 import { KEYSPACES } from './keyspaces.ts'
@@ -62,6 +63,7 @@ export const GROUPS: readonly MutantGroup[] = [
   KEYSPACES,
   SCANS,
   KEY_INDEX,
+  FIELD_INDEXES,
   BACKUP_NODES,
   WATCHES_GROUP,
   QUEUES,
