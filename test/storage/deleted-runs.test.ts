@@ -78,8 +78,8 @@ describe('a run of deleted rows', () => {
   for (const [where, range] of Object.entries(reads)) {
     it(`is compacted, with few live rows, after a read for which it ${where}`, async () => {
       const model = new Model()
-      assert((await model.read(range)) > 9000 * STEP_MS)
-      assert((await model.read(range)) < 20 * STEP_MS)
+      assert((await model.read(range)) > 9000 * STEP_MS, 'the first read is fast')
+      assert((await model.read(range)) < 20 * STEP_MS, 'the second read is slow')
       const [[from, to], ...others] = model.compacted as [[number, number]]
       assert(from > 80 && to < 10_020 && others.length === 0, `${from} to ${to}`)
     })

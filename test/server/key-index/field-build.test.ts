@@ -57,6 +57,8 @@ describe('the build of a field index', () => {
         data.kv.transactOnce({ then: then.map((each) => ({ ...each, key: each.key + prefix })) }),
       )
     await rig.put(keysFrom('issue:', 50), issueOf)
+    // A replica stores large values out of line only after its first batch.
+    await rig.written()
     await rig.put(['issue:large'], () => ({ ...issueOf(0), text: 'x'.repeat(70_000) }))
     await rig.written()
     await data.run(cluster.node(3).shutDown())

@@ -102,6 +102,8 @@ describe('the rows of a field index', () => {
     const { placement } = node.membership
     await data.run(placement.propose({ kind: 'set-settings', changes: { balance: 0 } }))
     await rig.put(keysFrom('issue:', 100), issueOf)
+    // A replica stores large values out of line only after its first batch.
+    await rig.written()
     await rig.put(keysFrom('issue:large', 8), (at) => ({
       ...issueOf(at),
       text: 'x'.repeat(70_000),
