@@ -5,6 +5,7 @@ import { RELEASE } from '../../../src/base/release.ts'
 import { decodeReport } from '../../../src/net/peer/check-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { checkShard } from '../../../src/server/admin/shard-checks.ts'
+import { FieldIndex } from '../../../src/server/key-index/field-index.ts'
 import { decodeIndexRow } from '../../../src/shard/rows/index-rows.ts'
 import { FIELD_INDEX_STATES } from '../../../src/shard/rows/keys.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
@@ -61,7 +62,12 @@ describe('a dropped field index', () => {
     await rig.written()
     await rig.define('byState')
     await rig.written()
-    // A graceful stop saves the map, so the node does not see the drop again.
+    const states = await rig.data.run(engine.iterate(FIELD_INDEX_STATES))
+    const loaded = states.map(({ value }) => FieldIndex.load(value))
+    assert.deepEqual(
+      loaded.map(({ isDropped }) => isDropped),
+      [true],
+    )
     await cluster.install(1, RELEASE)
     await rig.built('byState')
     await rig.assertExactRows()
