@@ -7,13 +7,15 @@
  * - `times`: pages and writes, in turns with a MongoDB replica set if `mongod` is on the PATH and
  *   Node.js finds the `mongodb` driver.
  *
- * `load` only fills the stores. With `--data`, a later run of `times` uses them again.
+ * `rows` fills the cluster, so `times` includes it. With `--data`, a later run continues where this
+ * one has ended, and repeats only `steps` and `times`.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import type { Store } from './collections/issues.ts'
+import { Journal } from './collections/journal.ts'
 import { startMongoDb } from './collections/mongodb.ts'
 import { RingKvStore } from './collections/ringkv.ts'
 import { measureRows } from './collections/rows.ts'
@@ -22,36 +24,21 @@ import { parseFlags, refuse } from './lib/flags.ts'
 import { checkTargets, failed } from './lib/targets.ts'
 
 const PARTS = ['steps', 'rows', 'times']
+/** With fewer, a page of the smaller collection reaches the end of its range, and reads less. */
+const DOCUMENTS_MIN = 200_000
 const { only, documents, rounds, data } = parseFlags('collections', {
-  only: [PARTS, 'the parts to run, or "load"'],
-  documents: [1_000_000, 'documents in the collection, a multiple of 10'],
+  only: [PARTS, 'the parts to run'],
+  documents: [1_000_000, 'documents in the collection'],
   rounds: [3, 'rounds of "times"'],
-  data: ['', 'a directory that keeps the loaded stores between runs'],
+  data: ['', 'a directory that keeps the stores between runs'],
 })
-const unknown = only.find((part) => ![...PARTS, 'load'].includes(part))
-if (unknown !== undefined) refuse(`--only "${unknown}" is none of: ${PARTS.join(', ')}, load`)
-if (documents % 10 !== 0) refuse('--documents must be a multiple of 10')
-const directory = data === '' ? mkdtempSync(join(tmpdir(), 'ringkv-collections-')) : resolve(data)
+const unknown = only.find((part) => !PARTS.includes(part))
+if (unknown !== undefined) refuse(`--only "${unknown}" is none of: ${PARTS.join(', ')}`)
+if (documents % 10 !== 0 || documents < DOCUMENTS_MIN)
+  refuse(`--documents must be a multiple of 10, and at least ${DOCUMENTS_MIN}`)
+const root = data === '' ? mkdtempSync(join(tmpdir(), 'ringkv-collections-')) : resolve(data)
+const directory = join(root, String(documents))
 const stores: Store[] = []
-
-/** Starts a store in a directory of its own, and fills it unless an earlier run has. */
-async function started<Started extends Store | undefined>(
-  name: string,
-  start: (path: string) => Promise<Started>,
-  fill: (store: NonNullable<Started>) => Promise<void> = (store) => store.load(documents),
-): Promise<void> {
-  const [path, marker] = [join(directory, name), join(directory, `${name}.loaded`)]
-  const isLoaded = existsSync(marker) && readFileSync(marker, 'utf8') === String(documents)
-  const needsEmpty = name === 'ringkv' && only.includes('rows')
-  if (existsSync(path) && (!isLoaded || needsEmpty))
-    refuse(`${path} has data that this run cannot use: remove it, and ${marker} if it exists`)
-  const store = await start(path)
-  if (store === undefined) console.error('mongod or its driver is not installed: skipped')
-  else stores.push(store)
-  if (store === undefined || isLoaded) return
-  await fill(store)
-  writeFileSync(marker, String(documents))
-}
 
 function checkSteps(): void {
   const args = ['scripts/run-compiled.mjs', 'bench/steps.ts', '--collection']
@@ -59,20 +46,26 @@ function checkSteps(): void {
   if (status !== 0) failed('the steps beside a collection break their requirement')
 }
 
-async function fillRingKv(store: RingKvStore): Promise<void> {
-  if (only.includes('rows')) checkTargets({ requirements: await measureRows(store, documents) })
-  else await store.load(documents)
+async function measureStores(): Promise<void> {
+  mkdirSync(directory, { recursive: true })
+  const journal = new Journal(join(directory, 'journal.json'))
+  const ringKv = await RingKvStore.start(join(directory, 'ringkv'))
+  stores.push(ringKv)
+  checkTargets({ requirements: await measureRows(ringKv, documents, journal) })
+  if (!only.includes('times')) return
+  const mongoDb = await startMongoDb(join(directory, 'mongodb'))
+  if (mongoDb === undefined) console.error('mongod or its driver is not installed: skipped')
+  else {
+    stores.push(mongoDb)
+    await journal.once('load MongoDB', () => mongoDb.load(documents))
+  }
+  checkTargets({ aims: await measureTimes(stores, documents, rounds) })
 }
 
 try {
-  mkdirSync(directory, { recursive: true })
-  const needsBoth = only.includes('times') || only.includes('load')
   if (only.includes('steps')) checkSteps()
-  if (needsBoth || only.includes('rows'))
-    await started('ringkv', (path) => RingKvStore.start(path), fillRingKv)
-  if (needsBoth) await started('mongodb', startMongoDb)
-  if (only.includes('times')) checkTargets({ aims: await measureTimes(stores, documents, rounds) })
+  if (only.includes('rows') || only.includes('times')) await measureStores()
 } finally {
   await Promise.all(stores.map((store) => store.stop()))
-  if (data === '') rmSync(directory, { recursive: true, force: true })
+  if (data === '') rmSync(root, { recursive: true, force: true })
 }

@@ -28,8 +28,6 @@ export type Table = 'issue' | 'plain'
 
 export interface Store {
   readonly name: string
-  /** Writes the first `count` issues. */
-  load(count: number): Promise<void>
   /** Inserts or replaces a document, durably on a majority. */
   put(table: Table, id: number, issue: Issue): Promise<unknown>
   /** The size of a page of an assignee's newest open issues, up to `createdAt`. */

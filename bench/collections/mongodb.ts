@@ -28,9 +28,15 @@ interface MongoClient {
 
 interface Collection {
   createIndex(fields: object): Promise<unknown>
+  deleteMany(filter: object): Promise<unknown>
   insertMany(documents: readonly object[]): Promise<unknown>
   replaceOne(filter: object, document: object, options: object): Promise<unknown>
   find(filter: object, options: object): { toArray(): Promise<unknown[]> }
+}
+
+interface MongoDbStore extends Store {
+  /** Writes the first `count` issues. */
+  load(count: number): Promise<void>
 }
 
 const DRIVER = 'mongodb'
@@ -42,7 +48,7 @@ const START_TIMEOUT_MS = 120_000
 const ALREADY_INITIALIZED = 23
 
 /** Undefined if `mongod` is not on the PATH, or Node.js does not find the driver. */
-export async function startMongoDb(directory: string): Promise<Store | undefined> {
+export async function startMongoDb(directory: string): Promise<MongoDbStore | undefined> {
   const { status, stdout } = spawnSync('mongod', ['--version'], { encoding: 'utf8' })
   const driver = status === 0 ? findDriver() : undefined
   if (driver === undefined) return undefined
@@ -125,6 +131,7 @@ async function configure({ MongoClient }: Driver, hosts: readonly string[]): Pro
 }
 
 async function load(issues: Collection, count: number): Promise<void> {
+  await issues.deleteMany({})
   await issues.createIndex({ assignee: 1, state: 1, createdAt: 1 })
   await issues.createIndex({ labels: 1, createdAt: 1 })
   const insert = (batch: number): Promise<unknown> => {

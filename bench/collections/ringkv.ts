@@ -1,12 +1,13 @@
 /** Three nodes with the default settings, as a store of issues. */
+import { ignoring } from '../../src/base/errors.ts'
 import type { QueryOptions, RingKvClient } from '../../src/client/index.ts'
 import type { Cluster } from '../../test/e2e/harness/real-cluster.ts'
 import { startCluster } from '../lib/cluster.ts'
 import { startLoad } from '../lib/load.ts'
-import { INDEXES, issueOf, keyOf, PAGE, type Issue, type Store, type Table } from './issues.ts'
+import { keyOf, PAGE, type INDEXES, type Issue, type Store, type Table } from './issues.ts'
 
 const COLLECTION = 'issues'
-const LOAD_IN_FLIGHT = 256
+const LOAD_IN_FLIGHT = 512
 const TIMEOUT_MS = 120_000
 
 export class RingKvStore implements Store {
@@ -29,9 +30,9 @@ export class RingKvStore implements Store {
     await this.kv.defineCollection(COLLECTION, { prefix: 'issue:', indexes, wait: true })
   }
 
-  async load(count: number): Promise<void> {
-    await this.define(INDEXES)
-    await this.putAll(count, (id) => issueOf(id))
+  /** An interrupted run may have left a part of the index. */
+  async drop(index: keyof typeof INDEXES): Promise<void> {
+    await this.kv.dropIndex(COLLECTION, index).catch(ignoring('NOT_FOUND'))
   }
 
   /** Each issue's id is its `createdAt`. */

@@ -7,6 +7,7 @@ import { shown, table } from '../lib/report.ts'
 import { median } from '../lib/statistics.ts'
 import type { Target } from '../lib/targets.ts'
 import { INDEXES, issueOf, PAGE, TRIAGE, TRIAGE_EVERY, USERS } from './issues.ts'
+import type { Journal } from './journal.ts'
 import type { RingKvStore } from './ringkv.ts'
 
 const ROWS_READ = 'ringkv_scan_engine_rows_total'
@@ -20,31 +21,45 @@ const UPDATES = 1000
 const QUERIES_IN_FLIGHT = 2
 
 /** Loads an empty cluster. It ends with both indexes, and with a tenth of the issues closed. */
-export async function measureRows(store: RingKvStore, documents: number): Promise<Target[]> {
+export async function measureRows(
+  store: RingKvStore,
+  documents: number,
+  journal: Journal,
+): Promise<Target[]> {
   const tenth = documents / 10
   const costs: (string | number)[][] = []
   const rowsPerPage = async (title: string, page: (at: number) => Promise<number>) => {
-    const { rows, ms } = await pageCost(store, page)
+    const { rows, ms } = await journal.once(`a page, ${title}`, () => pageCost(store, page))
     costs.push([title, rows, ms])
     return rows
   }
+  const load = (part: number): Promise<void> =>
+    journal.once(`load ${part + 1} of 10`, () =>
+      store.putAll(tenth, (at) => issueOf(part * tenth + at)),
+    )
   const anyUser = (at: number) => store.queryPage(`user${at % USERS}`, documents)
   const oldestInTriage = () => store.query('mine', { equals: [TRIAGE, 'open'] })
 
   await store.define({ mine: INDEXES.mine })
-  await store.putAll(tenth, (id) => issueOf(id))
+  await load(0)
   const few = await rowsPerPage(`among ${shown(tenth)} documents`, anyUser)
-  await store.putAll(documents - tenth, (at) => issueOf(tenth + at))
+  for (let part = 1; part < 10; part++) await load(part)
   const many = await rowsPerPage(`among ${shown(documents)} documents`, anyUser)
-  const peak = await peakOfBuild(store, anyUser)
+  const peak = await journal.once('build an index', () => peakOfBuild(store, anyUser))
   const before = await rowsPerPage('the oldest of a range', oldestInTriage)
-  await store.putAll(tenth, (at) => issueOf(at * TRIAGE_EVERY, { state: 'closed' }))
+  await journal.once('close a tenth', () =>
+    store.putAll(tenth, (at) => issueOf(at * TRIAGE_EVERY, { state: 'closed' })),
+  )
   const after = await rowsPerPage(`after ${shown(tenth)} have left that range`, oldestInTriage)
   console.log(`\n${table([`a page of ${PAGE}`, 'engine rows', 'median, ms'], costs)}`)
 
   // Odd ids are not in triage, so they still have the fields that they were loaded with.
-  const unindexed = await rowsWritten(store, (at) => issueOf(2 * at + 1))
-  const indexed = await rowsWritten(store, (at) => issueOf(2 * at + 1, { labels: ['moved'] }))
+  const unindexed = await journal.once('update bodies', () =>
+    rowsWritten(store, (at) => issueOf(2 * at + 1)),
+  )
+  const indexed = await journal.once('update labels', () =>
+    rowsWritten(store, (at) => issueOf(2 * at + 1, { labels: ['moved'] })),
+  )
   return [
     ['rows of a page, among all documents / among a tenth', many / few, '≤', 1.2],
     ['rows of a page, after a tenth have left its range / before', after / before, '≤', 2],
@@ -69,6 +84,7 @@ async function pageCost({ cluster }: RingKvStore, page: (at: number) => Promise<
 
 /** Builds the second index while the first is queried. */
 async function peakOfBuild(store: RingKvStore, page: (at: number) => Promise<number>) {
+  await store.drop('byLabel')
   const pids = pidsOf(store.cluster)
   pids.forEach(resetPeak)
   const startMs = performance.now()
