@@ -5,7 +5,7 @@ export const PAGE = 20
 export const INDEXES = {
   mine: ['/assignee', '/state', '/createdAt'],
   byLabel: ['/labels/*', '/createdAt'],
-}
+} as const
 /** This assignee has every eighth issue. The others are divided among the users. */
 export const TRIAGE = 'triage'
 export const TRIAGE_EVERY = 8
