@@ -13,9 +13,8 @@ import { checkFlag, checkOptions, checkRange, checkTransaction, stepOf } from '.
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
 import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
-import type { JobRecord, QueueContext } from './queue-keys.ts'
+import type { Candidate, JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
-import type { Candidate } from './queue-survey.ts'
 
 /** Ten years, in milliseconds. */
 export const DELAY_MS_MAX = 3_650 * 86_400_000

@@ -1,8 +1,7 @@
 /** The writes that take a job from where a survey found it. Each needs its key to be unchanged. */
 import { optional } from './arguments.ts'
-import type { JobRecord, QueueContext } from './queue-keys.ts'
+import type { Candidate, JobRecord, QueueContext } from './queue-keys.ts'
 import type { Slots } from './queue-slots.ts'
-import type { Candidate } from './queue-survey.ts'
 
 /**
  * The hexadecimal digits of a claim's id. A keyspace over its quota refuses a claim that makes the

@@ -5,17 +5,11 @@
 import { Job } from './job.ts'
 import { bury, claim } from './queue-claim.ts'
 import { advance, isAdvanceDue } from './queue-cursor.ts'
-import type { QueueContext } from './queue-keys.ts'
+import type { Candidate, QueueContext } from './queue-keys.ts'
 import { Obstacles } from './queue-obstacles.ts'
 import type { Producer } from './queue-producer.ts'
 import { Slots } from './queue-slots.ts'
-import {
-  survey,
-  waitForJob,
-  type Candidate,
-  type EmptySurvey,
-  type Survey,
-} from './queue-survey.ts'
+import { survey, waitForJob, type EmptySurvey, type Survey } from './queue-survey.ts'
 import { Sweeper } from './queue-sweep.ts'
 import type { Turns } from './queue-turns.ts'
 import { ignore } from './runtime.ts'

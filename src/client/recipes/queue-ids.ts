@@ -13,8 +13,7 @@ import { invalid } from '../../base/errors.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { Entry } from '../wire/entries.ts'
 import { orderedKey } from '../wire/ordered-key.ts'
-import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
-import type { Candidate } from './queue-survey.ts'
+import { recordOf, type Candidate, type JobRecord, type QueueContext } from './queue-keys.ts'
 import type { Runtime, Scope } from './runtime.ts'
 
 export const GENERATED_ID_LENGTH = 32

@@ -35,6 +35,13 @@ export interface JobRecord {
   readonly error?: string
 }
 
+/** A job as it was read. A claim succeeds only if that version is still the newest. */
+export interface Candidate {
+  readonly key: string
+  readonly timestamp: number
+  readonly record: JobRecord
+}
+
 /** What the parts of a queue share. */
 export interface QueueContext {
   readonly kv: Client

@@ -6,8 +6,7 @@ import { KnownKeys } from '../api/options/known-keys.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { checkOptions, optional } from './arguments.ts'
-import { recordOf, type QueueContext } from './queue-keys.ts'
-import type { Candidate } from './queue-survey.ts'
+import { recordOf, type Candidate, type QueueContext } from './queue-keys.ts'
 
 /** Where a job is. `JobCounts` describes the states. */
 export type JobState = 'waiting' | 'active' | 'dead'

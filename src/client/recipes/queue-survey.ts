@@ -2,7 +2,7 @@
 import { hasCode } from '../../base/errors.ts'
 import type { KeyedEntry } from '../wire/entries.ts'
 import { readPositions, type Positions } from './queue-cursor.ts'
-import { recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
+import { recordOf, type Candidate, type JobRecord, type QueueContext } from './queue-keys.ts'
 import type { Obstacles } from './queue-obstacles.ts'
 import { HEAD_START_MICROS_MAX } from './queue-producer.ts'
 
@@ -16,13 +16,6 @@ const QUIET_MS_MAX = 5_000
  * keyspace that takes the name between the survey and the start of the watch.
  */
 const HORIZON_MICROS = 30_000_000
-
-/** A job as it was read. A claim succeeds only if that version is still the newest. */
-export interface Candidate {
-  readonly key: string
-  readonly timestamp: number
-  readonly record: JobRecord
-}
 
 export interface ActiveJobs {
   readonly slots: readonly string[]
@@ -136,8 +129,8 @@ async function surveyActive(
 }
 
 /**
- * Resolves when a due job was added after the survey, or when the next known one is available. Returns
- * true if a job was written below the cursor.
+ * Resolves when a due job was added after the survey, or when the next known one is available.
+ * Returns true if a job was written below the cursor.
  */
 export async function waitForJob(
   { kv, keys, runtime }: QueueContext,
