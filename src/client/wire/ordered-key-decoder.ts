@@ -54,6 +54,7 @@ export function decodeOrderedKey<const Types extends readonly KeyPartType[]>(
 }
 
 function readerOf(type: unknown): Reader {
+  // eslint-disable-next-line no-restricted-globals -- it does not read the clock
   if (type === 'date') return (text) => new Date(text)
   const tag = SCALARS.get((type as { tag?: unknown } | null | undefined)?.tag)
   const reader = tag

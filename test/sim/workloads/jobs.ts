@@ -123,12 +123,12 @@ export class Jobs implements Workload {
       await queue.enqueue(number, { ...options, tx })
       return true
     }
-    let isRepeated = false
+    let repeats = 0
     const alone = () =>
       add().catch((error: unknown) => {
         // Another keyspace does not know the id.
         if (id !== sharedId || this.operator.renames || !isOutcomeUnknown(error)) throw error
-        isRepeated = true
+        repeats++
         return add()
       })
     const inTransaction = (pauseMs: number) =>
@@ -157,7 +157,7 @@ export class Jobs implements Workload {
     // A pause beyond the timeout of the call leaves its outcome unknown.
     if (isFrozen) await freeze(choose(random, [2, 8]) * FREEZE_MS)
     const outcome = await adding
-    this.added[number] = isRepeated && outcome === 'fail' ? 'info' : outcome
+    this.added[number] = repeats > 0 && outcome === 'fail' ? 'info' : outcome
   }
 
   /** Cancels a job of the first pages, for which workers compete. A shared id must stay taken. */

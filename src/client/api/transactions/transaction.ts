@@ -233,6 +233,7 @@ export class Transaction {
    * @throws `KEY_INVALID` if the options select no partition, or two different ones.
    */
   scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.9
   scan<V = Value>(options: TransactionScan): Promise<KeyedEntry<V>[]>
   scan<_V = Value>(options: TransactionScan): Promise<KeyedEntry[]>
   scan(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry[]> {
