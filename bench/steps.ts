@@ -34,7 +34,7 @@ const KEYS = 1_000
 /** Matches the batching delay of engine writes, so that every shard's write is counted. */
 const PERIOD_MS = 2_000
 /** Engine reads per overwrite of an uncached key, over three replicas. */
-const COLD_READS_MAX = 3.1
+const COLD_READS_MAX = 1.2
 
 interface Case extends LoadOptions {
   readonly workload: Workload

@@ -58,6 +58,7 @@ import { commandBlocker } from './entries/command-locks.ts'
 import { decodeMeta, encodeMeta, type MetaRow } from './state/meta-row.ts'
 import type { NameFences } from './state/name-fences.ts'
 import { missingHeads, missingRows } from './entries/needed-rows.ts'
+import { HeadsToSend, type StoredHeads } from './entries/stored-heads.ts'
 import type { UnforgottenCommit } from './state/outcomes.ts'
 import {
   committedIntent,
@@ -401,9 +402,20 @@ export class ShardMachine {
   /**
    * Heads that `batch` will need and that are not cached. Entries before it need not be applied
    * yet.
+   * @param received heads that need no read
    */
-  missingHeads(batch: Batch): RowFetch | undefined {
-    return missingHeads(this.state, batch)
+  missingHeads(batch: Batch, received?: StoredHeads): RowFetch | undefined {
+    return missingHeads(this.state, batch, received)
+  }
+
+  /** On a leader: takes the heads for its followers. Call immediately before `apply`. */
+  headsToSend(batch: Batch): HeadsToSend {
+    return new HeadsToSend(this.state, batch)
+  }
+
+  /** Caches a leader's heads. Call immediately before `apply` of the entry that they belong to. */
+  adoptHeads({ all }: StoredHeads): void {
+    for (const head of all) this.state.heads.adopt(head)
   }
 
   /**

@@ -42,6 +42,12 @@ export function packVersion(version: Version, incarnation: string): PackedVersio
   return scratch.asLatin1()
 }
 
+/** Like `packVersion`, for a version that was decoded from `encoded`. */
+export function packEncoded(version: Version, encoded: Buffer): PackedVersion {
+  const staysDecoded = version.chainBytes !== undefined || isLarge(version)
+  return staysDecoded ? ownVersion(version) : encoded.toString('latin1')
+}
+
 function isLarge({ value }: Version): boolean {
   if (value === undefined) return false
   if (value.type === 'list' && listLength(value) > ELEMENTS_MAX) return true

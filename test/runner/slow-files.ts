@@ -73,6 +73,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/snapshots.test.ts',
   'test/cluster/split-crashes.test.ts',
   'test/cluster/split.test.ts',
+  'test/cluster/stored-heads.test.ts',
   'test/cluster/suspend.test.ts',
   'test/cluster/synced-watch.test.ts',
   'test/cluster/tasks.test.ts',

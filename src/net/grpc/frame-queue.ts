@@ -84,6 +84,15 @@ export class FrameQueue {
     return size
   }
 
+  /** Like `add`, but the message waits for a frame that something else causes. */
+  piggyback<Properties>(
+    field: number,
+    type: Pick<MessageType<Properties, unknown>, 'encode'>,
+    message: Properties,
+  ): void {
+    if (!this.stopped) this.open.add(field, type, message)
+  }
+
   /** Sends a frame at the end of this turn even if it has only the fields that `finish` adds. */
   addEmptyFrame(): void {
     this.closeFrame()

@@ -43,6 +43,7 @@ import type {
   StatusReport,
   PlacementResponse,
   RaftEnvelope,
+  StoredHeadsMessage,
   SnapshotRequest,
   SnapshotSource,
   Transport,
@@ -149,6 +150,10 @@ export class GrpcTransport implements Transport {
   sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void {
     const sender = this.senders.get(to)
     if (sender?.sendPeerHeartbeat(heartbeat) !== true) this.raftDropped++
+  }
+
+  sendStoredHeads(to: NodeId, message: StoredHeadsMessage): void {
+    this.senders.get(to)?.sendStoredHeads(message)
   }
 
   forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void {

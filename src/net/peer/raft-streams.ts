@@ -7,7 +7,7 @@
  * message loss, and an unbounded queue would only deliver stale messages.
  */
 import { Metadata, type ClientReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
-import { timestamp, type NodeId } from '../../base/ids.ts'
+import { replicaId, shardId, timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
@@ -19,7 +19,7 @@ import { decodePeerHeartbeat, encodePeerHeartbeat } from './peer-heartbeat-codec
 import { decodeRaft, encodeRaft } from './raft-codec.ts'
 import { Redialer } from './redialer.ts'
 import { RAFT_SERVICE } from '../grpc/services.ts'
-import type { PeerHeartbeat, NodeHandlers, RaftEnvelope } from './transport.ts'
+import type { PeerHeartbeat, NodeHandlers, RaftEnvelope, StoredHeadsMessage } from './transport.ts'
 
 /**
  * A frame is closed at this many bytes: large enough for throughput, small enough not to delay
@@ -28,6 +28,8 @@ import type { PeerHeartbeat, NodeHandlers, RaftEnvelope } from './transport.ts'
 const FRAME_BYTES = 1 << 20
 /** Maximum queued bytes per peer; beyond it new messages are dropped. */
 const UNSENT_BYTES_MAX = 32 << 20
+/** Queued bytes beyond which stored heads are dropped, to leave a slow link to the log. */
+const STORED_HEADS_UNSENT_BYTES_MAX = 1 << 20
 /** The HTTP/2 receive window, in bytes. */
 const WINDOW_BYTES = 4 << 20
 
@@ -35,6 +37,7 @@ const FRAME_MESSAGES = 1
 const FRAME_CLOCK = 2
 const FRAME_BOOT_ID = 3
 const FRAME_HEARTBEATS = 4
+const FRAME_STORED_HEADS = 5
 
 export interface RaftStreamOptions extends ForwardClientOptions {
   readonly bootId: string
@@ -83,6 +86,15 @@ export class RaftSender {
     this.queue.add(FRAME_HEARTBEATS, wire.RaftBeat, encodePeerHeartbeat(heartbeat))
     this.queue.flush()
     return true
+  }
+
+  /**
+   * A follower learns from a later message that the entry is committed, so the heads are in time if
+   * they wait for the next frame.
+   */
+  sendStoredHeads(message: StoredHeadsMessage): void {
+    if (this.queue.unsentBytes >= STORED_HEADS_UNSENT_BYTES_MAX) return
+    this.queue.piggyback(FRAME_STORED_HEADS, wire.StoredHeads, message)
   }
 
   end(): void {
@@ -177,6 +189,9 @@ export class RaftListener {
     this.recordBootId(frame.bootId)
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     if (frame.messages.length > 0) this.handlers.raft(this.peer, frame.messages.map(decodeRaft))
+    for (const { shard, to, index, term, heads } of frame.storedHeads as wire.StoredHeads[]) {
+      this.handlers.storedHeads({ shard: shardId(shard), to: replicaId(to), index, term, heads })
+    }
     for (const heartbeat of frame.beats)
       this.handlers.peerHeartbeat(this.peer, decodePeerHeartbeat(heartbeat))
   }

@@ -27,6 +27,16 @@ export interface RaftEnvelope {
   readonly message: Message
 }
 
+/** The heads that a leader has read from its engine for the entry with this index and term. */
+export interface StoredHeadsMessage {
+  readonly shard: ShardId
+  readonly to: ReplicaId
+  readonly index: number
+  readonly term: number
+  /** Encoded by shard/entries/stored-heads.ts. */
+  readonly heads: Uint8Array
+}
+
 /**
  * Coalesced Raft heartbeats or heartbeat responses, as parallel arrays: the elements at one index
  * form one message. Replica ids, terms and rounds are those of the Raft messages that they replace.
@@ -441,6 +451,8 @@ export interface NodeHandlers {
   clockReading(reading: Timestamp): void
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void
   peerHeartbeat(from: NodeId, peerHeartbeat: PeerHeartbeat): void
+  /** @throws MalformedBytes */
+  storedHeads(message: StoredHeadsMessage): void
   /** The stream from this peer broke or its boot id changed, so it may be dead. */
   peerLost(peer: NodeId): void
   /** Calls `respond` exactly once, synchronously or later. */
@@ -491,6 +503,11 @@ export interface Transport {
   sendRaft(to: NodeId, envelope: RaftEnvelope): void
   /** Like `sendRaft`. The caller must not modify the heartbeat afterwards. */
   sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void
+  /**
+   * Adds the message to the peer's next frame, without causing one. It is dropped if the peer is
+   * unreachable or slow.
+   */
+  sendStoredHeads(to: NodeId, message: StoredHeadsMessage): void
   /**
    * Sends one request. `done` is called exactly once, within `timeoutMs`. If the stream breaks, the
    * response is a NO_QUORUM error, with `maybeLogged` set if the frame may have been sent.

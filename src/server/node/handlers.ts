@@ -35,6 +35,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
       node.store.observeRecoveryEpoch(heartbeat.recoveryEpoch)
       node.fitness.healthFlagsReceived()
     },
+    storedHeads: (message) => node.store.replica(message.shard)?.receiveStoredHeads(message),
     peerLost: (peer) => node.requests.router.peerLost(peer),
     forward: (_from, request, respond) => node.requests.forwarded.handle(request, respond),
     snapshot: (request) => node.store.snapshots.send(request),

@@ -5,6 +5,7 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { AssertionError } from '../../base/assert.ts'
 import type { Meters } from '../../metrics/meters.ts'
+import type { Transport } from '../../net/peer/transport.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
@@ -14,6 +15,7 @@ import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { HotKeys } from './hot-keys.ts'
 import type { NodeConditions } from './node-conditions.ts'
 import type { ExportSearches } from './export-searches.ts'
+import type { ReceivedHeadsBudget } from './received-heads.ts'
 import type { ReplicaEvent } from './replica-event.ts'
 import type { WatchedShards } from './watched-shards.ts'
 
@@ -36,6 +38,7 @@ export interface OutgoingSnapshots {
 export interface ReplicaEnvironment {
   readonly self: NodeId
   readonly engine: Engine
+  readonly transport: Pick<Transport, 'sendStoredHeads'>
   readonly keyIndex: KeyIndex
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
@@ -51,6 +54,7 @@ export interface ReplicaEnvironment {
   readonly watched: WatchedShards
   readonly pools: Pools
   readonly exportSearches: ExportSearches
+  readonly receivedHeads: ReceivedHeadsBudget
   readonly commitBacklog: CommitBacklog
   readonly hotKeys: HotKeys
   readonly meters: Meters

@@ -14,7 +14,11 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
+import type {
+  MembersResponse,
+  MembersRequest,
+  StoredHeadsMessage,
+} from '../../net/peer/transport.ts'
 import {
   decodeConfChange,
   NONE,
@@ -40,6 +44,7 @@ import { servingFailed, type ReplicaEnvironment } from './environment.ts'
 import { isStaleCommand, isStaleRead, MAP_IS_STALE } from './stale-maps.ts'
 import { ShardLeader } from './shard-leader.ts'
 import { LoadMeter } from './load-meter.ts'
+import { ReceivedHeads } from './received-heads.ts'
 import { notLeader, rangeChanged, type ReplicaContext } from './replica-context.ts'
 
 /** The leader as this replica knows it and, if that is this replica, whether it is serving. */
@@ -70,6 +75,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   /** Counts the requests that this replica serves as leader. */
   readonly load: LoadMeter
   private readonly followerReads: FollowerReads
+  /** Created when the first ones arrive. */
+  private receivedHeads: ReceivedHeads | undefined = undefined
   /** The nodes of replicas that have sent messages but are not, or not yet, in the descriptor. */
   private readonly nonMemberNodes = new LazyMap<ReplicaId, NodeId>()
   /**
@@ -285,7 +292,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.leader?.entriesReached(state, index)
   }
 
-  applied(): void {
+  applied({ index }: Entry): void {
+    this.receivedHeads?.release(index)
     const { locksReleased } = this
     this.locksReleased = false
     this.leader?.applied(locksReleased)
@@ -317,6 +325,19 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.machine.closeTimestamp(timestamp(at), index)
   }
 
+  /**
+   * Keeps a leader's heads if their entry is yet to be applied. Only an index within the log is
+   * certain to be applied, which frees them.
+   * @throws MalformedBytes
+   */
+  receiveStoredHeads(message: StoredHeadsMessage): void {
+    const { to, index } = message
+    if (this.closed || to !== this.id) return
+    if (index <= this.machine.appliedIndex || index > this.raft.lastIndex) return
+    this.receivedHeads ??= new ReceivedHeads(this.environment.receivedHeads)
+    this.receivedHeads.add(message, this.descriptor.incarnation)
+  }
+
   durablyApplied(index: number): void {
     this.environment.logTruncator.durablyApplied(this, index)
   }
@@ -328,6 +349,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.leader = undefined
     leader?.end()
     this.followerReads.end()
+    this.receivedHeads?.clear()
     this.machine.close()
   }
 
@@ -339,7 +361,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   prefetch(entry: Entry): PendingRows | undefined {
     if (entry.data.length === 0) return undefined
-    const fetch = this.machine.missingHeads(this.batchOf(entry))
+    const fetch = this.machine.missingHeads(this.batchOf(entry), this.receivedHeads?.of(entry))
     return fetch === undefined ? undefined : this.pending(fetch)
   }
 
@@ -348,8 +370,13 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const batch = entry.data.length === 0 ? undefined : this.batchOf(entry)
     const { config } = this.descriptor.epoch
     const { leader } = this
+    const received = this.receivedHeads?.of(entry)
+    if (received !== undefined) this.machine.adoptHeads(received)
+    const toSend = leader && batch && this.machine.headsToSend(batch)
     const result = this.machine.apply(index, term, batch, leader !== undefined)
     if (result.kind === 'needs') return this.pending(result.fetch)
+    const heads = toSend?.finish()
+    if (heads !== undefined) this.sendStoredHeads(entry, heads)
     this.parsedBytes = result.parsedBytes ?? 0
     this.decodedBatches.delete(index)
     // A leader starts serving when the first entry of its term is applied.
@@ -361,6 +388,15 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     if (result.child !== undefined) this.split(result.child)
     if (this.descriptor.epoch.config !== config) this.membersChanged()
     return undefined
+  }
+
+  /** Sends the heads to the followers that have been sent the entry. */
+  private sendStoredHeads({ index, term }: Entry, heads: Uint8Array): void {
+    const { shard, environment } = this
+    for (const { id: to, state, next } of this.raft.progress.values()) {
+      const node = to !== this.id && state === 'replicate' && next > index && this.nodeOf(to)
+      if (node) environment.transport.sendStoredHeads(node, { shard, to, index, term, heads })
+    }
   }
 
   private countConflicts(conflicts: readonly DetectedConflict[]): void {

@@ -43,6 +43,7 @@ import { HotKeys } from '../replica/hot-keys.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
 import { ExportSearches } from '../replica/export-searches.ts'
+import { ReceivedHeadsBudget } from '../replica/received-heads.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
 import { CatchUps } from '../snapshot/catch-ups.ts'
 import { DiskRoom } from '../snapshot/disk-room.ts'
@@ -136,6 +137,7 @@ export class Store extends Replicas implements ReplicaOwner {
       snapshots: this.snapshots,
       watched: this.watched,
       exportSearches: new ExportSearches(),
+      receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: this.commitBacklog,
       hotKeys: this.hotKeys,
       readMode: config.reads,

@@ -18,13 +18,20 @@ import type { Batch, KeyspaceRules, TransactOperation } from '../messages/comman
 import { dirtyInRange, rulesIn, versionInCache } from '../reads/cached-rows.ts'
 import { RowFetch } from '../reads/row-fetch.ts'
 import type { ShardState } from '../state/shard-state.ts'
+import type { StoredHeads } from './stored-heads.ts'
 
 /**
  * The heads that the entry uses and that are not cached. This is for prefetching, so earlier
  * entries need not be applied yet.
+ * @param received heads that need no read
  */
-export function missingHeads(state: ShardState, batch: Batch): RowFetch | undefined {
+export function missingHeads(
+  state: ShardState,
+  batch: Batch,
+  received?: StoredHeads,
+): RowFetch | undefined {
   const search = new RowSearch(state, batch, undefined)
+  search.received = received
   search.searchFor('heads')
   return search.fetch
 }
@@ -64,6 +71,7 @@ class RowSearch implements CommandVisitor {
   isMissing = false
   /** True if the pass over heads found nothing that needs the other passes. */
   needsOnlyHeads = true
+  received: StoredHeads | undefined = undefined
   private rowKind: RowKind = 'heads'
   private readonly state: ShardState
   private readonly batch: Batch
@@ -133,6 +141,7 @@ class RowSearch implements CommandVisitor {
 
   private head(keyspace: KeyspaceId, key: Key): void {
     if (this.state.heads.get(keyspace, key) !== undefined) return
+    if (this.received?.has(keyspace, key) === true) return
     const rules = this.rules(keyspace)
     if (rules === undefined || key.length < 1 || key.length > this.batch.limits.keyBytes) return
     const token = tokenOf(keyspace, key, rules.partition)

@@ -27,6 +27,7 @@ import {
   PENDING,
   type DirtyHistory,
   type HeadPlace,
+  type StoredHead,
 } from './head-entry.ts'
 
 /** Estimated bytes of an entry and its map slot, excluding key and versions. */
@@ -229,6 +230,15 @@ export class HeadCache {
     if (version !== undefined) entry.setHead(version, false)
     this.grow(entry, entry.headBytes)
     if (pin) this.pin(entry)
+  }
+
+  /** Inserts a head that the key is known to have now, unless the key has an entry. */
+  adopt(head: StoredHead): void {
+    if (this.has(head.keyspace, head.key)) return
+    const entry = this.insert(head)
+    entry.setPacked(head.packed, head.valueBytes)
+    entry.wasSent = true
+    this.grow(entry, entry.headBytes)
   }
 
   private insert(place: HeadPlace): HeadEntry {

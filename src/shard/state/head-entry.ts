@@ -31,6 +31,13 @@ export interface HeadPlace {
   readonly token: Token
 }
 
+/** A head as the engine has it. */
+export interface StoredHead extends HeadPlace {
+  readonly packed: PackedVersion
+  /** Encoded size of its value; 0 = it has none. */
+  readonly valueBytes: number
+}
+
 /** A superseded version that the engine may not have yet. */
 export interface DirtyHistory {
   readonly packed: PackedVersion
@@ -83,6 +90,8 @@ export class HeadEntry implements HeadPlace {
   chances = 0
   /** Whether an unapplied log entry needs this head, which prevents its eviction. */
   pinned = false
+  /** Whether a leader has sent the head to its followers (entries/stored-heads.ts). */
+  wasSent = false
   /** The cache's change counter when this entry last changed. */
   changed = 0
   /** The head; undefined = the key has none. */
@@ -125,9 +134,14 @@ export class HeadEntry implements HeadPlace {
   setHead(version: Version, keepPrevious: boolean): void {
     const packed = packVersion(version, this.incarnation)
     if (keepPrevious) this.supersede(packed)
+    this.setPacked(packed, version.value === undefined ? 0 : valueBytes(version.value))
+  }
+
+  /** Makes a packed version the head, and discards the previous one. */
+  setPacked(packed: PackedVersion, encodedValueBytes: number): void {
     this.packed = packed
-    this.valueBytes = version.value === undefined ? 0 : valueBytes(version.value)
-    this.headBytes = packedBytes(packed, this.valueBytes)
+    this.valueBytes = encodedValueBytes
+    this.headBytes = packedBytes(packed, encodedValueBytes)
   }
 
   /**

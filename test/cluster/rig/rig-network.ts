@@ -22,6 +22,7 @@ import type {
   RaftEnvelope,
   SnapshotRequest,
   SnapshotSource,
+  StoredHeadsMessage,
   Transport,
 } from '../../../src/net/peer/transport.ts'
 import { RigForwardConnection } from './rig-forward.ts'
@@ -47,6 +48,8 @@ export interface Packet {
   readonly envelopes: readonly RaftEnvelope[]
   /** The peer heartbeats of a Raft frame. */
   readonly heartbeats?: readonly PeerHeartbeat[]
+  /** The stored heads of a Raft frame. A `tap` may remove them. */
+  readonly storedHeads?: StoredHeadsMessage[]
   /** Set for a forwarded request. */
   readonly request?: ForwardRequest
 }
@@ -344,6 +347,8 @@ class RigTransport implements Transport {
   private readonly clockReading: () => Timestamp
   readonly peers = new Map<NodeId, Set<string>>()
   private outbox = new Map<NodeId, RaftFrame>()
+  /** Waiting for the next frame to each peer. */
+  private readonly storedHeads = new Map<NodeId, StoredHeadsMessage[]>()
   /** Keyed by the peer's process. */
   private readonly connections = new Map<NodeTime, RigForwardConnection>()
 
@@ -364,6 +369,10 @@ class RigTransport implements Transport {
 
   sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void {
     this.frameTo(to).heartbeats.push(heartbeat)
+  }
+
+  sendStoredHeads(to: NodeId, message: StoredHeadsMessage): void {
+    this.storedHeads.set(to, [...(this.storedHeads.get(to) ?? []), message])
   }
 
   forward(
@@ -525,13 +534,17 @@ class RigTransport implements Transport {
     this.outbox = new Map()
     for (const [to, { envelopes, heartbeats }] of frames) {
       const reading = this.clockReading()
+      const storedHeads = this.storedHeads.get(to) ?? []
+      this.storedHeads.delete(to)
       this.send(to, 'raft', {
         envelopes,
         heartbeats,
+        storedHeads,
         arrived: (at) => {
           const handlers = handlersOf(at)
           handlers.clockReading(reading)
           if (envelopes.length > 0) handlers.raft(this.self, envelopes)
+          for (const message of storedHeads) handlers.storedHeads(message)
           for (const heartbeat of heartbeats) handlers.peerHeartbeat(this.self, heartbeat)
         },
       })

@@ -31,6 +31,9 @@ import {
   TABLE,
   tableBounds,
 } from '../../../src/shard/rows/keys.ts'
+import { ByteWriter } from '../../../src/base/bytes.ts'
+import { decodeStoredHeads } from '../../../src/shard/entries/stored-heads.ts'
+import { targetOf } from '../../../src/shard/rows/large-rows.ts'
 import { decodeHead, decodePrepareRecord } from '../../../src/shard/rows/rows.ts'
 import { decodeChunk, encodeChunk } from '../../../src/shard/snapshot.ts'
 import { decodeGarbageList } from '../../../src/shard/state/garbage-lists.ts'
@@ -106,6 +109,19 @@ export const SHARD_TARGETS: readonly Target[] = [
   rows('garbage', 'key', decodeGarbageKey, decodeGarbageKey),
   rows('meta', 'value', decodeMeta, decodeMeta),
   rows('heads', 'value', decodeHead, (bytes) => decodeHead(bytes, INCARNATION)),
+  {
+    name: 'stored heads',
+    covers: [decodeStoredHeads],
+    form: 'bytes',
+    sample: (random) => {
+      const { value } = oneOf(
+        random,
+        sampleRows(tableBounds('heads')).filter(({ key, value }) => !targetOf(key, value)),
+      )
+      return new ByteWriter().varint(KEYSPACE).u32be(7).latin1('key').bytes(value).finish()
+    },
+    decode: (bytes) => decodeStoredHeads(bytes, INCARNATION),
+  },
   rows('history', 'value', decodeHistoryRow, (bytes) =>
     decodeHistoryRow(bytes, INCARNATION, Infinity),
   ),

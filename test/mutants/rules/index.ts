@@ -36,6 +36,7 @@ import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
 import { OUTCOMES_GROUP } from './outcomes.ts'
 import { STORAGE } from './storage.ts'
+import { STORED_HEADS } from './stored-heads.ts'
 import { VERSIONS } from './versions.ts'
 import { BACKUP_REPOSITORY } from './backup-repository.ts'
 import { CHANGE_FEED } from './change-feed.ts'
@@ -47,6 +48,7 @@ import { WATCHES_GROUP } from './watches.ts'
 export const GROUPS: readonly MutantGroup[] = [
   CONSENSUS,
   STORAGE,
+  STORED_HEADS,
   DEDUPLICATION,
   OUTCOMES_GROUP,
   LOCKS,

@@ -44,6 +44,7 @@ import type {
   Inspection,
   InspectionResult,
   NodeHandlers,
+  StoredHeadsMessage,
   StatusReport,
   PlacementResponse,
   RaftEnvelope,
@@ -210,6 +211,7 @@ class ScriptedNode implements NodeHandlers {
   readonly clocks: number[] = []
   readonly peerHeartbeats: { from: NodeId; heartbeat: PeerHeartbeat }[] = []
   readonly envelopes: { from: NodeId; envelope: RaftEnvelope }[] = []
+  readonly heads: StoredHeadsMessage[] = []
   readonly lost: NodeId[] = []
   readonly requests: ForwardRequest[] = []
   onForward: (request: ForwardRequest, respond: Respond) => void = (request, respond) => {
@@ -231,6 +233,10 @@ class ScriptedNode implements NodeHandlers {
 
   peerHeartbeat(from: NodeId, heartbeat: PeerHeartbeat): void {
     this.peerHeartbeats.push({ from, heartbeat })
+  }
+
+  storedHeads(message: StoredHeadsMessage): void {
+    this.heads.push({ ...message, heads: Buffer.from(message.heads) })
   }
 
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void {
@@ -454,6 +460,20 @@ describe('grpc transport', () => {
       await until(() => two.handlers.envelopes.length === 20)
       const { entries } = two.handlers.envelopes[19]!.envelope.message
       assert.ok(Buffer.alloc(1e6, 20).equals(entries[0]!.data))
+    })
+
+    it('take stored heads along, of which at most a mebibyte waits for them', async () => {
+      const [one, two] = await pair()
+      const messages = [1, 2, 3].map((index) => {
+        const heads = Buffer.alloc(600_000, index)
+        return { shard: shardId(4), to: replicaId(2), index, term: 7, heads }
+      })
+      for (const message of messages) one.transport.sendStoredHeads(two.id, message)
+      one.transport.sendStoredHeads(nodeId(9), messages[0]!)
+      one.transport.sendRaft(two.id, envelope(1))
+      await until(() => two.handlers.envelopes.length === 1)
+      assert.deepEqual(two.handlers.heads, messages.slice(0, 2))
+      assert.equal(one.transport.counters.raftDropped, 0)
     })
 
     it('are dropped and counted when the peer is not listening, or its queue is full', async () => {

@@ -31,6 +31,7 @@ import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
 import type { LeaderRaft, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
 import { ExportSearches } from '../../../src/server/replica/export-searches.ts'
+import { ReceivedHeadsBudget } from '../../../src/server/replica/received-heads.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../src/shard/machine.ts'
 import { decodeBatch, encodeCommand } from '../../../src/shard/entries/command-codec.ts'
@@ -185,6 +186,8 @@ export class TestReplicaContext implements ReplicaContext {
       watched: new WatchedShards(pools),
       pools,
       exportSearches: new ExportSearches(),
+      transport: { sendStoredHeads: () => undefined },
+      receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: new CommitBacklog(),
       hotKeys: new HotKeys(),
       meters: new Meters(),
