@@ -4,20 +4,22 @@
  * each through sessions, unary gRPC and HTTP. The load runs twice: as it is, and while the nodes
  * build their key indexes.
  *
- * Exits with 1 if a node exceeded its memory or held an election, or if a client that reads and
- * waits got any error but OVERLOADED.
+ * Exits with 1 if a node exceeded its memory or held an election, if a client that reads and waits
+ * got any error but OVERLOADED, or if none of its operations succeeded. Operations that are open at
+ * the end of a phase count too.
  */
 import { statfsSync } from 'node:fs'
 import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import type { ServiceError } from '@grpc/grpc-js'
 import { KV_SERVICE } from '../src/net/grpc/services.ts'
 import { encodeMessage, wire } from '../src/net/wire/protobuf.ts'
 import { INDEX_STATE_KEY } from '../src/shard/rows/keys.ts'
 import { openRocksEngine } from '../src/storage/rocks-engine.ts'
 import { WriteBatch } from '../src/storage/write-batch.ts'
-import { RawClient } from '../test/e2e/harness/raw-client.ts'
+import { codedError, RawClient } from '../test/e2e/harness/raw-client.ts'
 import { electionsOf, pidsOf, startCluster, totalOf } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { peakMib } from './lib/process-usage.ts'
@@ -110,7 +112,8 @@ function unary(address: string, client: RawClient): Protocol {
       client.call(ScanPage, { prefix: bytesOf(prefix), limit, keyOrder: true }, timeoutMs),
     watch: (prefix, signal) =>
       new Promise((resolve, reject) => {
-        const stream = client.stream(Watch.path).on('error', reject).on('end', resolve).resume()
+        const stream = client.stream(Watch.path).on('end', resolve).resume()
+        stream.on('error', (error: ServiceError) => reject(codedError(error) ?? error))
         stream.end(encodeMessage(wire.WatchRequest, { prefix: bytesOf(prefix) }))
         signal.addEventListener('abort', () => stream.cancel())
       }),
@@ -158,9 +161,10 @@ async function measure(phase: string): Promise<void> {
         () => 'OK',
         (error: unknown) => String((error as { code?: string | number }).code ?? 'no code'),
       )
-      if (signal.aborted as boolean) return
+      if ((signal.aborted as boolean) && name.endsWith('watch')) return
       own[code] = (own[code] ?? 0) + 1
-      if (code === 'OK') continue
+      // A watch must not end by itself.
+      if (code === 'OK' && !name.endsWith('watch')) continue
       if (code !== 'OVERLOADED' && !name.includes('impatient')) failures++
       await pause(BACKOFF_MS)
     }
@@ -191,6 +195,9 @@ async function measure(phase: string): Promise<void> {
   for (const disconnect of stalled) disconnect()
   for (const client of rawClients) client.close()
   console.log(phase, counts)
+  const starved = Object.keys(counts).filter(
+    (name) => !/watch|impatient/.test(name) && counts[name]!['OK'] === undefined,
+  )
   checkTargets({
     requirements: [
       [
@@ -201,6 +208,7 @@ async function measure(phase: string): Promise<void> {
       ],
       [`${phase}: elections`, (await electionsOf(cluster)) - electionsBefore, '≤', 0],
       [`${phase}: failures other than OVERLOADED`, failures, '≤', 0],
+      [`${phase}: operations that never succeeded`, starved.length, '≤', 0],
     ],
   })
 }

@@ -28,4 +28,6 @@ fi
 case ${NODE_OPTIONS:-} in *max?old?space?size*) option= ;; esac
 # Makes glibc return large buffers to the system when they are freed.
 export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-131072}"
+# Lets the threads reuse what the others have freed.
+export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 exec "$node" ${option:+"$option"} "$script" "$@"

@@ -26,7 +26,7 @@ function ask(node: Node, request: wire.Request.$Properties) {
     respond: (_id: number, given: wire.Response.$Properties): void => {
       assert(ticket instanceof Ticket)
       ticket.release()
-      settle(given)
+      settle(ticket.checked(given))
     },
     requestFailed: () => assert.fail('the request threw'),
   }
@@ -106,7 +106,7 @@ describe('the reads of scans', () => {
       const routed = sinon.spy(gateway().requests.router, 'read')
       const prefix = Buffer.from('k0001')
       const burst = Array.from({ length: 12 }, () => scan({ ...options, prefix }).response)
-      assert(routed.callCount <= 4 * 3, `${routed.callCount} reads`)
+      assert(routed.callCount <= 5 * 3, `${routed.callCount} reads`)
       for (const { scan: page } of await data.run(Promise.all(burst)))
         assert.equal(page?.rows?.length, 10)
     })
@@ -130,9 +130,17 @@ describe('the reads of scans', () => {
     })
   }
 
+  it('get OVERLOADED if they have waited, and then miss their deadline', async () => {
+    const empty = fill(gateway().pools.responses)
+    const { response } = scan({}, 5 * LATENCY_MS)
+    await data.cluster.time.pass(LATENCY_MS)
+    empty()
+    assert.equal((await data.run(response)).error?.name, 'OVERLOADED')
+  })
+
   it('that wait for a slow shard do not keep out other scans for long', async () => {
     const routed = sinon.stub(gateway().requests.router, 'read')
-    for (let i = 0; i < 4; i++) scan({})
+    for (let i = 0; i < 5; i++) scan({})
     routed.restore()
     const { scan: page } = await data.run(scan({}, 10_000).response)
     assert.equal(page?.rows?.length, KEYS)

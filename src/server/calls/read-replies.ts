@@ -17,10 +17,10 @@ export function isRepeatable({ kind }: Read): boolean {
 /** Estimated memory of a decoded reply, in bytes. */
 export function replyBytes(reply: ReadReply): number {
   if (reply.kind === 'conflicts') return reply.records.length * CONFLICT_BYTES
-  return 'rows' in reply ? decodedBytes(reply.rows) : 0
+  return 'rows' in reply ? rowsMemory(reply.rows) : 0
 }
 
-export function decodedBytes(rows: readonly ReadRow[]): number {
+export function rowsMemory(rows: readonly ReadRow[]): number {
   let bytes = 0
   for (const row of rows) bytes += rowBytes(row) + ROW_OBJECT_BYTES
   return bytes

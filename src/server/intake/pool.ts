@@ -175,8 +175,7 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
    */
   hold(holder: Holder, bytes: number, moved = 0): void {
     this.set(holder, bytes, moved)
-    while (!this.fits(0) && this.used > (this.held.size > 1 ? this.limitAt(1) : this.bytesMax)) {
-      if (!this.held.has(holder)) return
+    while (this.held.has(holder) && this.isFull) {
       let [victim, highest] = [holder, 0]
       for (const [each, { bytes: held, since }] of this.held) {
         // A short pause counts for little, so among active holders the largest is evicted.
@@ -199,6 +198,15 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
       this.set(holder, 0, 0)
       holder.evict()
     }
+  }
+
+  private get isFull(): boolean {
+    if (this.fits(0)) return false
+    return this.evictableBytes > (this.held.size > 1 ? this.limitAt(1) : this.bytesMax)
+  }
+
+  protected get evictableBytes(): number {
+    return this.used
   }
 
   protected get isShort(): boolean {

@@ -9,7 +9,7 @@ export const SMALL_BYTES = 16 << 10
 /** The share of the limit up to which reads start. The rest is for what cannot wait. */
 const READS_SHARE = 2 / 3
 /** The same for a connection that holds nothing, so that one which hoards delays only itself. */
-const FIRST_READS_SHARE = 5 / 6
+const FIRST_READS_SHARE = 4 / 5
 
 export interface Reader {
   /** Identifies the connection. */
@@ -18,8 +18,7 @@ export interface Reader {
 
 export interface Waiter {
   readonly reader: Reader
-  readonly bytes: number
-  /** Must hold the bytes. */
+  /** Must hold its bytes. */
   start(): void
 }
 
@@ -31,12 +30,14 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   /** A queue for each connection, and one for each request that holds rows and needs more. */
   private readonly waiting = new Map<unknown, Set<Waiter>>()
 
-  /** The oldest request ignores the rows of others, or all might wait for each other. */
-  hasRoom(reader: Reader, bytes: number): boolean {
+  /**
+   * The size of a read does not matter, or small ones would starve large ones. The oldest request
+   * ignores the rows of others, or all might wait for each other.
+   */
+  hasRoom(reader: Reader): boolean {
     const [oldest = reader] = this.rows.keys()
-    const used = oldest === reader ? this.used - this.rowBytes : this.used
-    const limit = this.limit * (this.byPeer.has(reader.peer) ? READS_SHARE : FIRST_READS_SHARE)
-    return used + Math.min(bytes, limit / 2) <= limit
+    const used = oldest === reader ? this.evictableBytes : this.used
+    return used < this.limit * (this.byPeer.has(reader.peer) ? READS_SHARE : FIRST_READS_SHARE)
   }
 
   holdRows(reader: Reader, bytes: number): void {
@@ -61,6 +62,10 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     super.evictStalled(checks)
   }
 
+  protected override get evictableBytes(): number {
+    return this.used - this.rowBytes
+  }
+
   protected override get isShort(): boolean {
     return this.waiting.size > 0 || super.isShort
   }
@@ -70,14 +75,15 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     const bytes = (this.byPeer.get(holder.peer) ?? 0) + change
     if (bytes === 0) this.byPeer.delete(holder.peer)
     else this.byPeer.set(holder.peer, bytes)
-    if (change < 0) this.startWaiting()
+    // The next check covers small changes, which are too frequent for a pass over all queues.
+    if (change < -SMALL_BYTES) this.startWaiting()
   }
 
   /** The queues take turns: one that was served moves to the end, and is visited again. */
   private startWaiting(): void {
     for (const [key, queue] of this.waiting) {
       const [first] = queue
-      if (first !== undefined && !this.hasRoom(first.reader, first.bytes)) continue
+      if (first !== undefined && !this.hasRoom(first.reader)) continue
       this.waiting.delete(key)
       if (first === undefined) continue
       queue.delete(first)

@@ -4,7 +4,7 @@
  * response.
  */
 import type { Scheduler } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
 import { runInScope, type ReadAccount, type RequestScope } from '../../base/request-scope.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
@@ -42,6 +42,7 @@ export class Ticket implements RequestScope, ReadAccount {
   /** The bytes of its rows, and what the pool holds for them and for those that are expected. */
   private rowBytes = 0
   private heldBytes = 0
+  private hasWaited = false
   private mayBeLogged = false
   private operation: OperationId | undefined = undefined
 
@@ -83,8 +84,7 @@ export class Ticket implements RequestScope, ReadAccount {
   takeRows(bytes: number, mayWait: boolean): boolean {
     const total = this.rowBytes + bytes
     if (total > SMALL_BYTES && total > this.heldBytes) {
-      const fits = this.intake.pools.responses.hasRoom(this, total - this.heldBytes)
-      if (!fits && mayWait && !this.mayBeLogged) return false
+      if (mayWait && !this.mayBeLogged && !this.intake.pools.responses.hasRoom(this)) return false
       this.keepRows(total, 0)
     }
     this.rowBytes = total
@@ -93,6 +93,7 @@ export class Ticket implements RequestScope, ReadAccount {
 
   awaitRows(bytes: number, waitMs: number, done: (hasRoom: boolean) => void): void {
     const { pools, options } = this.intake
+    this.hasWaited = true
     const timer = options.scheduler.after(Math.max(0, waitMs), () => {
       cancel()
       runInScope(this, () => done(false))
@@ -103,7 +104,7 @@ export class Ticket implements RequestScope, ReadAccount {
       // Not within the response of another request.
       options.scheduler.endOfTurn(() => done(true))
     }
-    const cancel = pools.responses.wait({ reader: this, bytes, start })
+    const cancel = pools.responses.wait({ reader: this, start })
   }
 
   keepRows(bytes: number, expected: number): void {
@@ -152,11 +153,17 @@ export class Ticket implements RequestScope, ReadAccount {
     return this.mayBeLogged ? this.unknownOutcome() : encodeError(asRingKvError(error))
   }
 
-  /** The response to send. `INTERNAL` would hide that a write may have been applied. */
+  /**
+   * The response to send. `INTERNAL` would hide that a write may have been applied, and `DEADLINE`
+   * that a read has lost its time waiting for memory.
+   */
   checked(response: wire.Response.$Properties): wire.Response.$Properties {
-    return this.mayBeLogged && response.error?.name === 'INTERNAL'
-      ? { error: this.unknownOutcome() }
-      : response
+    const name = response.error?.name
+    if (this.mayBeLogged) return name === 'INTERNAL' ? { error: this.unknownOutcome() } : response
+    const isLate = this.hasWaited && name === 'DEADLINE' && this.owner.connected
+    if (!isLate) return response
+    const message = 'the read has waited too long for memory: retry with backoff'
+    return { ...response, error: encodeError(rejectionError('OVERLOADED', message)) }
   }
 
   private unknownOutcome(): wire.Error.$Properties {

@@ -40,17 +40,28 @@ export function startHeapTuning(scheduler: Scheduler, memoryBytes: number): void
   scheduler.every(CHECK_INTERVAL_MS, () => updateHeapGrowth(memoryBytes))
 }
 
+/** V8's flags belong to the process, and so does this. */
+let isGarbageLimited = false
+
+/**
+ * Makes V8 collect as often as is bearable. It counts new buffers against the same allowance, so
+ * large values then cause several full collections per second.
+ */
+export function limitGarbage(isLimited: boolean, memoryBytes: number): void {
+  isGarbageLimited = isLimited
+  updateHeapGrowth(memoryBytes)
+}
+
 /** V8 takes the growth as a percentage of the heap, so it must be updated as the heap changes. */
 function updateHeapGrowth(memoryBytes: number): void {
-  const percent = growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
+  const percent = growthPercent(
+    getHeapStatistics().used_heap_size,
+    isGarbageLimited ? 0 : memoryBytes,
+  )
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 
-/**
- * The allowed heap growth in percent. It is not reduced under memory pressure: V8 counts new
- * buffers against the same allowance, so large values would cause several full collections per
- * second.
- */
+/** The allowed heap growth in percent. */
 export function growthPercent(usedBytes: number, memoryBytes: number): number {
   const percent = Math.round((100 * GARBAGE_SHARE * memoryBytes) / usedBytes)
   return Math.max(PERCENT_MIN, Math.min(PERCENT_MAX, percent))

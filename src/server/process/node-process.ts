@@ -39,7 +39,6 @@ import { openRocksEngine } from '../../storage/rocks-engine.ts'
 import { joinCluster } from '../membership/join.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
-import { bytesInTransit, limitPools } from '../intake/pools.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { cpuProfile } from './cpu-profile.ts'
@@ -48,11 +47,11 @@ import { ClientServices } from './client-services.ts'
 import { startHttp, type HttpServer, type HttpSources } from './http.ts'
 import { acceptInvitation, needsInvitation } from './invitation.ts'
 import { openTransportSecurity, type TransportSecurity } from './transport-security.ts'
-import { MemoryLimiter } from './memory-limiter.ts'
+import { limitMemory } from './limit-memory.ts'
 import { openFilesLimit, planOpenFiles, type OpenFilesPlan } from './open-files.ts'
 import { checkOwnAddress } from './own-address.ts'
 import type { ProcessLog } from './process-log.ts'
-import { residentBytes, ResourceMonitor } from './resource-monitor.ts'
+import { ResourceMonitor } from './resource-monitor.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
 import { TABLE_CHECK_INTERVAL_MS, TableMemory } from './table-memory.ts'
 
@@ -457,27 +456,6 @@ function randomHex(bytes: number): string {
 /** A generator seeded by the operating system. */
 function systemSeed(): SeededRandom {
   return new SeededRandom(randomBytes(6).readUIntBE(0, 6))
-}
-
-/** Checks at every tick, because large messages can add 100 MiB in a second. */
-function limitMemory(node: Node, log: NodeLog): void {
-  const { pools, config } = node
-  const limiter = new MemoryLimiter(
-    config.memory,
-    (share) => node.limitCachesTo(share),
-    (share) => limitPools(pools, share),
-  )
-  node.load.onTick((lateMs) => {
-    const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
-    node.load.recordBacklog(inTransit, lateMs)
-    const wasUnderPressure = limiter.isUnderPressure
-    if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
-    if (limiter.isUnderPressure === wasUnderPressure) return
-    const message = wasUnderPressure
-      ? 'memory usage is within the limit again: the caches have their full size'
-      : 'memory usage is near the limit: shrinking the caches; raise the limit with --memory'
-    log(wasUnderPressure ? 'info' : 'warn', message, { bytes, limitBytes: config.memory })
-  })
 }
 
 function logNetEvent(log: NodeLog, event: NetEvent): void {

@@ -105,7 +105,7 @@ export class RawClient {
   }
 }
 
-function codedError(error: ServiceError): RingKvError | undefined {
+export function codedError(error: ServiceError): RingKvError | undefined {
   const [trailer] = error.metadata.get(ERROR_TRAILER)
   if (!Buffer.isBuffer(trailer)) return undefined
   const { code, message, id } = wire.Error.decode(trailer)

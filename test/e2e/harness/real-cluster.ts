@@ -91,7 +91,7 @@ export class ClusterNode {
       wrapper: through,
       node: this.runtime,
       // As deploy/host/run.sh does.
-      environment: { MALLOC_MMAP_THRESHOLD_: '131072' },
+      environment: { MALLOC_MMAP_THRESHOLD_: '131072', MALLOC_ARENA_MAX: '2' },
     })
   }
 

@@ -11,6 +11,7 @@ import {
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { systemClock, systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
 import type { Contacts } from '../../../src/base/contacts.ts'
+import { currentScope } from '../../../src/base/request-scope.ts'
 import { ERROR_TABLE, RingKvError } from '../../../src/base/errors.ts'
 import {
   keyOfBytes,
@@ -677,6 +678,25 @@ describe('grpc transport', () => {
         assert.equal(Buffer.from(response.reply).toString(), texts[at])
       })
       assert.ok(two.handlers.clocks.includes(1000) && one.handlers.clocks.includes(2000))
+    })
+
+    it('with large replies take turns, and small ones pass them', async () => {
+      const [one, two] = await pair()
+      const turns: (() => void)[] = []
+      two.handlers.onForward = ({ read }, respond) => {
+        const reply = Buffer.alloc(read!.length === 1 ? 1 << 20 : 1)
+        const send = (): void => respond({ kind: 'read-reply', reply, leaderTerm: 3 })
+        if (currentScope()!.admitsReply!(reply.length, () => turns.push(send))) send()
+      }
+      const read = (text: string) => ask(one, two, { command: undefined, read: Buffer.from(text) })
+      const large = Array.from({ length: 12 }, () => read('l'))
+      await read('small')
+      await Promise.all(large.slice(0, 4))
+      for (let round = 0; round < 2; round++) {
+        await until(() => turns.length === 4)
+        for (const send of turns.splice(0)) send()
+      }
+      for (const { kind } of await Promise.all(large)) assert.equal(kind, 'read-reply')
     })
 
     it('carry all their fields', async () => {

@@ -3,6 +3,7 @@ import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { errorCodeOfWire } from '../../../src/base/errors.ts'
 import { keyOfText, keyspaceId, nodeId, shardId, timestamp } from '../../../src/base/ids.ts'
+import { runInScope } from '../../../src/base/request-scope.ts'
 import type { ForwardResponse, ForwardRequest } from '../../../src/net/peer/transport.ts'
 import type { CommandCall, ReadCall } from '../../../src/server/calls/calls.ts'
 import type { KnownLeader } from '../../../src/server/cluster/leader-table.ts'
@@ -62,6 +63,24 @@ describe('the handler for forwarded requests', () => {
     at: timestamp(0),
   })
   const command = encodeCommand({ kind: 'forget', ids: [] })
+
+  it('repeats a read whose reply had no room, unless half of its time has passed', () => {
+    const turns: (() => void)[] = []
+    const scope = {
+      commandSent: () => undefined,
+      failed: assert.ifError,
+      admitsReply: (_bytes: number, resume: () => void) => turns.push(resume) === 0,
+    }
+    for (let i = 0; i < 2; i++) runInScope(scope, () => ask({ command: undefined, read }))
+    const reply = { kind: 'rows', rows: [], readAt: timestamp(1) } as const
+    for (const call of calls.splice(0) as ReadCall[]) call.onReadOutcome({ kind: 'read', reply })
+    turns[0]!()
+    assert.deepEqual([calls.length, responses.length], [1, 0])
+    clock.tick(TIMEOUT_MS / 2)
+    turns[1]!()
+    const codes = responses.map((it) => it.kind === 'error' && errorCodeOfWire(it.code))
+    assert.deepEqual([calls.length, codes], [1, ['OVERLOADED']])
+  })
 
   it('relays a request to a leader that the sender cannot reach, over one hop only', () => {
     leader = { node: nodeId(2), term: 4 }

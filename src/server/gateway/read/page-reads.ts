@@ -13,7 +13,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
-import { decodedBytes, noRoomError } from '../../calls/read-replies.ts'
+import { rowsMemory, noRoomError } from '../../calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../calls/row-bytes.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
@@ -106,7 +106,7 @@ export class PageReads {
 
   /** Charges the ticket for only the rows that the page still holds. */
   hold(rows: readonly ReadRow[]): void {
-    if (!this.isFinished) this.account?.keepRows((this.bytes = decodedBytes(rows)), this.estimate)
+    if (!this.isFinished) this.account?.keepRows((this.bytes = rowsMemory(rows)), this.estimate)
   }
 
   respond(response: wire.Response.$Properties): void {

@@ -1,0 +1,46 @@
+/** Connects the memory limiter to a node's caches, pools, write buffers and heap. */
+import { systemClock } from '../../base/clock.ts'
+import type { NodeLog } from '../../base/node-log.ts'
+import { bytesInTransit, limitPools } from '../intake/pools.ts'
+import type { Node } from '../node/node.ts'
+import { limitGarbage } from './heap-tuning.ts'
+import { MemoryLimiter } from './memory-limiter.ts'
+import { residentBytes } from './resource-monitor.ts'
+
+/** While the pools are lowered, a write buffer is flushed at this share of its size. */
+const WRITE_BUFFER_SHARE = 1 / 4
+
+/** Checks at every tick, because large messages can add 100 MiB in a second. */
+export function limitMemory(node: Node, log: NodeLog): void {
+  const { pools, config, load } = node
+  const { engine } = node.environment
+  let poolShare = 1
+  let flushing: Promise<unknown> | undefined
+  const limiter = new MemoryLimiter(
+    config.memory,
+    (share) => node.limitCachesTo(share),
+    (share) => {
+      poolShare = share
+      limitPools(pools, share)
+      limitGarbage(share < 1, config.memory)
+    },
+  )
+  const flushEarly = async (): Promise<void> => {
+    const bytes = Number(await engine.property('rocksdb.cur-size-active-mem-table'))
+    if (bytes > config.writeBuffer * WRITE_BUFFER_SHARE) await engine.flush()
+  }
+  const flushed = (): void => (flushing = undefined)
+  load.onTick((lateMs) => {
+    const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
+    load.recordBacklog(inTransit, lateMs)
+    const wasUnderPressure = limiter.isUnderPressure
+    if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
+    // The node learns of an engine failure from its own calls.
+    if (poolShare < 1) flushing ??= flushEarly().then(flushed, flushed)
+    if (limiter.isUnderPressure === wasUnderPressure) return
+    const message = wasUnderPressure
+      ? 'memory usage is within the limit again: the caches have their full size'
+      : 'memory usage is near the limit: shrinking the caches; raise the limit with --memory'
+    log(wasUnderPressure ? 'info' : 'warn', message, { bytes, limitBytes: config.memory })
+  })
+}
