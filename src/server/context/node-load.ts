@@ -39,8 +39,7 @@ const INTERVAL_MS = 500
 const REFUSALS_MIN = 32
 /** With an event loop that is idle for more than this share, calls wait for something else. */
 const IDLE_SHARE_MAX = 0.1
-/** Large messages overload a node without any refusal: it lags by this much with this backlog. */
-const OVERLOAD_LAG_MS = 50
+/** Large messages overload a node without any refusal: a tick is late with this backlog. */
 const OVERLOAD_BACKLOG_BYTES = 8 << 20
 
 export class NodeLoad {
@@ -88,7 +87,7 @@ export class NodeLoad {
 
   /** @param bytes of the requests and responses that were in transit at a tick with this lag */
   recordBacklog(bytes: number, lateMs: number): void {
-    if (lateMs <= OVERLOAD_LAG_MS || bytes <= OVERLOAD_BACKLOG_BYTES) return
+    if (lateMs <= LAG_MAX_MS || bytes <= OVERLOAD_BACKLOG_BYTES) return
     this.overloadedUntilMs = this.options.clock.monotonicMs() + this.options.holdMs
   }
 
