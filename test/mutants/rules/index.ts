@@ -26,6 +26,7 @@ import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
 import { PLACEMENT } from './placement.ts'
+import { QUERIES } from './queries.ts'
 import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
 import { RECIPES } from './recipes.ts'
@@ -65,6 +66,7 @@ export const GROUPS: readonly MutantGroup[] = [
   KEYSPACES,
   SCANS,
   KEY_INDEX,
+  QUERIES,
   FIELD_INDEXES,
   BACKUP_NODES,
   WATCHES_GROUP,
