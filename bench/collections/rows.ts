@@ -16,6 +16,8 @@ const ROWS_WRITTEN = 'ringkv_index_rows_written_total'
 const MEMORY_MIB = 512
 /** Time for the nodes to write their dirty heads to the engine. */
 const SETTLE_MS = 5_000
+/** A node compacts a run of deleted rows once a read has been slowed by it. */
+const RECOVERY_SECONDS = 15
 const PAGES = 100
 const UPDATES = 1000
 const QUERIES_IN_FLIGHT = 2
@@ -28,8 +30,14 @@ export async function measureRows(
 ): Promise<Target[]> {
   const tenth = documents / 10
   const costs: (string | number)[][] = []
-  const rowsPerPage = async (title: string, page: (at: number) => Promise<number>) => {
-    const { rows, ms } = await journal.once(`a page, ${title}`, () => pageCost(store, page))
+  const rowsPerPage = async (
+    title: string,
+    page: (at: number) => Promise<number>,
+    warmUpSeconds = 1,
+  ) => {
+    const { rows, ms } = await journal.once(`a page, ${title}`, () =>
+      pageCost(store, page, warmUpSeconds),
+    )
     costs.push([title, rows, ms])
     return rows
   }
@@ -51,6 +59,11 @@ export async function measureRows(
     store.putAll(tenth, (at) => issueOf(at * TRIAGE_EVERY, { state: 'closed' })),
   )
   const after = await rowsPerPage(`after ${shown(tenth)} have left that range`, oldestInTriage)
+  await rowsPerPage(
+    `the same after ${RECOVERY_SECONDS} s of such pages`,
+    oldestInTriage,
+    RECOVERY_SECONDS,
+  )
   console.log(`\n${table([`a page of ${PAGE}`, 'engine rows', 'median, ms'], costs)}`)
 
   // Odd ids are not in triage, so they still have the fields that they were loaded with.
@@ -69,8 +82,13 @@ export async function measureRows(
   ]
 }
 
-async function pageCost({ cluster }: RingKvStore, page: (at: number) => Promise<number>) {
+async function pageCost(
+  { cluster }: RingKvStore,
+  page: (at: number) => Promise<number>,
+  warmUpSeconds: number,
+) {
   await pause(SETTLE_MS)
+  await runLoad(page, { inFlight: 1 }, warmUpSeconds)
   const before = await totalOf(cluster, ROWS_READ)
   const times: number[] = []
   for (let at = 0; at < PAGES; at++) {

@@ -8,7 +8,7 @@ import { issueOf, PAGE, USERS, type Store, type Table } from './issues.ts'
 
 const WRITES_PER_SECOND = 2000
 const WRITES_IN_FLIGHT = 64
-const WRITE_SECONDS = 2.5
+const WRITE_SECONDS = 2
 const PAGE_SECONDS = 1
 /** Covers the period at which a node writes its dirty heads. */
 const BUSY_SECONDS = 2

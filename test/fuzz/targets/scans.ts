@@ -1,9 +1,13 @@
 /** Rows of indexes, and cursors of scans in key order. */
 import { keyOfText, keyspaceId, segment, timestamp } from '../../../src/base/ids.ts'
+import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
+import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { decodeSyncToken, encodeSyncToken } from '../../../src/net/wire/sync-token.ts'
 import { decodeKeyCursor, encodeKeyCursor } from '../../../src/server/gateway/codec/key-cursor.ts'
+import { decodeCount, decodeQuery } from '../../../src/server/gateway/codec/query-codec.ts'
 import { decodeIndexRow, IndexTable } from '../../../src/shard/rows/index-rows.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../../src/versions/checksum.ts'
+import { TEST_CONTEXT } from '../../net/support.ts'
 import { oneOf, type Target } from '../target.ts'
 
 const KEYS = ['a', 'user:17', '\0', 'é\0\0z'].map(keyOfText)
@@ -14,7 +18,40 @@ const WORD = 4
 /** A token and the length of the fields. */
 const VALUE_BYTES = WORD + 1
 
+const INDEX = { id: 1, name: 'mine', fields: ['/labels/*', '/owner', '/rank'] }
+const ISSUES = { name: 'issues', prefix: keyOfText('issue:'), merge: [], indexes: [INDEX] }
+const WITH_COLLECTION = {
+  ...TEST_CONTEXT,
+  keyspace: () => ({ ...TEST_CONTEXT.keyspace('default')!, collections: [ISSUES] }),
+}
+const VALUES = ['null', '-1.5e3', '"é\\u0000"', '[1,{"a":9007199254740993}]']
+
+/** Random names would never get as far as the filter, so the samples fit the collection. */
+function selection<Request>(
+  method: 'Query' | 'Count',
+  decode: (context: typeof WITH_COLLECTION, request: Request, clusterId: string) => unknown,
+): Target {
+  const { requestSerialize, requestDeserialize } = KV_SERVICE[method]
+  return {
+    name: decode.name,
+    covers: [decode],
+    form: 'bytes',
+    sample: (random) => {
+      const bound = oneOf(random, ['gt', 'gte', 'lt', 'lte'])
+      const filter = { equals: [oneOf(random, VALUES)], [bound]: oneOf(random, VALUES) }
+      return requestSerialize({ collection: ISSUES.name, index: INDEX.name, filter, limit: 5 })
+    },
+    decode: (bytes) => {
+      const request = requestDeserialize(bytes)
+      if (request instanceof UndecodableRequest) throw request.error
+      return decode(WITH_COLLECTION, request as Request, 'fuzz')
+    },
+  }
+}
+
 export const SCAN_TARGETS: readonly Target[] = [
+  selection('Query', decodeQuery),
+  selection('Count', decodeCount),
   {
     name: 'an index row: its value, then its key',
     covers: [decodeIndexRow],
