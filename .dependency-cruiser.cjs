@@ -29,7 +29,7 @@ const TABLE = {
   client: ['base', 'versions', 'net', 'gen', 'security'],
   deploy: ['base', 'config', 'client', 'security'],
   backup: ['base', 'versions', 'client'],
-  console: ['base', 'versions', 'net', 'client'],
+  console: ['base', 'versions', 'net', 'client', 'syntax'],
   syntax: ['base', 'versions', 'client'],
   doctor: ['base', 'net', 'client', 'syntax'],
   load: ['base', 'client', 'syntax'],

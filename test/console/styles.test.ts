@@ -7,7 +7,7 @@ const WEB = join(import.meta.dirname, '../../src/console/web')
 const SHARED = ['theme.css', 'shell.css', 'parts.css']
 /** The components that each of the other sheets is for. */
 const COMPONENTS: Record<string, RegExp> = {
-  'data.css': /^pages\/(data|key-|conflict)|^parts\/value/,
+  'data.css': /^pages\/(data|key-|collection|conflict)|^parts\/value/,
   'ring.css': /^pages\/ring|^ring\//,
   'overview.css': /^pages\/(overview|health|node|backups)|^parts\/(chart|figures)/,
 }

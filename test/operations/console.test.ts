@@ -242,6 +242,38 @@ describe('web console', () => {
     await see(/"coupon": "SPRING",[^]*"qty": 2/, '.value')
   })
 
+  it('says how to define a collection, lists its indexes, and pages through a query', async () => {
+    await open('collections')
+    assert.equal(await paste(await shownCommand(/collection define/)), 0)
+    await kv.defineCollection('issues', {
+      prefix: 'issue:',
+      merge: { [`/${HOSTILE}`]: 'max' },
+      indexes: { byLabel: ['/labels/*', '/number'] },
+      wait: true,
+    })
+    const numbers = Array.from({ length: 130 }, (_, number) => number)
+    await Promise.all(
+      numbers.map((number) => kv.put(`issue:${number}`, { number, labels: ['bug'] })),
+    )
+    await page.getByRole('link', { name: 'byLabel' }).click()
+    await see('Ready')
+    await see('Enter a value for')
+    await page.getByLabel('/labels/* is').fill('bug')
+    await page.getByLabel('or from').fill('10')
+    await page.getByRole('button', { name: 'Descending' }).click()
+    await page.getByRole('button', { name: 'Run' }).click()
+    await see('100 shown')
+    assert.match(await rows('Documents').first().innerText(), /^issue:129\s/)
+    await assertClean()
+    await page.getByRole('button', { name: 'Next' }).click()
+    await see('20 shown')
+    assert.match(await rows('Documents').last().innerText(), /^issue:10\s/)
+    await page.getByLabel('or from').fill('[1,')
+    await page.getByRole('button', { name: 'Run' }).click()
+    await see('INVALID_ARGUMENT')
+    await kv.deletePrefix('issue:')
+  })
+
   it('shows health, traffic and hot keys', async () => {
     await underLoad(async () => {
       await open('data')

@@ -44,6 +44,28 @@ export interface KeyList {
   readonly isTimedOut: boolean
 }
 
+export interface CollectionRow {
+  readonly keyspace: string
+  readonly name: string
+  readonly prefix: string
+  /** Each is a path and its rule. */
+  readonly merge: readonly string[]
+  readonly indexes: readonly IndexRow[]
+}
+
+export interface IndexRow {
+  readonly name: string
+  readonly fields: readonly string[]
+  /** The build on the slowest node that is up; 1 = finished. */
+  readonly progress: number
+}
+
+export interface QueryResult {
+  readonly rows: readonly KeyRow[]
+  /** Null on the last page. */
+  readonly cursor: string | null
+}
+
 /** An entry of a vector clock. The counter is a timestamp. */
 export interface ClockEntry {
   readonly actor: string

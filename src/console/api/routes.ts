@@ -16,7 +16,7 @@ export interface TourStep {
 export interface Setup {
   readonly version: string
   /** Commands that empty pages suggest. */
-  readonly commands: Readonly<Record<'status' | 'put' | 'conflict', string>>
+  readonly commands: Readonly<Record<'status' | 'put' | 'conflict' | 'collection', string>>
   /** Empty unless `kvctl dev` runs the console. */
   readonly tour: readonly TourStep[]
 }
@@ -48,6 +48,8 @@ export interface Routes {
   readonly keyspaces: readonly data.KeyspaceRow[]
   readonly keys: data.KeyList
   readonly key: data.KeyDetail
+  readonly collections: readonly data.CollectionRow[]
+  readonly query: data.QueryResult
   readonly hotKeys: readonly data.HotKey[]
   readonly conflictedKeys: readonly data.ConflictedKey[]
   readonly conflicts: readonly data.ConflictRow[]

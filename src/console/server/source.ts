@@ -16,7 +16,10 @@ export interface AdminReader extends Pick<AdminClient, 'list'> {
   ): Promise<AdminResponse<Name>>
 }
 
-export type KeyReader = Pick<RingKvClient, 'get' | 'scan' | 'scanPage' | 'history' | 'conflicts'>
+export type KeyReader = Pick<
+  RingKvClient,
+  'get' | 'scan' | 'scanPage' | 'query' | 'history' | 'conflicts'
+>
 
 export interface ClusterMap {
   readonly status: wire.StatusResponse

@@ -8,6 +8,7 @@ import { capitalized, time } from './lib/format.ts'
 import { linkTo, usePlace } from './lib/location.ts'
 import { LIVE, SLOW, type PageProps } from './lib/page.ts'
 import { chooseTheme, useTheme } from './lib/theme.ts'
+import { CollectionsPage } from './pages/collections.tsx'
 import { ConflictsPage } from './pages/conflicts.tsx'
 import { DataPage } from './pages/data.tsx'
 import { diagnosedHealth, HEALTH_TONES } from './pages/health.tsx'
@@ -22,6 +23,7 @@ const PAGES = [
   { name: 'ring', View: RingPage, needsObserve: true },
   { name: 'nodes', View: NodesPage, needsObserve: true },
   { name: 'data', View: DataPage, needsObserve: false },
+  { name: 'collections', View: CollectionsPage, needsObserve: false },
   { name: 'conflicts', View: ConflictsPage, needsObserve: false },
 ] as const
 

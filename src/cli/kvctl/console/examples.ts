@@ -10,6 +10,10 @@ export function exampleCommands(hints: Hints): Setup['commands'] {
   return {
     status: hints.command('status'),
     put: hints.command('put', ['greeting', 'hello']),
+    collection: hints.command('collection define', ['issues'], {
+      prefix: 'issue:',
+      index: 'byState=/state',
+    }),
     conflict: [
       put('Lunch on Friday at noon', 'ada'),
       `SEEN=$(${get} | sed -n 's/^context *//p')`,

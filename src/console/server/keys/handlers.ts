@@ -5,12 +5,13 @@ import { Cached } from '../cached.ts'
 import type { Handler } from '../http/console-server.ts'
 import { integerParameter, textParameter } from '../http/parameters.ts'
 import type { Source } from '../source.ts'
+import { readCollections, runQuery } from './collections.ts'
 import { listConflicts, readConflict } from './conflicts.ts'
 import { readKey, readKeyspaces } from './keys.ts'
 import { listKeys } from './listing.ts'
 
 const KEYS_MAX = 1000
-/** Cache lifetime of the list of keyspaces, in milliseconds. */
+/** Cache lifetime of the lists of keyspaces and collections, in milliseconds. */
 const KEYSPACES_MS = 1000
 
 export function dataHandlers(source: Source) {
@@ -19,8 +20,14 @@ export function dataHandlers(source: Source) {
     () => KEYSPACES_MS,
     async () => readKeyspaces(admin, await admin.call('WhoAmI')),
   )
+  const collections = new Cached(
+    () => KEYSPACES_MS,
+    () => readCollections(admin),
+  )
   return {
     keyspaces: () => keyspaces.get(),
+    collections: () => collections.get(),
+    query: async (query) => ({ data: await runQuery(await kv(), query) }),
     keys: async (query) => {
       const request = {
         keyspace: textParameter(query, 'keyspace'),

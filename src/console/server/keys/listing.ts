@@ -94,6 +94,6 @@ async function readSample(kv: KeyReader, range: Range, limit: number): Promise<K
   return { rows, order: 'ring', hasEarlier: false, hasMore, isTimedOut: range.signal.aborted }
 }
 
-function rowOf({ keyBytes, value, timestamp }: KeyedEntry): KeyRow {
+export function rowOf({ keyBytes, value, timestamp }: KeyedEntry): KeyRow {
   return { key: keyText(keyOfBytes(keyBytes)), value: previewOf(value), timestamp }
 }

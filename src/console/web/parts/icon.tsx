@@ -7,6 +7,7 @@ const PATHS = {
   ring: `${CIRCLE}M12 8a4 4 0 1 0 0 8a4 4 0 0 0 0-8zM12 3v5M19.8 16.5 15.5 14M4.2 16.5 8.5 14`,
   nodes: 'M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01',
   data: 'M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0',
+  collections: 'M4 6h.01M4 12h.01M4 18h.01M9 6h11M9 12h8M9 18h5',
   conflicts: 'M12 21v-8L6 7V3M12 13l6-6V3M3 6l3-3 3 3M15 6l3-3 3 3',
   good: `${CIRCLE}M8 12.5l3 3 5-6`,
   warning: 'M12 4 2.5 20h19zM12 10v4M12 17h.01',
