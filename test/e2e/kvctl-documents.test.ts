@@ -217,4 +217,59 @@ describe('kvctl with documents', () => {
     assert.equal(stderr, 'warning: 1 row replaced an earlier row with the same key\n')
     assert.equal(await kvctl('get doc:1'), '{"id":"doc:1","name":"Cy"}')
   })
+
+  it('defines, queries, counts and drops a collection', async () => {
+    await kvctl('keyspace create tracker')
+    const tracker = (line: string, exit = 0) => kvctl(`${line} --keyspace tracker`, exit)
+    for (const [id, owner] of ['"ada"', '"ada"', '"7"', '7', 'null'].entries()) {
+      await tracker(`put issue:${id} '{"owner":${owner},"n":${id}}' --json`)
+    }
+    const define = 'collection define issues'
+    await tracker(`${define} --prefix issue: --merge /n=counter`)
+    assert.match(
+      await tracker(`${define} --index mine=/owner,/n --wait`),
+      /mine .* \/owner, \/n .* ready/,
+    )
+    assert.deepEqual(await data('collection list'), [
+      {
+        name: 'issues',
+        keyspace: 'tracker',
+        prefix: 'issue:',
+        merge: { '/n': 'counter' },
+        indexes: [{ name: 'mine', fields: ['/owner', '/n'], progress: 1, building: [] }],
+      },
+    ])
+    for (const [filter, keys] of [
+      ['--equals ada --reverse', 'issue:1\nissue:0'],
+      ['--equals ada --gt 0', 'issue:1'],
+      ['--equals 7', 'issue:3'],
+      [`--equals '"7"'`, 'issue:2'],
+      ['--equals null', 'issue:4'],
+      ['--starts-with a --limit 1', 'issue:0'],
+    ] as const) {
+      assert.equal(await tracker(`query issues mine ${filter} -o name`), keys)
+    }
+    assert.equal(await tracker('count issues mine --equals ada'), '2')
+    assert.deepEqual(await data('count --prefix issue: --limit 4 --keyspace tracker'), { count: 4 })
+    for (const [line, exit] of [
+      [`${define} --index mine=/owner`, 4],
+      [`${define} --index other=/owner,n`, 2],
+      [`${define} --index other`, 2],
+      [`${define} --merge /n=max --clear-merge`, 2],
+      [`query issues mine --equals '[1'`, 2],
+      ['query issues mien', 3],
+      ['count issues', 2],
+      ['count --equals ada', 2],
+      ['count issues mine --prefix issue:', 2],
+      ['collection drop issue', 3],
+    ] as const) {
+      await tracker(line, exit)
+    }
+    assert.doesNotMatch(await tracker(`${define} --clear-merge`), /counter/)
+    await tracker('collection drop-index issues mine')
+    assert.match(await tracker('collection show issues'), /no indexes/)
+    await tracker('collection drop issues')
+    assert.equal(await tracker('collection list'), 'no collections')
+    assert.equal(await tracker('count'), '5')
+  })
 })

@@ -32,6 +32,12 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     lock: async () => (await import('./keys/lock-command.ts')).addLockCommand,
     queue: async () => (await import('./queues/queue-commands.ts')).addWorkQueueCommands,
   },
+  Collections: {
+    collection: async () =>
+      (await import('./collections/collection-commands.ts')).addCollectionCommands,
+    query: async () => (await import('./collections/query-commands.ts')).addQueryCommand,
+    count: async () => (await import('./collections/query-commands.ts')).addCountCommand,
+  },
   'Conflicts and history': {
     why: async () => (await import('./keys/why-command.ts')).addWhyCommand,
     history: async () => (await import('./keys/history-command.ts')).addHistoryCommand,

@@ -36,6 +36,7 @@ Examples:
 
 /** By argument name, the kvctl command that lists the argument's possible values. */
 const VALUES: Readonly<Record<string, string>> = {
+  collection: 'collection list',
   keyspace: 'keyspace list',
   node: 'node list',
   shard: 'shard list',

@@ -79,6 +79,11 @@ export class CliSession {
     this.login = findLogin(environment.variables)
   }
 
+  /** The keyspace that `--keyspace` names; empty without the flag. */
+  get keyspace(): string {
+    return this.options.keyspace ?? ''
+  }
+
   /** Returns the data client, connecting on first use. */
   async kv(): Promise<RingKvClient> {
     const { keyspace, actor } = this.options

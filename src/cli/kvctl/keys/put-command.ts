@@ -1,8 +1,7 @@
 /** `kvctl put`: sets the value of a key, from the command line or a file. */
 import type { Command } from 'commander'
-import type { MergeRule, MergeRules, PutOptions, RingKvClient } from '../../../client/index.ts'
+import type { PutOptions, RingKvClient } from '../../../client/index.ts'
 import { usageError } from '../../../base/exit.ts'
-import { quoted } from '../../../base/printable.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { RunCommand } from '../common/session.ts'
 import { readInput, textOfBytes, textOfFile } from '../../../syntax/strict-text.ts'
@@ -15,6 +14,8 @@ import {
   addOverwriteFlags,
   addValueFlags,
   overwriteOptions,
+  parseMergeRules,
+  repeated,
   type OverwriteFlags,
 } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
@@ -41,7 +42,7 @@ export function addPutCommand(program: Command, run: RunCommand): void {
     .option(
       '--merge <path=rule>',
       'how to merge a field of a document: counter, max, lww, atomic, set, list or key:NAME (repeatable)',
-      (rule: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), rule],
+      repeated,
     )
     .option('--if-absent', 'write only if the key does not exist (otherwise exit code 4)')
     .option('--ttl <duration>', 'expire the value after this duration, e.g. 10s, 5m, 2h or 7d')
@@ -89,18 +90,6 @@ Examples:
 }
 
 /** The client validates the paths and rules. */
-function parseMergeRules(texts: readonly string[]): MergeRules {
-  const rules = new Map<string, MergeRule>()
-  for (const text of texts) {
-    const [, path, rule] = /^(.*?)=(key:.*|\w+)$/s.exec(text) ?? []
-    if (path === undefined)
-      throw usageError(`--merge takes PATH=RULE, such as /qty=counter, not ${quoted(text)}`)
-    if (rules.has(path)) throw usageError(`--merge has two rules for ${quoted(path)}`)
-    rules.set(path, rule as MergeRule)
-  }
-  return Object.fromEntries(rules)
-}
-
 function parseExpiry(text: string, kv: RingKvClient): number {
   const now = kv.dispatcher.clusterClock.now()
   const expiry = parseTime(text, now)

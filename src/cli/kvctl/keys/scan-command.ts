@@ -92,7 +92,7 @@ export function dumpRow(row: KeyedEntry, keysOnly: boolean): object {
   }
 }
 
-async function printRows(
+export async function printRows(
   output: Output,
   rows: AsyncIterable<KeyedEntry>,
   keysOnly: boolean,

@@ -1,6 +1,7 @@
 /** Flags shared by the write commands: the value type and conflict handling. */
 import { Option, type Command } from 'commander'
-import type { OverwriteOptions } from '../../../client/index.ts'
+import { quoted } from '../../../base/printable.ts'
+import type { MergeRule, MergeRules, OverwriteOptions } from '../../../client/index.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { bytesOfBase64 } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
@@ -48,4 +49,21 @@ export function overwriteOptions(flags: OverwriteFlags): OverwriteOptions {
 function contextOf(text: string): Uint8Array {
   if (text === '') throw usageError('--context is empty; omit it to overwrite')
   return bytesOfBase64(text)
+}
+
+/** Collects the values of a flag that may be given several times. */
+export function repeated(value: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, value]
+}
+
+export function parseMergeRules(texts: readonly string[]): MergeRules {
+  const rules = new Map<string, MergeRule>()
+  for (const text of texts) {
+    const [, path, rule] = /^(.*?)=(key:.*|\w+)$/s.exec(text) ?? []
+    if (path === undefined)
+      throw usageError(`--merge takes PATH=RULE, such as /qty=counter, not ${quoted(text)}`)
+    if (rules.has(path)) throw usageError(`--merge has two rules for ${quoted(path)}`)
+    rules.set(path, rule as MergeRule)
+  }
+  return Object.fromEntries(rules)
 }

@@ -1,0 +1,206 @@
+/** `kvctl collection`: list, show, define, drop and drop-index. */
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Command } from 'commander'
+import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
+import { quoted } from '../../../base/printable.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
+import type { CliSession, RunCommand } from '../common/session.ts'
+import { parseMergeRules, repeated } from '../keys/write-flags.ts'
+import {
+  COLLECTIONS,
+  indexSummary,
+  printCollection,
+  type Collection,
+} from '../layouts/collection.ts'
+import { ProgressLine } from '../output/progress.ts'
+import { addView } from '../output/view.ts'
+
+interface DefineFlags {
+  readonly prefix?: string
+  readonly index?: readonly string[]
+  readonly merge?: readonly string[]
+  readonly clearMerge?: boolean
+  readonly wait?: boolean
+}
+
+interface DropFlags {
+  readonly yes?: boolean
+}
+
+/** Interval at which `--wait` asks for the progress, in milliseconds. */
+const POLL_MS = 250
+const YES_FLAG = ['--yes', 'do not prompt for confirmation'] as const
+const UNFENCED =
+  'warning: some shards have not confirmed the merge rules: until they respond, a node that has missed the change may still use the former rules\n'
+
+export function addCollectionCommands(program: Command, run: RunCommand): void {
+  const collection = program
+    .command('collection')
+    .description('manage collections: key prefixes with merge rules and indexes')
+  addList(collection, run)
+  addShow(collection, run)
+  addDefine(collection, run)
+  addDrop(collection, run)
+  addDropIndex(collection, run)
+}
+
+function addList(collection: Command, run: RunCommand): void {
+  const list = collection
+    .command('list')
+    .description('list the collections of all keyspaces, or of the one that --keyspace names')
+    .addHelpText(
+      'after',
+      `
+An index that is still being built is followed by its progress. Examples:
+  kvctl collection list
+  kvctl collection list -o wide       include the merge rules`,
+    )
+  addView(list, run, async (session) => {
+    const { keyspace } = session
+    const request = { keyspace, allKeyspaces: keyspace === '' }
+    const { collections: rows } = await session.admin().call('ListCollections', request)
+    return { print: (output) => output.list({ ...COLLECTIONS, rows }) }
+  })
+}
+
+function addShow(collection: Command, run: RunCommand): void {
+  const show = collection
+    .command('show <collection>')
+    .description('show a definition, and the build of its indexes (exit code 3 if not found)')
+    .addHelpText('after', '\nExample:\n  kvctl collection show issues --watch')
+  addView(show, run, async (session, name) => {
+    const found = await session.admin().call('ShowCollection', { keyspace: session.keyspace, name })
+    return { print: (output) => printCollection(output, found) }
+  })
+}
+
+function addDefine(collection: Command, run: RunCommand): void {
+  collection
+    .command('define <name>')
+    .description('create a collection, or add indexes to it and set its merge rules')
+    .option('--prefix <prefix>', 'the key prefix; required for a new collection')
+    .option(
+      '--index <name=fields>',
+      'an index on up to 4 JSON Pointers, separated by commas (repeatable)',
+      repeated,
+    )
+    .option(
+      '--merge <path=rule>',
+      'a merge rule, as for put; together they replace the stored rules (repeatable)',
+      repeated,
+    )
+    .option('--clear-merge', 'remove the stored merge rules')
+    .option('--wait', 'wait until every node that is up has built the indexes')
+    .addHelpText(
+      'after',
+      `
+The command is idempotent, and never drops an index. If the collection has another prefix, or an
+index has other fields, it exits with code 4.
+
+Examples:
+  kvctl collection define issues --prefix issue: --merge /votes=counter --index mine=/assignee,/state
+  kvctl collection define issues --index 'byLabel=/labels/*,/createdAt' --wait`,
+    )
+    .action((name: string, flags: DefineFlags, self: Command) =>
+      run(self, async (session) => {
+        const { keyspace, output } = session
+        const request = { keyspace, name, ...definitionOf(flags) }
+        const defined = await session.admin().call('DefineCollection', request)
+        if (defined.unfenced) process.stderr.write(UNFENCED)
+        printCollection(output, flags.wait ? await built(session, defined) : defined.collection!)
+        if (!defined.changed && output.format === 'table') {
+          output.line(output.paint('dim', 'the collection already had this definition'))
+        }
+      }),
+    )
+}
+
+function definitionOf(flags: DefineFlags): wire.DefineCollectionRequest.$Properties {
+  const { prefix, index = [], merge, clearMerge = false } = flags
+  if (clearMerge && merge !== undefined)
+    throw usageError('specify --merge or --clear-merge, not both')
+  const rules = Object.entries(parseMergeRules(merge ?? [])).map(([path, rule]) => ({ path, rule }))
+  return {
+    prefix: prefix === undefined ? null : bytesOfName(prefix),
+    merge: clearMerge || merge !== undefined ? { rules } : null,
+    indexes: index.map(parseIndex),
+  }
+}
+
+/** Every comma separates, so that a pointer without its slash is refused instead of misread. */
+function parseIndex(text: string): wire.IndexDefinition.$Properties {
+  const [, name, fields] = /^([^=]*)=(.*)$/s.exec(text) ?? []
+  if (name !== undefined) return { name, fields: fields!.split(',') }
+  throw usageError(`--index takes NAME=FIELDS, such as mine=/assignee,/state, not ${quoted(text)}`)
+}
+
+async function built(
+  session: CliSession,
+  { collection, mapVersion }: wire.DefineCollectionResponse,
+): Promise<Collection> {
+  let current = collection!
+  const ids = current.indexes!.map(({ id }) => id)
+  const unfinished = () => current.indexes!.filter(({ progress }) => progress !== 1)
+  const text = (): string => `building ${unfinished().map(indexSummary).join(', ')}`
+  const line = new ProgressLine(process.stderr, text)
+  try {
+    while (unfinished().length > 0) {
+      await pause(POLL_MS)
+      const request = { keyspace: session.keyspace, name: current.name!, mapVersion }
+      current = await session.admin().call('ShowCollection', request)
+      if (!ids.every((id) => current.indexes!.some((index) => index.id === id))) {
+        throw new CliError(EXIT_NOT_FOUND, 'an index was dropped while the command waited')
+      }
+    }
+    return current
+  } finally {
+    line.end()
+  }
+}
+
+function addDrop(collection: Command, run: RunCommand): void {
+  collection
+    .command('drop <collection>')
+    .description("drop a collection's merge rules and indexes; its keys stay")
+    .option(...YES_FLAG)
+    .addHelpText('after', '\nExample:\n  kvctl collection drop issues --yes')
+    .action((name: string, flags: DropFlags, self: Command) =>
+      run(self, async (session) => {
+        await confirmDrop(session, flags, `collection ${quoted(name)}`)
+        const request = { keyspace: session.keyspace, name }
+        const { unfenced } = await session.admin().call('DropCollection', request)
+        if (unfenced) process.stderr.write(UNFENCED)
+        printDropped(session, name, { collection: name })
+      }),
+    )
+}
+
+function addDropIndex(collection: Command, run: RunCommand): void {
+  collection
+    .command('drop-index <collection> <index>')
+    .description('drop an index; its name can then be defined with other fields')
+    .option(...YES_FLAG)
+    .addHelpText('after', '\nExample:\n  kvctl collection drop-index issues byLabel --yes')
+    .action((name: string, index: string, flags: DropFlags, self: Command) =>
+      run(self, async (session) => {
+        await confirmDrop(session, flags, `index ${quoted(index)}`)
+        await session.admin().call('DropIndex', { keyspace: session.keyspace, name, index })
+        printDropped(session, index, { collection: name, index })
+      }),
+    )
+}
+
+/** A drop loses no data, so a script needs no flag. */
+async function confirmDrop(session: CliSession, { yes }: DropFlags, what: string): Promise<void> {
+  if (yes === true) return
+  const answer = await session.ask(`Queries of ${what} will fail. Drop it? [y/N] `)
+  if (answer !== undefined && !/^y(es)?$/i.test(answer.trim()))
+    throw usageError('nothing was dropped')
+}
+
+function printDropped({ output }: CliSession, name: string, data: object): void {
+  if (output.structured) output.data(data)
+  else if (output.format === 'name') output.line(name)
+  else output.line(`${output.paint('green', 'OK')} dropped ${name}`)
+}
