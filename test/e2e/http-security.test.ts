@@ -19,6 +19,7 @@ const BODIES: Record<string, string> = {
   merge: '{"context":"AAAA","value":1}',
   transact: '{"then":[{"op":"get","key":"secret"}]}',
   resolve: `{"operation":"${'a'.repeat(32)}.1.1","keys":["secret"]}`,
+  defineCollection: '{"prefix":"secret"}',
   patch: '[]',
   put: '1',
 }
@@ -115,8 +116,16 @@ describe('the HTTP API of a secure cluster', () => {
       ROUTES.filter(({ kind }) => !kind).map(({ name }) => name),
       ['login', 'openApi'],
     )
+    const defined = await send(`PUT ${BASE}/collections/secret`, admin, BODIES['defineCollection'])
+    assert.equal(defined.status, 200, defined.text)
+    assert.match(readFileSync(auditFile, 'utf8'), /"subject":"admin".*"action":"DefineCollection"/)
+    assert.equal(
+      (await send(`GET ${BASE}/collections`, { headers: bob })).text,
+      '{"collections":[]}',
+    )
     for (const { method, path, name, body } of ROUTES.filter(({ kind }) => kind)) {
-      const line = `${method} ${path.replace('{keyspace}', 'default').replace('{key}', 'secret')}`
+      const query = name === 'query' ? '?collection=secret&index=any' : ''
+      const line = `${method} ${path.replace('{keyspace}', 'default').replace(/{\w+}/g, 'secret')}${query}`
       const type = { 'content-type': Object.keys(body ?? { 'text/plain': 0 })[0]! }
       const anonymous = await send(line, { headers: type }, BODIES[name])
       assert.deepEqual(
@@ -125,7 +134,11 @@ describe('the HTTP API of a secure cluster', () => {
         line,
       )
       const { status, text } = await send(line, { headers: { ...type, ...bob } }, BODIES[name])
-      assert.equal(status, name === 'newOperation' ? 200 : 403, `${line}: ${text}`)
+      assert.equal(
+        status,
+        ['newOperation', 'listCollections'].includes(name) ? 200 : 403,
+        `${line}: ${text}`,
+      )
     }
     const guarded = { headers: { ...bob, 'if-match': 'W/"a"' } }
     assert.equal((await send(`PUT ${BASE}/keys/secret`, guarded, 'a')).status, 403)

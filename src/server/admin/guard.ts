@@ -55,7 +55,7 @@ export function guarded(
   const mode = ADMIN_CALLS[name].audit
   const sampler = mode === 'sampled' ? new AuditSampler(node.environment.clock) : undefined
   return (call, callback) => {
-    const identity = access.isSecure ? access.identify(credentialsOf(call)) : undefined
+    const identity = access.isSecure ? identityOf(call) : undefined
     const user = identity?.user ?? ''
     const reject = (problem: RingKvError): void => {
       const { name: kind, message } = problem
@@ -87,6 +87,11 @@ export function guarded(
       if (!(call.request instanceof UndecodableRequest)) auditOpenCall(call, codeOf(failure))
       callback(failure, ...response)
     })
+  }
+
+  /** The HTTP API has authenticated its callers already (local-call.ts). */
+  function identityOf(call: Call & { readonly identity?: Identity }): Identity | undefined {
+    return call.identity ?? access.identify(credentialsOf(call))
   }
 
   /** Audits the RPCs that are open to unauthenticated callers. */

@@ -4,6 +4,7 @@ import { rejectionError, RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
+import type { AdminFields, AdminMethod, AdminResponse } from '../../net/wire/admin-calls.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { requestOf, TIMEOUT_MS_MIN, type RequestBody } from '../intake/kv-service.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
@@ -114,6 +115,16 @@ export class Exchange implements TicketOwner {
       this.hasAsked = true
       this.ticket!.submit(this.options.gateway, requestOf(body, message, timeoutMs))
     })
+  }
+
+  /** Calls the Admin service, which checks the caller's permissions. Rejects with its error. */
+  administer<Name extends AdminMethod>(
+    name: Name,
+    request: AdminFields<Name>,
+  ): Promise<AdminResponse<Name>> {
+    const { identity, peer, options } = this
+    const deadline = options.clock.wallMicros() / 1000 + this.leftMs
+    return options.admin(name, request, { identity, peer, deadline })
   }
 
   respond(_id: number, response: Response): void {

@@ -20,16 +20,21 @@ const PARTS_PER_SLICE = 2048
 /**
  * Parses the body of a request, with a `RawJson` in place of user data.
  * @param operationsMax the most operations in a transaction, which bounds all but user data
+ * @param hasUserData false if the client chooses the names of members, so that `value` is any name
  * @throws RingKvError INVALID_ARGUMENT, TXN_TOO_LARGE
  */
-export function* readEnvelope(text: string, operationsMax: number): Sliced<unknown> {
+export function* readEnvelope(
+  text: string,
+  operationsMax: number,
+  hasUserData = true,
+): Sliced<unknown> {
   const partsMax = PARTS_SPARE + PARTS_PER_OPERATION * operationsMax
   const reader = new JsonReader(text)
   let parts = 0
   function* read(depth: number, name = ''): Sliced<unknown> {
     if (++parts > partsMax) throw tooLarge(`${partsMax} members and elements`)
     if (parts % PARTS_PER_SLICE === 0) yield
-    if (RAW_MEMBERS.has(name)) return new RawJson(yield* reader.raw())
+    if (hasUserData && RAW_MEMBERS.has(name)) return new RawJson(yield* reader.raw())
     const first = reader.peek()
     if (first !== '{' && first !== '[') return encodable(parseLeaf(yield* reader.raw()))
     if (depth === DEPTH_MAX) throw invalid('the request is nested too deeply')

@@ -32,6 +32,9 @@ const COMPONENTS: Readonly<Record<string, z.ZodType>> = {
   Page: responses.page,
   QueryPage: responses.queryPage,
   Count: responses.counted,
+  Definition: requests.definitionBody,
+  Collection: responses.collection,
+  Collections: responses.collections,
   History: responses.history,
   ConflictSide: responses.side,
   Conflict: responses.conflict,
@@ -148,6 +151,8 @@ function parametersOf(route: Route, path: string): object[] {
     ...(path.startsWith(KEYSPACE_PATH)
       ? [inPath('keyspace', 'The name of a keyspace, such as default.')]
       : []),
+    ...(path.includes('{collection}') ? [inPath('collection', 'The name of a collection.')] : []),
+    ...(path.includes('{index}') ? [inPath('index', 'The name of one of its indexes.')] : []),
     ...(hasKeyInPath ? [inPath('key', 'The bytes of the key, percent-encoded.')] : []),
     ...query,
     ...route.headers.map((name) => ({

@@ -5,6 +5,7 @@ import type { NetLog } from '../../net/grpc/net-log.ts'
 import type { RequestHandler } from '../../net/session/request-handler.ts'
 import type { TlsMaterial } from '../../security/tls-options.ts'
 import type { AccessControl } from '../access/access-control.ts'
+import type { LocalAdmin } from '../admin/local-call.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Connections } from '../intake/connections.ts'
 import type { Intake } from '../intake/intake.ts'
@@ -26,6 +27,7 @@ export const FIXED_TIMEOUTS = { headersMs: 10_000, bodySilenceMs: 30_000, commen
 
 export interface ApiOptions {
   readonly gateway: RequestHandler
+  readonly admin: LocalAdmin
   readonly access: AccessControl
   readonly cluster: ClusterState
   readonly clusterId: string

@@ -192,6 +192,18 @@ const merge = z
   .describe('For a document: merge rules by JSON Pointer, such as {"/visits": "counter"}.')
   .optional()
 
+export const definitionBody = z.strictObject({
+  prefix: key.optional(),
+  merge: z
+    .record(z.string(), z.string())
+    .describe('Merge rules by JSON Pointer. They replace the stored ones. Default: those stay.')
+    .optional(),
+  indexes: z
+    .record(z.string(), z.array(z.string()))
+    .describe('The fields of each index, as JSON Pointers. Other stored indexes stay.')
+    .optional(),
+})
+
 export const mergeBody = z.strictObject({
   context,
   value,

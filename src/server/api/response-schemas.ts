@@ -23,6 +23,23 @@ export const written = z.object({
   context: context.optional(),
 })
 
+export const collection = z.object({
+  name: z.string(),
+  prefix: key,
+  merge: z.record(z.string(), z.string()),
+  indexes: z.record(
+    z.string(),
+    z.object({
+      fields: z.array(z.string()),
+      progress: z.number().describe('The build on the slowest node that is up; 1 = finished.'),
+    }),
+  ),
+})
+
+export const collections = z.object({ collections: z.array(collection) })
+
+export const dropped = z.object({})
+
 const listPart = z.object({ length: count, elements: value, timestamp })
 
 export const transacted = z.object({

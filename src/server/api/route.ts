@@ -17,8 +17,10 @@ export const KEY_PATH = '/{key}'
 export interface ApiRequest<Query> {
   readonly exchange: Exchange
   readonly responder: Responder
-  /** Empty if the path has none, as is `key`. */
+  /** Empty if the path has none, like the next three. */
   readonly keyspace: string
+  readonly collection: string
+  readonly index: string
   readonly key: Buffer
   readonly query: Query
   readonly headers: IncomingHttpHeaders
@@ -46,7 +48,7 @@ export interface Route<
   readonly name: string
   readonly summary: string
   /** Its kind in metrics and in the audit log. A route without one needs no credentials. */
-  readonly kind: RequestBody | undefined
+  readonly kind: RequestBody | 'admin' | undefined
   readonly query: z.ZodType<Query>
   readonly headers: readonly RequestHeader[]
   readonly body?: Content
@@ -58,14 +60,18 @@ export interface Route<
   readonly replyTo?: (error: RingKvError) => Reply
 }
 
-/** Parses and validates a JSON body. @throws RingKvError INVALID_ARGUMENT, TXN_TOO_LARGE */
+/**
+ * Parses and validates a JSON body.
+ * @throws RingKvError INVALID_ARGUMENT, TXN_TOO_LARGE
+ */
 export async function envelopeOf<Schema extends z.ZodObject>(
   schema: Schema,
   { exchange, body }: ApiRequest<unknown>,
+  hasUserData = true,
 ): Promise<z.output<Schema>> {
   const { transactionOperations } = exchange.options.cluster.limits
   const envelope = await exchange.sliced(
-    readEnvelope(utf8Of(body, 'the body'), transactionOperations),
+    readEnvelope(utf8Of(body, 'the body'), transactionOperations, hasUserData),
   )
   return exchange.sliced(validatedBody(schema, envelope))
 }

@@ -1,5 +1,6 @@
 /** The route table of the HTTP API. The server and the OpenAPI file are both built from it. */
 import { z } from 'zod'
+import { COLLECTION_ROUTES } from './collection-routes.ts'
 import { openApiDocument } from './openapi.ts'
 import { countRoute, queryRoute } from './query-routes.ts'
 import { conflictsRoute, getRoute, headRoute, historyRoute, scanRoute } from './read-routes.ts'
@@ -44,5 +45,6 @@ const openApiRoute: Route = {
 export const ROUTES: readonly Route[] = [
   ...[getRoute, headRoute, putRoute, deleteRoute, patchRoute, mergeRoute],
   ...[scanRoute, queryRoute, countRoute, historyRoute, conflictsRoute, watchRoute],
+  ...COLLECTION_ROUTES,
   ...[transactionRoute, resolveRoute, newOperationRoute, loginRoute, openApiRoute],
 ]

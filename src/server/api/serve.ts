@@ -37,6 +37,8 @@ export interface Serving {
 /** The parts of the path, still percent-encoded. */
 interface PathParameters {
   readonly keyspace?: string
+  readonly collection?: string
+  readonly index?: string
   readonly '*'?: string
 }
 
@@ -87,7 +89,8 @@ export class Call {
     if (!exchange.connected) return undefined
     this.checkCaller()
     checkHeaders(headers, route.headers)
-    const { keyspace, key } = targetOf(route, this.request.params as PathParameters, query.key)
+    const parameters = this.request.params as PathParameters
+    const { keyspace, key } = targetOf(route, parameters, query.key)
     const type =
       route.body === undefined ? '' : mediaTypeOf(headers['content-type'], Object.keys(route.body))
     const body = hasBody(raw)
@@ -99,6 +102,8 @@ export class Call {
       exchange,
       responder,
       keyspace,
+      collection: nameOf(parameters.collection, 'the collection'),
+      index: nameOf(parameters.index, 'the index'),
       key,
       query,
       headers,
@@ -161,7 +166,7 @@ export class Call {
     const { route, exchange } = this
     if (!(error instanceof RingKvError)) this.report(error)
     const known = asRingKvError(error)
-    if (!exchange.hasAsked && route.kind !== undefined)
+    if (!exchange.hasAsked && route.kind !== undefined && route.kind !== 'admin')
       this.serving.options.intake.rejected(route.kind, known.code)
     return (route.replyTo ?? problemReply)(known)
   }
@@ -170,6 +175,10 @@ export class Call {
     if (error instanceof FatalError) throw error
     this.serving.options.log({ kind: 'handler-failed', where: `HTTP ${this.route.name}`, error })
   }
+}
+
+function nameOf(encoded: string | undefined, what: string): string {
+  return encoded === undefined ? '' : utf8Of(bytesOfParameter(percentDecoded(encoded))!, what)
 }
 
 function bodyBytesMax({ body, kind }: Route): number {
@@ -185,7 +194,7 @@ function targetOf(
 ): { keyspace: string; key: Buffer } {
   const { keyspace: name, '*': rest = '' } = parameters
   if (name === '') throw invalid('the URL names no keyspace: the default one is "default"')
-  const keyspace = utf8Of(bytesOfParameter(percentDecoded(name ?? ''))!, 'the keyspace')
+  const keyspace = nameOf(name, 'the keyspace')
   if (!route.path.endsWith(KEY_PATH)) return { keyspace, key: NO_BYTES }
   if (rest !== '' && keyInQuery !== undefined)
     throw invalid('the URL has a key in its path and in its query')

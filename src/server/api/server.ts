@@ -110,7 +110,7 @@ function application(serving: Serving): FastifyInstance {
   for (const route of ROUTES) {
     // Every GET route serves HEAD too. A HEAD route is in the table only to be documented.
     if (route.method === 'HEAD') continue
-    const path = route.path.replace('{keyspace}', ':keyspace')
+    const path = route.path.replace(/\{(keyspace|collection|index)\}/g, ':$1')
     for (const url of new Set([path.replace(KEY_PATH, '/*'), path.replace(KEY_PATH, '')])) {
       app.route({
         method: route.method === 'GET' ? ['GET', 'HEAD'] : route.method,

@@ -9,6 +9,7 @@ import { errorCodeOf } from '../../storage/file-system.ts'
 import { adminService } from '../admin/admin-service.ts'
 import { auditLogin } from '../admin/audit-login.ts'
 import type { Audit } from '../admin/audit.ts'
+import { localAdmin, type LocalAdmin } from '../admin/local-call.ts'
 import { FIXED_TIMEOUTS, type ApiOptions } from '../api/options.ts'
 import type { ApiServer } from '../api/server.ts'
 import { Connections } from '../intake/connections.ts'
@@ -34,6 +35,7 @@ export class ClientServices {
   private readonly server: Server
   private readonly options: ClientServicesOptions
   private readonly connections: Connections
+  private readonly admin: LocalAdmin
   private streams: GrpcStreams | undefined
   private api: ApiServer | undefined
 
@@ -64,7 +66,9 @@ export class ClientServices {
     }
     const identify = access.isSecure ? access.identify : undefined
     server.addService(KV_SERVICE, kvService(gateway, { ...this.shared, identify, limits }))
-    server.addService(ADMIN_SERVICE, adminService(node, { ...TIME, audit }))
+    const admin = adminService(node, { ...TIME, audit })
+    server.addService(ADMIN_SERVICE, admin)
+    this.admin = localAdmin(admin)
   }
 
   /** Call this once the gRPC server is listening. */
@@ -95,6 +99,7 @@ export class ClientServices {
       gateway: requests.gateway,
       access: requests.access,
       meters: requests.meters,
+      admin: this.admin,
       login: this.login,
       followTls: security.secure ? (use) => security.followMaterial(use) : undefined,
       ownNames: [config.api, config.advertise].map((address) =>

@@ -8,6 +8,8 @@ import { Agent, request, type IncomingHttpHeaders } from 'node:http'
 import { connect } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { adminService } from '../../../src/server/admin/admin-service.ts'
+import { localAdmin } from '../../../src/server/admin/local-call.ts'
 import { FIXED_TIMEOUTS, type ApiOptions } from '../../../src/server/api/options.ts'
 import { problem } from '../../../src/server/api/response-schemas.ts'
 import { startApi, type ApiServer } from '../../../src/server/api/server.ts'
@@ -45,6 +47,7 @@ export class ApiRig {
       meters,
       cluster: node.cluster,
       clusterId: node.config.clusterId,
+      admin: localAdmin(adminService(node, time)),
       login: (user, password, peer) => access.login(user, password, peer),
       followTls: undefined,
       ownNames: ['node.example'],

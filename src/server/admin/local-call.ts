@@ -1,0 +1,43 @@
+/** Calls this node's Admin service for a client of the HTTP API, with its checks and its audit. */
+import { Metadata } from '@grpc/grpc-js'
+import type { Identity } from '../../net/grpc/caller.ts'
+import { ADMIN_SERVICE, type Handlers } from '../../net/grpc/services.ts'
+import type { AdminFields, AdminMethod, AdminResponse } from '../../net/wire/admin-calls.ts'
+import { errorOfStatus } from '../../net/wire/error-codec.ts'
+import type { Handler } from './guard.ts'
+
+interface LocalCaller {
+  /** Already authenticated; undefined in an insecure cluster. */
+  readonly identity: Identity | undefined
+  readonly peer: string
+  /** In milliseconds since 1970. */
+  readonly deadline: number
+}
+
+export type LocalAdmin = <Name extends AdminMethod>(
+  name: Name,
+  request: AdminFields<Name>,
+  caller: LocalCaller,
+) => Promise<AdminResponse<Name>>
+
+export function localAdmin(service: Handlers<typeof ADMIN_SERVICE>): LocalAdmin {
+  return (name, fields, { identity, peer, deadline }) => {
+    // The codecs fill in the defaults.
+    const method = ADMIN_SERVICE[name]
+    const call = {
+      identity,
+      request: method.requestDeserialize(method.requestSerialize(fields as never)),
+      metadata: new Metadata(),
+      getDeadline: () => deadline,
+      getPath: () => method.path,
+      getPeer: () => peer,
+    }
+    return new Promise((resolve, reject) => {
+      ;(service[name] as Handler)(call as never, (status, response) => {
+        if (status !== null) reject(errorOfStatus(status as never)!)
+        else
+          resolve(method.responseDeserialize(method.responseSerialize(response as never)) as never)
+      })
+    })
+  }
+}
