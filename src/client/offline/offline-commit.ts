@@ -11,6 +11,7 @@ import { isConflict } from '../wire/errors.ts'
 import { untypedValue } from '../wire/values.ts'
 import { dotOf, idOf, keepsExpiry, trailOf, type OfflineKeyState } from './offline-key.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
+import { readStoredRules } from './offline-rules.ts'
 
 /** Attempts of a commit, if other writes keep changing the fields whose order it has found. */
 const ATTEMPTS_MAX = 5
@@ -27,15 +28,18 @@ export async function sendEdits(
   defaults: Defaults,
   options: CallOptions,
 ): Promise<OneShotResult> {
-  const ruled = states.flatMap((state) => {
-    const rules = rulesOf(state, defaults)
-    return rules === undefined ? [] : [{ state, rules }]
-  })
   const deadlineMs = core.deadline(options)
   const remaining = (): CallOptions => {
     return { ...options, timeoutMs: Math.max(1, deadlineMs - core.dispatcher.nowMs()) }
   }
+  const documents = states.filter(({ value }) => value?.type === 'json')
   for (let attempt = 1; ; attempt++) {
+    const stored = await readStoredRules(core, documents, remaining())
+    const ruled = documents.map((state, at) => ({
+      state,
+      rules: rulesOf(state, defaults) ?? {},
+      stored: stored[at]!,
+    }))
     const orders = await findOrders(core, ruled, remaining)
     const then = states.map((state) => operationOf(state, defaults, orders.get(idOf(state))))
     try {

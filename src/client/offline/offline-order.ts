@@ -44,6 +44,8 @@ const KEYS_AT_ONCE = 16
 export interface RuledEdit {
   readonly state: OfflineKeyState
   readonly rules: MergeRules
+  /** The rules of its collection, which the gateway adds. */
+  readonly stored: MergeRules
 }
 
 export interface FoundOrder {
@@ -71,7 +73,9 @@ export async function findOrders(
   edits: readonly RuledEdit[],
   remaining: () => CallOptions,
 ): Promise<Map<string, FoundOrder>> {
-  const ruled = edits.filter(({ rules }) => Object.values(rules).includes('lww'))
+  const ruled = edits.filter(({ rules, stored }) =>
+    Object.values({ ...stored, ...rules }).includes('lww'),
+  )
   const byId = new Map(ruled.map((edit) => [idOf(edit.state), edit]))
   const orders = new Map<string, FoundOrder>()
   if (ruled.length === 0) return orders
@@ -124,7 +128,7 @@ async function findOrder(
 }
 
 /** Runs the merge that the store will run, and notes the fields that it asks about. */
-function contestedFields({ state, rules }: RuledEdit, head: OfflineVersion): Contested[] {
+function contestedFields({ state, rules, stored }: RuledEdit, head: OfflineVersion): Contested[] {
   const fields: Contested[] = []
   mergeValues(state.read.value, head.value, state.value, {
     text: false,
@@ -132,7 +136,7 @@ function contestedFields({ state, rules }: RuledEdit, head: OfflineVersion): Con
     checksMoves: true,
     mergesCreations: true,
     valueByteLimit: Infinity,
-    paths: parseRules(Object.entries(rules)),
+    paths: [rules, stored].flatMap((each) => parseRules(Object.entries(each))),
     fieldOrder: {
       covers: () => true,
       laterSide(location, theirs, unchanged) {

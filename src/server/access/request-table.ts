@@ -108,7 +108,13 @@ export const REQUESTS: {
     },
   },
   // Returns only a timestamp, so no permission is required.
-  begin: { metric: 'begin', firstKey: () => undefined, authorize: () => undefined },
+  begin: {
+    metric: 'begin',
+    firstKey: () => undefined,
+    authorize: (authorizer, { rulesOf }) => {
+      for (const { keyspace, key } of rulesOf ?? []) authorizer.readOrWrite(keyspace, key)
+    },
+  },
   commit: {
     metric: 'commit',
     firstKey: ({ writes, reads }) => keyOfOperation(writes?.[0]) ?? reads?.[0],

@@ -1,11 +1,13 @@
-/** Reads what a transaction needs to merge a write itself: the base version, and the policy. */
+/** Reads what a transaction needs to merge a write itself: the base, the policy and the rules. */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyBytes, timestamp } from '../../../base/ids.ts'
 import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
+import { parseRules, type PathRule } from '../../../versions/json/rules.ts'
 import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { Policy, Version } from '../../../versions/version.ts'
 import { typedValue } from '../../wire/values.ts'
-import { decodePolicy } from '../options/options.ts'
+import { decodeRules } from '../options/document-options.ts'
+import { decodePolicy, type MergeRules } from '../options/options.ts'
 import { fetchedRow, type FetchedRow, type TransactionContext } from './reservation.ts'
 import type { KeyName } from './wanted-keys.ts'
 
@@ -14,6 +16,8 @@ const PAGE_VERSIONS = 100
 interface MergeInputs {
   readonly base: Version | 'gone'
   readonly policy: Policy
+  /** Those of the key's collection. */
+  readonly storedRules: readonly PathRule[]
 }
 
 interface Page {
@@ -21,6 +25,7 @@ interface Page {
   readonly rows: readonly FetchedRow[]
   readonly complete: boolean
   readonly policy: Policy | undefined
+  readonly merge: MergeRules
 }
 
 /** The version of a row, whose context has its clock. Undefined if the key has no version. */
@@ -53,6 +58,7 @@ export async function readMergeInputs(
       rows: (history?.rows ?? []).map((row) => fetchedRow({ row })),
       complete: history?.complete === true,
       policy: decodePolicy(history?.policy),
+      merge: decodeRules(history?.merge),
     }))
   }
   const readOlder = (at: number, limit: number): Promise<Page | undefined> =>
@@ -71,5 +77,6 @@ export async function readMergeInputs(
   }
   const row = page.rows.find((each) => each.timestamp === baseAt)
   const hasExpired = row !== undefined && row.changedAt !== row.timestamp
-  return { policy, base: row === undefined || hasExpired ? 'gone' : versionOf(row)! }
+  const storedRules = parseRules(Object.entries(page.merge))
+  return { policy, storedRules, base: row === undefined || hasExpired ? 'gone' : versionOf(row)! }
 }

@@ -124,13 +124,16 @@ export class Overlay {
     }
     let evaluation = evaluateWrite(input)
     if (evaluation.kind === 'need-base' || isResolvable(evaluation)) {
-      const { base, policy } = await readMergeInputs(
+      const { base, policy, storedRules } = await readMergeInputs(
         this.reads.context,
         this.name,
         seen.timestamp,
         given,
       )
-      evaluation = evaluateWrite({ ...input, policy, base })
+      // The gateway attaches the stored rules in the same way.
+      const mergeRules = [...(incoming.mergeRules ?? []), ...storedRules]
+      const ruled = storedRules.length === 0 ? incoming : { ...incoming, mergeRules }
+      evaluation = evaluateWrite({ ...input, incoming: ruled, policy, base })
       const withPolicy = { ...request, onConflict: encodePolicy(policy) }
       write.pinned = [
         operation.put ? { put: withPolicy } : { delete: withPolicy },

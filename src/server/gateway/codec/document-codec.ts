@@ -1,7 +1,8 @@
 /** Decodes JSON documents, merge rules, edit times and patches. */
+import { collectionOfKey } from '../../../base/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
-import { keyText, type Key } from '../../../base/ids.ts'
+import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
 import { patchOf } from '../../../net/wire/patch-codec.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
@@ -46,6 +47,25 @@ export function decodeRules(
 ): PathRule[] {
   if (value.type !== 'json') throw invalid('only a JSON document can have merge rules')
   return parseRules(rules.map(({ path, rule }) => [path ?? '', rule ?? '']))
+}
+
+/**
+ * The merge rules of the collections of these keys.
+ * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID
+ */
+export function storedRulesOf(
+  context: VersionedContext,
+  keys: readonly wire.ResolveKey.$Properties[],
+): wire.CollectionRules.$Properties[] {
+  const found = new Map<string, wire.CollectionRules.$Properties>()
+  for (const { keyspace = '', key } of keys) {
+    const { collections = [] } = keyspaceOf(context, keyspace)
+    const collection = collectionOfKey(collections, keyOf(context, key))
+    if (collection === undefined || collection.merge.length === 0) continue
+    const { name, prefix, merge } = collection
+    found.set(`${keyspace}/${name}`, { keyspace, prefix: keyBytes(prefix), merge: [...merge] })
+  }
+  return [...found.values()]
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */

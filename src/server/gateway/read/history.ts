@@ -3,6 +3,7 @@
  * the version that it superseded. Ordinary historical reads therefore find the versions one by one,
  * until there is no earlier version or it has been garbage collected.
  */
+import { collectionOfKey } from '../../../base/collections.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'
@@ -36,7 +37,9 @@ export function readHistory(
   const respond = (complete: boolean): void => {
     const rules = context.cluster.rules(read.keyspace)
     const policy = rules === undefined ? null : encodePolicy(rules.policy)
-    from.respond(request.id, { history: { rows, complete, policy } })
+    const collections = context.cluster.view.keyspace(read.keyspace)?.collections ?? []
+    const merge = [...(collectionOfKey(collections, read.keys[0]!)?.merge ?? [])]
+    from.respond(request.id, { history: { rows, complete, policy, merge } })
   }
   const addRow = (row: ReadRow): void => {
     if (row.timestamp === 0) {

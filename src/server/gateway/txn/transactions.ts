@@ -5,6 +5,7 @@
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
+import { storedRulesOf } from '../codec/document-codec.ts'
 import { decodePop } from '../codec/list-codec.ts'
 import { decodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -59,8 +60,9 @@ export class GatewayTransactions {
     this.context.checkReadTime(minTimestamp)
     clock.mergeNear(minTimestamp, maxSkewMicros(this.context.cluster.limits))
     const clusterVersion = this.context.cluster.view.clusterVersion.number
+    const rules = body.rulesOf?.length ? storedRulesOf(this.context.cluster, body.rulesOf) : null
     const respond = (): void =>
-      from.respond(request.id, { begin: { timestamp: clock.now(), clusterVersion } })
+      from.respond(request.id, { begin: { timestamp: clock.now(), clusterVersion, rules } })
     if (body.behindCommits !== true || !commitBacklog.isQueueing) {
       respond()
       return
