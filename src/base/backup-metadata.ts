@@ -2,6 +2,7 @@
  * The cluster metadata that a backup contains. Nodes send it as JSON and repositories store it, so
  * the field names are a stored format. Timestamps are microseconds since 1970.
  */
+import { byPrefix, type CollectionSpec } from './collections.ts'
 import type { PartitionRule } from './token.ts'
 
 /** The rules of a keyspace. */
@@ -24,6 +25,8 @@ export interface BackupKeyspace extends KeyspaceOptions {
    * backup must export them as a snapshot at `createdAt`.
    */
   readonly restored: boolean
+  /** Sorted by prefix. Absent if there are none, and in an event. */
+  readonly collections?: readonly CollectionSpec[]
 }
 
 /**
@@ -36,6 +39,23 @@ export interface KeyspaceEvent {
   readonly before?: BackupKeyspace
   /** Absent if the event drops the keyspace. */
   readonly after?: BackupKeyspace
+  /** Only what changed, because all definitions of a keyspace can be large. */
+  readonly collections?: {
+    /** The names of the collections that the event creates, changes or drops. */
+    readonly changed: readonly string[]
+    /** The definitions that those had before. */
+    readonly before: readonly CollectionSpec[]
+  }
+}
+
+/** The collections that a keyspace had before the event, given those after it. */
+export function collectionsBefore(
+  { collections: change }: KeyspaceEvent,
+  after: readonly CollectionSpec[] = [],
+): readonly CollectionSpec[] {
+  if (change === undefined) return after
+  const unchanged = after.filter(({ name }) => !change.changed.includes(name))
+  return [...unchanged, ...change.before].sort(byPrefix)
 }
 
 export interface BackupAccess {

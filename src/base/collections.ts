@@ -40,6 +40,10 @@ export interface Collection extends CollectionSpec {
   readonly indexes: readonly Index[]
 }
 
+export function byPrefix(a: CollectionSpec, b: CollectionSpec): number {
+  return a.prefix < b.prefix ? -1 : 1
+}
+
 /**
  * The collection that a key belongs to.
  * @param collections sorted by prefix. Prefixes do not nest, so only the last one that is not above

@@ -3,6 +3,8 @@
  * the data files. See docs/internals/repository.md "Manifests".
  */
 import { z } from 'zod'
+import type { CollectionSpec } from '../../base/collections.ts'
+import type { Key } from '../../base/ids.ts'
 import { RowTally, type RowTotals } from '../../versions/row-block.ts'
 import { DATA_FILE, type Span } from './paths.ts'
 
@@ -22,6 +24,14 @@ export const FILE = z.object({
 
 const ROW_SET = z.object({ keyspace: COUNT, totals: TOTALS, files: z.array(FILE) })
 
+/** The cluster validates the contents when they are restored. */
+const COLLECTION: z.ZodType<CollectionSpec> = z.object({
+  name: z.string(),
+  prefix: z.string().transform((prefix) => prefix as Key),
+  merge: z.array(z.object({ path: z.string(), rule: z.string() })),
+  indexes: z.array(z.object({ name: z.string(), fields: z.array(z.string()) })),
+})
+
 const KEYSPACE = z.object({
   id: COUNT,
   name: z.string(),
@@ -32,6 +42,8 @@ const KEYSPACE = z.object({
   policy: z.enum(['auto', 'lww', 'abort', 'text']),
   retentionMs: COUNT,
   quotaBytes: COUNT,
+  /** Absent if there are none, or if kvctl or the cluster predates 0.10. */
+  collections: z.array(COLLECTION).readonly().optional(),
 })
 
 /** Users and roles pass through unchanged: the cluster validates them when they are restored. */

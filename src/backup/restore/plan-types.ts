@@ -1,4 +1,5 @@
 /** The request, the target and the plan of a restore. */
+import type { CollectionSpec } from '../../base/collections.ts'
 import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import type { KeyspaceSource, Moment } from './moment.ts'
 
@@ -34,6 +35,8 @@ export interface PlannedKeyspace {
   /** Identifies the hidden keyspace. */
   readonly label: string
   readonly isResumed: boolean
+  /** Those of the source; none if the cluster is too old for them. */
+  readonly collections: readonly CollectionSpec[]
   /** The rows to read, including superseded versions, and their stored and encoded sizes. */
   readonly rows: number
   readonly storedBytes: number

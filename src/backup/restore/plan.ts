@@ -1,4 +1,5 @@
 /** Plans a restore: what it would load, and what prevents it. Changes nothing. */
+import { FEATURES } from '../../base/features.ts'
 import { replacedName } from '../../base/replaced-name.ts'
 import { BackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
@@ -29,6 +30,7 @@ export async function planRestore(
     ...facts.keyspaces,
     ...moment.sources.map(({ keyspace }) => keyspace.name),
   ])
+  const hasCollections = facts.clusterVersion >= FEATURES.collections.since
   const keyspaces = moment.sources.map((source): PlannedKeyspace => {
     const name = request.into ?? source.keyspace.name
     const subject = {
@@ -44,6 +46,7 @@ export async function planRestore(
       source,
       name,
       label,
+      collections: hasCollections ? (source.keyspace.collections ?? []) : [],
       rows,
       rowBytes,
       storedBytes: storedBytesOf(files),

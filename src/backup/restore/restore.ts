@@ -116,7 +116,7 @@ async function restoreHidden(
 async function load(
   context: LoadContext,
   { moment, retentionMsMin }: RestorePlan,
-  { source, label, rows }: PlannedKeyspace,
+  { source, label, rows, collections }: PlannedKeyspace,
 ): Promise<{ readonly hidden: ImportInfo; readonly loaded: Checkpoint }> {
   const { client, repository, progress } = context
   const { name, partition, policy, retentionMs, quotaBytes } = source.keyspace
@@ -132,6 +132,7 @@ async function load(
     const hidden = await client.beginImport({
       ...rules,
       label,
+      collections,
       asOf: moment.at,
       lastSourceId: moment.lastKeyspaceId,
     })

@@ -1,5 +1,6 @@
 /** Converts the cluster's metadata into the parts of a manifest. */
-import type { BackupKeyspace, BackupMetadata } from '../../base/backup-metadata.ts'
+import type { BackupMetadata } from '../../base/backup-metadata.ts'
+import type { CollectionSpec } from '../../base/collections.ts'
 import { ROW_FORMAT } from '../../versions/row-block.ts'
 import type { Keyspace, Manifest } from '../repository/manifest.ts'
 import type { Repository } from '../repository/repository.ts'
@@ -23,16 +24,22 @@ export async function checkLineage(
   throw new HistoryLost('the cluster was recovered from a lost quorum, which can lose writes')
 }
 
-export function keyspaceOf(keyspace: BackupKeyspace): Keyspace {
+export function keyspaceOf(
+  keyspace: Keyspace,
+  collections: readonly CollectionSpec[] = [],
+): Keyspace {
   const { id, name, partition, policy, retentionMs, quotaBytes } = keyspace
-  return { id, name, partition, policy, retentionMs, quotaBytes }
+  const rules = { partition, policy, retentionMs, quotaBytes }
+  return { id, name, ...rules, ...(collections.length > 0 && { collections }) }
 }
 
 /** The manifest of a snapshot at the time of `metadata`, without its rows. */
 export function manifestOf(repository: Repository, metadata: BackupMetadata): Manifest {
   checkCluster(repository, metadata.clusterId)
   const { at, lineage, lastKeyspaceId, clusterVersion, settings, access } = metadata
-  const list = metadata.keyspaces.filter((it) => isSelected(repository, it)).map(keyspaceOf)
+  const list = metadata.keyspaces
+    .filter((it) => isSelected(repository, it))
+    .map((it) => keyspaceOf(it, it.collections))
   const accessCopy = access && { users: [...access.users], roles: [...access.roles] }
   return {
     from: at,

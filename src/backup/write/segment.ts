@@ -1,5 +1,10 @@
 /** Writes a change segment: everything that happened between the repository's end and now. */
-import type { KeyspaceEvent } from '../../base/backup-metadata.ts'
+import {
+  collectionsBefore,
+  type BackupKeyspace,
+  type BackupMetadata,
+  type KeyspaceEvent,
+} from '../../base/backup-metadata.ts'
 import { rowSetOf, withoutRepeats } from '../repository/manifest.ts'
 import type { DataFile, Keyspace, Manifest, RowSet } from '../repository/manifest.ts'
 import { directoryOf, type Span } from '../repository/paths.ts'
@@ -28,7 +33,7 @@ export async function writeSegment(
   const current = manifestOf(repository, metadata)
   const span = { from, to: metadata.at }
   if (span.to <= from) return undefined
-  const history = historyOf(repository, span, previous.keyspaces.at(-1)!.list, metadata.events)
+  const history = historyOf(repository, span, previous.keyspaces.at(-1)!.list, metadata)
   for (const { id, name } of history.timeline.at(-1)!.list) {
     const isSwapped = history.timeline[0]!.list.some((old) => old.name === name && old.id !== id)
     if (!isSwapped || repository.descriptor.keyspaces === null) continue
@@ -89,21 +94,30 @@ export async function discardingOnFailure(
 function historyOf(
   repository: Repository,
   span: Span,
-  initial: readonly Keyspace[],
-  events: readonly KeyspaceEvent[],
+  previous: readonly Keyspace[],
+  { keyspaces, events }: BackupMetadata,
 ): History {
+  // An event has only the definitions that it replaces, so they are found from the end.
+  const collections = new Map(keyspaces.map((keyspace) => [keyspace.id, keyspace.collections]))
+  const collectionsAfter = new Map<KeyspaceEvent, BackupKeyspace['collections']>()
+  for (const event of events.toReversed()) {
+    collectionsAfter.set(event, collections.get(event.id))
+    collections.set(event.id, collectionsBefore(event, collections.get(event.id)))
+  }
+  const initial = previous.map((keyspace) => keyspaceOf(keyspace, collections.get(keyspace.id)))
   const current = new Map(initial.map((keyspace) => [keyspace.id, keyspace]))
   const timeline = [{ at: span.from, list: [...initial] }]
   const added: History['added'][number][] = []
   const spans = new Map(initial.map(({ id }) => [id, span]))
-  for (const { at, id, before, after } of events) {
+  for (const event of events) {
+    const { at, id, before, after } = event
     const from = spans.get(id)?.from ?? at
     if (after !== undefined && isSelected(repository, after)) {
       if (!current.has(id)) {
         added.push({ keyspace: id, at, isEmpty: before === undefined && !after.restored })
         spans.set(id, { from, to: span.to })
       }
-      current.set(id, keyspaceOf(after))
+      current.set(id, keyspaceOf(after, collectionsAfter.get(event)))
     } else if (current.delete(id)) spans.set(id, { from, to: at })
     // The events of a swap share their time, and only the state after all of them ever existed.
     if (timeline.at(-1)!.at === at) timeline.pop()

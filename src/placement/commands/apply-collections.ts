@@ -1,11 +1,11 @@
 /** Applies the commands that define and drop collections and their indexes. */
-import type { Collection } from '../../base/collections.ts'
 import {
   collectionNamed,
   defined,
   unknownCollection,
   unknownIndex,
   withCollection,
+  type Definition,
 } from '../state/collections.ts'
 import type { Keyspace } from '../state/keyspaces.ts'
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
@@ -27,12 +27,31 @@ export function defineCollection(
   if (stored === undefined && (definition.prefix?.length ?? 0) > keyBytes) {
     return reject('INVALID_ARGUMENT', `a prefix has at most ${keyBytes} bytes, like a key`)
   }
-  const firstId = nextIndexId(state)
-  const collection = defined(known, definition, firstId)
-  if ('error' in collection) return reject(collection.error, collection.message)
-  if (collection === stored) return { reply: { kind: 'keyspace', keyspace: known, existed: true } }
-  state.next.index = firstId + collection.indexes.length - (stored?.indexes.length ?? 0)
-  return changed(state, known, collection.name, collection)
+  const keyspace = withDefinitions(state, known, [definition])
+  if ('reply' in keyspace) return keyspace
+  return keyspace === known
+    ? { reply: { kind: 'keyspace', keyspace, existed: true } }
+    : changed(keyspace)
+}
+
+/** Applies all definitions or none, and allocates ids. Returns `known` if they change nothing. */
+export function withDefinitions(
+  state: PlacementState,
+  known: Keyspace,
+  definitions: readonly Definition[],
+): Keyspace | ReturnType<typeof reject> {
+  let keyspace = known
+  let nextId = nextIndexId(state)
+  for (const definition of definitions) {
+    const stored = collectionNamed(keyspace, definition.name)
+    const collection = defined(keyspace, definition, nextId)
+    if ('error' in collection) return reject(collection.error, collection.message)
+    if (collection === stored) continue
+    nextId += collection.indexes.length - (stored?.indexes.length ?? 0)
+    keyspace = withCollection(keyspace, collection.name, collection, state.view.version + 1)
+  }
+  if (keyspace !== known) state.next.index = nextId
+  return keyspace
 }
 
 export function dropCollection(
@@ -43,11 +62,12 @@ export function dropCollection(
   if ('reply' in known) return known
   const collection = collectionNamed(known, name)
   if (collection === undefined) return reject('NOT_FOUND', unknownCollection(known, name))
-  if (index === undefined) return changed(state, known, name, undefined)
+  const version = state.view.version + 1
+  if (index === undefined) return changed(withCollection(known, name, undefined, version))
   const indexes = collection.indexes.filter((each) => each.name !== index)
   return indexes.length === collection.indexes.length
     ? reject('NOT_FOUND', unknownIndex(collection, index))
-    : changed(state, known, name, { ...collection, indexes })
+    : changed(withCollection(known, name, { ...collection, indexes }, version))
 }
 
 /**
@@ -58,13 +78,7 @@ function nextIndexId({ next, view }: PlacementState): number {
   return next.index ?? recoveryEpochOf(view.placement) * COUNTER_GAP + 1
 }
 
-function changed(
-  { view }: PlacementState,
-  known: Keyspace,
-  name: string,
-  collection: Collection | undefined,
-): Outcome {
-  const keyspace = withCollection(known, name, collection, view.version + 1)
+function changed(keyspace: Keyspace): Outcome {
   return {
     reply: { kind: 'keyspace', keyspace, existed: false },
     changes: { keyspaces: [keyspace] },

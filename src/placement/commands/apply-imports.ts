@@ -11,6 +11,7 @@ import {
   type Keyspace,
 } from '../state/keyspaces.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
+import { withDefinitions } from './apply-collections.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
 import type { BackupCommandOf, Publication } from './backup-command.ts'
 import { renamedRecord } from '../map/name-history.ts'
@@ -22,7 +23,7 @@ export function beginImport(
   command: BackupCommandOf<'begin-import'>,
 ): Outcome {
   const { view, next } = state
-  const { at, label, note, asOf } = command
+  const { at, label, note, asOf, collections = [] } = command
   const spec = { ...command, name: 'hidden' }
   const problem = keyspaceProblem(spec, view.settings.transactionLifetimeMs)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
@@ -31,17 +32,29 @@ export function beginImport(
   if (known !== undefined) {
     const differences = differencesOf(known, spec)
     if (known.hidden!.asOf !== asOf) differences.push(`it restores ${known.hidden!.asOf}`)
-    return differences.length === 0
+    if (differences.length > 0) {
+      return reject(
+        'ALREADY_EXISTS',
+        `the import "${label}" already exists: ${differences.join(', ')}`,
+      )
+    }
+    // An older kvctl, which knows no collections, may have begun the import.
+    const resumed = withDefinitions(state, known, collections)
+    if ('reply' in resumed) return resumed
+    return resumed === known
       ? { reply: { kind: 'keyspace', keyspace: known, existed: true } }
-      : reject('ALREADY_EXISTS', `the import "${label}" already exists: ${differences.join(', ')}`)
+      : changed(resumed)
   }
   if (hidden.length >= HIDDEN_KEYSPACES_MAX) {
     return reject('CONFLICT', `${hidden.length} restores are unfinished: abort unused ones`)
   }
   // Contexts, cursors and watch tokens are bound to a keyspace id. A cluster id does not tell them
   // apart, because a new cluster may reuse the old one's.
-  next.keyspace = Math.max(next.keyspace, command.lastSourceId + 1)
-  const created = newKeyspace(state, spec, at)
+  const counters = { ...next, keyspace: Math.max(next.keyspace, command.lastSourceId + 1) }
+  const draft = { ...state, next: counters }
+  const created = withDefinitions(draft, newKeyspace(draft, spec, at), collections)
+  if ('reply' in created) return created
+  Object.assign(next, counters)
   return changed({
     ...created,
     name: `#${created.id}`,
@@ -85,8 +98,15 @@ export function publishImports(
     const replaced = view.keyspaceNamed(publication.name)
     if (replaced !== undefined)
       keyspaces.push(renamedRecord(view, replaced, publication.replacedName, at))
-    const { id, partition, policy, retentionMs, quotaBytes } = known
-    const rules = { partition, policy, retentionMs, quotaBytes, fullBytes: 0 }
+    const { id, partition, policy, retentionMs, quotaBytes, collections } = known
+    const rules = {
+      partition,
+      policy,
+      retentionMs,
+      quotaBytes,
+      fullBytes: 0,
+      ...(collections && { collections }),
+    }
     keyspaces.push({ id, name: publication.name, ...rules, createdAt: at, restored: true })
   }
   const names = new Set(keyspaces.map(({ name }) => name))

@@ -5,6 +5,7 @@
 import { describeValue } from '../../base/describe-value.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { isRecord } from '../../base/is-record.ts'
+import { definitionProblem, type Definition } from '../state/collections.ts'
 import type { KeyspaceSpec } from '../state/keyspaces.ts'
 
 export interface Publication {
@@ -38,6 +39,8 @@ export type BackupCommand = { readonly at: Timestamp } & (
       readonly note: string
       readonly asOf: Timestamp
       readonly lastSourceId: number
+      /** Needs cluster version 10. */
+      readonly collections?: readonly Definition[]
     } & Omit<KeyspaceSpec, 'name'>)
   | { readonly kind: 'note-import'; readonly id: KeyspaceId; readonly note: string }
   | { readonly kind: 'abort-import'; readonly id: KeyspaceId }
@@ -130,5 +133,10 @@ export function backupCommandProblem(command: BackupCommand): string | undefined
     if (expected === undefined) continue
     return `"${field}" must be ${expected}, not ${describeValue(values[field])}`
   }
-  return undefined
+  return command.kind === 'begin-import' ? definitionsProblem(command.collections ?? []) : undefined
+}
+
+function definitionsProblem(definitions: unknown): string | undefined {
+  if (!Array.isArray(definitions)) return 'the collections are not a list'
+  return definitions.map(definitionProblem).find((problem) => problem !== undefined)
 }

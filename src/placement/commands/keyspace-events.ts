@@ -12,6 +12,8 @@ const KINDS = [
   'rename-keyspace',
   'drop-keyspace',
   'publish-imports',
+  'define-collection',
+  'drop-collection',
 ] as const
 
 type KeyspaceCommand = Extract<PlacementCommand, { kind: (typeof KINDS)[number] }>

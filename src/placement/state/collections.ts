@@ -2,7 +2,13 @@
  * The rules of a collection's definition. A definition only adds: two releases of an application
  * run side by side, and each defines its collections at every start.
  */
-import type { Collection, CollectionSpec, IndexSpec, StoredRule } from '../../base/collections.ts'
+import {
+  byPrefix,
+  type Collection,
+  type CollectionSpec,
+  type IndexSpec,
+  type StoredRule,
+} from '../../base/collections.ts'
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
@@ -39,6 +45,8 @@ const FIELD_BYTES_MAX = 256
 const DEFINITIONS_BYTES_MAX = 128 * 1024
 /** Maximum size of the merge rules, in bytes. They are logged with every write that has a context. */
 const RULES_BYTES_MAX = 4096
+/** The upper bound of the setting `keyBytes`. */
+const PREFIX_BYTES_MAX = 65_536
 const NAME = /^[A-Za-z][A-Za-z0-9._-]{0,63}$/
 const NOT_LATIN_1 = /[\u0100-\uffff]/
 
@@ -47,6 +55,7 @@ export function definitionProblem(definition: unknown): string | undefined {
   if (!isRecord(definition)) return 'the definition is not an object'
   const { name, prefix = '', merge = [], indexes } = definition
   if (typeof prefix !== 'string' || NOT_LATIN_1.test(prefix)) return 'the prefix is not a key'
+  if (prefix.length > PREFIX_BYTES_MAX) return 'the prefix is too long: it is limited like a key'
   return nameProblem('a collection', name) ?? rulesProblem(merge) ?? indexesProblem(indexes)
 }
 
@@ -235,7 +244,7 @@ export function withCollection(
 ): Keyspace {
   const collections = former.filter((each) => each.name !== name)
   if (collection !== undefined) collections.push(collection)
-  collections.sort((a, b) => (a.prefix < b.prefix ? -1 : 1))
+  collections.sort(byPrefix)
   const formerRules = collectionNamed({ collections: former }, name)?.merge ?? []
   return {
     ...keyspace,

@@ -6,7 +6,12 @@
  * log up to a later time. Each read therefore closes its timestamp, and later events are dated
  * above it.
  */
-import type { BackupKeyspace, KeyspaceEvent } from '../../base/backup-metadata.ts'
+import {
+  collectionsBefore,
+  type BackupKeyspace,
+  type KeyspaceEvent,
+} from '../../base/backup-metadata.ts'
+import type { CollectionSpec } from '../../base/collections.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
 import type { Keyspace } from './keyspaces.ts'
 
@@ -54,11 +59,21 @@ export function keyspacesAt(
   const keyspaces = new Map<number, BackupKeyspace>(
     view.keyspaces().map((keyspace) => [keyspace.id, described(keyspace)]),
   )
-  for (const { id, before } of history.events.filter((event) => event.at > at).reverse()) {
+  const collections = new Map<number, readonly CollectionSpec[]>(
+    view.keyspaces().map((keyspace) => [keyspace.id, specsOf(keyspace)]),
+  )
+  for (const event of history.events.filter((each) => each.at > at).reverse()) {
+    const { id, before } = event
     if (before === undefined) keyspaces.delete(id)
     else keyspaces.set(id, before)
+    collections.set(id, collectionsBefore(event, collections.get(id)))
   }
-  return [...keyspaces.values()].sort((a, b) => a.id - b.id)
+  return [...keyspaces.values()]
+    .map((keyspace) => {
+      const specs = collections.get(keyspace.id)!
+      return specs.length === 0 ? keyspace : { ...keyspace, collections: specs }
+    })
+    .sort((a, b) => a.id - b.id)
 }
 
 /**
@@ -83,12 +98,29 @@ export function selectedSince(
 
 /** A hidden keyspace counts as absent. */
 function eventOf(at: number, id: number, before?: Keyspace, after?: Keyspace): KeyspaceEvent {
+  const [former, next] = [specsOf(before), specsOf(after)]
+  const notIn = (others: readonly CollectionSpec[]) => {
+    const texts = new Set(others.map((spec) => JSON.stringify(spec)))
+    return (spec: CollectionSpec): boolean => !texts.has(JSON.stringify(spec))
+  }
+  const replaced = former.filter(notIn(next))
+  const changed = new Set([...replaced, ...next.filter(notIn(former))].map(({ name }) => name))
   return {
     at,
     id,
     ...(before && !before.hidden && { before: described(before) }),
     ...(after && !after.hidden && { after: described(after) }),
+    ...(changed.size > 0 && { collections: { changed: [...changed], before: replaced } }),
   }
+}
+
+/** Without the ids of the indexes, which a restore allocates anew. */
+function specsOf(keyspace: Keyspace | undefined): CollectionSpec[] {
+  if (keyspace === undefined || keyspace.hidden) return []
+  return (keyspace.collections ?? []).map((collection) => ({
+    ...collection,
+    indexes: collection.indexes.map(({ name, fields }) => ({ name, fields })),
+  }))
 }
 
 function described(keyspace: Keyspace): BackupKeyspace {

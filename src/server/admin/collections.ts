@@ -151,13 +151,16 @@ function resultOf(reply: PlacementReply): Defined {
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */
-function decodeDefinition(request: wire.DefineCollectionRequest): Definition {
+export function decodeDefinition(request: wire.CollectionDefinition.$Properties): Definition {
   const { name, prefix, merge, indexes } = request
   const definition = {
-    name,
+    name: name ?? '',
     prefix: prefix ? keyOfBytes(prefix) : undefined,
     merge: merge?.rules?.map(({ path, rule }) => ({ path: path ?? '', rule: rule ?? '' })),
-    indexes: indexes.map((index) => ({ name: index.name ?? '', fields: index.fields ?? [] })),
+    indexes: (indexes ?? []).map((index) => ({
+      name: index.name ?? '',
+      fields: index.fields ?? [],
+    })),
   }
   const problem = definitionProblem(definition)
   if (problem !== undefined) throw invalid(problem)

@@ -8,7 +8,8 @@ import type {
   BackupMetadata,
   KeyspaceOptions,
 } from '../../../base/backup-metadata.ts'
-import { TOKEN_END } from '../../../base/ids.ts'
+import type { CollectionSpec } from '../../../base/collections.ts'
+import { keyBytes, TOKEN_END } from '../../../base/ids.ts'
 import type { AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'
@@ -55,6 +56,7 @@ export interface ImportOptions extends KeyspaceOptions {
   /** `lastKeyspaceId` of the newest metadata of the source cluster. */
   readonly lastSourceId: number
   readonly note?: string | undefined
+  readonly collections?: readonly CollectionSpec[]
 }
 
 export interface FinishedImport {
@@ -153,9 +155,20 @@ export class BackupClient {
   }
 
   /** Creates a hidden keyspace. Throws `CLOCK_AHEAD` if `asOf` is in this cluster's future. */
-  beginImport({ partition, policy, ...rest }: ImportOptions): Promise<ImportInfo> {
+  beginImport({
+    partition,
+    policy,
+    collections: specs = [],
+    ...rest
+  }: ImportOptions): Promise<ImportInfo> {
     const rules = { partition: encodePartition(partition), policy: encodePolicy(policy) }
-    return this.call('BeginImport', { ...rest, ...rules })
+    const collections = specs.map(({ name, prefix, merge, indexes }) => ({
+      name,
+      prefix: keyBytes(prefix),
+      merge: { rules: [...merge] },
+      indexes: indexes.map((index) => ({ name: index.name, fields: [...index.fields] })),
+    }))
+    return this.call('BeginImport', { ...rest, ...rules, collections })
   }
 
   /** Replaces the note of a hidden keyspace, such as a checkpoint. */
