@@ -278,6 +278,29 @@ export const anyCommand = fc.oneof(
   fc.record({ kind: fc.constant('release-hold'), at: anyAt, hold: fc.nat(4) }),
   anyBackupCommand,
   fc.record({
+    kind: fc.constant('define-collection'),
+    at: anyAt,
+    keyspace: anyName,
+    definition: fc.record({
+      name: anyName,
+      prefix: fc.constantFrom('a', 'a:', 'b'),
+      merge: fc.subarray([{ path: '/n', rule: 'counter' }]),
+      indexes: fc.array(fc.record({ name: anyName, fields: fc.subarray(['/a', '/b/*']) }), {
+        maxLength: 2,
+      }),
+    }),
+  }),
+  fc.record(
+    {
+      kind: fc.constant('drop-collection'),
+      at: anyAt,
+      keyspace: anyName,
+      name: anyName,
+      index: anyName,
+    },
+    { requiredKeys: ['kind', 'at', 'keyspace', 'name'] },
+  ),
+  fc.record({
     kind: fc.constant('set-settings'),
     changes: fc.record(
       { keyBytes: fc.integer({ min: 0, max: 5000 }), clockActors: fc.nat(100) },

@@ -31,8 +31,9 @@ export function buildNotices(node: NodeId, view: ClusterView, worker: IndexWorke
   const [furthest, ...others] = unfinished.sort((a, b) => b.progress - a.progress)
   if (furthest === undefined) return []
   const progress = `${Math.floor(furthest.progress * 100)}% done`
+  const paused = worker.isDiskShort() ? ', paused until its disk has more free space' : ''
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`
-  const text = `node ${node} is building the index ${furthest.name}: ${progress}${more}`
+  const text = `node ${node} is building the index ${furthest.name}: ${progress}${paused}${more}`
   return [{ kind: 'building-index', shard: PLACEMENT_SHARD, node, text }]
 }
 

@@ -244,7 +244,7 @@ export class IndexWorker {
     return true
   }
 
-  private isDiskShort(): boolean {
+  isDiskShort(): boolean {
     const { config } = this.context
     return this.context.resources().diskFreeBytes < config.diskReserve * RESERVE_FACTOR
   }

@@ -1,8 +1,10 @@
 /** Fuzz targets for client input: the requests of every method, and session frames. */
+import { decodeRules as decodeClientRules } from '../../../src/client/api/options/document-options.ts'
 import { decodePolicy as decodeClientPolicy } from '../../../src/client/api/options/options.ts'
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { decodeConflictsRead } from '../../../src/net/wire/conflict-codec.ts'
+import { decodeDefinition } from '../../../src/server/admin/collections.ts'
 import { decodeDeleteRange } from '../../../src/server/gateway/codec/delete-range-codec.ts'
 import {
   decodeEditTimes,
@@ -96,6 +98,14 @@ const READ: readonly Target[] = [
       decodeClientPolicy(message.onConflict),
       header(message),
       decodeDelete(TEST_CONTEXT, message),
+    ],
+  ),
+  request(
+    '/ringkv.v1.Admin/DefineCollection',
+    [decodeDefinition, decodeClientRules],
+    (message: wire.DefineCollectionRequest) => [
+      decodeClientRules(message.merge?.rules),
+      decodeDefinition(message),
     ],
   ),
   request(`${KV}/Increment`, [decodeIncrement], (message: wire.IncrementRequest) =>

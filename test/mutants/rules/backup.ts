@@ -107,8 +107,8 @@ export const BACKUP_NODES: MutantGroup = {
       name: 'restored-keyspace-reuses-an-id',
       rule: 'a restored keyspace gets no id that the source cluster had',
       where: 'src/placement/commands/apply-imports.ts',
-      find: 'next.keyspace = Math.max(next.keyspace, command.lastSourceId + 1)',
-      put: '',
+      find: 'Math.max(next.keyspace, command.lastSourceId + 1)',
+      put: 'next.keyspace',
       caughtBy: PLACEMENT,
     },
     {

@@ -336,6 +336,12 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, Needed>> = {
   CreateKeyspace: 'admin',
   AlterKeyspace: 'admin',
   DropKeyspace: 'admin',
+  // test/cluster/collection-definitions.test.ts has the checks that the handlers of these add.
+  DefineCollection: 'observe',
+  ShowCollection: 'observe',
+  ListCollections: 'observe',
+  DropCollection: 'admin',
+  DropIndex: 'admin',
   TakeHold: 'admin',
   RenewHold: 'admin',
   ReleaseHold: 'admin',
@@ -363,6 +369,7 @@ describe('permissions of Admin RPCs', () => {
   const withProtectedTimestamp = {
     protectedTimestamps: [{ id: PROTECTED_TIMESTAMP, keyspace: 1 }],
     keyspace: () => ({ name: KEYSPACE }),
+    keyspaceNamed: () => undefined,
   } as unknown as ClusterView
   const allows = (authorizer: Authorizer, name: keyof typeof ADMIN, request: object): boolean => {
     return (
