@@ -42,6 +42,24 @@ describe('a watch with initial rows, on a cluster', () => {
     return keys.map((key) => `${key}=old`)
   }
 
+  it('misses no write right after its scan of a shard that was never written', async () => {
+    const events = kv.watch({ key: 'first', initial: true })
+    const invoke = kv.core.invoke.bind(kv.core)
+    kv.core.invoke = async (invocation, ...rest) => {
+      if (!invocation.request.watch) return invoke(invocation, ...rest)
+      kv.core.invoke = invoke
+      await kv.put('first', 'v')
+      return invoke(invocation, ...rest)
+    }
+    const taken = await run(upTo(events, 'first=v'))
+    assert.deepEqual(taken.map(nameOf), ['synced', 'first=v'])
+    await events.return()
+    await run(kv.put('first', 'w'))
+    const resumed = watch({ key: 'first', from: taken[1]!.token })
+    assert.deepEqual(await namesUpTo(resumed, 'first=w'), ['first=w'])
+    await resumed.return()
+  })
+
   it('selects a key, a range, a partition or nothing', async () => {
     for (const key of ['s:{a}1', 's:{a}10', 's:{b}1', 's:{b}2']) await run(kv.put(key, 'v'))
     await run(kv.delete('s:{b}2'))

@@ -177,6 +177,8 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
       for (const [key, timestamp] of this.delivered)
         if (timestamp <= response.resolved) this.delivered.delete(key)
     }
+    // The first response only issues a token, before any leader has been asked.
+    if (token.length === 0 && changes.length === 0) return { kind: 'rows', rows: [] }
     // Rows that are still to come have versions below the resolved timestamp.
     const progress = this.isSynced ? response.resolved : 0
     return { ...response, kind: 'changes', changes, token: this.token, resolved: progress }

@@ -121,7 +121,7 @@ function syncedEvents(exchange: Exchange, body: WatchRequest): NextEvents {
   return async (timeoutMs) => {
     pollTimeoutMs = timeoutMs
     const batch = await watch.next()
-    if (batch.kind === 'changes') return eventsOf(batch)
+    if (batch.kind === 'changes') return eventsOf(batch, batch.changes.at(-1))
     if (batch.kind === 'synced')
       return eventOf('synced', { timestamp: batch.timestamp }, opaqueText(batch.token))
     return batch.rows.map(({ row, token }) => eventOf('put', row.data, opaqueText(token))).join('')
@@ -174,11 +174,17 @@ function checkInitial({ from, key, prefix, start, end, partitionOf }: WatchQuery
   if (key && partitionOf) throw invalid('a watch takes a key or a partition, not both')
 }
 
-/** The token resumes after the whole batch, so only its last event may have it. */
-function eventsOf({ changes, token, resolved, uncovered }: Batch): string {
-  const events = changes.map(({ data }) => eventOf(data.value ? 'put' : 'delete', data))
+/**
+ * The token resumes after the whole batch, so no change but the last may have it.
+ * @param last the change that gets it, besides the `progress` event
+ */
+function eventsOf({ changes, token, resolved, uncovered }: Batch, last?: Change): string {
+  const id = opaqueText(token)
+  const events = changes.map((change) =>
+    eventOf(change.data.value ? 'put' : 'delete', change.data, change === last ? id : undefined),
+  )
   const progress = { resolved: resolved || undefined, uncovered: uncovered || undefined }
-  return events.join('') + eventOf('progress', progress, opaqueText(token))
+  return events.join('') + eventOf('progress', progress, id)
 }
 
 function eventOf(name: string, data: object, id?: string): string {

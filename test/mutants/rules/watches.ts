@@ -44,6 +44,14 @@ export const WATCHES_GROUP: MutantGroup = {
       caughtBy: { tests: [SYNCED] },
     },
     {
+      name: 'initial-snapshot-never-renewed',
+      rule: 'a scan reports the retention, so that slow initial rows move to a newer snapshot',
+      where: 'src/net/wire/synced-watch.ts',
+      find: 'retentionMs: page.retentionMs ?? 0',
+      put: 'retentionMs: 0',
+      caughtBy: { tests: ['test/cluster/synced-watch.test.ts'] },
+    },
+    {
       name: 'change-older-than-its-row',
       rule: 'a change is dropped if the snapshot of its row includes it',
       where: 'src/net/wire/synced-watch.ts',

@@ -80,6 +80,10 @@ describe('a watch over HTTP', () => {
       await api.until(() => resumed.changes().length === 4 - i)
       assert.deepEqual(resumed.changes(), expected.slice(i + 1))
     }
+    const upToDate = await watch('prefix=i&initial=true', ids[4])
+    await api.ok('DELETE /keys/i2')
+    await api.until(() => upToDate.changes().length > 0)
+    assert.deepEqual(upToDate.changes(), [['delete', 'i2', undefined]])
     for (const query of [`prefix=j&token=${ids[0]}`, 'from=1798430400000000', 'key=a&prefix=a'])
       assertProblem(await api.send(`GET /watch?initial=true&${query}`), 400, 'INVALID_ARGUMENT')
   })

@@ -219,7 +219,8 @@ async function* eventsOf(
       const { changes, token, resolved, uncovered } = batch
       for (const change of changes) {
         interruption.check()
-        yield { ...change, token: before.slice() }
+        const endsBatch = options.initial === true && change === changes.at(-1)
+        yield { ...change, token: (endsBatch ? token : before).slice() }
       }
       interruption.check()
       if (!(options.progress ?? options.progressIntervalMs !== undefined)) continue
