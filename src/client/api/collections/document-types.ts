@@ -42,10 +42,12 @@ type FieldSteps<
  * The JSON Pointers of the fields of `T`, in which `*` is any member or element. Only the first
  * five steps are checked, and none below a `Record<string, …>`.
  */
-export type FieldOf<T> = FieldSteps<T, '*' | `${number}`, '*', []>
+export type FieldOf<T> = string extends keyof T ? string : FieldSteps<T, '*' | `${number}`, '*', []>
 
 /** The JSON Pointers that a patch of a `T` may use. */
-export type PathOf<T> = '' | FieldSteps<T, '-' | `${number}`, never, []>
+export type PathOf<T> = string extends keyof T
+  ? string
+  : '' | FieldSteps<T, '-' | `${number}`, never, []>
 
 /** The indexes of a collection of `T`, by name. */
 export type IndexesOf<T> = Readonly<Record<string, readonly FieldOf<T>[]>>

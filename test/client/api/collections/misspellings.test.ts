@@ -80,6 +80,8 @@ export const loose: Collection<Issue>[] = [issues, named]
 const untyped = await kv.defineCollection('any', { prefix, merge: { '/n': 'max' }, indexes: { byName: ['/name'] } })
 await untyped.query('byName', { equals: [1] })
 await untyped.query('byNmae') // error
+const computed: Record<string, string[]> = {}
+await (await kv.defineCollection('any', { prefix, indexes: computed })).query('any', { equals: [1] })
 await untyped.patch('1', { any: { thing: [1] } })
 
 // A watch without \`initial\` has the events that it always had.
