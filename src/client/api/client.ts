@@ -187,10 +187,11 @@ export class Client implements AsyncDisposable {
    * permission `admin` on the keyspace; repeating the stored definition needs a permission on any
    * of the collection's keys.
    *
-   * `T` is the type of the documents, against which the compiler checks the fields. To have it check
-   * the index names of queries too, declare the indexes `as const` and pass their type as `Indexes`.
+   * `T` is the type of the documents, against which the compiler checks the fields. To check the
+   * index names of queries too, declare the indexes `as const` and pass their type as `Indexes`.
    * @throws `ALREADY_EXISTS` if the collection has another prefix, or an index has other fields.
-   * @throws `INVALID_ARGUMENT` for a bad name, pointer or rule, a nested prefix or too many indexes.
+   * @throws `INVALID_ARGUMENT` for a bad name, pointer or rule, a nested prefix, or too many
+   *   indexes.
    * @throws `UNIMPLEMENTED` below cluster version 10.
    */
   async defineCollection<
@@ -202,8 +203,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Returns the handle of an existing collection. It needs a permission on any of its keys. The type
-   * arguments are those of `defineCollection`.
+   * Returns the handle of an existing collection. It needs a permission on any of its keys. The
+   * type arguments are those of `defineCollection`.
    * @throws `NOT_FOUND` if it does not exist.
    */
   async collection<T extends object = JsonObject, Indexes extends IndexesOf<T> = IndexesOf<T>>(

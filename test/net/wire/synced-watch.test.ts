@@ -1,4 +1,4 @@
-/** A watch with initial rows, against a model of a store that repeats events and forgets history. */
+/** A watch with initial rows, against a model store that repeats events and forgets history. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
@@ -53,30 +53,31 @@ class Store implements WatchCalls<Row, Polled<Row>> {
     return [...newest.values()].filter((row) => !row.isDeleted).sort(byKey)
   }
 
-  async scan({
-    at,
-    floor,
-    after,
-    cursor,
-  }: wire.ScanRequest.$Properties): Promise<ScannedPage<Row>> {
+  scan({ at, floor, after, cursor }: wire.ScanRequest.$Properties): Promise<ScannedPage<Row>> {
     const readAt = this.retained(at ?? Math.max(floor ?? 0, this.now() - CLOCK_LAG_MICROS))
     const last = (cursor ?? after)?.[0] ?? 0
     const rest = this.rowsAt(readAt).filter(({ keyBytes }) => keyBytes[0]! > last)
     const rows = rest.slice(0, PAGE_ROWS)
     const next = rest.length > rows.length ? rows.at(-1)!.keyBytes : Buffer.of()
     const { keyspaceId } = this
-    return { rows, cursor: next, readAt, keyspaceId, retentionMs: RETENTION_MICROS / 1000 }
+    return Promise.resolve({
+      rows,
+      cursor: next,
+      readAt,
+      keyspaceId,
+      retentionMs: RETENTION_MICROS / 1000,
+    })
   }
 
   /** Sends a part of the changes, of which the newest come again with the next response. */
-  async poll(token: Uint8Array, from: number): Promise<Polled<Row>> {
+  poll(token: Uint8Array, from: number): Promise<Polled<Row>> {
     this.write(1)
     const start = token.length > 0 ? Number(Buffer.from(token).toString()) : from || this.now()
     const end = Math.min(this.now(), this.retained(start) + this.random.integer(10, 800))
     const resolved = token.length > 0 ? Math.max(start, end - LAG_MICROS) : start
     const changes = token.length > 0 ? this.versions.slice(start, end) : []
     this.maxResolved = Math.max(this.maxResolved, resolved)
-    return { changes, token: Buffer.from(String(resolved)), resolved }
+    return Promise.resolve({ changes, token: Buffer.from(String(resolved)), resolved })
   }
 
   private retained(at: number): number {

@@ -120,7 +120,7 @@ export class Mirrors {
         })
         await process.client.close()
       } catch (error) {
-        if (!(error instanceof ClientCrashed || signal.aborted)) throw error
+        if (!(error instanceof ClientCrashed || this.stop.signal.aborted)) throw error
       }
       await world.pause(exponential(random, 300))
     }

@@ -137,7 +137,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     return this.kv.get<T>(this.key(id), this.own(options))
   }
 
-  /** Like `get`, but also returns a context if there is no document, so that two creations merge. */
+  /** Like `get`, but also returns a context if there is no document, so creations merge. */
   async read(id: string, options: WithoutKeyspace<ReadOptions> = {}): Promise<Reading<T>> {
     return this.kv.read<T>(this.key(id), this.own(options))
   }
@@ -194,7 +194,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     index: Index,
     options: WithEqualsOf<QueryOptions, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
-    const page = await this.kv.query<T>(this.name, index, this.own(options) as QueryOptions)
+    const page = await this.kv.query<T>(this.name, index, this.own(options))
     return { ...page, rows: page.rows.map((row) => this.withId(row)) }
   }
 
@@ -208,7 +208,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     if (typeof index === 'string') return this.kv.count(this.name, index, this.own(options ?? {}))
     if (options !== undefined || !(index === undefined || isDocument(index)))
       throw invalid(`the name of an index must be a string, not ${describeTyped(index)}`)
-    const all = index ?? {}
+    const all = (index ?? {}) as CallOptions
     COUNT_KEYS.require(all)
     return this.kv.count({ ...this.own(all), prefix: this.prefixBytes })
   }

@@ -107,8 +107,8 @@ describe('the handle of a collection', () => {
       () => issues.update('a', () => [1] as never),
       () => issues.count({ equals: ['ada'] } as never),
       () => issues.count(undefined as never, { equals: ['ada'] }),
-      async () => issues.watch({ id: undefined as never }),
-      async () => issues.watch({ prefix: 'a' } as never),
+      () => Promise.resolve().then(() => issues.watch({ id: undefined as never })),
+      () => Promise.resolve().then(() => issues.watch({ prefix: 'a' } as never)),
     ]
     for (const call of invalid) assert.equal(await codeOf(call()), 'INVALID_ARGUMENT', String(call))
     assert.equal(await codeOf(issues.query('mien')), 'NOT_FOUND')
