@@ -6,13 +6,13 @@ import { keyOfBytes, keyString } from '../../../base/ids.ts'
 import { isDocument, type JsonObject } from '../../wire/documents.ts'
 import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
 import type { CollectionInfo, DefineCollectionOptions } from '../admin/collections.ts'
-import type { Client } from '../client.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
 import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
+import type { CollectionClient } from './collection-client.ts'
 import type {
   ChangesOf,
   EqualsOf,
@@ -108,10 +108,10 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   /** The prefix of its keys. */
   readonly prefix: string
   private readonly prefixBytes: Uint8Array
-  private readonly kv: Client
+  private readonly kv: CollectionClient
 
   /** @internal */
-  constructor(kv: Client, { name, keyspace, prefix, prefixBytes }: CollectionInfo) {
+  constructor(kv: CollectionClient, { name, keyspace, prefix, prefixBytes }: CollectionInfo) {
     this.kv = kv
     this.name = name
     this.keyspace = keyspace

@@ -63,6 +63,9 @@ interface KeyspaceOption {
   readonly keyspace?: string
 }
 
+/** Options of a patch in a transaction. */
+type TransactionPatch = KeyspaceOption & Pick<PatchOptions, 'ifExists'>
+
 /** Options of a point read in a transaction. */
 export interface TransactionRead extends KeyspaceOption {
   /**
@@ -303,20 +306,22 @@ export class Transaction {
   }
 
   /** Buffers a JSON Patch of the key's document; see `RingKvClient.patch`. */
+  patch(key: KeyInput, operations: readonly PatchOperation[], options?: TransactionPatch): void
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.9
+  patch(key: KeyInput, operations: readonly PatchOperation[], options?: KeyspaceOption): void
   patch(
     key: KeyInput,
     operations: readonly PatchOperation[],
-    options: KeyspaceOption & Pick<PatchOptions, 'ifExists'> = {},
+    options: TransactionPatch = {},
   ): void {
     this.write({ ...options, op: 'patch', key, patch: operations, omitValue: true })
   }
 
   /** Buffers a JSON Merge Patch of the key's document; see `RingKvClient.mergePatch`. */
-  mergePatch(
-    key: KeyInput,
-    changes: object,
-    options: KeyspaceOption & Pick<PatchOptions, 'ifExists'> = {},
-  ): void {
+  mergePatch(key: KeyInput, changes: object, options?: TransactionPatch): void
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.9
+  mergePatch(key: KeyInput, changes: object, options?: KeyspaceOption): void
+  mergePatch(key: KeyInput, changes: object, options: TransactionPatch = {}): void {
     this.write({ ...options, op: 'mergePatch', key, patch: changes, omitValue: true })
   }
 

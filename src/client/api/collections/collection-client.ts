@@ -1,0 +1,30 @@
+/** The public methods of the client that the handle of a collection calls. */
+import type { Entry, WriteResult } from '../../wire/entries.ts'
+import type { AnyValueInput } from '../../wire/values.ts'
+import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
+import type { OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
+import type { CountOptions, CountPrefixOptions, QueryOptions, QueryPage } from '../reads/query.ts'
+import type { SyncedWatchEvent, SyncedWatchOptions } from '../reads/watch.ts'
+import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
+
+export interface CollectionClient {
+  get<V>(key: string, options: ReadOptions): Promise<Entry<V> | undefined>
+  read<V>(key: string, options: ReadOptions): Promise<Reading<V>>
+  put(key: string, value: AnyValueInput, options: PutOptions): Promise<WriteResult<unknown>>
+  patch<V>(
+    key: string,
+    operations: PatchOperation[],
+    options: PatchOptions,
+  ): Promise<WriteResult<V>>
+  mergePatch<V>(key: string, changes: object, options: PatchOptions): Promise<WriteResult<V>>
+  update<V>(
+    key: string,
+    change: (value: V | undefined) => Promise<V>,
+    options: UpdateOptions,
+  ): Promise<V>
+  delete(key: string, options: OverwriteOptions): Promise<WriteResult<unknown>>
+  query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
+  count(options: CountPrefixOptions): Promise<number>
+  count(collection: string, index: string, options: CountOptions): Promise<number>
+  watch<V>(options: SyncedWatchOptions): AsyncGenerator<SyncedWatchEvent<V>, void, undefined>
+}
