@@ -325,7 +325,7 @@ export class ShardMachine {
   /** Approximate bytes of the values in those rows, and of unusually many index rows. */
   get pendingBytes(): number {
     const { heads, fieldRows } = this.state
-    return heads.pendingBytes + heads.pendingRows * fieldRows.bytesPerHead
+    return heads.pendingBytes + heads.pendingRows * fieldRows.bytesPerRow
   }
 
   /** The keyspace's GC point. 0 = nothing has been collected, so every timestamp is readable. */

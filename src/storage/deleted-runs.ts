@@ -6,8 +6,9 @@
  * RocksDB compacts only under write load, and the binding neither counts skipped rows nor exposes
  * compaction by deletions. A slow read is therefore the signal, which also works after a restart.
  *
- * A read is also slow when the machine is busy or the disk is cold. Before its span is compacted, it
- * must hold far more bytes than its live rows, and be slow again when it is compared with a control.
+ * A read is also slow when the machine is busy or the disk is cold. Before its span is compacted,
+ * it must hold far more bytes than its live rows, and be slow again when it is compared with a
+ * control.
  */
 import type { Clock } from '../base/clock.ts'
 import {

@@ -80,7 +80,7 @@ describe('a run of deleted rows', () => {
       const model = new Model()
       assert((await model.read(range)) > 9000 * STEP_MS, 'the first read is fast')
       assert((await model.read(range)) < 20 * STEP_MS, 'the second read is slow')
-      const [[from, to], ...others] = model.compacted as [[number, number]]
+      const [[from, to], ...others] = model.compacted as [[number, number], ...unknown[]]
       assert(from > 80 && to < 10_020 && others.length === 0, `${from} to ${to}`)
     })
   }

@@ -1,6 +1,6 @@
 /**
- * The state of this node's key index (shard/rows/index-rows.ts). All batches with heads pass through
- * it, so it also holds the field indexes.
+ * The state of this node's key index (shard/rows/index-rows.ts). All batches with heads pass
+ * through it, so it also holds the field indexes.
  *
  * Releases before 0.9.0 do not maintain the index, so it is enabled in this order:
  *

@@ -157,8 +157,8 @@ export class IndexWorker {
   }
 
   /**
-   * Reads where an index has lost many rows. If they form a run, the engine then finds that read slow
-   * and compacts them (storage/deleted-runs.ts), possibly before a query meets them.
+   * Reads where an index has lost many rows. If they form a run, the engine then finds that read
+   * slow and compacts them (storage/deleted-runs.ts), possibly before a query meets them.
    */
   private probeDeletions(): Promise<void> | undefined {
     const { keyIndex, rawEngine } = this.context

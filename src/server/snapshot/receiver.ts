@@ -52,6 +52,8 @@ const NO_SEGMENT = segment(0)
  * How long the rows of an interrupted transfer are kept so that it can be resumed, in milliseconds.
  */
 const PARTIAL_MAX_MS = 60_000
+/** A chunk is written in parts of this many rows, since a document may have many index rows. */
+const BATCH_ROWS = 2000
 /**
  * How long a staged snapshot that the Raft core has neither accepted nor rejected blocks its shard,
  * in milliseconds.
@@ -286,10 +288,13 @@ export class SnapshotReceiver {
       for await (const chunk of incoming.read(source.chunks)) {
         if (chunk.length === 0) continue
         if (room.isExhaustedBy(earlierBytes + bytes)) throw new NoRoom('the disk is nearly full')
-        const batch = new WriteBatch()
+        let batch = new WriteBatch()
         for (const { key, value } of decodeChunk(Buffer.from(chunk), targetSegment)) {
           batch.put(key, value)
           this.options.keyIndex.addRowFor(batch, key, value)
+          if (batch.size < BATCH_ROWS) continue
+          await this.options.engine.write(batch)
+          batch = new WriteBatch()
         }
         await this.options.engine.write(batch)
         bytes += chunk.length

@@ -135,8 +135,8 @@ export function orderedPage(
 
 /**
  * @param unlisted the candidates that the index may lack, in any order
- * @param rowsPerCandidate the expected number of index rows for each that is a candidate; the others
- *   belong to replicas that this node only follows
+ * @param rowsPerCandidate the expected number of index rows for each that is a candidate; the
+ *   others belong to replicas that this node only follows
  */
 export function* indexPage(
   read: OrderedRead,

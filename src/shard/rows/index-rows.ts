@@ -4,8 +4,8 @@
  * key order. A *field index* lists the documents of a collection by the encoded values of their
  * fields (indexes/field-values.ts).
  *
- * Indexes are local and derived: they are not logged, sent in snapshots, backed up or digested. They
- * only name candidates, and the heads decide what a read returns. An extra row is therefore
+ * Indexes are local and derived: they are not logged, sent in snapshots, backed up or digested.
+ * They only name candidates, and the heads decide what a read returns. An extra row is therefore
  * harmless, whereas a missing row is a wrong result.
  *
  * Their keys do not start with a segment, so they are not among the tables in `TABLE`.
@@ -107,7 +107,7 @@ export class IndexTable {
 
 const KEYS = new IndexTable()
 
-/** The key index's rows of the keys in [start, end), in all segments. An empty `end` is no bound. */
+/** The key index's rows of the keys in [start, end), in all segments. Empty `end` = no bound. */
 export function indexBounds(keyspace: KeyspaceId, start: Key, end: Key): KeyBounds {
   return KEYS.between(keyspace, escapeBytes(start), end === '' ? undefined : escapeBytes(end))
 }

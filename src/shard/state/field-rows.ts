@@ -30,11 +30,10 @@ const ROW_BYTES = 300
 
 export class FieldRows {
   /**
-   * The memory that the index rows of a pending head are expected to take, judging by the last
-   * batches, in bytes. A small document can have a thousand rows in each index.
+   * The memory that the index rows are expected to add to each pending version row, judging by the
+   * last batches, in bytes. A small document can have a thousand rows in each index.
    */
-  bytesPerHead = 0
-  private stagedHeads = 0
+  bytesPerRow = 0
   private stagedBytes = 0
   private readonly segment: Segment
   private readonly incarnation: string
@@ -53,7 +52,7 @@ export class FieldRows {
     if (value.type === 'json' && !this.collected.has(entry)) this.collected.set(entry, value)
   }
 
-  /** @param superseded oldest first. Unless the entry is new, the engine has the first as its head. */
+  /** @param superseded oldest first. Unless the entry is new, the first is the stored head. */
   stage(
     batch: WriteBatch,
     indexes: readonly FieldIndexWriter[],
@@ -78,16 +77,15 @@ export class FieldRows {
         index.table.delete(batch, this.segment, { keyspace, key, fields })
     }
     const rows = batch.size - size
-    this.stagedHeads += 1
     if (rows > USUAL_ROWS) this.stagedBytes += rows * ROW_BYTES + batch.byteSize - byteSize
   }
 
-  /** Call after each batch is built. */
-  staged(): void {
-    if (this.stagedHeads > 0) {
-      const mean = this.stagedBytes / this.stagedHeads
-      this.bytesPerHead = Math.floor(Math.max(mean, this.bytesPerHead / 2))
-      this.stagedHeads = this.stagedBytes = 0
+  /** Call after each batch is built, with the number of its version rows, indexed or not. */
+  staged(versionRows: number): void {
+    if (versionRows > 0) {
+      const mean = this.stagedBytes / versionRows
+      this.bytesPerRow = Math.floor(Math.max(mean, this.bytesPerRow / 2))
+      this.stagedBytes = 0
     }
     this.collected.clear()
     this.extracted.clear()

@@ -55,6 +55,8 @@ import { decodeHead } from '../rows/rows.ts'
 /** The earliest due time is unknown until a sweep has read the lists. */
 const UNKNOWN = timestamp(0)
 const NONE = timestamp(Number.MAX_SAFE_INTEGER)
+/** Once a sweep deletes this many rows of field indexes, it leaves further heads to the next. */
+const FIELD_ROWS_MAX = 20_000
 
 /** The part of the shard's state that garbage collection uses. */
 interface Shard {
@@ -81,7 +83,7 @@ interface ListedHead {
   readonly due: Timestamp
   /**
    * True if the head was not cached when the sweep checked, so that the engine had its newest
-   * state.
+   * state, and the sweep had room for it.
    */
   requested: boolean
   /** The head as read from the engine; undefined if there was no row. */
@@ -119,6 +121,8 @@ export class Sweep {
   requestedAt = 0
   /** The latest due time among its lists. */
   due = UNKNOWN
+  /** Number of rows of field indexes that it deletes. */
+  fieldRows = 0
   private keyBytes = 0
 
   constructor(keyspace: KeyspaceId, bounds: KeyBounds) {
@@ -139,6 +143,11 @@ export class Sweep {
   delete(key: Buffer): void {
     this.deletes.push(key)
     this.keyBytes += key.length
+  }
+
+  countFieldRows(found: readonly HeadRows[]): readonly HeadRows[] {
+    for (const { rows } of found) this.fieldRows += rows.length
+    return found
   }
 
   addHead(row: ListedRow, key: Buffer, due: Timestamp): void {
@@ -315,9 +324,12 @@ export class Garbage {
     sweep.awaited.splice(0, values.length).forEach((head, i) => {
       const value = values[i]
       if (value === undefined) return
+      head.requested = sweep.fieldRows < FIELD_ROWS_MAX
+      if (!head.requested) return
       const version = decodeHead(value, this.state.incarnation)
       const expired = this.state.isCollected(keyspace, version) ? version.value : undefined
-      head.found = outlineOf(version, fieldRowsOf(index, { keyspace, key: head.row.key }, expired))
+      const rows = fieldRowsOf(index, { keyspace, key: head.row.key }, expired)
+      head.found = outlineOf(version, sweep.countFieldRows(rows))
     })
   }
 
@@ -383,14 +395,19 @@ export class Garbage {
   }
 
   private stageHead(
-    { keyspace, requestedAt }: Sweep,
+    sweep: Sweep,
     head: ListedHead,
     batch: WriteBatch,
     index: IndexWriter | undefined,
   ): void {
     const { state, writer } = this
+    const { keyspace, requestedAt } = sweep
     const { row, due, requested } = head
     const entry = state.heads.peek(keyspace, row.key)
+    if (entry !== undefined && sweep.fieldRows >= FIELD_ROWS_MAX) {
+      writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, due)
+      return
+    }
     if (entry === undefined && (!requested || state.heads.mayHaveChanged(requestedAt))) {
       writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, due)
       return
@@ -402,7 +419,9 @@ export class Garbage {
       batch.delete(head.key)
       const place = { keyspace, key: row.key }
       if (index?.covers(keyspace) === true) index.table.delete(batch, state.segment, place)
-      const fieldRows = entry ? fieldRowsOf(index, place, version.value) : head.found!.fieldRows
+      const fieldRows = entry
+        ? sweep.countFieldRows(fieldRowsOf(index, place, version.value))
+        : head.found!.fieldRows
       for (const { table, rows } of fieldRows)
         for (const fields of rows) table.delete(batch, state.segment, { ...place, fields })
       const pointer = pointerBy(state.large, present!)

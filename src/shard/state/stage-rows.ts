@@ -36,7 +36,8 @@ export function stageRows(
   const listsCreated = state.listedSince !== undefined
   const fields = index?.fields.isEmpty === false ? index.fields : undefined
   state.extraIndexRows.stage(batch, segment)
-  if (state.heads.pendingRows > 0) state.storedUpTo = state.newestTimestamp
+  const { pendingRows } = state.heads
+  if (pendingRows > 0) state.storedUpTo = state.newestTimestamp
   state.heads.stage(sequence, (entry, superseded) => {
     const head = putHead(batch, state, entry)
     if (entry.isNew && index?.covers(entry.keyspace) === true)
@@ -50,7 +51,7 @@ export function stageRows(
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
-  fieldRows.staged()
+  fieldRows.staged(pendingRows)
   garbage.stage(sequence, batch, index)
   // Range deletes must follow all puts of versions, because a later put would resurrect a row.
   for (const keyspace of state.purges.splice(0)) purge(batch, state, keyspace)

@@ -1,4 +1,4 @@
-/** A rig cluster with one collection and a model of its documents, for the tests of field indexes. */
+/** A rig cluster with one collection and a model of its documents, to test field indexes. */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, TOKEN_END, type Timestamp } from '../../../src/base/ids.ts'
 import { json } from '../../../src/client/index.ts'
@@ -189,7 +189,7 @@ export class IndexedData {
     }
   }
 
-  /** The keys of the documents that lack an index row in the node's engine, or have an extra one. */
+  /** The keys that lack an index row in the node's engine, or have an extra one. */
   async indexErrors(host: RigNode): Promise<{ missing: string[]; extra: string[] }> {
     const snapshot = joinedEngine(host.directory.engine).snapshot()
     const tables = [tableBounds('heads'), FIELD_ROWS].map((bounds) => snapshot.iterate(bounds))

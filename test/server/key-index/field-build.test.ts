@@ -74,10 +74,11 @@ describe('the build of a field index', () => {
     const write = engine.write.bind(engine)
     let release: (() => void) | undefined
     sinon.stub(engine, 'write').callsFake(async (batch) => {
-      let hasHead = false
-      const put = (key: Buffer): void => void (hasHead ||= isHeadKey(key))
+      const keys: Buffer[] = []
+      const put = (key: Buffer): void => void keys.push(key)
       batch.forEach({ put, delete: () => undefined, deleteRange: () => undefined })
-      if (hasHead && release === undefined) await new Promise<void>((go) => (release = go))
+      if (keys.some(isHeadKey) && release === undefined)
+        await new Promise<void>((go) => (release = go))
       return write(batch)
     })
     await rig.put(['issue:1'], issueOf)

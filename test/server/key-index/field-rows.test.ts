@@ -62,11 +62,26 @@ describe('the rows of a field index', () => {
     assert.equal(table.writtenRows, 9)
   })
 
+  it('count toward the size of a pending batch if they are many, but not for long', async () => {
+    const rig = await indexed({ nodes: 1, settings: { initialShards: 1 } })
+    const { machine } = rig.cluster.leader(rig.cluster.shards[0]!).replica
+    await rig.put(['issue:1'], (at) => ({ ...issueOf(at), labels: keysFrom('', 1000) }))
+    const pending: number[] = []
+    for (let batch = 0; batch < 12; batch++) {
+      await rig.written()
+      await rig.data.put([`other:${batch}`])
+      pending.push(machine.pendingBytes)
+    }
+    assert(pending[0]! > 300_000 && pending.at(-1)! < 300, pending.join())
+  })
+
   for (const isCached of [true, false]) {
     it(`go when an expired document is collected, ${isCached ? 'from' : 'without'} the cache`, async () => {
       const rig = await indexed()
       await rig.data.retain(2_000)
-      await rig.put(keysFrom('issue:', 10), issueOf, 20_000)
+      // More rows than one sweep deletes.
+      const labels = keysFrom('label', 1000)
+      await rig.put(keysFrom('issue:', 23), (at) => ({ ...issueOf(at), labels }), 20_000)
       await rig.written()
       if (!isCached) await rig.cluster.install(1, RELEASE)
       await rig.cluster.time.pass(16_000)
@@ -102,6 +117,10 @@ describe('the rows of a field index', () => {
     const { placement } = node.membership
     await data.run(placement.propose({ kind: 'set-settings', changes: { balance: 0 } }))
     await rig.put(keysFrom('issue:', 100), issueOf)
+    await rig.put(keysFrom('issue:wide', 10), (at) => ({
+      ...issueOf(at),
+      labels: keysFrom('', 900),
+    }))
     // A replica stores large values out of line only after its first batch.
     await rig.written()
     await rig.put(keysFrom('issue:large', 8), (at) => ({
