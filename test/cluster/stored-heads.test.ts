@@ -64,7 +64,7 @@ class Scenario {
   }
 
   /** Takes the stored heads that `choose` selects out of their frames. Returns their delivery. */
-  withhold(choose = (_: StoredHeadsMessage) => true): () => void {
+  withhold(choose: (message: StoredHeadsMessage) => boolean = () => true): () => void {
     const withheld: [number, StoredHeadsMessage][] = []
     this.cluster.network.tap = ({ to, storedHeads = [] }) => {
       for (const message of storedHeads.splice(0)) {

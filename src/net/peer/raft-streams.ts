@@ -189,8 +189,14 @@ export class RaftListener {
     this.recordBootId(frame.bootId)
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     if (frame.messages.length > 0) this.handlers.raft(this.peer, frame.messages.map(decodeRaft))
-    for (const { shard, to, index, term, heads } of frame.storedHeads as wire.StoredHeads[]) {
-      this.handlers.storedHeads({ shard: shardId(shard), to: replicaId(to), index, term, heads })
+    for (const { shard, to, index, term, heads } of frame.storedHeads) {
+      this.handlers.storedHeads({
+        shard: shardId(shard ?? 0),
+        to: replicaId(to ?? 0),
+        index: index ?? 0,
+        term: term ?? 0,
+        heads: heads ?? new Uint8Array(0),
+      })
     }
     for (const heartbeat of frame.beats)
       this.handlers.peerHeartbeat(this.peer, decodePeerHeartbeat(heartbeat))
