@@ -131,8 +131,10 @@ export class GcWorker {
     if (taken === lists.length && taken < LISTS_MAX) garbage.takenAll(sweep)
     await this.options.pacer.pace('garbageCollection', sweep.bytes + ROW_BYTES * sweep.rows)
     const keys = garbage.requestHeads(sweep)
-    for (const some of slicesOf(keys, KEYS_PER_READ))
+    for (const some of slicesOf(keys, KEYS_PER_READ)) {
       garbage.fill(sweep, await engine.multiGet(some), this.options.keyIndex)
+      if (sweep.awaited.length === 0) break
+    }
     if (garbage.finish(sweep) && this.isCurrent(replica)) markDirty(replica.shard)
   }
 

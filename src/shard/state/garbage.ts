@@ -316,7 +316,7 @@ export class Garbage {
   }
 
   /**
-   * Supplies the next requested head rows, in order.
+   * Supplies the next requested head rows, in order. Once the sweep is full, none is awaited.
    * @throws MalformedBytes if a row is corrupt
    */
   fill(sweep: Sweep, values: readonly (Buffer | undefined)[], index?: IndexWriter): void {
@@ -331,6 +331,8 @@ export class Garbage {
       const rows = fieldRowsOf(index, { keyspace, key: head.row.key }, expired)
       head.found = outlineOf(version, sweep.countFieldRows(rows))
     })
+    if (sweep.fieldRows < FIELD_ROWS_MAX) return
+    for (const head of sweep.awaited.splice(0)) head.requested = false
   }
 
   /** Schedules the sweep's deletes for the next batch. Returns whether there are any. */
