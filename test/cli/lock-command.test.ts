@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { Command } from 'commander'
+import { KvctlCommand } from '../../src/cli/kvctl/common/command.ts'
 import type { Environment } from '../../src/cli/kvctl/common/session.ts'
 import { checkLockArguments } from '../../src/cli/kvctl/keys/lock-arguments.ts'
 import { addLockCommand } from '../../src/cli/kvctl/keys/lock-command.ts'
@@ -8,10 +8,12 @@ function programOf(line: string) {
   const args = line.split(' ')
   const output = { text: '' }
   const write = (text: string) => void (output.text += text)
-  const program = new Command().exitOverride().version('1.2.3', '-V, --version')
+  const program = new KvctlCommand('kvctl', () => Promise.resolve())
+    .exitOverride()
+    .version('1.2.3', '-V, --version')
   program.option('--keyspace <name>').option('-o, --output <format>')
   program.configureOutput({ writeErr: write, writeOut: write })
-  addLockCommand(program, () => Promise.resolve(), {} as Environment, args)
+  addLockCommand(program, {} as Environment, args)
   const options = [...program.options, ...program.commands[0]!.options]
   return {
     output,

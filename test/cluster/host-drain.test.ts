@@ -1,7 +1,7 @@
 /** `kvctl node` commands that select a host, run against a cluster with two nodes on each host. */
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
-import { Command } from 'commander'
+import { KvctlCommand } from '../../src/cli/kvctl/common/command.ts'
 import { EXIT_CONFLICT, EXIT_NOT_FOUND, EXIT_USAGE, exitCodeOf } from '../../src/base/exit.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
 import { addNodeCommands } from '../../src/cli/kvctl/nodes/node-commands.ts'
@@ -74,8 +74,8 @@ describe('commands on all nodes of a host', () => {
     let text = ''
     const output = new Output('json', false, (content) => (text += String(content)))
     const session = { admin: () => admin, output, caller: 'ada' } as unknown as CliSession
-    const program = new Command().exitOverride()
-    addNodeCommands(program, (_command, work) => work(session))
+    const program = new KvctlCommand('kvctl', (_command, work) => work(session)).exitOverride()
+    addNodeCommands(program)
     const running = program.parseAsync(['node', ...line.split(' ')], { from: 'user' })
     // The command polls in real time.
     const ended = Promise.allSettled([running]).then(() => true)

@@ -1,5 +1,5 @@
 /** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { settleInParallel } from '../../base/parallel.ts'
 import { quoted } from '../../base/printable.ts'
 import { awaitPresented } from '../../deploy/certificates/await-presented.ts'
@@ -34,7 +34,7 @@ const ADVICE: Readonly<Record<RotationStep, string>> = {
   3: 'the hosts no longer trust the old CA. Distribute ca.crt to all users, so that they do not either',
 }
 
-export function addCertsCommands(program: Command, environment: Environment): void {
+export function addCertsCommands(program: CliCommand, environment: Environment): void {
   const certs = program
     .command('certs')
     .description('list and renew the certificates of the cluster, or rotate its CA')
@@ -43,22 +43,19 @@ export function addCertsCommands(program: Command, environment: Environment): vo
   addRotate(certs, environment)
 }
 
-function addList(certs: Command, environment: Environment): void {
+function addList(certs: CliCommand, environment: Environment): void {
   const list = withHosts(certs.command('list', { isDefault: true })).description(
     'list all certificates and their expiry dates',
   )
   list.action(() => withSecure(list, environment, show))
 }
 
-function addRenew(certs: Command, environment: Environment): void {
+function addRenew(certs: CliCommand, environment: Environment): void {
   const renew = withChanges(certs.command('renew'))
     .description('renew certificates in the last tenth of their lifetime, and install them')
     .option('--all', 'renew all certificates, regardless of expiry')
-    .addHelpText(
-      'after',
-      `\nUser certificates are written to NAME-tls/certs; distribute them to the users yourself.
-Without a CA key, nothing is renewed: replace the files there, and this command installs them.`,
-    )
+    .epilog(`\nUser certificates are written to NAME-tls/certs; distribute them to the users yourself.
+Without a CA key, nothing is renewed: replace the files there, and this command installs them.`)
   renew.action(() =>
     withSecure(renew, environment, async (session) => {
       const { certificates } = session
@@ -89,17 +86,13 @@ Without a CA key, nothing is renewed: replace the files there, and this command 
   )
 }
 
-function addRotate(certs: Command, environment: Environment): void {
+function addRotate(certs: CliCommand, environment: Environment): void {
   const rotate = withChanges(certs.command('rotate-ca'))
     .description('rotate to a new CA in three steps; each run performs the next step')
     .option('--ca-cert <file>', 'rotate to this existing CA instead of creating one')
-    .option('--ca-key <file>', 'the private key of --ca-cert')
-    .addHelpText(
-      'after',
-      `
+    .option('--ca-key <file>', 'the private key of --ca-cert').epilog(`
 The cluster stays available. Between the steps, distribute the new files to your users. An
-interrupted step is repeated by the next run.`,
-    )
+interrupted step is repeated by the next run.`)
   rotate.action(() =>
     withSecure(rotate, environment, async (session) => {
       const { topology, certificates, output } = session
@@ -139,7 +132,7 @@ interrupted step is repeated by the next run.`,
   )
 }
 
-function suppliedAuthority(rotate: Command): AuthorityFiles | undefined {
+function suppliedAuthority(rotate: CliCommand): AuthorityFiles | undefined {
   const { caCert, caKey } = rotate.opts<{ caCert?: string; caKey?: string }>()
   if (caCert !== undefined && caKey !== undefined) return { certificate: caCert, key: caKey }
   if (caCert !== caKey) throw usageError('--ca-cert and --ca-key must be given together')
@@ -156,7 +149,7 @@ function warnOfOtherAuthorities({ notify }: DeploySession, file: string): void {
 }
 
 function withSecure(
-  command: Command,
+  command: CliCommand,
   environment: Environment,
   work: (session: DeploySession) => Promise<void>,
 ): Promise<void> {

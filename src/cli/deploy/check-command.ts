@@ -1,5 +1,5 @@
 /** `ringkv-deploy check`: preflight checks of the hosts. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { checkHosts } from '../../deploy/check/run.ts'
 import { planFixes } from '../../deploy/plan/fix-plan.ts'
 import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
@@ -11,16 +11,12 @@ interface Flags {
   readonly apply?: boolean
 }
 
-export function addCheckCommand(program: Command, environment: Environment): void {
+export function addCheckCommand(program: CliCommand, environment: Environment): void {
   const check = withChanges(program.command('check'))
     .description('check that the hosts meet the requirements; changes nothing without --apply')
     .option('--all', 'also show checks that passed')
-    .option('--apply', 'fix system limits and install missing packages')
-    .addHelpText(
-      'after',
-      `
-Exits with code ${EXIT_UNHEALTHY} if any check fails. Warnings do not affect the exit code.`,
-    )
+    .option('--apply', 'fix system limits and install missing packages').epilog(`
+Exits with code ${EXIT_UNHEALTHY} if any check fails. Warnings do not affect the exit code.`)
   check.action(() =>
     withSession(check, environment, (session) => run(session, check.opts<Flags>())),
   )

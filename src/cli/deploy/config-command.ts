@@ -1,5 +1,5 @@
 /** `ringkv-deploy config`: applies the topology's node settings with a rolling restart. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { configureStep, PlanError, startModeOf } from '../../deploy/plan/deploy-plan.ts'
 import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
@@ -14,21 +14,18 @@ import { runRollingRestart } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
-export function addConfigCommand(program: Command, environment: Environment): void {
+export function addConfigCommand(program: CliCommand, environment: Environment): void {
   const config = withChanges(program.command('config'))
     .description(
       'show node settings that differ from the topology and apply them one host at a time',
     )
     .option(...RESTART_WAIT_OPTION)
     .option('--refresh-facts', "divide the hosts' current CPUs and memory among derived nodes")
-    .addHelpText(
-      'after',
-      `
+    .epilog(`
 Nodes read their settings at startup, so this command restarts them like "rolling-restart" and
 writes the settings of a host's nodes just before their restart. With --dry-run it only shows the
 differences. It also installs, changes, moves or removes the backup service. To change cluster-wide
-settings, use "kvctl config set", and to change the replication factor, "kvctl cluster replicas".`,
-    )
+settings, use "kvctl config set", and to change the replication factor, "kvctl cluster replicas".`)
   config.action(() =>
     withSession(config, environment, async (session) => {
       const waitMs = parseDuration(config.opts<{ wait: string }>().wait)

@@ -1,5 +1,5 @@
 /** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { previewCertificates } from '../../deploy/certificates/preview.ts'
 import { awaitStart, watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import {
@@ -24,19 +24,16 @@ interface Flags extends PackageFlags, PreflightFlags {
   readonly wait: string
 }
 
-export function addDeployCommand(program: Command, environment: Environment): void {
+export function addDeployCommand(program: CliCommand, environment: Environment): void {
   const deploy = withPreflight(withPackage(withChanges(program.command('deploy'))))
     .description('install, configure and start all nodes, and wait until the cluster is available')
     .option('--wait <duration>', 'maximum time to wait for the cluster to become available', '2m')
-    .addHelpText(
-      'after',
-      `
+    .epilog(`
 The cluster uses mTLS unless the topology disables it. The CA, the host certificates and the
 certificate of the user "admin" are created in the directory NAME-tls next to the topology file.
 Completed steps are skipped, so the command can be run again after an interruption. Changed
 settings of a running node take effect at its next start; "ringkv-deploy config" restarts such
-nodes one host at a time.`,
-    )
+nodes one host at a time.`)
   deploy.action(() =>
     withSession(deploy, environment, async (session) => {
       const flags = deploy.opts<Flags>()

@@ -1,5 +1,5 @@
 /** `ringkv-deploy destroy`: removes a cluster and all its data. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
@@ -8,7 +8,7 @@ import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
 import { backupErasure } from './backup-changes.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
 
-export function addDestroyCommand(program: Command, environment: Environment): void {
+export function addDestroyCommand(program: CliCommand, environment: Environment): void {
   const destroy = withChanges(program.command('destroy'))
     .description(
       'stop all nodes and delete their data, the installed software and the certificates, but no backup',

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { createReadStream, existsSync, readFileSync } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import type { Package } from '../../deploy/plan/deploy-plan.ts'
 import { usageError } from '../../base/exit.ts'
 import type { DeploySession } from './session.ts'
@@ -11,7 +11,7 @@ export interface PackageFlags {
   readonly package?: string
 }
 
-export function withPackage(command: Command): Command {
+export function withPackage(command: CliCommand): CliCommand {
   return command.option(
     '--package <file>',
     'release package to install (default: ringkv-VERSION-linux-x64.tar.gz)',

@@ -1,5 +1,5 @@
 /** Preflight checks that keep new nodes from starting on unsuitable hosts. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { checkHosts } from '../../deploy/check/run.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
@@ -16,7 +16,7 @@ export interface PreflightFlags {
 /** One probe write shows that the disk is writable; `ringkv-deploy check` also measures latency. */
 const WRITES = 1
 
-export function withPreflight(command: Command): Command {
+export function withPreflight(command: CliCommand): CliCommand {
   return command.option(
     '--no-check',
     'continue even if the checks of "ringkv-deploy check" fail for a new node',

@@ -1,7 +1,8 @@
 /**
  * Defines the commands of `ringkv-deploy`. Has no side effects: nothing runs before `parseAsync`.
  */
-import { Command } from 'commander'
+import type { Command } from 'commander'
+import { CliCommand } from '../common/command.ts'
 import { VERSION } from '../../base/version.ts'
 import { addCertsCommands } from './certs-commands.ts'
 import { addCheckCommand } from './check-command.ts'
@@ -20,21 +21,17 @@ import { addTargetsCommand } from './targets-command.ts'
 import { addTemplateCommand } from './template-command.ts'
 import { addUpgradeCommand } from './upgrade-command.ts'
 
-export function buildProgram(environment: Environment): Command {
-  const program = new Command('ringkv-deploy')
+export function buildProgram(environment: Environment): CliCommand {
+  const program = new CliCommand('ringkv-deploy')
     .description('Installs and manages a RingKV cluster over SSH.')
     .version(VERSION, '-V, --version')
     .enablePositionalOptions()
-    .showSuggestionAfterError(true)
-    .addHelpText(
-      'after',
-      `
+    .showSuggestionAfterError(true).epilog(`
 Getting started:
   ringkv-deploy template cluster.yaml     create a topology file, then add your hosts
   ringkv-deploy check                     check that the hosts meet the requirements
   ringkv-deploy plan deploy               preview the deployment
-  ringkv-deploy deploy`,
-    )
+  ringkv-deploy deploy`)
   addTemplateCommand(program, environment)
   addCheckCommand(program, environment)
   addPlanCommand(program, environment)
@@ -58,7 +55,7 @@ Getting started:
   return program
 }
 
-function addPlanCommand(program: Command, environment: Environment): void {
+function addPlanCommand(program: CliCommand, environment: Environment): void {
   program
     .command('plan <command...>')
     .description(

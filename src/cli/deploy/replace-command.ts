@@ -1,5 +1,5 @@
 /** `ringkv-deploy replace`: replaces a permanently failed machine. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { quoted } from '../../base/printable.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { isKnown } from '../../deploy/cluster/members.ts'
@@ -23,21 +23,17 @@ interface Flags extends PackageFlags, PreflightFlags {
   readonly keepCertificates?: boolean
 }
 
-export function addReplaceCommand(program: Command, environment: Environment): void {
+export function addReplaceCommand(program: CliCommand, environment: Environment): void {
   const replace = withPreflight(withPackage(withChanges(program.command('replace <host>'))))
     .description(
       'replace a failed machine with a new one and wait until all shards are fully replicated',
     )
     .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m')
-    .option(...KEEP_CERTIFICATES_OPTION)
-    .addHelpText(
-      'after',
-      `
+    .option(...KEEP_CERTIFICATES_OPTION).epilog(`
 Specify the host by the address that the cluster knows. If the new machine has a different
 address, first replace the old address in the topology file. The old machine must never come
 back with its data. Its certificates are revoked. Example:
-  ringkv-deploy replace 10.0.0.2`,
-    )
+  ringkv-deploy replace 10.0.0.2`)
   replace.action((name: string) =>
     withSession(replace, environment, async (session) => {
       const flags = replace.opts<Flags>()

@@ -1,5 +1,5 @@
 /** `ringkv-deploy resume`: continues an interrupted rolling restart or upgrade. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { parseDuration } from '../../syntax/units.ts'
@@ -8,7 +8,7 @@ import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
 
-export function addResumeCommand(program: Command, environment: Environment): void {
+export function addResumeCommand(program: CliCommand, environment: Environment): void {
   const command = withChanges(program.command('resume'))
     .description('continue an interrupted rolling restart or upgrade')
     .option(...RESTART_WAIT_OPTION)

@@ -1,7 +1,7 @@
 /**
  * `ringkv-deploy rolling-restart`: restarts one host at a time while the cluster stays available.
  */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { parseDuration } from '../../syntax/units.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { withChanges, withSession, type Environment } from './session.ts'
@@ -12,20 +12,16 @@ export const RESTART_WAIT_OPTION = [
   '5m',
 ] as const
 
-export function addRollingRestartCommand(program: Command, environment: Environment): void {
+export function addRollingRestartCommand(program: CliCommand, environment: Environment): void {
   const command = withChanges(program.command('rolling-restart [node...]'))
     .description(
       'restart nodes host by host while the cluster stays available (default: all nodes)',
     )
-    .option(...RESTART_WAIT_OPTION)
-    .addHelpText(
-      'after',
-      `
+    .option(...RESTART_WAIT_OPTION).epilog(`
 The nodes of a host are stopped together, and only when all other nodes are healthy and have taken
 over their leaders. A host whose absence would cost a quorum takes several steps. The command stops
 at the first node that does not recover. Run "ringkv-deploy resume" to continue after a failure or
-an interruption.`,
-    )
+an interruption.`)
   command.action((names: readonly string[]) =>
     withSession(command, environment, async (session) => {
       const progress = {

@@ -1,5 +1,5 @@
 /** `ringkv-deploy scale-in`: decommissions nodes and then deletes them from their hosts. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { membersOf } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
@@ -19,22 +19,18 @@ interface Flags {
   readonly file: string
 }
 
-export function addScaleInCommand(program: Command, environment: Environment): void {
+export function addScaleInCommand(program: CliCommand, environment: Environment): void {
   const scaleIn = withChanges(program.command('scale-in <node...>'))
     .description('drain nodes, remove them from the cluster and delete their data')
     .option(
       '--lost',
       'the machines have failed permanently: declare the nodes lost and skip host cleanup',
     )
-    .option(...KEEP_CERTIFICATES_OPTION)
-    .addHelpText(
-      'after',
-      `
+    .option(...KEEP_CERTIFICATES_OPTION).epilog(`
 Specify a node by its address, or all nodes of a host by the host's address. Afterwards, remove
 them from the topology file. When a host's last node leaves, its certificates are revoked. Examples:
   ringkv-deploy scale-in 10.0.0.5
-  ringkv-deploy scale-in 10.0.0.4:7401 --dry-run`,
-    )
+  ringkv-deploy scale-in 10.0.0.4:7401 --dry-run`)
   scaleIn.action((names: readonly string[]) =>
     withSession(scaleIn, environment, (session) => run(session, names, scaleIn.opts<Flags>())),
   )

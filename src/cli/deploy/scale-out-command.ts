@@ -1,5 +1,5 @@
 /** `ringkv-deploy scale-out`: joins the nodes that were added to the topology file. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { awaitBalance } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
@@ -14,18 +14,14 @@ interface Flags extends PackageFlags, PreflightFlags {
   readonly wait: string
 }
 
-export function addScaleOutCommand(program: Command, environment: Environment): void {
+export function addScaleOutCommand(program: CliCommand, environment: Environment): void {
   const scaleOut = withPreflight(withPackage(withChanges(program.command('scale-out [file]'))))
     .description('add the new nodes of the topology file and wait until replicas are balanced')
-    .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m')
-    .addHelpText(
-      'after',
-      `
+    .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m').epilog(`
 First add hosts or nodes to the topology file, or raise a host's number of "nodes". The cluster
 stays available. Examples:
   ringkv-deploy scale-out
-  ringkv-deploy scale-out cluster.yaml --dry-run`,
-    )
+  ringkv-deploy scale-out cluster.yaml --dry-run`)
   scaleOut.action((file: string | undefined) => {
     if (file !== undefined) scaleOut.setOptionValue('file', file)
     return withSession(scaleOut, environment, async (session) => {

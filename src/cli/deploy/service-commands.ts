@@ -1,7 +1,7 @@
 /**
  * `ringkv-deploy start`, `stop`, `restart`, `logs` and `exec`: manage nodes as systemd services.
  */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { settleInParallel } from '../../base/parallel.ts'
 import { printableLines } from '../../base/printable.ts'
 import { backupUnitName } from '../../deploy/backup/files.ts'
@@ -31,7 +31,7 @@ const ACTIONS = {
 /** The key under which each action lists its nodes in JSON output. */
 const DONE = { start: 'started', stop: 'stopped', restart: 'restarted' } as const
 
-export function addServiceCommands(program: Command, environment: Environment): void {
+export function addServiceCommands(program: CliCommand, environment: Environment): void {
   for (const action of ['start', 'stop', 'restart'] as const) {
     const command = withChanges(program.command(`${action} [node...]`)).description(
       `${ACTIONS[action]} (by node or host address, or "backup"; default: all)`,
@@ -62,7 +62,7 @@ export function addServiceCommands(program: Command, environment: Environment): 
   }
 }
 
-export function addLogsCommand(program: Command, environment: Environment): void {
+export function addLogsCommand(program: CliCommand, environment: Environment): void {
   const logs = withHosts(program.command('logs [node...]'))
     .description('print the most recent log lines of nodes, or of "backup" (default: all)')
     .option('-n, --lines <count>', 'number of lines per node', '20')
@@ -93,10 +93,10 @@ export function addLogsCommand(program: Command, environment: Environment): void
   )
 }
 
-export function addExecCommand(program: Command, environment: Environment): void {
+export function addExecCommand(program: CliCommand, environment: Environment): void {
   const exec = withChanges(program.command('exec <command>'))
     .description('run a shell command as root on the hosts, without taking the deployment lock')
-    .addHelpText('after', `\nExample:\n  ringkv-deploy exec 'df -h'`)
+    .epilog(`\nExample:\n  ringkv-deploy exec 'df -h'`)
   exec.action((command: string) =>
     withSession(exec, environment, async (session) => {
       const { hosts, output } = session

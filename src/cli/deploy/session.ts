@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { messageOf } from '../../base/message-of.ts'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { Hints } from '../../base/hints.ts'
@@ -71,7 +71,7 @@ interface Options {
 }
 
 /** Adds the options common to all commands that connect to hosts. */
-export function withHosts(command: Command): Command {
+export function withHosts(command: CliCommand): CliCommand {
   return command
     .option('-f, --file <file>', 'topology file', DEFAULT_FILE)
     .option('-o, --output <format>', `output format: ${FORMATS.join(' | ')}`, 'table')
@@ -81,7 +81,7 @@ export function withHosts(command: Command): Command {
 }
 
 /** Like `withHosts`, plus the options of commands that make changes. */
-export function withChanges(command: Command): Command {
+export function withChanges(command: CliCommand): CliCommand {
   return withHosts(command)
     .option('--dry-run', 'show the plan without making changes')
     .option(
@@ -120,7 +120,7 @@ export class DeploySession {
   private lock: HostLock | undefined
   private interrupted = false
 
-  constructor(command: Command, { write, isTerminal, isColored, notify, user }: Environment) {
+  constructor(command: CliCommand, { write, isTerminal, isColored, notify, user }: Environment) {
     const options = command.opts<Options>()
     const hints = deployHints(options)
     this.output = new Output(parseFormat(options.output), isTerminal, write, isColored, hints)
@@ -302,7 +302,7 @@ export class DeploySession {
 
 /** Runs a command in a new session and closes the session afterwards. */
 export async function withSession(
-  command: Command,
+  command: CliCommand,
   environment: Environment,
   work: (session: DeploySession) => Promise<void>,
 ): Promise<void> {

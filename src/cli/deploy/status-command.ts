@@ -1,5 +1,5 @@
 /** `ringkv-deploy status`: the state of each node according to systemd and to the cluster. */
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { settleInParallel } from '../../base/parallel.ts'
 import { identityOf } from '../../deploy/cluster/status.ts'
 import { journalOf, lastFailureIn, unitsOn, type Unit } from '../../deploy/cluster/units.ts'
@@ -19,7 +19,7 @@ interface HostReport {
   readonly failures: ReadonlyMap<string, string>
 }
 
-export function addStatusCommand(program: Command, environment: Environment): void {
+export function addStatusCommand(program: CliCommand, environment: Environment): void {
   const status = withHosts(program.command('status'))
     .description(
       `show each node's systemd and cluster state (exit code ${EXIT_UNHEALTHY} unless all are up)`,

@@ -1,7 +1,7 @@
 /** `ringkv-deploy targets`: writes the list of nodes that Prometheus scrapes. */
 import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { replaceFile } from '../../base/replace-file.ts'
 import { isScrapable, scrapeTargets } from '../../deploy/cluster/scrape-targets.ts'
 import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
@@ -14,7 +14,7 @@ const ON_LOOPBACK =
   'the nodes serve metrics on loopback only; set "httpOn: address" under "cluster" and run ' +
   '"ringkv-deploy config", or use --limit HOST for a Prometheus on that host'
 
-export function addTargetsCommand(program: Command, environment: Environment): void {
+export function addTargetsCommand(program: CliCommand, environment: Environment): void {
   const command = withHosts(program.command('targets [file]')).description(
     'write the scrape targets for Prometheus to a JSON file, or to standard output; asks the hosts for derived ports over SSH',
   )

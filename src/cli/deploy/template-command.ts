@@ -1,14 +1,14 @@
 /** `ringkv-deploy template`: writes an example topology file. */
 import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { CliError, EXIT_CONFLICT } from '../../base/exit.ts'
 import { deployHints, type Environment } from './session.ts'
 
 /** The relative path is the same in the source tree and in an installed package. */
 const TEMPLATE = new URL('../../../deploy/cluster.example.yaml', import.meta.url)
 
-export function addTemplateCommand(program: Command, { write, notify }: Environment): void {
+export function addTemplateCommand(program: CliCommand, { write, notify }: Environment): void {
   program
     .command('template [file]')
     .description('write a commented example topology to a file, or to standard output')

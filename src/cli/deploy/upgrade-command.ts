@@ -1,6 +1,6 @@
 /** `ringkv-deploy upgrade`: a rolling upgrade or rollback to another release. */
 import { resolve } from 'node:path'
-import type { Command } from 'commander'
+import type { CliCommand } from '../common/command.ts'
 import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { nodesWithout } from '../../deploy/rolling/hosts.ts'
@@ -19,21 +19,17 @@ interface Flags extends PackageFlags {
   readonly wait: string
 }
 
-export function addUpgradeCommand(program: Command, environment: Environment): void {
+export function addUpgradeCommand(program: CliCommand, environment: Environment): void {
   const command = withPackage(withChanges(program.command('upgrade <version>')))
     .description('install a release and restart the nodes with it, one host at a time')
     .option(
       '--finalize',
       'finalize the cluster version afterwards; rollback is then no longer possible',
     )
-    .option(...RESTART_WAIT_OPTION)
-    .addHelpText(
-      'after',
-      `
+    .option(...RESTART_WAIT_OPTION).epilog(`
 Nodes are restarted as by "rolling-restart". When all hosts run the new release, its version is
 written to the topology file. To roll back, upgrade to the previous version, which stays
-installed. Rollback is possible until you run "kvctl cluster finalize".`,
-    )
+installed. Rollback is possible until you run "kvctl cluster finalize".`)
   command.action((version: string) =>
     withSession(command, environment, async (session) => {
       if (!isVersion(version))

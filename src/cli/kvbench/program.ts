@@ -1,5 +1,6 @@
 /** Defines kvbench's flags and help. Has no side effects. */
-import { Argument, Command, Option } from 'commander'
+import { Argument, Option } from 'commander'
+import { CliCommand } from '../common/command.ts'
 import { SDK_WORKLOADS, WORKLOADS } from './plan.ts'
 import { LIST_LENGTH_DEFAULT, WORK_MS_DEFAULT } from './sdk-workloads.ts'
 
@@ -59,8 +60,8 @@ Examples:
   kvbench put --value-bytes 1MiB --in-flight 16     much higher concurrency returns OVERLOADED
   kvbench get --keys 1000000 --value-bytes 1KiB     more data than fits in a node's memory`
 
-export function buildProgram(): Command {
-  return new Command('kvbench')
+export function buildProgram(): CliCommand {
+  return new CliCommand('kvbench')
     .description('Generates load on a RingKV cluster and reports throughput and latency.')
     .addArgument(
       new Argument('<workload>', 'workload to run').choices([...WORKLOADS, ...SDK_WORKLOADS]),
@@ -119,6 +120,6 @@ export function buildProgram(): Command {
     )
     .option('--out <path>', 'write the results to PATH.html, PATH.json, PATH.hgrm and PATH.hlog')
     .option('--progress', 'print a line per second even if standard error is not a terminal')
-    .addHelpText('after', HELP)
+    .epilog(HELP)
     .exitOverride()
 }

@@ -2,13 +2,12 @@
  * The lazily loaded commands of kvctl. Running a command loads only its module, but help and
  * completion load all of them, so no command module may load gRPC before its command runs.
  */
-import type { Command } from 'commander'
-import type { Environment, RunCommand } from './common/session.ts'
+import type { KvctlCommand } from './common/command.ts'
+import type { Environment } from './common/session.ts'
 
 /** Registers a command or a command group. `args` are those of the whole program. */
 export type AddCommand = (
-  program: Command,
-  run: RunCommand,
+  program: KvctlCommand,
   environment: Environment,
   args: readonly string[],
 ) => void
@@ -78,10 +77,7 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     cert: async () => (await import('./security/cert-commands.ts')).addCertCommands,
   },
   'Local tools': {
-    dev: async () => {
-      const { addDevCommand } = await import('./dev/dev-command.ts')
-      return (program, _run, environment) => addDevCommand(program, environment)
-    },
+    dev: async () => (await import('./dev/dev-command.ts')).addDevCommand,
     completion: async () => (await import('./completion.ts')).addCompletionCommand,
   },
 }

@@ -3,8 +3,9 @@
  * scripts query the cluster for ids and names on demand.
  */
 import { Argument, type Command } from 'commander'
+import type { KvctlCommand } from './common/command.ts'
 import { FORMATS } from './output/output.ts'
-import type { Environment, RunCommand } from './common/session.ts'
+import type { Environment } from './common/session.ts'
 
 /** Timeout for querying the cluster. It is short because the user is waiting at the prompt. */
 const QUERY_TIMEOUT = '1s'
@@ -12,17 +13,12 @@ const QUERY_TIMEOUT = '1s'
 const SHELLS = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof SHELLS)[number]
 
-export function addCompletionCommand(
-  program: Command,
-  _run: RunCommand,
-  { write }: Environment,
-): void {
+export function addCompletionCommand(program: KvctlCommand, { write }: Environment): void {
   program
     .command('completion')
     .description('print a shell completion script')
     .addArgument(new Argument('<shell>', 'shell to generate the script for').choices(SHELLS))
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Examples:
   source <(kvctl completion bash)

@@ -3,29 +3,32 @@
  * `parseAsync`.
  */
 import { Command } from 'commander'
+import { KvctlCommand, type RunCommand } from './common/command.ts'
 import { printableLines } from '../../base/printable.ts'
 import { COMMANDS } from './commands.ts'
 import { KEY_NAMES_HELP } from '../../syntax/key-names.ts'
 import { FORMATS } from './output/output.ts'
-import {
-  CliSession,
-  type Environment,
-  type GlobalOptions,
-  type RunCommand,
-} from './common/session.ts'
+import { CliSession, type Environment, type GlobalOptions } from './common/session.ts'
 
 /** @param args loads only the commands that these arguments need; undefined loads all */
 export async function buildProgram(
   environment: Environment,
   version: string,
   args?: readonly string[],
-): Promise<Command> {
-  const program = addGlobalOptions(new Command('kvctl'))
+): Promise<KvctlCommand> {
+  const run: RunCommand = async (command, work) => {
+    const session = new CliSession(command.optsWithGlobals<GlobalOptions>(), environment)
+    try {
+      await work(session)
+    } finally {
+      await session.close()
+    }
+  }
+  const program = addGlobalOptions(new KvctlCommand('kvctl', run))
   program
     .description('Reads and writes data in a RingKV cluster, and administers the cluster.')
     .version(version, '-V, --version')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Getting started:
   kvctl dev                                  start a local cluster
@@ -46,25 +49,17 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 conflict, 5 unav
       writeOut: environment.write,
       writeErr: (text) => process.stderr.write(printableLines(text)),
     })
-  const run: RunCommand = async (command, work) => {
-    const session = new CliSession(command.optsWithGlobals<GlobalOptions>(), environment)
-    try {
-      await work(session)
-    } finally {
-      await session.close()
-    }
-  }
   const called = args === undefined ? [...COMMANDS.keys()] : commandsCalled(args)
   const additions = await Promise.all(called.map((name) => COMMANDS.get(name)!.load()))
   for (const [index, add] of additions.entries()) {
     program.commandsGroup(`${COMMANDS.get(called[index]!)!.group}:`)
-    add(program, run, environment, args ?? [])
+    add(program, environment, args ?? [])
   }
   // Puts `help` into the last group.
   return program.helpCommand(true)
 }
 
-function addGlobalOptions(command: Command): Command {
+function addGlobalOptions<Program extends Command>(command: Program): Program {
   return command
     .option(
       '--endpoints <addresses>',

@@ -1,5 +1,6 @@
 /** Defines kvd's flags and help from the settings table. Has no side effects. */
-import { Command, Option } from 'commander'
+import { Option } from 'commander'
+import { CliCommand } from '../common/command.ts'
 import { SETTINGS, type SettingEntry } from '../../config/names.ts'
 import type { RecoverFlags } from './placement-recover.ts'
 import { VERSION } from '../../base/version.ts'
@@ -17,8 +18,8 @@ const NO_ACTIONS: Actions = {
 }
 
 /** @param version the output of `--version` */
-export function buildProgram(actions = NO_ACTIONS, version = VERSION): Command {
-  const program = new Command('kvd')
+export function buildProgram(actions = NO_ACTIONS, version = VERSION): CliCommand {
+  const program = new CliCommand('kvd')
     .description('Runs a RingKV node.')
     .version(version, '-V, --version', 'print the versions of RingKV, Node.js and the data formats')
     .option('--config <FILE>', 'YAML configuration file; flags and RINGKV_… variables override it')
@@ -34,14 +35,11 @@ export function buildProgram(actions = NO_ACTIONS, version = VERSION): Command {
     const { flag, value } = setting
     program.option(value === '' ? `--${flag}` : `--${flag} <${value}>`, helpTextOf(setting))
   }
-  program.addHelpText(
-    'after',
-    `
+  program.epilog(`
 Each setting is also a configuration file key and an environment variable: --log-max is logMax and
 RINGKV_LOG_MAX. Flags override the environment, which overrides the file.
 TIME is a number with ms, s, min, h or d, such as 500ms. SIZE is a number with B, KiB, MiB, GiB or
-TiB, such as 64MiB.`,
-  )
+TiB, such as 64MiB.`)
   const recover = program
     .command('placement-recover')
     .description("recover the placement group from this node's replica after permanent quorum loss")
@@ -50,7 +48,7 @@ TiB, such as 64MiB.`,
       'perform the recovery; without this flag, only show the state of the replica',
     )
     .option('--accept-loss', 'accept the loss of changes that only the other members had')
-    .addHelpText('after', RECOVER_HELP)
+    .epilog(RECOVER_HELP)
   program.action(actions.serve)
   recover.action(actions.recoverPlacement)
   return program

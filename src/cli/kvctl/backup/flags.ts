@@ -1,5 +1,5 @@
 /** The options that `backup` and `restore` share. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { BACKUP_RATE_MIN, BACKUP_WORKERS_MAX } from '../../../base/backup-limits.ts'
 import { usageError } from '../../../base/exit.ts'
 import { parseBytes, parseCount, parseDuration } from '../../../syntax/units.ts'
@@ -13,14 +13,14 @@ export interface TransferFlags extends RepositoryFlags {
   readonly workers: string
 }
 
-export function withKeyFile(command: Command): Command {
+export function withKeyFile(command: KvctlCommand): KvctlCommand {
   return command.option(
     '--key-file <file>',
     'encryption key of the repository: 64 hexadecimal digits (default: $RINGKV_BACKUP_KEY_FILE)',
   )
 }
 
-export function withTransferOptions(command: Command, workers: number): Command {
+export function withTransferOptions(command: KvctlCommand, workers: number): KvctlCommand {
   return withKeyFile(command)
     .option(
       '--rate <size>',
@@ -56,7 +56,7 @@ export function parsePeriod(text: string, flag: string, leastMs: number): number
  * Collects every use of the global `--keyspace`, of which other commands take only the last. The
  * returned function gives undefined if there was none.
  */
-export function collectKeyspaces(program: Command): () => string[] | undefined {
+export function collectKeyspaces(program: KvctlCommand): () => string[] | undefined {
   const names: string[] = []
   program.on('option:keyspace', (value: string) => names.push(...value.split(',')))
   return () => {

@@ -1,17 +1,14 @@
 /** `kvctl restore`: its options. The implementation is loaded when it runs. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
-import type { Environment, RunCommand } from '../common/session.ts'
+import type { Environment } from '../common/session.ts'
 import { collectKeyspaces, withTransferOptions } from './flags.ts'
 import type { RestoreFlags } from './restore-actions.ts'
 
 const WORKERS = 4
 
-export function addRestoreCommand(
-  program: Command,
-  run: RunCommand,
-  environment: Environment,
-): void {
+export function addRestoreCommand(program: KvctlCommand, environment: Environment): void {
   const keyspaces = collectKeyspaces(program)
   const command = program
     .command('restore [repository]')
@@ -31,8 +28,7 @@ export function addRestoreCommand(
       ]),
     )
   withTransferOptions(command, WORKERS)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 All keyspaces are restored, or those given with --keyspace NAME[,NAME…]. They stay hidden until all
 are loaded and verified. To resume an interrupted restore, run the same command again.
@@ -42,22 +38,19 @@ Examples:
   kvctl restore s3://backups/prod --at -5m --keyspace orders --into orders-before
   kvctl restore s3://backups/prod --at 2027-01-31T12:00:00Z --keyspace orders --replace --plan`,
     )
-    .action((location: string | undefined, flags: RestoreFlags, self: Command) =>
-      run(self, async (session) => {
-        const { Job } = await import('./job.ts')
-        const { abortRestores, restoreRepository } = await import('./restore-actions.ts')
-        await Job.run(session, environment, (job) => {
-          if (flags.abort === true) {
-            if (location === undefined && keyspaces() === undefined)
-              return abortRestores(job, flags)
-            throw usageError(
-              '--abort discards all unfinished restores, and takes no repository or keyspace',
-            )
-          }
-          if (location === undefined)
-            throw usageError('name a repository: a directory or s3://bucket/prefix')
-          return restoreRepository(job, location, flags, keyspaces())
-        })
-      }),
-    )
+    .run(async (session, location: string | undefined, flags: RestoreFlags) => {
+      const { Job } = await import('./job.ts')
+      const { abortRestores, restoreRepository } = await import('./restore-actions.ts')
+      await Job.run(session, environment, (job) => {
+        if (flags.abort === true) {
+          if (location === undefined && keyspaces() === undefined) return abortRestores(job, flags)
+          throw usageError(
+            '--abort discards all unfinished restores, and takes no repository or keyspace',
+          )
+        }
+        if (location === undefined)
+          throw usageError('name a repository: a directory or s3://bucket/prefix')
+        return restoreRepository(job, location, flags, keyspaces())
+      })
+    })
 }

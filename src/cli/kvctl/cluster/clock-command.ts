@@ -2,24 +2,22 @@
  * `kvctl clock adopt`: repairs a cluster whose logs contain timestamps from clocks that ran ahead.
  * Timestamps never decrease, so cluster time is shifted forward to the highest one instead.
  */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { formatSeconds } from '../../../syntax/units.ts'
 
 interface AdoptFlags {
   readonly apply?: boolean
 }
 
-export function addClockCommands(program: Command, run: RunCommand): void {
+export function addClockCommands(program: KvctlCommand): void {
   const clock = program.command('clock').description('manage cluster time')
   clock
     .command('adopt')
     .description('advance cluster time to the highest timestamp written by clocks that ran ahead')
     .option('--apply', 'make the change; without this flag, only show what would change')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Use this after correcting clocks that ran ahead, when "kvctl status" reports a shard with
 timestamps in the future. Timestamps never decrease, so time in that shard almost stops until real
@@ -32,12 +30,10 @@ Examples:
   kvctl clock adopt
   kvctl clock adopt --apply`,
     )
-    .action((flags: AdoptFlags, self: Command) =>
-      run(self, async (session) => {
-        const apply = flags.apply ?? false
-        printAdopted(session.output, await session.admin().call('AdoptClock', { apply }))
-      }),
-    )
+    .run(async (session, flags: AdoptFlags) => {
+      const apply = flags.apply ?? false
+      printAdopted(session.output, await session.admin().call('AdoptClock', { apply }))
+    })
 }
 
 function printAdopted(output: Output, adopted: wire.AdoptClockResponse): void {

@@ -2,11 +2,10 @@
  * `kvctl cluster`: shows, pins and finalizes the cluster version, which controls feature gates, and
  * changes the replication factor.
  */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { VERSION_BLOCKERS } from '../layouts/version.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { addReplicasCommand } from './replicas-command.ts'
 import { addView } from '../output/view.ts'
 
@@ -17,33 +16,29 @@ interface FinalizeFlags {
   readonly plan?: boolean
 }
 
-export function addClusterCommands(program: Command, run: RunCommand): void {
+export function addClusterCommands(program: KvctlCommand): void {
   const cluster = program
     .command('cluster')
     .description('manage the cluster version and the replication factor')
-  addShow(cluster, run)
-  addFinalize(cluster, run)
-  addReplicasCommand(cluster, run)
+  addShow(cluster)
+  addFinalize(cluster)
+  addReplicasCommand(cluster)
 }
 
-function addShow(cluster: Command, run: RunCommand): void {
+function addShow(cluster: KvctlCommand): void {
   const show = cluster
     .command('show')
-    .description('show the cluster version and the nodes that block its upgrade')
-    .addHelpText(
-      'after',
-      `
+    .description('show the cluster version and the nodes that block its upgrade').epilog(`
 Examples:
   kvctl cluster show
-  kvctl cluster show --watch       during an upgrade`,
-    )
-  addView(show, run, async (session) => {
+  kvctl cluster show --watch       during an upgrade`)
+  addView(show, async (session) => {
     const version = await session.admin().call('ShowVersion')
     return { print: (output) => printVersion(output, version) }
   })
 }
 
-function addFinalize(cluster: Command, run: RunCommand): void {
+function addFinalize(cluster: KvctlCommand): void {
   cluster
     .command('finalize')
     .description('permanently raise the cluster version to the highest that all nodes support')
@@ -52,26 +47,23 @@ function addFinalize(cluster: Command, run: RunCommand): void {
       'pin the current version instead, so that nodes can roll back to an older release',
     )
     .option('--plan', 'show what would change without changing it')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Unless it is pinned with --hold, the cluster version is raised automatically when the last node
 is upgraded. Examples:
   kvctl cluster finalize --hold    before an upgrade that may need a rollback
   kvctl cluster finalize           after verifying the upgrade`,
     )
-    .action(({ hold = false, plan = false }: FinalizeFlags, self: Command) =>
-      run(self, async (session) => {
-        const { output } = session
-        const version = await session.admin().call('FinalizeVersion', { hold, plan })
-        if (output.structured) output.data({ applied: !plan, ...dataOf(version) })
-        else if (output.format === 'name') output.line(String(version.version))
-        else
-          output.line(
-            `${plan ? '' : `${output.paint('green', 'OK')} `}${output.hints.within(resultText(version, plan))}`,
-          )
-      }),
-    )
+    .run(async (session, { hold = false, plan = false }: FinalizeFlags) => {
+      const { output } = session
+      const version = await session.admin().call('FinalizeVersion', { hold, plan })
+      if (output.structured) output.data({ applied: !plan, ...dataOf(version) })
+      else if (output.format === 'name') output.line(String(version.version))
+      else
+        output.line(
+          `${plan ? '' : `${output.paint('green', 'OK')} `}${output.hints.within(resultText(version, plan))}`,
+        )
+    })
 }
 
 function resultText({ version = 0, held = false }: Version, plan: boolean): string {

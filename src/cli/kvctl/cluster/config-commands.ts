@@ -1,10 +1,10 @@
 /** `kvctl config`: shows and changes cluster-wide settings. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { usageError } from '../../../base/exit.ts'
 import { SETTING_CHANGES, SETTINGS, unitOf } from '../layouts/setting.ts'
 import type { Output } from '../output/output.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { parseBytes, parseDuration } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
@@ -12,48 +12,40 @@ interface SetFlags {
   readonly plan?: boolean
 }
 
-export function addConfigCommands(program: Command, run: RunCommand): void {
+export function addConfigCommands(program: KvctlCommand): void {
   const config = program.command('config').description('manage cluster-wide settings')
-  addConfigShow(config, run)
-  addConfigSet(config, run)
+  addConfigShow(config)
+  addConfigSet(config)
 }
 
-function addConfigShow(config: Command, run: RunCommand): void {
-  const show = config
-    .command('show')
-    .description('list the cluster settings and their values')
-    .addHelpText(
-      'after',
-      `
+function addConfigShow(config: KvctlCommand): void {
+  const show = config.command('show').description('list the cluster settings and their values')
+    .epilog(`
 For per-node settings, see "kvd --help". Examples:
   kvctl config show
-  kvctl config show -o wide       include the minimum and maximum`,
-    )
-  addView(show, run, async (session) => {
+  kvctl config show -o wide       include the minimum and maximum`)
+  addView(show, async (session) => {
     const rows = await session.admin().list('settings')
     return { print: (output) => output.list({ ...SETTINGS, rows }) }
   })
 }
 
-function addConfigSet(config: Command, run: RunCommand): void {
+function addConfigSet(config: KvctlCommand): void {
   config
     .command('set <change...>')
     .description('change one or more cluster settings atomically, each given as NAME=VALUE')
     .option('--plan', 'show what would change without changing it')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Sizes and durations accept units. A change applies to subsequent requests. Examples:
   kvctl config set valueBytes=2MiB --plan
   kvctl config set transactionBytes=16MiB transactionOperations=2000`,
     )
-    .action((words: readonly string[], { plan = false }: SetFlags, self: Command) =>
-      run(self, async (session) => {
-        const settings = await Promise.all(words.map((word) => parseSetting(session, word)))
-        const { changes } = await session.admin().call('ChangeSettings', { settings, plan })
-        printChanges(session.output, changes, plan)
-      }),
-    )
+    .run(async (session, words: readonly string[], { plan = false }: SetFlags) => {
+      const settings = await Promise.all(words.map((word) => parseSetting(session, word)))
+      const { changes } = await session.admin().call('ChangeSettings', { settings, plan })
+      printChanges(session.output, changes, plan)
+    })
 }
 
 /** Parses `NAME=VALUE`, or throws a usage error. The server validates names and bounds. */

@@ -1,31 +1,26 @@
 /** `kvctl placement show`: how replicas and leaders are spread over nodes and failure domains. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { byId, type Node } from '../layouts/node.ts'
 import { loadsOf, LOADS } from '../layouts/load.ts'
 import type { Shard } from '../layouts/shard.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { addView } from '../output/view.ts'
 
 type Status = wire.StatusResponse.$Properties
 
-export function addPlacementCommands(program: Command, run: RunCommand): void {
+export function addPlacementCommands(program: KvctlCommand): void {
   const placement = program
     .command('placement')
     .description('inspect the placement of replicas and leaders')
   const show = placement
     .command('show')
-    .description('show how replicas and leaders are distributed over the nodes')
-    .addHelpText(
-      'after',
-      `
+    .description('show how replicas and leaders are distributed over the nodes').epilog(`
 Examples:
   kvctl placement show
   kvctl placement show --watch
-  kvctl placement show -o json`,
-    )
-  addView(show, run, async (session) => {
+  kvctl placement show -o json`)
+  addView(show, async (session) => {
     const admin = session.admin()
     const status = await admin.call('Status')
     const nodes = [...(await admin.list('nodes'))].sort(byId)

@@ -1,11 +1,10 @@
 /** `kvctl rebalance`: shows a rebalancing plan, or applies exactly the plan that was shown. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import { finishPlanned } from '../tasks/planned.ts'
-import type { RunCommand } from '../common/session.ts'
 
 interface RebalanceFlags {
   readonly plan?: boolean
@@ -13,15 +12,14 @@ interface RebalanceFlags {
   readonly wait?: boolean
 }
 
-export function addRebalanceCommand(program: Command, run: RunCommand): void {
+export function addRebalanceCommand(program: KvctlCommand): void {
   program
     .command('rebalance')
     .description('distribute replicas evenly over the nodes')
     .option('--plan', 'show the planned moves and the id of the plan')
     .option('--apply <plan>', 'apply the plan with this id')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The cluster also rebalances gradually on its own, unless the setting "balance" is 0. Only a plan
 also moves replicas to meet the setting "scatterWidth". If the plan has changed since it was shown,
@@ -29,22 +27,20 @@ nothing moves: the command prints the difference and exits with code ${EXIT_CONF
   kvctl rebalance --plan
   kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait`,
     )
-    .action((flags: RebalanceFlags, self: Command) =>
-      run(self, async (session) => {
-        const { plan = false, apply = '' } = flags
-        if (plan === (apply !== '')) throw usageError('specify either --plan or --apply PLAN')
-        const response = await session.admin().call('Rebalance', { apply, by: session.caller })
-        const planned = response.planned ?? {}
-        if (response.changed) {
-          printDifference(session.output, response)
-          const now = planned.plan
-            ? `the current plan is ${planned.plan}`
-            : 'no replicas need to move now'
-          throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${now}`)
-        }
-        await finishPlanned(session, planned, flags)
-      }),
-    )
+    .run(async (session, flags: RebalanceFlags) => {
+      const { plan = false, apply = '' } = flags
+      if (plan === (apply !== '')) throw usageError('specify either --plan or --apply PLAN')
+      const response = await session.admin().call('Rebalance', { apply, by: session.caller })
+      const planned = response.planned ?? {}
+      if (response.changed) {
+        printDifference(session.output, response)
+        const now = planned.plan
+          ? `the current plan is ${planned.plan}`
+          : 'no replicas need to move now'
+        throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${now}`)
+      }
+      await finishPlanned(session, planned, flags)
+    })
 }
 
 /** Exported for tests. */

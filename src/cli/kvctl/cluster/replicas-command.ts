@@ -1,7 +1,6 @@
 /** `kvctl cluster replicas`: changes the replication factor of a running cluster. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { REPLICATION_FACTOR_MAX } from '../../../base/replication-factor.ts'
-import type { RunCommand } from '../common/session.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
 
@@ -9,7 +8,7 @@ interface ReplicasFlags extends PlannedFlags {
   readonly yes?: boolean
 }
 
-export function addReplicasCommand(cluster: Command, run: RunCommand): void {
+export function addReplicasCommand(cluster: KvctlCommand): void {
   cluster
     .command('replicas <count>')
     .description(
@@ -18,8 +17,7 @@ export function addReplicasCommand(cluster: Command, run: RunCommand): void {
     .option('--plan', 'show what would change without changing it')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .option('--yes', 'confirm a lower number, which deletes replicas')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Each replica of a shard needs its own host. A new number supersedes a change that is still running,
 and cancelling the task restores the previous number. "kvctl status" shows the current one. Examples:
@@ -27,12 +25,10 @@ and cancelling the task restores the previous number. "kvctl status" shows the c
   kvctl cluster replicas 5 --wait
   kvctl cluster replicas 3 --yes`,
     )
-    .action((count: string, flags: ReplicasFlags, self: Command) =>
-      run(self, async (session) => {
-        const { plan = false, yes = false } = flags
-        const replicas = parseCount(count, 'the number of replicas')
-        const request = { replicas, plan, lower: yes, by: session.caller }
-        await finishPlanned(session, await session.admin().call('SetReplicas', request), flags)
-      }),
-    )
+    .run(async (session, count: string, flags: ReplicasFlags) => {
+      const { plan = false, yes = false } = flags
+      const replicas = parseCount(count, 'the number of replicas')
+      const request = { replicas, plan, lower: yes, by: session.caller }
+      await finishPlanned(session, await session.admin().call('SetReplicas', request), flags)
+    })
 }

@@ -1,11 +1,10 @@
 /** `kvctl status`: a summary of the cluster's health. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { printable } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { EXIT_UNHEALTHY } from '../../../base/exit.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { problemsOf } from '../../../doctor/status-problems.ts'
 import { addView } from '../output/view.ts'
 import { healthOf } from '../../../console/server/cluster/snapshot.ts'
@@ -19,13 +18,10 @@ const HEALTH_COLORS = {
   unknown: 'red',
 } as const
 
-export function addStatusCommand(program: Command, run: RunCommand): void {
+export function addStatusCommand(program: KvctlCommand): void {
   const status = program
     .command('status')
-    .description('show the health of the cluster and its nodes')
-    .addHelpText(
-      'after',
-      `
+    .description('show the health of the cluster and its nodes').epilog(`
 Exits with code ${EXIT_UNHEALTHY} unless the cluster is healthy. It is "unavailable" if a shard has no leader, and
 "unknown" if the responding node cannot tell. It is "degraded" if a node is down, rejected by the
 cluster, slow, low on disk space or memory, waits for a snapshot or has a wrong clock; or if a shard
@@ -35,9 +31,8 @@ remedies.
 Examples:
   kvctl status
   kvctl status --watch
-  kvctl status -o json          with all problems`,
-    )
-  addView(status, run, async (session) => {
+  kvctl status -o json          with all problems`)
+  addView(status, async (session) => {
     const found = await session.admin().call('Status')
     const nodes = [...(await session.admin().list('nodes'))].sort(byId)
     return {

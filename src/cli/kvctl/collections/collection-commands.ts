@@ -1,11 +1,11 @@
 /** `kvctl collection`: list, show, define, drop and drop-index. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { parseMergeRules, repeated } from '../keys/write-flags.ts'
 import {
   COLLECTIONS,
@@ -34,29 +34,26 @@ const YES_FLAG = ['--yes', 'do not prompt for confirmation'] as const
 const UNFENCED =
   'warning: some shards have not confirmed the merge rules: until they respond, a node that has missed the change may still use the former rules\n'
 
-export function addCollectionCommands(program: Command, run: RunCommand): void {
+export function addCollectionCommands(program: KvctlCommand): void {
   const collection = program
     .command('collection')
     .description('manage collections: key prefixes with merge rules and indexes')
-  addList(collection, run)
-  addShow(collection, run)
-  addDefine(collection, run)
-  addDrop(collection, run)
-  addDropIndex(collection, run)
+  addList(collection)
+  addShow(collection)
+  addDefine(collection)
+  addDrop(collection)
+  addDropIndex(collection)
 }
 
-function addList(collection: Command, run: RunCommand): void {
+function addList(collection: KvctlCommand): void {
   const list = collection
     .command('list')
     .description('list the collections of all keyspaces, or of the one that --keyspace names')
-    .addHelpText(
-      'after',
-      `
+    .epilog(`
 An index that is still being built is followed by its progress. Examples:
   kvctl collection list
-  kvctl collection list -o wide       include the merge rules`,
-    )
-  addView(list, run, async (session) => {
+  kvctl collection list -o wide       include the merge rules`)
+  addView(list, async (session) => {
     const { keyspace } = session
     const request = { keyspace, allKeyspaces: keyspace === '' }
     const { collections: rows } = await session.admin().call('ListCollections', request)
@@ -64,18 +61,18 @@ An index that is still being built is followed by its progress. Examples:
   })
 }
 
-function addShow(collection: Command, run: RunCommand): void {
+function addShow(collection: KvctlCommand): void {
   const show = collection
     .command('show <collection>')
     .description('show a definition, and the build of its indexes (exit code 3 if not found)')
-    .addHelpText('after', '\nExample:\n  kvctl collection show issues --watch')
-  addView(show, run, async (session, name) => {
+    .epilog('\nExample:\n  kvctl collection show issues --watch')
+  addView(show, async (session, name) => {
     const found = await session.admin().call('ShowCollection', { keyspace: session.keyspace, name })
     return { print: (output) => printCollection(output, found) }
   })
 }
 
-function addDefine(collection: Command, run: RunCommand): void {
+function addDefine(collection: KvctlCommand): void {
   collection
     .command('define <name>')
     .description('create a collection, or add indexes to it and set its merge rules')
@@ -92,8 +89,7 @@ function addDefine(collection: Command, run: RunCommand): void {
     )
     .option('--clear-merge', 'remove the stored merge rules')
     .option('--wait', 'wait until every node that is up has built the indexes')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The command is idempotent, and never drops an index. If the collection has another prefix, or an
 index has other fields, it exits with code 4.
@@ -102,18 +98,16 @@ Examples:
   kvctl collection define issues --prefix issue: --merge /votes=counter --index mine=/assignee,/state
   kvctl collection define issues --index 'byLabel=/labels/*,/createdAt' --wait`,
     )
-    .action((name: string, flags: DefineFlags, self: Command) =>
-      run(self, async (session) => {
-        const { keyspace, output } = session
-        const request = { keyspace, name, ...definitionOf(flags) }
-        const defined = await session.admin().call('DefineCollection', request)
-        if (defined.unfenced) process.stderr.write(UNFENCED)
-        printCollection(output, flags.wait ? await built(session, defined) : defined.collection!)
-        if (!defined.changed && output.format === 'table') {
-          output.line(output.paint('dim', 'the collection already had this definition'))
-        }
-      }),
-    )
+    .run(async (session, name: string, flags: DefineFlags) => {
+      const { keyspace, output } = session
+      const request = { keyspace, name, ...definitionOf(flags) }
+      const defined = await session.admin().call('DefineCollection', request)
+      if (defined.unfenced) process.stderr.write(UNFENCED)
+      printCollection(output, flags.wait ? await built(session, defined) : defined.collection!)
+      if (!defined.changed && output.format === 'table') {
+        output.line(output.paint('dim', 'the collection already had this definition'))
+      }
+    })
 }
 
 function definitionOf(flags: DefineFlags): wire.DefineCollectionRequest.$Properties {
@@ -159,36 +153,32 @@ async function built(
   }
 }
 
-function addDrop(collection: Command, run: RunCommand): void {
+function addDrop(collection: KvctlCommand): void {
   collection
     .command('drop <collection>')
     .description("drop a collection's merge rules and indexes; its keys stay")
     .option(...YES_FLAG)
-    .addHelpText('after', '\nExample:\n  kvctl collection drop issues --yes')
-    .action((name: string, flags: DropFlags, self: Command) =>
-      run(self, async (session) => {
-        await confirmDrop(session, flags, `collection ${quoted(name)}`)
-        const request = { keyspace: session.keyspace, name }
-        const { unfenced } = await session.admin().call('DropCollection', request)
-        if (unfenced) process.stderr.write(UNFENCED)
-        printDropped(session, name, { collection: name })
-      }),
-    )
+    .epilog('\nExample:\n  kvctl collection drop issues --yes')
+    .run(async (session, name: string, flags: DropFlags) => {
+      await confirmDrop(session, flags, `collection ${quoted(name)}`)
+      const request = { keyspace: session.keyspace, name }
+      const { unfenced } = await session.admin().call('DropCollection', request)
+      if (unfenced) process.stderr.write(UNFENCED)
+      printDropped(session, name, { collection: name })
+    })
 }
 
-function addDropIndex(collection: Command, run: RunCommand): void {
+function addDropIndex(collection: KvctlCommand): void {
   collection
     .command('drop-index <collection> <index>')
     .description('drop an index; its name can then be defined with other fields')
     .option(...YES_FLAG)
-    .addHelpText('after', '\nExample:\n  kvctl collection drop-index issues byLabel --yes')
-    .action((name: string, index: string, flags: DropFlags, self: Command) =>
-      run(self, async (session) => {
-        await confirmDrop(session, flags, `index ${quoted(index)}`)
-        await session.admin().call('DropIndex', { keyspace: session.keyspace, name, index })
-        printDropped(session, index, { collection: name, index })
-      }),
-    )
+    .epilog('\nExample:\n  kvctl collection drop-index issues byLabel --yes')
+    .run(async (session, name: string, index: string, flags: DropFlags) => {
+      await confirmDrop(session, flags, `index ${quoted(index)}`)
+      await session.admin().call('DropIndex', { keyspace: session.keyspace, name, index })
+      printDropped(session, index, { collection: name, index })
+    })
 }
 
 /** A drop loses no data, so a script needs no flag. */

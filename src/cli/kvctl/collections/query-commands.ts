@@ -1,11 +1,10 @@
 /** `kvctl query` and `kvctl count`: select the documents of a collection by an index. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
 import type { QueryFilter } from '../../../client/index.ts'
 import { fieldValueOf } from '../../../syntax/field-values.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parseCount } from '../../../syntax/units.ts'
-import type { RunCommand } from '../common/session.ts'
 import { printRows } from '../keys/scan-command.ts'
 import { repeated } from '../keys/write-flags.ts'
 
@@ -32,7 +31,7 @@ const BOUNDS = ['gt', 'gte', 'lt', 'lte'] as const
 const VALUES_HELP = `A value is JSON, or else a string: 42 is a number, '"42"' and ada are strings, and null also
 selects a missing field.`
 
-export function addQueryCommand(program: Command, run: RunCommand): void {
+export function addQueryCommand(program: KvctlCommand): void {
   const query = program
     .command('query <collection> <index>')
     .description('list the documents of a collection in the order of an index')
@@ -40,8 +39,7 @@ export function addQueryCommand(program: Command, run: RunCommand): void {
     .option('--reverse', 'descending order')
     .option('--limit <rows>', 'maximum number of rows')
     .option('--keys-only', 'do not fetch values')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 ${VALUES_HELP} With -o json, each row is one line that "kvctl load" accepts.
 
@@ -49,25 +47,22 @@ Examples:
   kvctl query issues mine --equals ada --equals open --reverse --limit 20
   kvctl query issues byVotes --gte 10 -o json`,
     )
-    .action((collection: string, index: string, flags: QueryFlags, self: Command) =>
-      run(self, async (session) => {
-        const { reverse = false, keysOnly = false } = flags
-        const options = { ...filterOf(flags), ...limitOf(flags), reverse, keysOnly }
-        const kv = await session.kv()
-        await printRows(session.output, kv.queryAll(collection, index, options), keysOnly)
-      }),
-    )
+    .run(async (session, collection: string, index: string, flags: QueryFlags) => {
+      const { reverse = false, keysOnly = false } = flags
+      const options = { ...filterOf(flags), ...limitOf(flags), reverse, keysOnly }
+      const kv = await session.kv()
+      await printRows(session.output, kv.queryAll(collection, index, options), keysOnly)
+    })
 }
 
-export function addCountCommand(program: Command, run: RunCommand): void {
+export function addCountCommand(program: KvctlCommand): void {
   const count = program
     .command('count [collection] [index]')
     .description('count the documents that a query selects, or the keys with a prefix')
     .option('--prefix <prefix>', 'without an index: count only the keys with this prefix')
   addFilterFlags(count)
     .option('--limit <rows>', 'stop counting at this number')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 ${VALUES_HELP}
 
@@ -75,30 +70,29 @@ Examples:
   kvctl count issues mine --equals ada --equals open
   kvctl count --prefix session: --limit 1000`,
     )
-    .action(
-      (
+    .run(
+      async (
+        session,
         collection: string | undefined,
         index: string | undefined,
         flags: CountFlags,
-        self: Command,
-      ) =>
-        run(self, async (session) => {
-          const [filter, limit] = [filterOf(flags), limitOf(flags)]
-          const isByIndex = collection !== undefined || Object.keys(filter).length > 0
-          if (isByIndex && (index === undefined || flags.prefix !== undefined)) {
-            throw usageError('specify either a collection and one of its indexes, or only --prefix')
-          }
-          const kv = await session.kv()
-          const counted = isByIndex
-            ? await kv.count(collection!, index!, { ...filter, ...limit })
-            : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...limit })
-          if (session.output.structured) session.output.data({ count: counted })
-          else session.output.line(String(counted))
-        }),
+      ) => {
+        const [filter, limit] = [filterOf(flags), limitOf(flags)]
+        const isByIndex = collection !== undefined || Object.keys(filter).length > 0
+        if (isByIndex && (index === undefined || flags.prefix !== undefined)) {
+          throw usageError('specify either a collection and one of its indexes, or only --prefix')
+        }
+        const kv = await session.kv()
+        const counted = isByIndex
+          ? await kv.count(collection!, index!, { ...filter, ...limit })
+          : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...limit })
+        if (session.output.structured) session.output.data({ count: counted })
+        else session.output.line(String(counted))
+      },
     )
 }
 
-function addFilterFlags(command: Command): Command {
+function addFilterFlags(command: KvctlCommand): KvctlCommand {
   return command
     .option('--equals <value>', 'the value of the next field of the index (repeatable)', repeated)
     .option('--gt <value>', 'the field after those is above this value')

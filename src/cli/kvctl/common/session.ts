@@ -2,7 +2,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { dirname } from 'node:path'
-import type { Command } from 'commander'
 import { addressProblem, hostOfAddress } from '../../../base/address.ts'
 import { AdminClient, type AdminOptions } from '../../../client/api/admin/admin-client.ts'
 import type { RingKvClient } from '../../../client/index.ts'
@@ -210,9 +209,3 @@ function parseEndpoints(text: string, where: string): string[] {
   }
   return endpoints
 }
-
-/** Runs a command in a new session and closes the session afterwards. */
-export type RunCommand = (
-  command: Command,
-  work: (session: CliSession) => Promise<void>,
-) => Promise<void>

@@ -6,7 +6,7 @@
 import { dirname, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { quotedWord } from '../../../base/hints.ts'
 import type { ConsoleServer } from '../../../console/server/http/console-server.ts'
 import { FATAL_EXIT_CODES } from '../../../base/errors.ts'
@@ -45,7 +45,7 @@ interface DevFlags {
   readonly consolePort?: string
 }
 
-export function addDevCommand(program: Command, environment: Environment): void {
+export function addDevCommand(program: KvctlCommand, environment: Environment): void {
   const dev = program
     .command('dev')
     .description('run a local development cluster until Ctrl-C')
@@ -60,8 +60,7 @@ export function addDevCommand(program: Command, environment: Environment): void 
     .option('--secure', 'enable mTLS: create certificates and require one from every client')
     .option('--console-port <port>', 'port of the web console (default: any free port)')
     .option('--no-console', 'do not start the web console')
-    .addHelpText(
-      'after',
+    .epilog(
       `\nRaising --nodes adds nodes to an existing cluster. A secure cluster stays secure.\n\nExamples:\n  kvctl dev\n  kvctl dev --secure\n  kvctl dev --nodes 5 --data /tmp/ring --base-port 9000`,
     )
     .action(async (flags: DevFlags) => {
@@ -84,8 +83,8 @@ export function addDevCommand(program: Command, environment: Environment): void 
   dev
     .command('join')
     .description('add a node to the running local cluster and run it until Ctrl-C')
-    .addHelpText('after', `\nExamples:\n  kvctl dev join\n  kvctl dev join --data /tmp/ring`)
-    .action(async (_flags: unknown, command: Command) => {
+    .epilog(`\nExamples:\n  kvctl dev join\n  kvctl dev join --data /tmp/ring`)
+    .action(async (_flags: unknown, command: KvctlCommand) => {
       const plan = planJoin(command.optsWithGlobals<DevFlags>().data)
       await checkPorts(plan, 'stop the process that uses it')
       await new DevCluster(await withApi(plan), outputOf(environment)).run()

@@ -1,10 +1,10 @@
 /** `kvctl debug bundle`: writes one archive with the state of the cluster and of its nodes. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { printable } from '../../../base/printable.ts'
 import { VERSION } from '../../../base/version.ts'
 import { AdminClient } from '../../../client/api/admin/admin-client.ts'
 import { CliError, EXIT_FAILED, exitCodeOf, usageError } from '../../../base/exit.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import type { Output } from '../output/output.ts'
 import { parseCount, parseDuration } from '../../../syntax/units.ts'
 import { Bundle, jsonText, missingFileOf, type BundleOptions, type MissingFile } from './bundle.ts'
@@ -25,7 +25,7 @@ interface Summary {
   readonly missing: readonly MissingFile[]
 }
 
-export function addDebugCommands(program: Command, run: RunCommand): void {
+export function addDebugCommands(program: KvctlCommand): void {
   program
     .command('debug')
     .description('collect information for troubleshooting')
@@ -37,8 +37,7 @@ export function addDebugCommands(program: Command, run: RunCommand): void {
       '--profile <duration>',
       `add a CPU profile of each node, of at most ${PROFILE_SECONDS_MAX}s`,
     )
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The archive contains no keys, values or secrets. It does contain addresses, labels, and the names of
 keyspaces and users. Logs, configuration and profiles need the permission "operate". What cannot be
@@ -48,7 +47,7 @@ Examples:
   kvctl debug bundle
   kvctl debug bundle --nodes 2 --profile 10s --file node2.tar.gz`,
     )
-    .action((flags: BundleFlags, self: Command) => run(self, (session) => bundle(session, flags)))
+    .run((session, flags: BundleFlags) => bundle(session, flags))
 }
 
 async function bundle(session: CliSession, flags: BundleFlags): Promise<void> {

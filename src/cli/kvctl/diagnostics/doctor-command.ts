@@ -1,30 +1,25 @@
 /** `kvctl doctor`: diagnoses problems of the cluster, and suggests remedies. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { printable } from '../../../base/printable.ts'
 import { EXIT_UNHEALTHY } from '../../../base/exit.ts'
-import type { RunCommand } from '../common/session.ts'
 import type { Layout, Output, Paint } from '../output/output.ts'
 import { addView } from '../output/view.ts'
 import { formatSeconds } from '../../../syntax/units.ts'
 import { examine, findingsOf } from '../../../doctor/diagnose.ts'
 import type { Finding } from '../../../doctor/finding.ts'
 
-export function addDoctorCommand(program: Command, run: RunCommand): void {
+export function addDoctorCommand(program: KvctlCommand): void {
   const doctor = program
     .command('doctor')
-    .description('diagnose problems of the cluster, and suggest remedies')
-    .addHelpText(
-      'after',
-      `
+    .description('diagnose problems of the cluster, and suggest remedies').epilog(`
 Each finding says what is wrong, since when, why it matters and what to do. Exits with code ${EXIT_UNHEALTHY} if it
 finds an error, such as a node that does not respond. Warnings and notes do not affect the exit code.
 
 Examples:
   kvctl doctor
   kvctl doctor --watch
-  kvctl doctor -o json`,
-    )
-  addView(doctor, run, async (session) => {
+  kvctl doctor -o json`)
+  addView(doctor, async (session) => {
     const cluster = await examine(session.admin())
     const found = findingsOf(cluster)
     return {

@@ -1,7 +1,7 @@
 /** `kvctl hot`: lists the busiest keys and shards. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { RunCommand } from '../common/session.ts'
 import type { Column, Layout, Output } from '../output/output.ts'
 import { addView } from '../output/view.ts'
 import { parseCount } from '../../../syntax/units.ts'
@@ -9,7 +9,7 @@ import { keyColumn, keyFields, missingText } from '../../../doctor/observed.ts'
 
 type HotSpot = wire.HotSpot.$Properties
 
-export function addHotCommand(program: Command, run: RunCommand): void {
+export function addHotCommand(program: KvctlCommand): void {
   const hot = program
     .command('hot')
     .description('list the busiest keys and shards')
@@ -18,10 +18,7 @@ export function addHotCommand(program: Command, run: RunCommand): void {
         .choices(['requests', 'lock-waits', 'conflicts'])
         .default('requests'),
     )
-    .option('--limit <count>', 'number of keys and of shards, at most 100', '10')
-    .addHelpText(
-      'after',
-      `
+    .option('--limit <count>', 'number of keys and of shards, at most 100', '10').epilog(`
 Rates are per second, over the last 10 to 20 seconds, as counted by the shard leaders. A key's
 requests are estimated from a sample. Keys that you may not read are hidden.
 
@@ -29,9 +26,8 @@ requests are estimated from a sample. Keys that you may not read are hidden.
 
 Examples:
   kvctl hot
-  kvctl hot --by lock-waits --watch`,
-    )
-  addView(hot, run, async (session) => {
+  kvctl hot --by lock-waits --watch`)
+  addView(hot, async (session) => {
     const { by, limit } = hot.opts<{ by: string; limit: string }>()
     const request = { order: by, limit: parseCount(limit, '--limit') }
     const found = await session.admin().call('ListHotKeys', request)

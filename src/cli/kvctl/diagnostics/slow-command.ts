@@ -1,7 +1,6 @@
 /** `kvctl slow`: lists the latest slow requests of all nodes. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { RunCommand } from '../common/session.ts'
 import type { Layout, Output } from '../output/output.ts'
 import { addView } from '../output/view.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
@@ -13,23 +12,19 @@ type SlowRequest = wire.SlowRequestInfo.$Properties
 /** The table omits stages with a smaller share of the request's time; `-o wide` has all. */
 const STAGE_SHARE_MIN = 0.1
 
-export function addSlowCommand(program: Command, run: RunCommand): void {
+export function addSlowCommand(program: KvctlCommand): void {
   const slow = program
     .command('slow')
     .description('list the latest slow requests, and where their time went')
     .option('--node <id>', 'only the requests that this node received')
-    .option('--limit <count>', 'number of requests, at most 1000', '20')
-    .addHelpText(
-      'after',
-      `
+    .option('--limit <count>', 'number of requests, at most 1000', '20').epilog(`
 A request is slow from the slowRequest setting of the node that received it (default 500ms). Each
 node keeps its latest 100 in memory. Keys that you may not read are hidden.
 
 Examples:
   kvctl slow
-  kvctl slow --node 2 -o wide         with all stages`,
-    )
-  addView(slow, run, async (session) => {
+  kvctl slow --node 2 -o wide         with all stages`)
+  addView(slow, async (session) => {
     const { node, limit } = slow.opts<{ node?: string; limit: string }>()
     const nodes = node === undefined ? [] : [parseCount(node, '--node')]
     const request = { nodes, limit: parseCount(limit, '--limit') }

@@ -2,12 +2,11 @@
  * `kvctl txn undecided` and `kvctl txn decide`: manual resolution of in-doubt transactions after a
  * shard has lost its quorum.
  */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { usageError } from '../../../base/exit.ts'
 import type { Layout } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { addView } from '../output/view.ts'
 
@@ -25,19 +24,15 @@ const UNDECIDED: Layout<Undecided> = {
   empty: 'no undecided transactions',
 }
 
-export function addDecideCommands(txn: Command, run: RunCommand): void {
+export function addDecideCommands(txn: KvctlCommand): void {
   const undecided = txn
     .command('undecided')
-    .description('list in-doubt transactions that an administrator must commit or abort')
-    .addHelpText(
-      'after',
-      `
+    .description('list in-doubt transactions that an administrator must commit or abort').epilog(`
 These transactions were prepared in a shard that lost its quorum (see "kvctl shard recover"). The
 lost replicas may have committed them, and no other record of the outcome exists. Their keys stay
 locked until you run "kvctl txn decide". Example:
-  kvctl txn undecided -o json`,
-    )
-  addView(undecided, run, async (session) => {
+  kvctl txn undecided -o json`)
+  addView(undecided, async (session) => {
     const { transactions, silent } = await session.admin().call('ListUndecided')
     return {
       print: (output) => {
@@ -52,30 +47,25 @@ locked until you run "kvctl txn decide". Example:
     .description('commit or abort an in-doubt transaction; this cannot be undone')
     .option('--commit', 'apply its writes')
     .option('--abort', 'discard its writes')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 To preserve atomicity, first check whether its other keys already have their new values. Example:
   kvctl txn decide 5f0c…/17 --commit`,
     )
-    .action((name: string, flags: { commit?: boolean; abort?: boolean }, self: Command) =>
-      run(self, async (session) => {
-        const { commit = false, abort = false } = flags
-        if (commit === abort) throw usageError('specify either --commit or --abort')
-        const [, client, sequence] = /^([^/]+)\/(\d+)$/.exec(name) ?? []
-        if (client === undefined) {
-          throw usageError(
-            `"${name}" is not a transaction id; list them with "kvctl txn undecided"`,
-          )
-        }
-        const request = { client, sequence: Number(sequence), commit }
-        const { shards } = await session.admin().call('DecideTransaction', request)
-        const { output } = session
-        const done = commit ? 'committed' : 'aborted'
-        if (output.structured) output.data({ transaction: name, shards, commit })
-        else output.line(`${output.paint('green', 'OK')} ${done} in shard ${shards.join(', ')}`)
-      }),
-    )
+    .run(async (session, name: string, flags: { commit?: boolean; abort?: boolean }) => {
+      const { commit = false, abort = false } = flags
+      if (commit === abort) throw usageError('specify either --commit or --abort')
+      const [, client, sequence] = /^([^/]+)\/(\d+)$/.exec(name) ?? []
+      if (client === undefined) {
+        throw usageError(`"${name}" is not a transaction id; list them with "kvctl txn undecided"`)
+      }
+      const request = { client, sequence: Number(sequence), commit }
+      const { shards } = await session.admin().call('DecideTransaction', request)
+      const { output } = session
+      const done = commit ? 'committed' : 'aborted'
+      if (output.structured) output.data({ transaction: name, shards, commit })
+      else output.line(`${output.paint('green', 'OK')} ${done} in shard ${shards.join(', ')}`)
+    })
 }
 
 function nameOf({ client, sequence }: Undecided): string {

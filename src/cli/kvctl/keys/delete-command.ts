@@ -1,11 +1,12 @@
 /** `kvctl del`: deletes keys, a range within one partition, or a prefix in all partitions. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { hasCode } from '../../../base/errors.ts'
 import type { KeyInput, WriteResult } from '../../../client/index.ts'
 import { Failures, usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { deletePrefix, type PrefixFlags } from './delete-prefix.ts'
 import { addOverwriteFlags, overwriteOptions, type OverwriteFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
@@ -24,7 +25,7 @@ interface DeleteFlags extends OverwriteFlags, PrefixFlags {
   readonly all?: boolean
 }
 
-export function addDeleteCommand(program: Command, run: RunCommand): void {
+export function addDeleteCommand(program: KvctlCommand): void {
   const command = program
     .command('del [key...]')
     .description('delete keys, a range within one partition, or a prefix in all partitions')
@@ -41,8 +42,7 @@ export function addDeleteCommand(program: Command, run: RunCommand): void {
     .option('--dry-run', 'with --all-partitions: count the keys, and change nothing')
     .option('--yes', 'with --all-partitions: do not ask for confirmation')
   addOverwriteFlags(command)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 A range of up to 1000 keys is deleted atomically; larger ranges are deleted in batches.
 --all-partitions shows the number of keys first and asks for confirmation. It is atomic only per
@@ -53,32 +53,30 @@ Examples:
   kvctl del --keyspace users --partition-of user:17 --prefix user:17:draft:
   kvctl del --prefix session: --all-partitions`,
     )
-    .action((names: string[], flags: DeleteFlags, self: Command) =>
-      run(self, async (session) => {
-        const keys = names.map(keyOfArgument)
-        if (flags.allPartitions === true) {
-          if (keys.length > 0) throw usageError('specify keys or a prefix, not both')
-          await deletePrefix(session, flags)
-          return
-        }
-        if (flags.dryRun === true || flags.yes === true)
-          throw usageError('--dry-run and --yes need --all-partitions')
-        if (flags.partitionOf !== undefined) {
-          if (keys.length > 0) throw usageError('specify keys or a range, not both')
-          await deleteRange(session, flags, flags.partitionOf)
-          return
-        }
-        if (keys.length === 0)
-          throw usageError('specify keys, or a range with --partition-of or --all-partitions')
-        if (flags.context !== undefined && keys.length > 1) {
-          throw usageError('--context applies to a single key; specify only one')
-        }
-        const kv = await session.kv()
-        const options = overwriteOptions(flags)
-        const results = await Promise.allSettled(keys.map((key) => kv.delete(key, options)))
-        printDeletes(session.output, keys, results)
-      }),
-    )
+    .run(async (session, names: string[], flags: DeleteFlags) => {
+      const keys = names.map(keyOfArgument)
+      if (flags.allPartitions === true) {
+        if (keys.length > 0) throw usageError('specify keys or a prefix, not both')
+        await deletePrefix(session, flags)
+        return
+      }
+      if (flags.dryRun === true || flags.yes === true)
+        throw usageError('--dry-run and --yes need --all-partitions')
+      if (flags.partitionOf !== undefined) {
+        if (keys.length > 0) throw usageError('specify keys or a range, not both')
+        await deleteRange(session, flags, flags.partitionOf)
+        return
+      }
+      if (keys.length === 0)
+        throw usageError('specify keys, or a range with --partition-of or --all-partitions')
+      if (flags.context !== undefined && keys.length > 1) {
+        throw usageError('--context applies to a single key; specify only one')
+      }
+      const kv = await session.kv()
+      const options = overwriteOptions(flags)
+      const results = await Promise.allSettled(keys.map((key) => kv.delete(key, options)))
+      printDeletes(session.output, keys, results)
+    })
 }
 
 /** Each key is a separate write, so each failure is reported, with its own operation id. */

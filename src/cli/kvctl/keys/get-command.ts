@@ -1,5 +1,5 @@
 /** `kvctl get`: prints the value of a key and, optionally, its metadata. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { KeyInput, Reading } from '../../../client/index.ts'
 import { contextText } from './conflict-text.ts'
 import { clockText, entryData, notFound } from './entry-data.ts'
@@ -8,7 +8,6 @@ import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
-import type { RunCommand } from '../common/session.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { displayValue, plainValue, rawValue } from '../../../syntax/values.ts'
@@ -20,7 +19,7 @@ interface GetFlags extends ReadFlags, TraceFlags {
   readonly allowMissing?: boolean
 }
 
-export function addGetCommand(program: Command, run: RunCommand): void {
+export function addGetCommand(program: KvctlCommand): void {
   program
     .command('get <key>')
     .description('print the value of a key (exit code 3 if not found)')
@@ -34,8 +33,7 @@ export function addGetCommand(program: Command, run: RunCommand): void {
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
     .option(...TRACE_FLAG)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Examples:
   kvctl get greeting
@@ -47,25 +45,23 @@ Examples:
   kvctl get greeting --at -5m         as it was five minutes ago
   kvctl get greeting --at 2026-01-31T12:00:00Z`,
     )
-    .action((name: string, flags: GetFlags, command: Command) =>
-      run(command, async (session) => {
-        const key = keyOfArgument(name)
-        checkRaw(flags, session.output)
-        const kv = await session.kv()
-        const { output } = session
-        const options = readOptions(kv, flags)
-        const get = async (): Promise<Reading> => {
-          const entry = await (flags.allowMissing === true
-            ? kv.read(key, options)
-            : kv.get(key, options))
-          if (entry === undefined) throw notFound(key)
-          return entry
-        }
-        await runTraced({ ...flags, output, dispatcher: kv.dispatcher }, get, (entry, trace) =>
-          printEntry(output, key, entry, flags, trace),
-        )
-      }),
-    )
+    .run(async (session, name: string, flags: GetFlags) => {
+      const key = keyOfArgument(name)
+      checkRaw(flags, session.output)
+      const kv = await session.kv()
+      const { output } = session
+      const options = readOptions(kv, flags)
+      const get = async (): Promise<Reading> => {
+        const entry = await (flags.allowMissing === true
+          ? kv.read(key, options)
+          : kv.get(key, options))
+        if (entry === undefined) throw notFound(key)
+        return entry
+      }
+      await runTraced({ ...flags, output, dispatcher: kv.dispatcher }, get, (entry, trace) =>
+        printEntry(output, key, entry, flags, trace),
+      )
+    })
 }
 
 function checkRaw({ raw, meta, context, trace, allowMissing }: GetFlags, { format }: Output): void {

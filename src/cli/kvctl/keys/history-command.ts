@@ -1,10 +1,9 @@
 /** `kvctl history`: lists the retained MVCC versions of a key. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { KeyHistory, KeyVersion } from '../../../client/index.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, type ReadFlags } from './read-flags.ts'
-import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
 import { parseCount } from '../../../syntax/units.ts'
@@ -13,14 +12,13 @@ interface HistoryFlags extends ReadFlags {
   readonly limit: string
 }
 
-export function addHistoryCommand(program: Command, run: RunCommand): void {
+export function addHistoryCommand(program: KvctlCommand): void {
   program
     .command('history <key>')
     .description('list the versions of a key with their timestamps, authors and values')
     .option('--limit <count>', 'maximum number of versions to list, newest first', '20')
     .option(...AT_FLAG)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The keyspace's retention determines how far history goes back. Use "kvctl get KEY --at TIME" to
 read one of these versions.
@@ -29,16 +27,14 @@ Examples:
   kvctl history greeting
   kvctl history greeting --at -1h --limit 5`,
     )
-    .action((name: string, flags: HistoryFlags, self: Command) =>
-      run(self, async (session) => {
-        const key = keyOfArgument(name)
-        const limit = parseCount(flags.limit, '--limit')
-        const kv = await session.kv()
-        const { at } = readOptions(kv, flags)
-        const options = { limit, ...(at === undefined ? {} : { at }) }
-        printHistory(session.output, nameOfKey(key), await kv.history(key, options))
-      }),
-    )
+    .run(async (session, name: string, flags: HistoryFlags) => {
+      const key = keyOfArgument(name)
+      const limit = parseCount(flags.limit, '--limit')
+      const kv = await session.kv()
+      const { at } = readOptions(kv, flags)
+      const options = { limit, ...(at === undefined ? {} : { at }) }
+      printHistory(session.output, nameOfKey(key), await kv.history(key, options))
+    })
 }
 
 function printHistory(output: Output, key: string, { versions, complete }: KeyHistory): void {

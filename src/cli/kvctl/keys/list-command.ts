@@ -1,10 +1,9 @@
 /** `kvctl list`: edits and prints list values. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { KeyInput, ListResult, RingKvClient, Scalar } from '../../../client/index.ts'
 import { expectList } from '../../../client/wire/entries.ts'
 import { entryData, notFound } from './entry-data.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
-import type { RunCommand } from '../common/session.ts'
 import {
   displayValue,
   jsonOfValue,
@@ -40,54 +39,49 @@ const LIST_EDITS: readonly { name: string; description: string; edit: ListEdit }
   },
 ]
 
-export function addListCommands(program: Command, run: RunCommand): void {
+export function addListCommands(program: KvctlCommand): void {
   const list = program.command('list').description('edit and print list values')
   for (const { name, description, edit } of LIST_EDITS) {
     addValueFlags(list.command(`${name} <key> <element...>`).description(description))
-      .addHelpText('after', `\nExample:\n  kvctl list ${name} todo milk bread`)
-      .action((keyName: string, texts: string[], flags: ValueFlags, self: Command) =>
-        run(self, async (session) => {
-          const key = keyOfArgument(keyName)
-          const elements = texts.map((text) => parseElement(text, flags))
-          const result = await edit(await session.kv(), key, elements)
-          const { output } = session
-          if (output.structured || result.value === undefined) printWrite(output, key, result)
-          else {
-            const count = result.value.length
-            output.line(
-              `${output.paint('green', 'OK')} ${count} ${count === 1 ? 'element' : 'elements'}`,
-            )
-          }
-        }),
-      )
+      .epilog(`\nExample:\n  kvctl list ${name} todo milk bread`)
+      .run(async (session, keyName: string, texts: string[], flags: ValueFlags) => {
+        const key = keyOfArgument(keyName)
+        const elements = texts.map((text) => parseElement(text, flags))
+        const result = await edit(await session.kv(), key, elements)
+        const { output } = session
+        if (output.structured || result.value === undefined) printWrite(output, key, result)
+        else {
+          const count = result.value.length
+          output.line(
+            `${output.paint('green', 'OK')} ${count} ${count === 1 ? 'element' : 'elements'}`,
+          )
+        }
+      })
   }
-  addQueueCommands(list, run)
+  addQueueCommands(list)
   list
     .command('show <key>')
     .description('print the elements of a list (exit code 3 if not found)')
-    .addHelpText(
-      'after',
+    .epilog(
       `\nExamples:\n  kvctl list show todo\n  kvctl list show todo -o wide       with their positions`,
     )
-    .action((keyName: string, _flags: object, self: Command) =>
-      run(self, async (session) => {
-        const key = keyOfArgument(keyName)
-        const entry = await (await session.kv()).get(key)
-        if (entry === undefined) throw notFound(key)
-        const elements = expectList(nameOfKey(key), entry.value)
-        if (session.output.structured) session.output.data(entryData(key, entry))
-        else if (session.output.format === 'wide') {
-          session.output.list({
-            rows: elements.map((element, position) => ({ element, position })),
-            columns: [
-              { title: '#', text: ({ position }) => String(position), right: true },
-              { title: 'element', text: ({ element }) => displayValue(element) },
-            ],
-            data: ({ element }) => jsonOfValue(element),
-            name: ({ element }) => plainValue(element),
-            empty: 'the list is empty',
-          })
-        } else if (elements.length > 0) session.output.plain(plainValue(elements))
-      }),
-    )
+    .run(async (session, keyName: string) => {
+      const key = keyOfArgument(keyName)
+      const entry = await (await session.kv()).get(key)
+      if (entry === undefined) throw notFound(key)
+      const elements = expectList(nameOfKey(key), entry.value)
+      if (session.output.structured) session.output.data(entryData(key, entry))
+      else if (session.output.format === 'wide') {
+        session.output.list({
+          rows: elements.map((element, position) => ({ element, position })),
+          columns: [
+            { title: '#', text: ({ position }) => String(position), right: true },
+            { title: 'element', text: ({ element }) => displayValue(element) },
+          ],
+          data: ({ element }) => jsonOfValue(element),
+          name: ({ element }) => plainValue(element),
+          empty: 'the list is empty',
+        })
+      } else if (elements.length > 0) session.output.plain(plainValue(elements))
+    })
 }

@@ -1,6 +1,6 @@
 /** `kvctl lock`: runs a command while it holds a lock. */
 import { EventEmitter } from 'node:events'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_CONFLICT, EXIT_OK, usageError } from '../../../base/exit.ts'
 import { messageOf } from '../../../base/message-of.ts'
 import { quoted } from '../../../base/printable.ts'
@@ -8,7 +8,7 @@ import { LEASE_MS_MAX } from '../../../client/recipes/arguments.ts'
 import { Lock, TTL_MS_MIN } from '../../../client/recipes/lock.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parseDuration } from '../../../syntax/units.ts'
-import type { CliSession, Environment, RunCommand } from '../common/session.ts'
+import type { CliSession, Environment } from '../common/session.ts'
 import { checkLockArguments } from './lock-arguments.ts'
 import { runUntilAborted } from './locked-process.ts'
 
@@ -18,8 +18,7 @@ interface LockFlags {
 }
 
 export function addLockCommand(
-  program: Command,
-  run: RunCommand,
+  program: KvctlCommand,
   _environment: Environment,
   args: readonly string[],
 ): void {
@@ -36,8 +35,7 @@ export function addLockCommand(
       'give up if the lock is still held after this time (default: never)',
     )
     .showHelpAfterError('(put -- before the command: kvctl lock NAME -- COMMAND ARGUMENTS)')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The name is the key that stores the lock. Put -- before the command, which runs without a shell and
 finds the fencing token in $RINGKV_LOCK_TOKEN. The lock is held until the command and all
@@ -51,8 +49,8 @@ Examples:
   kvctl lock lock:migration -- ./migrate.sh --all
   kvctl lock lock:nightly --wait 0s -- make report`,
     )
-    .action((name: string, command: string[], flags: LockFlags, self: Command) =>
-      run(self, (session) => runLocked(session, name, command, flags)),
+    .run((session, name: string, command: string[], flags: LockFlags) =>
+      runLocked(session, name, command, flags),
     )
   const check = (): void => {
     const warning = checkLockArguments(args, [...program.options, ...lock.options])

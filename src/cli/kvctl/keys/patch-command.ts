@@ -1,5 +1,5 @@
 /** `kvctl patch`: atomically changes parts of a JSON document. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
 import type { Operation, PatchOperation } from '../../../client/index.ts'
 import { rootOf } from '../../../client/wire/documents.ts'
@@ -7,7 +7,6 @@ import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
 import { parseDocument, plainValue } from '../../../syntax/values.ts'
 import { PATCH_ENVELOPE, PATCH_OPS } from '../../../versions/json/patch-steps.ts'
-import type { RunCommand } from '../common/session.ts'
 import { printWrite } from './write-result.ts'
 
 interface PatchFlags {
@@ -29,28 +28,26 @@ Examples:
   kvctl patch cart '[{"op":"increment","path":"/items/0/qty","value":1}]'
   kvctl patch post '[{"op":"include","path":"/tags","value":"news"}]' --omit-value`
 
-export function addPatchCommand(program: Command, run: RunCommand): void {
+export function addPatchCommand(program: KvctlCommand): void {
   program
     .command('patch <key> [patch]')
     .description('atomically change fields of a JSON document and print the result')
     .option('--from-file <path>', 'read the patch from a file (- for standard input)')
     .option('--omit-value', 'do not fetch and print the new document')
     .option('--if-exists', 'fail with exit code 3 if the key has no value')
-    .addHelpText('after', HELP)
-    .action((name: string, text: string | undefined, flags: PatchFlags, self: Command) =>
-      run(self, async (session) => {
-        const key = keyOfArgument(name)
-        const { op, patch } = parsePatchText(patchText(text, flags))
-        const kv = await session.kv()
-        const options = { omitValue: flags.omitValue === true, ifExists: flags.ifExists === true }
-        const result = await (op === 'patch'
-          ? kv.patch(key, patch, options)
-          : kv.mergePatch(key, patch, options))
-        const { output } = session
-        if (output.format !== 'table' || result.value === undefined) printWrite(output, key, result)
-        else output.plain(plainValue(result.value))
-      }),
-    )
+    .epilog(HELP)
+    .run(async (session, name: string, text: string | undefined, flags: PatchFlags) => {
+      const key = keyOfArgument(name)
+      const { op, patch } = parsePatchText(patchText(text, flags))
+      const kv = await session.kv()
+      const options = { omitValue: flags.omitValue === true, ifExists: flags.ifExists === true }
+      const result = await (op === 'patch'
+        ? kv.patch(key, patch, options)
+        : kv.mergePatch(key, patch, options))
+      const { output } = session
+      if (output.format !== 'table' || result.value === undefined) printWrite(output, key, result)
+      else output.plain(plainValue(result.value))
+    })
 }
 
 /** An array is a JSON Patch, and an object a merge patch. Throws a usage error for other text. */

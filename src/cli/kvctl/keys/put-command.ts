@@ -1,9 +1,8 @@
 /** `kvctl put`: sets the value of a key, from the command line or a file. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { PutOptions, RingKvClient } from '../../../client/index.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
-import type { RunCommand } from '../common/session.ts'
 import { readInput, textOfBytes, textOfFile } from '../../../syntax/strict-text.ts'
 import { parseTime } from '../../../syntax/times.ts'
 import { parseDuration } from '../../../syntax/units.ts'
@@ -28,7 +27,7 @@ interface PutFlags extends ValueFlags, OverwriteFlags, TraceFlags {
   readonly merge?: readonly string[]
 }
 
-export function addPutCommand(program: Command, run: RunCommand): void {
+export function addPutCommand(program: KvctlCommand): void {
   const command = program
     .command('put <key> [value]')
     .description(
@@ -52,8 +51,7 @@ export function addPutCommand(program: Command, run: RunCommand): void {
       'read the value from a file (- for standard input): UTF-8 text, or raw bytes with --bytes',
     )
     .option(...TRACE_FLAG)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Examples:
   kvctl put greeting hello
@@ -67,26 +65,24 @@ Examples:
   kvctl put photo --from-file me.jpg --bytes      read it back with: kvctl get photo --raw
   kvctl put note -- --starts-with-dashes`,
     )
-    .action((name: string, text: string | undefined, flags: PutFlags, self: Command) =>
-      run(self, async (session) => {
-        const key = keyOfArgument(name)
-        const value = putValue(text, flags)
-        const kv = await session.kv()
-        const options: PutOptions = {
-          ...overwriteOptions(flags),
-          ...(flags.merge === undefined ? {} : { merge: parseMergeRules(flags.merge) }),
-          ...(flags.ifAbsent === true ? { ifAbsent: true } : {}),
-          ...(flags.ttl === undefined ? {} : { ttlMs: parseDuration(flags.ttl) }),
-          ...(flags.expires === undefined ? {} : { expiry: parseExpiry(flags.expires, kv) }),
-        }
-        const { output } = session
-        await runTraced(
-          { ...flags, output, dispatcher: kv.dispatcher },
-          () => kv.put(key, value, options),
-          (result, trace) => printWrite(output, key, result, trace),
-        )
-      }),
-    )
+    .run(async (session, name: string, text: string | undefined, flags: PutFlags) => {
+      const key = keyOfArgument(name)
+      const value = putValue(text, flags)
+      const kv = await session.kv()
+      const options: PutOptions = {
+        ...overwriteOptions(flags),
+        ...(flags.merge === undefined ? {} : { merge: parseMergeRules(flags.merge) }),
+        ...(flags.ifAbsent === true ? { ifAbsent: true } : {}),
+        ...(flags.ttl === undefined ? {} : { ttlMs: parseDuration(flags.ttl) }),
+        ...(flags.expires === undefined ? {} : { expiry: parseExpiry(flags.expires, kv) }),
+      }
+      const { output } = session
+      await runTraced(
+        { ...flags, output, dispatcher: kv.dispatcher },
+        () => kv.put(key, value, options),
+        (result, trace) => printWrite(output, key, result, trace),
+      )
+    })
 }
 
 /** The client validates the paths and rules. */

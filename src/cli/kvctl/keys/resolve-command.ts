@@ -1,5 +1,6 @@
 /** `kvctl resolve`: determines the outcome of a write that failed with OUTCOME_UNKNOWN. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { quotedWord } from '../../../base/hints.ts'
 import { timestamp, type OperationId } from '../../../base/ids.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
@@ -7,7 +8,7 @@ import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { UnresolvedOperation } from '../../../client/index.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 
 interface ResolveFlags {
   readonly user?: string
@@ -17,7 +18,7 @@ interface ResolveFlags {
   readonly branch?: 'then' | 'else'
 }
 
-export function addResolveCommand(program: Command, run: RunCommand): void {
+export function addResolveCommand(program: KvctlCommand): void {
   program
     .command('resolve <operation> <key...>')
     .description('determine the outcome of a write whose response was lost')
@@ -39,8 +40,7 @@ export function addResolveCommand(program: Command, run: RunCommand): void {
       ).choices(['then', 'else']),
     )
     .option('--partial', 'the write was one batch of a deletion, and not the last')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Copy the complete command from the error message. Exits with code 4 if the write was not applied.
 Only the shards of the given keys are queried, so with a different key, keyspace, cluster or user,
@@ -49,8 +49,14 @@ an applied write is reported as aborted.
 Example:
   kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
     )
-    .action((operation: string, keys: string[], flags: ResolveFlags, self: Command) =>
-      run(self, async (session) => {
+    .run(
+      async (
+        session,
+        operation: string,
+        keys: string[],
+        flags: ResolveFlags,
+        self: KvctlCommand,
+      ) => {
         const id = parseOperationId(operation)
         const pop = popOfFlags(flags)
         if (flags.user !== undefined) await checkUser(session, flags.user)
@@ -80,7 +86,7 @@ Example:
           session.output.line(session.output.paint('dim', scopeOf(keys, keyspace)))
         }
         if (resolution.outcome === 'aborted') throw new CliError(EXIT_CONFLICT, '')
-      }),
+      },
     )
 }
 

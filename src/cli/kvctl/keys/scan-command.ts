@@ -1,11 +1,11 @@
 /** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { KeyedEntry, ScanOptions } from '../../../client/index.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
-import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
 import { parseCount } from '../../../syntax/units.ts'
@@ -26,7 +26,7 @@ const ORDERS = ['key', 'ring']
 /** Rows per table. Long output is split into tables, since column widths depend on all rows. */
 const TABLE_ROWS = 500
 
-export function addScanCommand(program: Command, run: RunCommand): void {
+export function addScanCommand(program: KvctlCommand): void {
   program
     .command('scan [prefix]')
     .description('list keys and values, optionally only those with a prefix')
@@ -42,8 +42,7 @@ export function addScanCommand(program: Command, run: RunCommand): void {
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
     .option('--keys-only', 'do not fetch values')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 All rows are read from one consistent snapshot. Ring order is by the hash of the partition and then
 by key: it is the fastest way to read everything, but cannot be paged. To page, use --order key and
@@ -58,14 +57,12 @@ Examples:
   kvctl scan -o json > backup.jsonl && kvctl load backup.jsonl
   kvctl scan --keys-only -o name | wc -l`,
     )
-    .action((prefix: string | undefined, flags: ScanFlags, self: Command) =>
-      run(self, async (session) => {
-        const options = scanOptions(prefix, flags)
-        const kv = await session.kv()
-        const rows = kv.scan({ ...options, ...readOptions(kv, flags) })
-        await printRows(session.output, rows, flags.keysOnly === true)
-      }),
-    )
+    .run(async (session, prefix: string | undefined, flags: ScanFlags) => {
+      const options = scanOptions(prefix, flags)
+      const kv = await session.kv()
+      const rows = kv.scan({ ...options, ...readOptions(kv, flags) })
+      await printRows(session.output, rows, flags.keysOnly === true)
+    })
 }
 
 function scanOptions(prefix: string | undefined, flags: ScanFlags): ScanOptions {

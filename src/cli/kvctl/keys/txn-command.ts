@@ -1,5 +1,5 @@
 /** `kvctl txn`: runs a one-shot transaction over any number of shards. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type {
   AnyValueInput,
   OneShotResult,
@@ -13,7 +13,6 @@ import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags, type TraceSpan } from './trace.ts'
 import {
@@ -50,7 +49,7 @@ Examples:
   kvctl txn 'put lock me' --if 'lock absent' --else 'get lock'
   printf 'if a exists\\nput b "two words"\\n' | kvctl txn --file -`
 
-export function addTransactionCommand(program: Command, run: RunCommand): void {
+export function addTransactionCommand(program: KvctlCommand): void {
   const collect = (text: string, previous: string[] = []): string[] => [...previous, text]
   const txn = program
     .command('txn [operation...]')
@@ -70,24 +69,22 @@ export function addTransactionCommand(program: Command, run: RunCommand): void {
       'read operations and conditions from a file (- for standard input)',
     )
     .option(...TRACE_FLAG)
-    .addHelpText('after', HELP)
-    .action((lines: string[], flags: TxnFlags, self: Command) =>
-      run(self, async (session) => {
-        const script = scriptOf(lines, flags)
-        if ([...script.then, ...script.else].some(({ op }) => op === 'pop')) {
-          setOutputRole('delivery')
-        }
-        const kv = await session.kv()
-        const { output } = session
-        const result = await runTraced(
-          { ...flags, output, dispatcher: kv.dispatcher },
-          () => kv.transactOnce(script, { contexts: output.structured }),
-          (outcome, trace) => printResult(output, script, outcome, trace),
-        )
-        if (!result.succeeded && script.else.length === 0) throw new CliError(EXIT_CONFLICT, '')
-      }),
-    )
-  addDecideCommands(txn, run)
+    .epilog(HELP)
+    .run(async (session, lines: string[], flags: TxnFlags) => {
+      const script = scriptOf(lines, flags)
+      if ([...script.then, ...script.else].some(({ op }) => op === 'pop')) {
+        setOutputRole('delivery')
+      }
+      const kv = await session.kv()
+      const { output } = session
+      const result = await runTraced(
+        { ...flags, output, dispatcher: kv.dispatcher },
+        () => kv.transactOnce(script, { contexts: output.structured }),
+        (outcome, trace) => printResult(output, script, outcome, trace),
+      )
+      if (!result.succeeded && script.else.length === 0) throw new CliError(EXIT_CONFLICT, '')
+    })
+  addDecideCommands(txn)
 }
 
 function scriptOf(lines: readonly string[], flags: TxnFlags): Script {

@@ -1,5 +1,5 @@
 /** `kvctl watch`: streams change events, one per line, until it is interrupted. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { printable } from '../../../base/printable.ts'
 import type {
   SyncedWatchEvent,
@@ -11,7 +11,6 @@ import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
 import { parseCount, parseDuration } from '../../../syntax/units.ts'
@@ -26,7 +25,7 @@ interface WatchFlags {
   readonly progress?: boolean
 }
 
-export function addWatchCommand(program: Command, run: RunCommand): void {
+export function addWatchCommand(program: KvctlCommand): void {
   program
     .command('watch [key]')
     .description('stream changes to a key, a prefix, a partition or the whole keyspace')
@@ -46,8 +45,7 @@ export function addWatchCommand(program: Command, run: RunCommand): void {
       '--progress-interval <duration>',
       'advance the resolved timestamp of idle shards this often, from 1s to 30s (the default); implies --progress',
     )
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The versions of a key arrive in the order in which they were written. The watch resumes after a
 broken connection or a node failure, and may then repeat some events. With -o json, each line has a
@@ -63,18 +61,16 @@ Examples:
   kvctl watch --prefix user: --from=-5m
   kvctl watch --partition-of '{user:17}' --progress-interval 2s`,
     )
-    .action((key: string | undefined, flags: WatchFlags, self: Command) =>
-      run(self, async (session) => {
-        const limit = flags.limit === undefined ? Infinity : parseCount(flags.limit, '--limit')
-        const kv = await session.kv()
-        const options = watchOptions(key, flags, kv.dispatcher.clusterClock.now())
-        let printed = 0
-        for await (const event of kv.watch({ ...options, initial: flags.initial === true })) {
-          printEvent(session.output, event)
-          if ('key' in event && ++printed >= limit) return
-        }
-      }),
-    )
+    .run(async (session, key: string | undefined, flags: WatchFlags) => {
+      const limit = flags.limit === undefined ? Infinity : parseCount(flags.limit, '--limit')
+      const kv = await session.kv()
+      const options = watchOptions(key, flags, kv.dispatcher.clusterClock.now())
+      let printed = 0
+      for await (const event of kv.watch({ ...options, initial: flags.initial === true })) {
+        printEvent(session.output, event)
+        if ('key' in event && ++printed >= limit) return
+      }
+    })
 }
 
 function watchOptions(key: string | undefined, flags: WatchFlags, now: number): WatchOptions {

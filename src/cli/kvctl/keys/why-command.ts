@@ -1,7 +1,7 @@
 /**
  * `kvctl why`: explains a key's recent conflicts and their outcomes, from the shard's conflict log.
  */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type {
   ConflictHistory,
   ConflictSide,
@@ -19,7 +19,6 @@ import { explainConflict } from './conflict-text.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { parseMoment } from '../../../syntax/times.ts'
 import { jsonOfValue } from '../../../syntax/values.ts'
 import { parseCount } from '../../../syntax/units.ts'
@@ -31,7 +30,7 @@ interface WhyFlags {
 
 const MERGED_BYTES_MAX = 400
 
-export function addWhyCommand(program: Command, run: RunCommand): void {
+export function addWhyCommand(program: KvctlCommand): void {
   program
     .command('why <key>')
     .description('explain the recent conflicts of a key: both sides, the reason and the outcome')
@@ -40,24 +39,21 @@ export function addWhyCommand(program: Command, run: RunCommand): void {
       '--at <time>',
       'explain only the conflict with this time or version, with its values in full',
     )
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Examples:
   kvctl why shopping
   kvctl why shopping --limit 1 -o json
   kvctl why shopping --at 1795396292651000`,
     )
-    .action((name: string, flags: WhyFlags, self: Command) =>
-      run(self, async (session) => {
-        const key = keyOfArgument(name)
-        const limit = parseCount(flags.limit, '--limit')
-        const at = flags.at === undefined ? undefined : parseMoment(flags.at)
-        const kv = await session.kv()
-        const history = await kv.conflicts(key, { limit, ...(at === undefined ? {} : { at }) })
-        printHistory(session.output, key, history)
-      }),
-    )
+    .run(async (session, name: string, flags: WhyFlags) => {
+      const key = keyOfArgument(name)
+      const limit = parseCount(flags.limit, '--limit')
+      const at = flags.at === undefined ? undefined : parseMoment(flags.at)
+      const kv = await session.kv()
+      const history = await kv.conflicts(key, { limit, ...(at === undefined ? {} : { at }) })
+      printHistory(session.output, key, history)
+    })
 }
 
 /** Exported for tests. */

@@ -1,5 +1,6 @@
 /** Flags shared by the write commands: the value type and conflict handling. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { MergeRule, MergeRules, OverwriteOptions } from '../../../client/index.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
@@ -12,7 +13,7 @@ export interface OverwriteFlags {
 }
 
 /** Adds `--int`, `--bytes` and `--json`. */
-export function addValueFlags(command: Command): Command {
+export function addValueFlags(command: KvctlCommand): KvctlCommand {
   return command
     .option('--int', 'the value is a 64-bit integer, which merges as a counter')
     .option('--bytes', 'the value is bytes, given as base64')
@@ -22,7 +23,7 @@ export function addValueFlags(command: Command): Command {
     )
 }
 
-export function addOverwriteFlags(command: Command): Command {
+export function addOverwriteFlags(command: KvctlCommand): KvctlCommand {
   return command
     .option(
       '--context <text>',

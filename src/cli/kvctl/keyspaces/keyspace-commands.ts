@@ -1,5 +1,6 @@
 /** `kvctl keyspace`: list, show, create, alter, rename and drop. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { PartitionRule } from '../../../base/token.ts'
 import { encodePolicy } from '../../../client/api/options/options.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
@@ -7,7 +8,7 @@ import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { confirmBareSeconds } from '../common/bare-seconds.ts'
 import { usageError } from '../../../base/exit.ts'
 import { KEYSPACES, printKeyspace } from '../layouts/keyspace.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { parseBytes, parseDuration } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
@@ -29,58 +30,47 @@ interface DropFlags {
   readonly yes?: boolean
 }
 
-export function addKeyspaceCommands(program: Command, run: RunCommand): void {
+export function addKeyspaceCommands(program: KvctlCommand): void {
   const keyspace = program.command('keyspace').description('manage keyspaces')
-  addList(keyspace, run)
-  addShow(keyspace, run)
-  addCreate(keyspace, run)
-  addAlter(keyspace, run)
-  addRename(keyspace, run)
-  addDrop(keyspace, run)
+  addList(keyspace)
+  addShow(keyspace)
+  addCreate(keyspace)
+  addAlter(keyspace)
+  addRename(keyspace)
+  addDrop(keyspace)
 }
 
-function addList(keyspace: Command, run: RunCommand): void {
-  const list = keyspace
-    .command('list')
-    .description('list the keyspaces')
-    .addHelpText(
-      'after',
-      `
+function addList(keyspace: KvctlCommand): void {
+  const list = keyspace.command('list').description('list the keyspaces').epilog(`
 Examples:
   kvctl keyspace list
-  kvctl keyspace list -o wide       include the history size`,
-    )
-  addView(list, run, async (session) => {
+  kvctl keyspace list -o wide       include the history size`)
+  addView(list, async (session) => {
     const rows = await session.admin().list('keyspaces')
     return { print: (output) => output.list({ ...KEYSPACES, rows }) }
   })
 }
 
-function addShow(keyspace: Command, run: RunCommand): void {
+function addShow(keyspace: KvctlCommand): void {
   const show = keyspace
     .command('show <keyspace>')
-    .description('show the details of a keyspace (exit code 3 if not found)')
-    .addHelpText(
-      'after',
-      `
+    .description('show the details of a keyspace (exit code 3 if not found)').epilog(`
 Examples:
   kvctl keyspace show default
-  kvctl keyspace show default -o wide       include the usage per shard`,
-    )
-  addView(show, run, async (session, name) => {
+  kvctl keyspace show default -o wide       include the usage per shard`)
+  addView(show, async (session, name) => {
     const found = await session.admin().call('ShowKeyspace', { name })
     return { print: (output) => printKeyspace(output, found) }
   })
 }
 
-function addCreate(keyspace: Command, run: RunCommand): void {
+function addCreate(keyspace: KvctlCommand): void {
   const create = keyspace
     .command('create <name>')
     .description('create a keyspace; its partition rule cannot be changed later')
     .option('--partition <rule>', 'partition rule: key | all | first:N[:separator]', 'key')
   addRuleFlags(create)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The keys of one partition are stored in the same shard and can be scanned in order from it.
 Partition rules:
@@ -94,64 +84,58 @@ rules differ, it exits with code 4.
 Example:
   kvctl keyspace create users --partition first:2 --policy text --retention 7d --quota 10GiB`,
     )
-    .action((name: string, flags: CreateFlags, self: Command) =>
-      run(self, async (session) => {
-        const rules = rulesOf(flags)
-        await confirmRetention(session, flags)
-        const created = await session.admin().call('CreateKeyspace', {
-          name,
-          partition: encodePartition(parsePartition(flags.partition)),
-          ...rules,
-        })
-        session.output.list({ ...KEYSPACES, rows: [created] })
-        if (created.existed && session.output.format === 'table') {
-          session.output.line(
-            session.output.paint('dim', 'the keyspace already exists with these rules'),
-          )
-        }
-      }),
-    )
+    .run(async (session, name: string, flags: CreateFlags) => {
+      const rules = rulesOf(flags)
+      await confirmRetention(session, flags)
+      const created = await session.admin().call('CreateKeyspace', {
+        name,
+        partition: encodePartition(parsePartition(flags.partition)),
+        ...rules,
+      })
+      session.output.list({ ...KEYSPACES, rows: [created] })
+      if (created.existed && session.output.format === 'table') {
+        session.output.line(
+          session.output.paint('dim', 'the keyspace already exists with these rules'),
+        )
+      }
+    })
 }
 
-function addAlter(keyspace: Command, run: RunCommand): void {
+function addAlter(keyspace: KvctlCommand): void {
   const alter = keyspace
     .command('alter <keyspace>')
     .description('change the conflict policy, retention or quota of a keyspace')
     .addOption(new Option('--partition <rule>').hideHelp())
   addRuleFlags(alter)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Examples:
   kvctl keyspace alter users --retention 30d
   kvctl keyspace alter users --quota 20GiB
   kvctl keyspace alter users --quota 0            remove the quota`,
     )
-    .action((name: string, flags: AlterFlags, self: Command) =>
-      run(self, async (session) => {
-        if (flags.partition !== undefined) {
-          throw usageError(
-            'the partition rule cannot be changed, because it determines where keys are stored; ' +
-              'create another keyspace and copy the data',
-          )
-        }
-        const changes = rulesOf(flags)
-        if (Object.keys(changes).length === 0) {
-          throw usageError('specify what to change: --policy, --retention or --quota')
-        }
-        await confirmRetention(session, flags)
-        const rows = [await session.admin().call('AlterKeyspace', { name, ...changes })]
-        session.output.list({ ...KEYSPACES, rows })
-      }),
-    )
+    .run(async (session, name: string, flags: AlterFlags) => {
+      if (flags.partition !== undefined) {
+        throw usageError(
+          'the partition rule cannot be changed, because it determines where keys are stored; ' +
+            'create another keyspace and copy the data',
+        )
+      }
+      const changes = rulesOf(flags)
+      if (Object.keys(changes).length === 0) {
+        throw usageError('specify what to change: --policy, --retention or --quota')
+      }
+      await confirmRetention(session, flags)
+      const rows = [await session.admin().call('AlterKeyspace', { name, ...changes })]
+      session.output.list({ ...KEYSPACES, rows })
+    })
 }
 
-function addRename(keyspace: Command, run: RunCommand): void {
+function addRename(keyspace: KvctlCommand): void {
   keyspace
     .command('rename <keyspace> <new-name>')
     .description('give a keyspace another name')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Requests and watches that use the old name fail from then on. Permissions are granted on names, so
 those on the new name apply to the keyspace. "default" cannot be renamed.
@@ -159,46 +143,41 @@ those on the new name apply to the keyspace. "default" cannot be renamed.
 Example:
   kvctl keyspace rename users-restored users`,
     )
-    .action((name: string, newName: string, _flags: object, self: Command) =>
-      run(self, async (session) => {
-        // With the id, a call that is repeated on another node succeeds.
-        const { keyspace: found } = await session.admin().call('ShowKeyspace', { name })
-        const renamed = await session
-          .admin()
-          .call('RenameKeyspace', { name, newName, id: found!.id ?? 0 })
-        if (renamed.unfenced) process.stderr.write(UNFENCED)
-        session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name }] })
-      }),
-    )
+    .run(async (session, name: string, newName: string) => {
+      // With the id, a call that is repeated on another node succeeds.
+      const { keyspace: found } = await session.admin().call('ShowKeyspace', { name })
+      const renamed = await session
+        .admin()
+        .call('RenameKeyspace', { name, newName, id: found!.id ?? 0 })
+      if (renamed.unfenced) process.stderr.write(UNFENCED)
+      session.output.list({ ...KEYSPACES, rows: [{ ...found, name: renamed.name }] })
+    })
 }
 
 const UNFENCED =
   'warning: some shards have not confirmed the change: until they respond, a node that has missed it may still use the former name\n'
 
-function addDrop(keyspace: Command, run: RunCommand): void {
+function addDrop(keyspace: KvctlCommand): void {
   keyspace
     .command('drop <keyspace>')
     .description('drop a keyspace and all its data; this cannot be undone')
     .option('--yes', 'do not prompt for confirmation')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The name can be reused immediately; the data is deleted in the background. Example:
   kvctl keyspace drop scratch --yes`,
     )
-    .action((name: string, flags: DropFlags, self: Command) =>
-      run(self, async (session) => {
-        // Drop by id, in case the name refers to a different keyspace after the confirmation.
-        const { keyspace: found } = await session.admin().call('ShowKeyspace', { name })
-        if (flags.yes !== true) await confirmDrop(session, name)
-        const dropped = await session.admin().call('DropKeyspace', { name, id: found!.id ?? 0 })
-        if (dropped.unfenced) process.stderr.write(UNFENCED)
-        const { output } = session
-        if (output.structured) output.data(KEYSPACES.data(found!))
-        else if (output.format === 'name') output.line(name)
-        else output.line(`${output.paint('green', 'OK')} dropped ${name}`)
-      }),
-    )
+    .run(async (session, name: string, flags: DropFlags) => {
+      // Drop by id, in case the name refers to a different keyspace after the confirmation.
+      const { keyspace: found } = await session.admin().call('ShowKeyspace', { name })
+      if (flags.yes !== true) await confirmDrop(session, name)
+      const dropped = await session.admin().call('DropKeyspace', { name, id: found!.id ?? 0 })
+      if (dropped.unfenced) process.stderr.write(UNFENCED)
+      const { output } = session
+      if (output.structured) output.data(KEYSPACES.data(found!))
+      else if (output.format === 'name') output.line(name)
+      else output.line(`${output.paint('green', 'OK')} dropped ${name}`)
+    })
 }
 
 function confirmRetention(session: CliSession, { retention }: RuleFlags): Promise<void> {
@@ -219,7 +198,7 @@ async function confirmDrop(session: CliSession, name: string): Promise<void> {
 }
 
 /** Adds `--policy`, `--retention` and `--quota`. */
-function addRuleFlags(command: Command): Command {
+function addRuleFlags(command: KvctlCommand): KvctlCommand {
   return command
     .addOption(new Option('--policy <policy>', 'conflict resolution policy').choices(POLICIES))
     .option('--retention <duration>', 'how long old versions are retained, e.g. 1h or 7d')

@@ -1,7 +1,8 @@
 /** `kvctl load`: resumable bulk import of JSON or CSV rows from a file or standard input. */
 import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { messageOf } from '../../../base/message-of.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable } from '../../../base/printable.ts'
@@ -14,7 +15,7 @@ import { Loader, loadFailure } from '../../../load/loader.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { formatSeconds, parseCount } from '../../../syntax/units.ts'
 import { Checkpointer, resolveEarlierWrites, targetOf } from '../../../load/checkpointer.ts'
 
@@ -29,7 +30,7 @@ interface LoadFlags extends InputOptions {
 /** Number of distinct warnings that are printed. Every row could have new field names. */
 const WARNINGS_MAX = 100
 
-export function addLoadCommand(program: Command, run: RunCommand): void {
+export function addLoadCommand(program: KvctlCommand): void {
   program
     .command('load [file]')
     .description('bulk-load keys from a JSON, CSV or TSV file (default: standard input)')
@@ -75,8 +76,7 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
     .option('--max-errors <lines>', 'number of invalid lines to skip before aborting', '10')
     .option('--skip <lines>', 'skip this many lines at the start of the input')
     .option('--restart', 'start at the first line instead of resuming an interrupted load')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has these fields:
   key        text, or in JSON also a number or {"bytes":"<base64>"}
@@ -98,12 +98,10 @@ Examples:
   kvctl load products.json --key-column id --whole-row
   kvctl scan user: -o json | kvctl load --endpoints other:7401`,
     )
-    .action((file: string | undefined, flags: LoadFlags, self: Command) =>
-      run(self, async (session) => {
-        const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
-        await load(session, file === '-' ? undefined : file, { ...flags, keyspace })
-      }),
-    )
+    .run(async (session, file: string | undefined, flags: LoadFlags, self: KvctlCommand) => {
+      const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
+      await load(session, file === '-' ? undefined : file, { ...flags, keyspace })
+    })
 }
 
 async function load(

@@ -1,6 +1,6 @@
 /** `kvctl node invite`: lets a new machine join a secure cluster with a single-use token. */
 import { readFileSync } from 'node:fs'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { Hints } from '../../../base/hints.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -13,7 +13,7 @@ import {
 } from '../security/certificate-paths.ts'
 import { usageError } from '../../../base/exit.ts'
 import { INVITATIONS } from '../layouts/invitation.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { parseDuration } from '../../../syntax/units.ts'
 
 interface InviteFlags extends StoreFlags {
@@ -27,14 +27,13 @@ const DEFAULT_PORT = 7400
 /** Number of join addresses to print. One reachable address is enough to join. */
 const ADDRESSES_MAX = 3
 
-export function addInviteCommand(node: Command, run: RunCommand): void {
+export function addInviteCommand(node: KvctlCommand): void {
   withCertificatePaths(node.command('invite [host...]'))
     .description('create a single-use token with which a new machine joins a secure cluster')
     .option('--for <duration>', 'validity period of the token, at most 24h', '1h')
     .option('--list', 'list open and recently used invitations')
     .option('--withdraw <id>', 'withdraw this invitation and invalidate its token')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Specify every host name and address under which the new machine is reached. Run the command where
 the CA key is stored. It creates the machine's certificate and key, and stores them in the cluster
@@ -47,24 +46,22 @@ Examples:
   kvctl node invite --list
   kvctl node invite --withdraw 5f0c1d9a77e2`,
     )
-    .action((hosts: readonly string[], flags: InviteFlags, self: Command) =>
-      run(self, async (session) => {
-        const { list = false, withdraw } = flags
-        const modeCount = [hosts.length > 0, list, withdraw !== undefined].filter(Boolean).length
-        if (modeCount !== 1) {
-          throw usageError(
-            'specify one of: the host names of the new machine, --list, or --withdraw ID',
-          )
-        }
-        if (list) {
-          session.output.list({ ...INVITATIONS, rows: await session.admin().list('invitations') })
-        } else if (withdraw !== undefined) {
-          await session.admin().call('WithdrawInvitation', { id: withdraw })
-          const { output } = session
-          output.line(output.format === 'name' ? withdraw : `OK withdrew ${withdraw}`)
-        } else await invite(session, hosts, flags)
-      }),
-    )
+    .run(async (session, hosts: readonly string[], flags: InviteFlags) => {
+      const { list = false, withdraw } = flags
+      const modeCount = [hosts.length > 0, list, withdraw !== undefined].filter(Boolean).length
+      if (modeCount !== 1) {
+        throw usageError(
+          'specify one of: the host names of the new machine, --list, or --withdraw ID',
+        )
+      }
+      if (list) {
+        session.output.list({ ...INVITATIONS, rows: await session.admin().list('invitations') })
+      } else if (withdraw !== undefined) {
+        await session.admin().call('WithdrawInvitation', { id: withdraw })
+        const { output } = session
+        output.line(output.format === 'name' ? withdraw : `OK withdrew ${withdraw}`)
+      } else await invite(session, hosts, flags)
+    })
 }
 
 async function invite(

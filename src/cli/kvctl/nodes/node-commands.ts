@@ -1,5 +1,5 @@
 /** `kvctl node`: the command group, with `list` and `show`. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_NOT_FOUND } from '../../../base/exit.ts'
 import { HOSTS, hostsOf } from '../layouts/host.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
@@ -9,35 +9,31 @@ import { addInviteCommand } from './invite-command.ts'
 import { addNodeTaskCommands } from './node-task-commands.ts'
 import { HOST_OPTION, nodesOn, type HostFlag } from './selection.ts'
 import type { Output } from '../output/output.ts'
-import type { RunCommand } from '../common/session.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
-export function addNodeCommands(program: Command, run: RunCommand): void {
+export function addNodeCommands(program: KvctlCommand): void {
   const node = program.command('node').description('inspect, add, drain and remove nodes')
-  addNodeList(node, run)
-  addNodeShow(node, run)
-  addInviteCommand(node, run)
-  addNodeTaskCommands(node, run)
+  addNodeList(node)
+  addNodeShow(node)
+  addInviteCommand(node)
+  addNodeTaskCommands(node)
 }
 
-function addNodeList(node: Command, run: RunCommand): void {
+function addNodeList(node: KvctlCommand): void {
   const list = node
     .command('list')
     .description('list the nodes')
     .option(...HOST_OPTION)
     .option('--by-host', 'show one row for each host label')
-  list.addHelpText(
-    'after',
-    `
+  list.epilog(`
 Examples:
   kvctl node list
   kvctl node list --watch
   kvctl node list -o wide       include versions and labels
   kvctl node list --by-host
-  kvctl node list --host 10.0.0.4`,
-  )
-  addView(list, run, async (session) => {
+  kvctl node list --host 10.0.0.4`)
+  addView(list, async (session) => {
     const { host, byHost = false } = list.opts<HostFlag & { byHost?: boolean }>()
     const all = [...(await session.admin().list('nodes'))].sort(byId)
     const nodes = host === undefined ? all : nodesOn(host, all)
@@ -53,18 +49,15 @@ Examples:
   })
 }
 
-function addNodeShow(node: Command, run: RunCommand): void {
+function addNodeShow(node: KvctlCommand): void {
   const show = node
     .command('show <node>')
     .description('show the details and replicas of a node (exit code 3 if not found)')
-  show.addHelpText(
-    'after',
-    `
+  show.epilog(`
 Examples:
   kvctl node show 2
-  kvctl node show 2 -o json`,
-  )
-  addView(show, run, async (session, argument) => {
+  kvctl node show 2 -o json`)
+  addView(show, async (session, argument) => {
     const id = parseCount(argument, 'the node id')
     const found = (await session.admin().list('nodes')).find((each) => each.id === id)
     if (found === undefined) {

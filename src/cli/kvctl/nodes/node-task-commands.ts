@@ -1,9 +1,9 @@
 /** `kvctl node drain`, `undrain`, `remove` and `safe-to-remove`. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { REMOVAL_PROBLEMS } from '../layouts/move.ts'
 import type { PlannedFlags } from '../tasks/planned.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { parseDuration } from '../../../syntax/units.ts'
 import { drain, type DrainFlags } from './drain.ts'
 import { HOST_OPTION, idsText, selectNodes, type HostFlag } from './selection.ts'
@@ -14,14 +14,14 @@ const WAIT = [
   'wait for completion; Ctrl-C stops waiting but does not cancel the task',
 ] as const
 
-export function addNodeTaskCommands(node: Command, run: RunCommand): void {
-  addDrain(node, run)
-  addUndrain(node, run)
-  addRemove(node, run)
-  addSafeToRemove(node, run)
+export function addNodeTaskCommands(node: KvctlCommand): void {
+  addDrain(node)
+  addUndrain(node)
+  addRemove(node)
+  addSafeToRemove(node)
 }
 
-function addDrain(node: Command, run: RunCommand): void {
+function addDrain(node: KvctlCommand): void {
   node
     .command('drain [node]')
     .description('move all replicas off a node or host, which stays a member of the cluster')
@@ -30,8 +30,7 @@ function addDrain(node: Command, run: RunCommand): void {
     .option('--lost', 'the node is dead: replace its replicas now instead of after five minutes')
     .option(...PLAN)
     .option(...WAIT)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 The node receives no new replicas until "kvctl node undrain". A drain that cannot complete is
 rejected immediately. With --for, the node keeps its replicas, and for that period leads no shard
@@ -41,12 +40,10 @@ that another node can lead. With --host, replicas and leaders move to other host
   kvctl node drain 4 --for 30m
   kvctl node drain --host 10.0.0.4 --wait`,
     )
-    .action((id: string | undefined, flags: DrainFlags & { for?: string }, self: Command) =>
-      run(self, (session) =>
-        flags.for === undefined
-          ? drain(session, listOf(id), flags, false)
-          : evictLeaders(session, listOf(id), flags.for, flags),
-      ),
+    .run((session, id: string | undefined, flags: DrainFlags & { for?: string }) =>
+      flags.for === undefined
+        ? drain(session, listOf(id), flags, false)
+        : evictLeaders(session, listOf(id), flags.for, flags),
     )
 }
 
@@ -80,21 +77,20 @@ async function evictLeaders(
     output.line(`would evict ${what}; ${nodes.length === 1 ? 'it leads' : 'they lead'} ${shards}`)
 }
 
-function addUndrain(node: Command, run: RunCommand): void {
+function addUndrain(node: KvctlCommand): void {
   node
     .command('undrain [node]')
     .description('let a drained node or host accept replicas and leaders again')
     .option(...HOST_OPTION)
     .option(...PLAN)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Cancels the drain task. Replicas that have already moved stay where they are. Examples:
   kvctl node undrain 4
   kvctl node undrain --host 10.0.0.4`,
     )
-    .action((id: string | undefined, flags: PlannedFlags & HostFlag, self: Command) =>
-      run(self, (session) => undrain(session, listOf(id), flags)),
+    .run((session, id: string | undefined, flags: PlannedFlags & HostFlag) =>
+      undrain(session, listOf(id), flags),
     )
 }
 
@@ -124,7 +120,7 @@ async function undrain(
   }
 }
 
-function addRemove(node: Command, run: RunCommand): void {
+function addRemove(node: KvctlCommand): void {
   node
     .command('remove [node]')
     .description('drain a node or host and then permanently remove it from the cluster')
@@ -135,8 +131,7 @@ function addRemove(node: Command, run: RunCommand): void {
     )
     .option(...PLAN)
     .option(...WAIT)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 When the node is empty, its process exits. Its id is never reused. The command succeeds if the node
 was already removed. Examples:
@@ -145,20 +140,19 @@ was already removed. Examples:
   kvctl node remove 4 --lost
   kvctl node remove --host 10.0.0.4 --wait`,
     )
-    .action((id: string | undefined, flags: DrainFlags, self: Command) =>
-      run(self, (session) => drain(session, listOf(id), flags, true)),
+    .run((session, id: string | undefined, flags: DrainFlags) =>
+      drain(session, listOf(id), flags, true),
     )
 }
 
-function addSafeToRemove(node: Command, run: RunCommand): void {
+function addSafeToRemove(node: KvctlCommand): void {
   node
     .command('safe-to-remove [node...]')
     .description(
       `check whether these nodes can all be stopped now (exit code ${EXIT_CONFLICT} if not)`,
     )
     .option(...HOST_OPTION)
-    .addHelpText(
-      'after',
+    .epilog(
       `
 It is safe if every shard keeps a live quorum, even if the nodes never return. To check whether
 their replicas can be placed elsewhere, run "kvctl node remove ID --plan". Examples:
@@ -166,15 +160,13 @@ their replicas can be placed elsewhere, run "kvctl node remove ID --plan". Examp
   kvctl node safe-to-remove 2 5 && echo "both can be switched off"
   kvctl node safe-to-remove --host 10.0.0.4`,
     )
-    .action((ids: readonly string[], flags: HostFlag, self: Command) =>
-      run(self, async (session) => {
-        const { output } = session
-        const nodes = await selectNodes(session, ids, flags)
-        const { problems: rows } = await session.admin().call('CheckRemoval', { nodes })
-        if (output.structured) {
-          output.data({ nodes, safe: rows.length === 0, problems: rows.map(REMOVAL_PROBLEMS.data) })
-        } else output.list({ ...REMOVAL_PROBLEMS, rows })
-        if (rows.length > 0) throw new CliError(EXIT_CONFLICT, '')
-      }),
-    )
+    .run(async (session, ids: readonly string[], flags: HostFlag) => {
+      const { output } = session
+      const nodes = await selectNodes(session, ids, flags)
+      const { problems: rows } = await session.admin().call('CheckRemoval', { nodes })
+      if (output.structured) {
+        output.data({ nodes, safe: rows.length === 0, problems: rows.map(REMOVAL_PROBLEMS.data) })
+      } else output.list({ ...REMOVAL_PROBLEMS, rows })
+      if (rows.length > 0) throw new CliError(EXIT_CONFLICT, '')
+    })
 }

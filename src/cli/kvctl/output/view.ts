@@ -3,10 +3,10 @@
  * repeats both every second.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../../../base/exit.ts'
 import type { Output } from './output.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 
 /** The fetched result of a read-only command. */
 export interface View {
@@ -40,14 +40,13 @@ const CLEAR_BELOW = '\x1b[J'
  * @param fetch receives the command's argument, or `''` if it has none
  */
 export function addView(
-  command: Command,
-  run: RunCommand,
+  command: KvctlCommand,
   fetch: (session: CliSession, argument: string) => Promise<View>,
 ): void {
   command.option('--watch', 'refresh every second until Ctrl-C').action((...given: unknown[]) => {
     const { watch = false } = command.opts<{ watch?: boolean }>()
     const argument = typeof given[0] === 'string' ? given[0] : ''
-    return run(command, async (session) => {
+    return command.inSession(async (session) => {
       const poll = () => fetch(session, argument)
       if (watch) await watchView(session.output, poll)
       const { print, exitCode } = await poll()

@@ -1,5 +1,6 @@
 /** `kvctl queue`: shows the backlog of work queues, and retries or removes their jobs. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
 import type {
@@ -14,7 +15,7 @@ import { WorkQueue } from '../../../client/recipes/work-queue.ts'
 import { decodeOrderedKey } from '../../../client/wire/ordered-key-decoder.ts'
 import { orderedKey } from '../../../client/wire/ordered-key.ts'
 import { parseCount } from '../../../syntax/units.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { jobLayout, QUEUES, type QueueRow } from './queue-layouts.ts'
 
 /** The jobs that are read in one page, and changed concurrently. */
@@ -54,21 +55,20 @@ const CHANGES: readonly Change[] = [
   },
 ]
 
-export function addWorkQueueCommands(program: Command, run: RunCommand): void {
+export function addWorkQueueCommands(program: KvctlCommand): void {
   const group = program
     .command('queue')
     .description('show the backlog of work queues, and retry dead letters')
-  addList(group, run)
-  addJobs(group, run)
-  for (const change of CHANGES) addChange(group, run, change)
+  addList(group)
+  addJobs(group)
+  for (const change of CHANGES) addChange(group, change)
 }
 
-function addList(group: Command, run: RunCommand): void {
+function addList(group: KvctlCommand): void {
   group
     .command('list [names...]')
     .description('show the backlog of these queues, or of all')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 "due" counts the waiting jobs that a worker could take now. Counting reads the key of every job.
 
@@ -76,53 +76,45 @@ Examples:
   kvctl queue list
   kvctl queue list invoices -o json`,
     )
-    .action((names: string[], _flags: unknown, self: Command) =>
-      run(self, async (session) => {
-        const rows: QueueRow[] = []
-        for (const name of names.length > 0 ? names : await queueNames(await session.kv())) {
-          rows.push({ name, ...(await (await queueOf(session, name)).backlog()) })
-        }
-        session.output.list({ ...QUEUES, rows })
-      }),
-    )
+    .run(async (session, names: string[]) => {
+      const rows: QueueRow[] = []
+      for (const name of names.length > 0 ? names : await queueNames(await session.kv())) {
+        rows.push({ name, ...(await (await queueOf(session, name)).backlog()) })
+      }
+      session.output.list({ ...QUEUES, rows })
+    })
 }
 
-function addJobs(group: Command, run: RunCommand): void {
+function addJobs(group: KvctlCommand): void {
   const stateFlag = new Option('--state <state>', 'the state of the jobs').choices(JOB_STATES)
   group
     .command('jobs <name>')
     .description('list the waiting jobs, active jobs or dead letters of a queue')
     .addOption(stateFlag.default('waiting'))
     .option('--limit <jobs>', 'maximum number of jobs', '100')
-    .addHelpText('after', '\nExample:\n  kvctl queue jobs invoices --state dead')
-    .action(
-      (name: string, { state, ...flags }: { state: JobState; limit: string }, self: Command) =>
-        run(self, async (session) => {
-          const limit = parseCount(flags.limit, '--limit')
-          const rows: JobInfo[] = []
-          for await (const jobs of pagesOf(await queueOf(session, name), state)) {
-            if (rows.push(...jobs) > limit) break
-          }
-          session.output.list({ ...jobLayout(state), rows: rows.slice(0, limit) })
-          if (rows.length > limit)
-            process.stderr.write('warning: there are more jobs: raise --limit\n')
-        }),
-    )
+    .epilog('\nExample:\n  kvctl queue jobs invoices --state dead')
+    .run(async (session, name: string, { state, ...flags }: { state: JobState; limit: string }) => {
+      const limit = parseCount(flags.limit, '--limit')
+      const rows: JobInfo[] = []
+      for await (const jobs of pagesOf(await queueOf(session, name), state)) {
+        if (rows.push(...jobs) > limit) break
+      }
+      session.output.list({ ...jobLayout(state), rows: rows.slice(0, limit) })
+      if (rows.length > limit) process.stderr.write('warning: there are more jobs: raise --limit\n')
+    })
 }
 
-function addChange(group: Command, run: RunCommand, change: Change): void {
+function addChange(group: KvctlCommand, change: Change): void {
   const { command, description, state } = change
   const isRetry = command === 'retry'
   const sub = group
     .command(`${command} <name> ${isRetry ? '[ids...]' : '<ids...>'}`)
     .description(`${description} (exit code 3 if one is not ${state})`)
-    .addHelpText('after', `\nExample:\n  kvctl queue ${command} invoices order-17 order-18`)
-    .action((name: string, ids: string[], { all }: { all?: true }, self: Command) =>
-      run(self, async (session) => {
-        if (ids.length > 0 === (all === true)) throw usageError('pass either ids or --all')
-        await changeJobs(session, name, change, all ? undefined : [...new Set(ids)])
-      }),
-    )
+    .epilog(`\nExample:\n  kvctl queue ${command} invoices order-17 order-18`)
+    .run(async (session, name: string, ids: string[], { all }: { all?: true }) => {
+      if (ids.length > 0 === (all === true)) throw usageError('pass either ids or --all')
+      await changeJobs(session, name, change, all ? undefined : [...new Set(ids)])
+    })
   if (isRetry) sub.option('--all', 'retry all dead letters')
 }
 

@@ -1,8 +1,8 @@
 /** `kvctl revert`: returns the keys with a prefix to an earlier time, from MVCC history. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { RingKvClient } from '../../../client/index.ts'
 import { CliError, EXIT_CONFLICT, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
@@ -22,7 +22,7 @@ interface RevertFlags {
   readonly yes?: boolean
 }
 
-export function addRevertCommand(program: Command, run: RunCommand): void {
+export function addRevertCommand(program: KvctlCommand): void {
   program
     .command('revert')
     .description('return the keys with a prefix to their values at an earlier time')
@@ -32,8 +32,7 @@ export function addRevertCommand(program: Command, run: RunCommand): void {
     .option('--plan', 'list the keys to restore, overwrite and delete, and change nothing')
     .option('--planned-at <time>', 'apply the plan of this time: skip keys that changed after it')
     .option('--yes', 'do not ask for confirmation')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Each key that differs gets a new version with its earlier value and expiry, or is deleted if it had
 no value or that value has expired since. A key that changes after the plan is skipped and reported,
@@ -45,7 +44,7 @@ Examples:
   kvctl revert --prefix user: --to=-10m --plan
   kvctl revert --prefix user: --to 2026-01-31T12:00:00Z --yes`,
     )
-    .action((flags: RevertFlags, self: Command) => run(self, (session) => revert(session, flags)))
+    .run((session, flags: RevertFlags) => revert(session, flags))
 }
 
 async function revert(session: CliSession, flags: RevertFlags): Promise<void> {

@@ -1,7 +1,7 @@
 /** Locates the certificate directory and the CA key for `kvctl`. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { CertificateStore } from '../../../security/store.ts'
 import { devCertificatePaths } from '../../../local-cluster/dev-certificates.ts'
 import { ENDPOINTS_FILE } from '../common/session.ts'
@@ -19,7 +19,7 @@ export interface CertificatePaths {
 
 export const DEFAULT_PATHS: CertificatePaths = { certs: 'certs', caKey: join('ca', 'ca.key') }
 
-export function withCertificatePaths(command: Command): Command {
+export function withCertificatePaths(command: KvctlCommand): KvctlCommand {
   return command
     .option('--certs <directory>', 'certificate directory (default: certs)')
     .option(

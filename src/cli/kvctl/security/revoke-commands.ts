@@ -1,13 +1,12 @@
 /** `kvctl cert revoke` and `kvctl cert revoked`: the cluster's certificate revocation list. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { certificateIdOf, parseSerial } from '../../../security/certificate-id.ts'
 import { certificatePathsOf, withCertificatePaths, type StoreFlags } from './certificate-paths.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { REVOKED_CERTIFICATES } from '../layouts/revoked.ts'
-import type { RunCommand } from '../common/session.ts'
 import { addView } from '../output/view.ts'
 
 type Revoked = wire.RevokedCertificate.$Properties
@@ -20,12 +19,12 @@ interface RevokeFlags extends StoreFlags {
 const NOT_CHECKED =
   'not checked: whether a certificate has such a serial number. The cluster keeps no list of issued certificates, so a mistyped number revokes nothing: compare it with "openssl x509 -noout -serial"'
 
-export function addRevokeCommands(cert: Command, run: RunCommand): void {
-  addRevoke(cert, run)
-  addRevoked(cert, run)
+export function addRevokeCommands(cert: KvctlCommand): void {
+  addRevoke(cert)
+  addRevoked(cert)
 }
 
-function addRevoke(cert: Command, run: RunCommand): void {
+function addRevoke(cert: KvctlCommand): void {
   const collect = (value: string, before: readonly string[]) => [...before, value]
   withCertificatePaths(cert.command('revoke [file...]'))
     .description('revoke certificates and close the connections that use them')
@@ -36,8 +35,7 @@ function addRevoke(cert: Command, run: RunCommand): void {
       [],
     )
     .option('--force', 'allow revoking your own certificate or that of the responding node')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Each file is a path, or a name in the certificate directory. "kvctl cert renew" moves the old
 certificates to replaced/ in that directory. A file revokes exactly the certificates in it.
@@ -54,34 +52,32 @@ Examples:
   kvctl cert revoke certs/replaced/node-db1.example-*.crt
   kvctl cert revoke --serial 4F:01:9C:22`,
     )
-    .action((files: readonly string[], flags: RevokeFlags, self: Command) =>
-      run(self, async (session) => {
-        const { certs } = certificatePathsOf(flags)
-        const named = await Promise.all(files.map((file) => certificatesOfFile(file, certs)))
-        const certificates = [...named.flat(), ...flags.serial.map(certificateOf)]
-        if (certificates.length === 0) throw usageError('specify certificate files or --serial')
-        await session
-          .admin()
-          .call('RevokeCertificates', { certificates, force: flags.force === true })
-        const { output } = session
-        if (output.structured || output.format === 'name') {
-          output.list({ ...REVOKED_CERTIFICATES, rows: certificates })
-          return
-        }
-        for (const { serial, name } of certificates) {
-          output.line(`${output.paint('green', 'OK')} revoked ${[name, serial].join(' ').trim()}`)
-        }
-        if (flags.serial.length > 0) output.line(NOT_CHECKED)
-      }),
-    )
+    .run(async (session, files: readonly string[], flags: RevokeFlags) => {
+      const { certs } = certificatePathsOf(flags)
+      const named = await Promise.all(files.map((file) => certificatesOfFile(file, certs)))
+      const certificates = [...named.flat(), ...flags.serial.map(certificateOf)]
+      if (certificates.length === 0) throw usageError('specify certificate files or --serial')
+      await session
+        .admin()
+        .call('RevokeCertificates', { certificates, force: flags.force === true })
+      const { output } = session
+      if (output.structured || output.format === 'name') {
+        output.list({ ...REVOKED_CERTIFICATES, rows: certificates })
+        return
+      }
+      for (const { serial, name } of certificates) {
+        output.line(`${output.paint('green', 'OK')} revoked ${[name, serial].join(' ').trim()}`)
+      }
+      if (flags.serial.length > 0) output.line(NOT_CHECKED)
+    })
 }
 
-function addRevoked(cert: Command, run: RunCommand): void {
+function addRevoked(cert: KvctlCommand): void {
   const revoked = cert
     .command('revoked')
     .description('list the revoked certificates that have not yet expired')
-    .addHelpText('after', '\nExample:\n  kvctl cert revoked -o json')
-  addView(revoked, run, async (session) => {
+    .epilog('\nExample:\n  kvctl cert revoked -o json')
+  addView(revoked, async (session) => {
     const rows = await session.admin().list('certificates')
     return { print: (output) => output.list({ ...REVOKED_CERTIFICATES, rows }) }
   })

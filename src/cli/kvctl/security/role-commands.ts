@@ -1,11 +1,11 @@
 /** `kvctl role`: RBAC roles and their permissions. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { printable, quoted } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import { printRole, ROLES } from '../layouts/user.ts'
-import type { GlobalOptions, RunCommand } from '../common/session.ts'
+import type { GlobalOptions } from '../common/session.ts'
 import { addView } from '../output/view.ts'
 
 interface PrefixFlags {
@@ -27,23 +27,23 @@ Permissions on the cluster:
   restore    restore keyspaces from a backup, and replace existing ones
   security   manage users and roles; this allows granting oneself any other permission`
 
-export function addRoleCommands(program: Command, run: RunCommand): void {
+export function addRoleCommands(program: KvctlCommand): void {
   const role = program
     .command('role')
     .description('manage the roles of a secure cluster (named sets of permissions)')
   const list = role
     .command('list')
     .description('list the roles')
-    .addHelpText('after', '\nExample:\n  kvctl role list')
-  addView(list, run, async (session) => {
+    .epilog('\nExample:\n  kvctl role list')
+  addView(list, async (session) => {
     const rows = await session.admin().list('roles')
     return { print: (output) => output.list({ ...ROLES, rows }) }
   })
   const show = role
     .command('show <role>')
     .description('show the permissions and users of a role (exit code 3 if not found)')
-    .addHelpText('after', '\nExample:\n  kvctl role show readers')
-  addView(show, run, async (session, name) => {
+    .epilog('\nExample:\n  kvctl role show readers')
+  addView(show, async (session, name) => {
     const found = (await session.admin().list('roles')).find((each) => each.name === name)
     if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `role "${name}" not found`)
     return { print: (output) => printRole(output, found) }
@@ -51,34 +51,28 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
   role
     .command('add <role>')
     .description('create a role without permissions')
-    .addHelpText('after', '\nExample:\n  kvctl role add readers')
-    .action((name: string, _flags: unknown, self: Command) =>
-      run(self, async (session) => {
-        printRole(session.output, await session.admin().call('AddRole', { name }))
-      }),
-    )
+    .epilog('\nExample:\n  kvctl role add readers')
+    .run(async (session, name: string) => {
+      printRole(session.output, await session.admin().call('AddRole', { name }))
+    })
   role
     .command('drop <role>')
     .description('drop a role and remove it from all users')
-    .addHelpText('after', '\nExample:\n  kvctl role drop readers')
-    .action((name: string, _flags: unknown, self: Command) =>
-      run(self, async (session) => {
-        await session.admin().call('DropRole', { name })
-        session.output.line(session.output.format === 'name' ? name : `OK dropped ${name}`)
-      }),
-    )
-  addPermissionChange(role, run, 'grant', 'grant permissions to a role')
+    .epilog('\nExample:\n  kvctl role drop readers')
+    .run(async (session, name: string) => {
+      await session.admin().call('DropRole', { name })
+      session.output.line(session.output.format === 'name' ? name : `OK dropped ${name}`)
+    })
+  addPermissionChange(role, 'grant', 'grant permissions to a role')
   addPermissionChange(
     role,
-    run,
     'revoke',
     'revoke permissions from a role; specify them exactly as they were granted',
   )
 }
 
 function addPermissionChange(
-  role: Command,
-  run: RunCommand,
+  role: KvctlCommand,
   change: 'grant' | 'revoke',
   description: string,
 ): void {
@@ -88,25 +82,22 @@ function addPermissionChange(
     .argument('<rights...>')
     .description(description)
     .option('--prefix <prefix>', 'limit the permissions to keys with this prefix')
-    .addHelpText(
-      'after',
+    .epilog(
       `${PERMISSIONS_HELP}
 
 Examples:
   kvctl role ${change} readers read --keyspace users --prefix eu:
   kvctl role ${change} operators operate observe`,
     )
-    .action((name: string, names: string[], flags: PrefixFlags, self: Command) =>
-      run(self, async (session) => {
-        const { keyspace } = self.optsWithGlobals<GlobalOptions>()
-        const permissions = names.map((permission) => permissionOf(permission, keyspace, flags))
-        const changed = await session.admin().call('ChangeRole', { name, [change]: permissions })
-        printRole(session.output, changed)
-        for (const warning of changed.warnings) {
-          process.stderr.write(`warning: ${printable(warning)}\n`)
-        }
-      }),
-    )
+    .run(async (session, name: string, names: string[], flags: PrefixFlags, self: KvctlCommand) => {
+      const { keyspace } = self.optsWithGlobals<GlobalOptions>()
+      const permissions = names.map((permission) => permissionOf(permission, keyspace, flags))
+      const changed = await session.admin().call('ChangeRole', { name, [change]: permissions })
+      printRole(session.output, changed)
+      for (const warning of changed.warnings) {
+        process.stderr.write(`warning: ${printable(warning)}\n`)
+      }
+    })
 }
 
 function permissionOf(

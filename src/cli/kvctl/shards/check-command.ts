@@ -1,13 +1,13 @@
 /** `kvctl shard check`: runs a replica consistency check on a shard and prints the result. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { ERROR_TABLE, hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_UNHEALTHY, usageError } from '../../../base/exit.ts'
 import type { Output } from '../output/output.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { formatBytes } from '../../../syntax/units.ts'
 
 type Report = wire.CheckShardResponse
@@ -19,12 +19,11 @@ const TRIES_MAX = 3
 /** How long a running check may be without a leader that resumes it, in milliseconds. */
 const LEADERLESS_MS_MAX = 60_000
 
-export function addCheckCommand(shard: Command, run: RunCommand): void {
+export function addCheckCommand(shard: KvctlCommand): void {
   shard
     .command('check <id>')
     .description('verify that all replicas of a shard contain the same data')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Each replica scans its data at a limited rate while it serves requests, and the leader compares
 the results. The cluster also runs this check periodically (see the setting replicaCheckEvery);
@@ -32,15 +31,13 @@ the results. The cluster also runs this check periodically (see the setting repl
 with code ${EXIT_UNHEALTHY} if replicas differ, and ${ERROR_TABLE.NO_QUORUM.exit} if they could not be compared. Example:
   kvctl shard check 7 -o json`,
     )
-    .action((id: string, _flags: object, self: Command) =>
-      run(self, async (session) => {
-        if (!/^[1-9]\d{0,8}$/.test(id)) throw usageError(`"${id}" is not a shard id`)
-        const report = await finished(session, Number(id))
-        printReport(session.output, report)
-        if (report.state !== 'done') throw new RingKvError('NO_QUORUM', notDone(report))
-        if (report.differences.length > 0) throw new CliError(EXIT_UNHEALTHY, '')
-      }),
-    )
+    .run(async (session, id: string) => {
+      if (!/^[1-9]\d{0,8}$/.test(id)) throw usageError(`"${id}" is not a shard id`)
+      const report = await finished(session, Number(id))
+      printReport(session.output, report)
+      if (report.state !== 'done') throw new RingKvError('NO_QUORUM', notDone(report))
+      if (report.differences.length > 0) throw new CliError(EXIT_UNHEALTHY, '')
+    })
 }
 
 async function finished(session: CliSession, shard: number): Promise<Report> {

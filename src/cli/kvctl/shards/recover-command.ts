@@ -3,12 +3,12 @@
  * or creates a replacement shard from the best one and waits until it has a leader.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { systemClock } from '../../../base/clock.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_CONFLICT, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import type { Layout, Output } from '../output/output.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { parseCount } from '../../../syntax/units.ts'
 
@@ -25,15 +25,14 @@ interface RecoverFlags {
 const WAIT_MS = 60_000
 const POLL_INTERVAL_MS = 200
 
-export function addRecoverCommand(shard: Command, run: RunCommand): void {
+export function addRecoverCommand(shard: KvctlCommand): void {
   shard
     .command('recover <shard>')
     .description('replace a shard that has permanently lost its quorum; may lose data')
     .option('--plan', 'only show the surviving replicas and what may be lost (the default)')
     .option('--apply', 'perform the recovery; requires --accept-loss')
     .option('--accept-loss', 'accept the loss of writes that only the lost replicas had')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Use this only if a majority of the shard's replicas will never return. If their nodes can be
 restarted, do that instead and nothing is lost. The replacement shard starts from the most
@@ -44,26 +43,22 @@ idempotent. Examples:
   kvctl shard recover 7 --plan
   kvctl shard recover 7 --apply --accept-loss`,
     )
-    .action((id: string, { apply = false, acceptLoss = false }: RecoverFlags, self: Command) =>
-      run(self, async (session) => {
-        const shard = parseCount(id, 'the shard id')
-        if (apply && !acceptLoss) {
-          throw usageError(
-            'writes may be lost: review the output of --plan, then add --accept-loss',
-          )
-        }
-        const response = await session.admin().call('RecoverShard', { shard, plan: !apply })
-        printRecovery(session.output, response)
-        if (!apply) {
-          if (response.refusal !== '') throw new CliError(EXIT_CONFLICT, response.refusal)
-          return
-        }
-        await waitFor(session, response)
-        if (session.output.structured || session.output.format === 'name') return
-        const done = `shard ${response.heir} has replaced shard ${shard}`
-        session.output.line(`${session.output.paint('green', 'OK')} ${done}`)
-      }),
-    )
+    .run(async (session, id: string, { apply = false, acceptLoss = false }: RecoverFlags) => {
+      const shard = parseCount(id, 'the shard id')
+      if (apply && !acceptLoss) {
+        throw usageError('writes may be lost: review the output of --plan, then add --accept-loss')
+      }
+      const response = await session.admin().call('RecoverShard', { shard, plan: !apply })
+      printRecovery(session.output, response)
+      if (!apply) {
+        if (response.refusal !== '') throw new CliError(EXIT_CONFLICT, response.refusal)
+        return
+      }
+      await waitFor(session, response)
+      if (session.output.structured || session.output.format === 'name') return
+      const done = `shard ${response.heir} has replaced shard ${shard}`
+      session.output.line(`${session.output.paint('green', 'OK')} ${done}`)
+    })
 }
 
 async function waitFor(session: CliSession, { shard, heir }: Recovery): Promise<void> {

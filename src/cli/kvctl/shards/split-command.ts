@@ -3,14 +3,14 @@
  * appears in the shard map.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { TOKEN_END } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
-import type { CliSession, RunCommand } from '../common/session.ts'
+import type { CliSession } from '../common/session.ts'
 import { formatBytes } from '../../../syntax/units.ts'
 
 type Split = wire.SplitShardResponse.$Properties
@@ -26,7 +26,7 @@ interface SplitFlags {
 const WAIT_MS = 65_000
 const POLL_INTERVAL_MS = 100
 
-export function addSplitCommand(shard: Command, run: RunCommand): void {
+export function addSplitCommand(shard: KvctlCommand): void {
   shard
     .command('split <shard>')
     .description('split a shard into two shards on the same nodes')
@@ -37,8 +37,7 @@ export function addSplitCommand(shard: Command, run: RunCommand): void {
     .option('--key <key>', "start the right-hand shard at this key's partition (see --keyspace)")
     .option('--plan', 'show what would change without changing it')
     .option('--no-wait', 'return without waiting for the split to complete')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Without --at or --key, the shard is split in the middle of its token range, so each run splits it
 again. Repeating the command with the same --at or --key does not. No data is copied: both shards
@@ -47,15 +46,13 @@ share the existing files, and they stay available. Examples:
   kvctl shard split 7 --at 0x80000000
   kvctl shard split 7 --key user:17 --keyspace users`,
     )
-    .action((id: string, flags: SplitFlags, self: Command) =>
-      run(self, async (session) => {
-        const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
-        const request = requestOf(id, flags, keyspace ?? '')
-        const split = await session.admin().call('SplitShard', request)
-        if (split.operator != null && flags.wait) await waitFor(session, split.operator)
-        printSplit(session.output, split, flags)
-      }),
-    )
+    .run(async (session, id: string, flags: SplitFlags, self: KvctlCommand) => {
+      const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
+      const request = requestOf(id, flags, keyspace ?? '')
+      const split = await session.admin().call('SplitShard', request)
+      if (split.operator != null && flags.wait) await waitFor(session, split.operator)
+      printSplit(session.output, split, flags)
+    })
 }
 
 function requestOf(

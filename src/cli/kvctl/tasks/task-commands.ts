@@ -1,100 +1,81 @@
 /** `kvctl task` and `kvctl events`: long-running administrative tasks and the event history. */
-import type { Command } from 'commander'
+import type { KvctlCommand } from '../common/command.ts'
 import { EVENTS, TASKS, WAITING } from '../layouts/task.ts'
-import type { RunCommand } from '../common/session.ts'
 import { taskNamed, waitForTask } from './task-wait.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
-export function addTaskCommands(program: Command, run: RunCommand): void {
+export function addTaskCommands(program: KvctlCommand): void {
   const task = program
     .command('task')
     .description('inspect and cancel long-running tasks, such as drains and rebalances')
-  addTaskList(task, run)
-  addTaskShow(task, run)
-  addTaskWait(task, run)
-  addTaskCancel(task, run)
+  addTaskList(task)
+  addTaskShow(task)
+  addTaskWait(task)
+  addTaskCancel(task)
 }
 
-export function addEventsCommand(program: Command, run: RunCommand): void {
+export function addEventsCommand(program: KvctlCommand): void {
   const events = program
     .command('events')
-    .description('list recent changes that placement made; elections are in the logs')
-    .addHelpText(
-      'after',
-      `
+    .description('list recent changes that placement made; elections are in the logs').epilog(`
 Lists the last few hundred finished tasks and placement operators (the multi-step changes of one
 shard), oldest first. Examples:
   kvctl events
-  kvctl events -o json`,
-    )
-  addView(events, run, async (session) => {
+  kvctl events -o json`)
+  addView(events, async (session) => {
     const rows = await session.admin().list('events')
     return { print: (output) => output.list({ ...EVENTS, rows }) }
   })
 }
 
-function addTaskList(task: Command, run: RunCommand): void {
-  const list = task
-    .command('list')
-    .description('list running and recently finished tasks')
-    .addHelpText(
-      'after',
-      `
+function addTaskList(task: KvctlCommand): void {
+  const list = task.command('list').description('list running and recently finished tasks').epilog(`
 Examples:
   kvctl task list --watch
-  kvctl task list -o wide       include the requester and times`,
-    )
-  addView(list, run, async (session) => {
+  kvctl task list -o wide       include the requester and times`)
+  addView(list, async (session) => {
     const rows = await session.admin().list('tasks')
     return { print: (output) => output.list({ ...TASKS, rows }) }
   })
 }
 
-function addTaskShow(task: Command, run: RunCommand): void {
+function addTaskShow(task: KvctlCommand): void {
   const show = task
     .command('show <task>')
-    .description('show a task and what it is waiting for (exit code 3 if not found)')
-    .addHelpText(
-      'after',
-      `
+    .description('show a task and what it is waiting for (exit code 3 if not found)').epilog(`
 Example:
-  kvctl task show 3 --watch`,
-    )
-  addView(show, run, async (session, argument) => {
+  kvctl task show 3 --watch`)
+  addView(show, async (session, argument) => {
     const found = await taskNamed(session, parseCount(argument, 'the task id'))
     const waiting = { ...WAITING, rows: found.waiting ?? [], field: 'waiting' }
     return { print: (output) => output.show(TASKS, found, waiting) }
   })
 }
 
-function addTaskWait(task: Command, run: RunCommand): void {
+function addTaskWait(task: KvctlCommand): void {
   task
     .command('wait <task>')
     .description('wait until a task is done (exit code 1 if it failed or was cancelled)')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 Ctrl-C stops waiting but does not cancel the task. Example:
   kvctl task wait 3`,
     )
-    .action((id: string, _flags: object, self: Command) =>
-      run(self, async (session) => {
-        const ended = await waitForTask(session, parseCount(id, 'the task id'))
-        const { output } = session
-        if (output.structured) output.data(TASKS.data(ended))
-        else if (output.format === 'name') output.line(TASKS.name(ended))
-        else output.line(`${output.paint('green', 'OK')} task ${id} is done`)
-      }),
-    )
+    .run(async (session, id: string) => {
+      const ended = await waitForTask(session, parseCount(id, 'the task id'))
+      const { output } = session
+      if (output.structured) output.data(TASKS.data(ended))
+      else if (output.format === 'name') output.line(TASKS.name(ended))
+      else output.line(`${output.paint('green', 'OK')} task ${id} is done`)
+    })
 }
 
-function addTaskCancel(task: Command, run: RunCommand): void {
+function addTaskCancel(task: KvctlCommand): void {
   task
     .command('cancel <task>')
     .description('cancel a task; completed moves are not undone')
-    .addHelpText(
-      'after',
+    .epilog(
       `
 A replica move that is about to complete is not interrupted. Example:
   kvctl task cancel 3
@@ -102,14 +83,12 @@ A replica move that is about to complete is not interrupted. Example:
 Cancelling a change of the replication factor restores the previous factor, so replicas that the
 task has added are removed again.`,
     )
-    .action((id: string, _flags: object, self: Command) =>
-      run(self, async (session) => {
-        const request = { id: parseCount(id, 'the task id'), by: session.caller }
-        const ended = await session.admin().call('CancelTask', request)
-        const { output } = session
-        if (output.structured) output.data(TASKS.data(ended))
-        else if (output.format === 'name') output.line(TASKS.name(ended))
-        else output.line(`task ${id} is ${ended.state}`)
-      }),
-    )
+    .run(async (session, id: string) => {
+      const request = { id: parseCount(id, 'the task id'), by: session.caller }
+      const ended = await session.admin().call('CancelTask', request)
+      const { output } = session
+      if (output.structured) output.data(TASKS.data(ended))
+      else if (output.format === 'name') output.line(TASKS.name(ended))
+      else output.line(`task ${id} is ${ended.state}`)
+    })
 }
