@@ -75,7 +75,7 @@ import {
 import type { CommandReply, OrderedRead, ReadRow } from './messages/request.ts'
 import type { DenseRanges } from './reads/dense-ranges.ts'
 import { freezeShard, orderedObstacle, type FrozenShard } from './reads/ordered-scan.ts'
-import type { IndexWriter } from './indexes/index-writer.ts'
+import type { IndexWriter } from './rows/index-writer.ts'
 import type { QueryPlan } from './reads/query-page.ts'
 import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'

@@ -13,7 +13,7 @@
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../../base/token.ts'
-import type { IndexWriter } from '../../shard/indexes/index-writer.ts'
+import type { IndexWriter } from '../../shard/rows/index-writer.ts'
 import { DenseRanges } from '../../shard/reads/dense-ranges.ts'
 import type { Listing } from '../../shard/reads/query-page.ts'
 import { IndexTable } from '../../shard/rows/index-rows.ts'

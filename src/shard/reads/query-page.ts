@@ -18,7 +18,7 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { OVERFLOW } from '../indexes/document-fields.ts'
 import { positionOf, QueryFilter, successorOf } from '../indexes/index-query.ts'
-import type { FieldIndexWriter } from '../indexes/index-writer.ts'
+import type { FieldIndexWriter } from '../rows/index-writer.ts'
 import type { IndexQuery, OrderedRead } from '../messages/request.ts'
 import {
   decodeIndexRow,

@@ -7,7 +7,7 @@ import { LazyMap } from '../../base/lazy-map.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { unpackVersion } from '../../versions/packed-version.ts'
 import type { Value } from '../../versions/value.ts'
-import type { FieldIndexWriter, IndexWriter } from '../indexes/index-writer.ts'
+import type { FieldIndexWriter, IndexWriter } from '../rows/index-writer.ts'
 import type { IndexTable } from '../rows/index-rows.ts'
 import type { DirtyHistory, HeadEntry, HeadPlace } from './head-entry.ts'
 

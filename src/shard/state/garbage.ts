@@ -48,7 +48,7 @@ import {
   largeKeyFor,
   type KeyBounds,
 } from '../rows/keys.ts'
-import type { IndexWriter } from '../indexes/index-writer.ts'
+import type { IndexWriter } from '../rows/index-writer.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 

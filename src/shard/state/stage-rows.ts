@@ -6,7 +6,7 @@ import { assert } from '../../base/assert.ts'
 import { timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
-import type { IndexWriter } from '../indexes/index-writer.ts'
+import type { IndexWriter } from '../rows/index-writer.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
 import {
   garbageBounds,

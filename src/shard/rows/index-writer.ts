@@ -1,7 +1,7 @@
 /** What a replica needs to know about its node's indexes to keep them current. */
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import type { Value } from '../../versions/value.ts'
-import type { IndexTable } from '../rows/index-rows.ts'
+import type { IndexTable } from './index-rows.ts'
 
 export interface FieldIndexWriter {
   readonly table: IndexTable
