@@ -10,7 +10,7 @@ import {
   type RingKvClient,
   type ScanOptions,
 } from '../../src/client/index.ts'
-import { readContents, type Kvctl } from '../formats/contents.ts'
+import { assertCollection, readContents, type Kvctl } from '../formats/contents.ts'
 import {
   ENDINGS,
   nodeFlags,
@@ -124,6 +124,7 @@ describe('stored data of earlier releases', () => {
         const client = await connect()
         await assertContents(client)
         await assertSavedStateWorks(client)
+        if (format >= 10) await assertCollection(client)
         if (ending === 'killed') await assertKeyIndex(client)
       })
     }

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import type * as Sdk from '../../src/client/index.ts'
+import { eventually } from '../e2e/harness/eventually.ts'
 import type { SavedByClient } from './fixture.ts'
 
 /** Runs kvctl and returns its standard output. Rejects when it fails. */
@@ -130,6 +131,36 @@ export async function writeOfflineEdits(kv: Sdk.RingKvClient): Promise<void> {
   session.mergePatch('ticket', { notes: 'called' })
   await session.commit(kv, { merge: { '/state': 'lww' } })
   assert.deepEqual(await kv.getJson('ticket'), { state: 'done', notes: 'called' })
+}
+
+/** From format 10 on: a collection, with index rows from its build and from later writes. */
+export async function writeCollection(kv: Sdk.RingKvClient): Promise<void> {
+  await kv.put('task:1', { owner: 'ada', rank: 2, votes: 0, tags: ['a', 'b'] })
+  const tasks = await kv.defineCollection('tasks', {
+    prefix: 'task:',
+    merge: { '/votes': 'counter' },
+    indexes: { byOwner: ['/owner', '/rank'], byTag: ['/tags/*'] },
+  })
+  await tasks.put('2', { owner: 'bob', rank: 1.5, tags: ['b'] })
+  await tasks.put('2', { owner: 'ada', rank: 1.5, tags: ['b'] })
+  await eventually('the indexes are built', () => tasks.count('byOwner'))
+}
+
+export async function assertCollection(kv: Sdk.RingKvClient): Promise<void> {
+  const tasks = await kv.collection('tasks')
+  const page = await eventually('a query succeeds', () =>
+    tasks.query('byOwner', { equals: ['ada'] }),
+  )
+  assert.deepEqual(
+    page.rows.map(({ key }) => key),
+    ['task:2', 'task:1'],
+  )
+  assert.equal(await tasks.count('byTag', { equals: ['b'] }), 2)
+  const { context, value } = (await kv.get('task:1'))!
+  const vote = () => kv.put('task:1', { ...(value as object), votes: 1 }, { context })
+  await vote()
+  await vote()
+  assert.deepEqual(await kv.getJson('task:1'), { ...(value as object), votes: 2 })
 }
 
 /** From format 6 on: a repository's protected timestamp, imported rows and a renamed keyspace. */

@@ -13,6 +13,7 @@ import { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import {
   readContents,
+  writeCollection,
   writeContents,
   writeDocuments,
   writeListDeltas,
@@ -73,6 +74,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (Number(format) >= 7) await writeListDeltas(kv)
   if (Number(format) >= 9) await writeDocuments(kv)
   if (Number(format) >= 10) await writeOfflineEdits(kv)
+  if (Number(format) >= 10) await writeCollection(kv)
   if (Number(format) >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   const contents = await readContents(kv, kvctl)
   await kv.close()
