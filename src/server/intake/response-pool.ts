@@ -28,7 +28,9 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   private rowBytes = 0
   private readonly byPeer = new Map<string, number>()
   /** A queue for each connection, and one for each request that holds rows and needs more. */
-  private readonly waiting = new Map<unknown, Set<Waiter>>()
+  private readonly waiting = new Map<unknown, Set<Reader>>()
+  /** The waiting reads of each request in those queues. */
+  private readonly waiters = new Map<Reader, Set<Waiter>>()
 
   /**
    * The size of a read does not matter, or small ones would starve large ones. The oldest request
@@ -45,15 +47,17 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     if (bytes === 0) this.rows.delete(reader)
     else this.rows.set(reader, bytes)
     this.rowBytes += change
+    // Its other reads must not stay behind a request that waits for these rows to be released.
+    if (bytes > 0 && this.waiting.get(reader.peer)?.delete(reader) === true) this.enqueue(reader)
     this.changed(reader, change)
   }
 
   /** Returns a function that ends the wait. */
   wait(waiter: Waiter): () => void {
-    const key = this.rows.has(waiter.reader) ? waiter.reader : waiter.reader.peer
-    const queue = this.waiting.get(key) ?? new Set()
-    this.waiting.set(key, queue.add(waiter))
-    return () => void queue.delete(waiter)
+    const { reader } = waiter
+    this.waiters.set(reader, (this.waiters.get(reader) ?? new Set<Waiter>()).add(waiter))
+    this.enqueue(reader)
+    return () => this.remove(waiter)
   }
 
   override evictStalled(checks: number): void {
@@ -79,16 +83,30 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     if (change < -SMALL_BYTES) this.startWaiting()
   }
 
+  private enqueue(reader: Reader): void {
+    const key = this.rows.has(reader) ? reader : reader.peer
+    this.waiting.set(key, (this.waiting.get(key) ?? new Set<Reader>()).add(reader))
+  }
+
+  private remove(waiter: Waiter): void {
+    const { reader } = waiter
+    const waiters = this.waiters.get(reader)
+    if (waiters?.delete(waiter) !== true || waiters.size > 0) return
+    this.waiters.delete(reader)
+    for (const key of [reader, reader.peer]) this.waiting.get(key)?.delete(reader)
+  }
+
   /** The queues take turns: one that was served moves to the end, and is visited again. */
   private startWaiting(): void {
     for (const [key, queue] of this.waiting) {
-      const [first] = queue
-      if (first !== undefined && !this.hasRoom(first.reader)) continue
+      const [reader] = queue
+      if (reader !== undefined && !this.hasRoom(reader)) continue
       this.waiting.delete(key)
-      if (first === undefined) continue
-      queue.delete(first)
+      if (reader === undefined) continue
+      const [first] = this.waiters.get(reader)!
       this.waiting.set(key, queue)
-      first.start()
+      this.remove(first!)
+      first!.start()
     }
   }
 }

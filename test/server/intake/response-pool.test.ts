@@ -52,6 +52,18 @@ describe('the pool of responses', () => {
     assert.deepEqual(events, ['later'])
   })
 
+  it('does not keep the further reads of a request behind one that waits for its rows', () => {
+    const full = unsent('full', 100)
+    const [first, second] = [{ peer: 'a' }, { peer: 'a' }]
+    wait(first, 90)
+    wait(second, 20)
+    wait(first, 100)
+    pool.hold(full, 0)
+    assert.equal(pool.usedBytes, 100 * MIB)
+    pool.holdRows(first, 0)
+    assert.equal(pool.usedBytes, 20 * MIB)
+  })
+
   it('evicts no response for the rows of a large read', () => {
     unsent('reading', 70)
     assert(pool.hasRoom({ peer: 'large' }))
