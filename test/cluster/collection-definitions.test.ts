@@ -112,6 +112,7 @@ describe('the permissions on a collection', () => {
   const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key', initialShards: 1 }
   const DENIED = { code: 'PERMISSION_DENIED' }
   const users: Record<string, RigAdmin> = {}
+  const tokens: Record<string, string> = {}
   const onKeys = (name: string, prefix = '', keyspace = 'default') => ({
     name,
     keyspace,
@@ -135,6 +136,7 @@ describe('the permissions on a collection', () => {
       await run(addUser(node, new wire.AddUserRequest({ name, roles: [name], password })))
       const { token } = await run(login(node, new wire.LoginRequest({ user: name, password })))
       users[name] = new RigAdmin(cluster, cluster.node(1), token!)
+      tokens[name] = token!
     }
     await run(users['owner']!.call('DefineCollection', ISSUES))
   })
@@ -174,5 +176,22 @@ describe('the permissions on a collection', () => {
       code: 'NOT_FOUND',
       message: /define it first$/,
     })
+  })
+
+  it('decide whether a query of an unknown collection suggests it', async () => {
+    const { access } = cluster.node(1).node.requests
+    const unknown = { collection: 'none', index: 'mine' }
+    for (const body of [{ query: unknown }, { count: unknown }]) {
+      const client = cluster.client(1)
+      client.identity = access.identify({
+        certificate: undefined,
+        untilMs: Infinity,
+        token: tokens['neighbor'],
+      })
+      await assert.rejects(run(client.ask(body)), {
+        code: 'NOT_FOUND',
+        message: /define it first$/,
+      })
+    }
   })
 })

@@ -23,6 +23,7 @@ import {
 import type { IndexQuery, ValueBound } from '../../../shard/messages/request.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { describePointer, pathOf } from '../../../versions/json/text.ts'
+import type { Authorizer } from '../../access/authorizer.ts'
 import { endOfPrefix } from '../../access/scan-bounds.ts'
 import { decodeKeyCursor, type CursorScope } from './key-cursor.ts'
 import { decodeScan, SCAN_ROWS_MAX, type ScanPage } from './read-codec.ts'
@@ -41,13 +42,17 @@ const QUERY_ROWS_DEFAULT = 100
 /** The rows that a count reads in one round. It reserves memory for that many. */
 const COUNT_ROWS = 2000
 
-/** @throws RingKvError KEYSPACE_UNKNOWN, NOT_FOUND, INVALID_ARGUMENT, VALUE_TOO_LARGE */
+/**
+ * @param authorizer the caller's; undefined in an insecure cluster
+ * @throws RingKvError KEYSPACE_UNKNOWN, NOT_FOUND, INVALID_ARGUMENT, VALUE_TOO_LARGE
+ */
 export function decodeQuery(
   context: RequestContext,
   request: QueryRequest,
   clusterId: string,
+  authorizer?: Authorizer,
 ): QueryPage {
-  const { id: keyspace, partition: rule } = indexedKeyspace(context, request)
+  const { id: keyspace, partition: rule } = indexedKeyspace(context, request, authorizer)
   const { collection, index } = findIndex(context, request)!
   const indexTitle = `index "${index.name}" of collection "${collection.name}"`
   const { prefix } = collection
@@ -87,6 +92,7 @@ export function decodeQuery(
 export function decodeCount(
   context: RequestContext,
   request: wire.CountRequest.$Properties,
+  authorizer?: Authorizer,
 ): QueryPage {
   const {
     keyspace = '',
@@ -106,11 +112,15 @@ export function decodeCount(
     return { page, floor: timestamp(floor ?? 0) }
   }
   if (prefix?.length) throw invalid('count by a prefix or by an index, not by both')
-  return decodeQuery(context, { ...rows, collection, index, filter, floor }, '')
+  return decodeQuery(context, { ...rows, collection, index, filter, floor }, '', authorizer)
 }
 
 /** The keyspace of the request, if it has the request's index. */
-function indexedKeyspace(context: RequestContext, request: QueryRequest): KeyspaceRef {
+function indexedKeyspace(
+  context: RequestContext,
+  request: QueryRequest,
+  authorizer: Authorizer | undefined,
+): KeyspaceRef {
   const [name, index] = [request.collection ?? '', request.index ?? '']
   if (name === '' || index === '') throw invalid('name a collection and one of its indexes')
   const problem = nameProblem('a collection', name) ?? nameProblem('an index', index)
@@ -118,9 +128,13 @@ function indexedKeyspace(context: RequestContext, request: QueryRequest): Keyspa
   const keyspace = keyspaceOf(context, request.keyspace)
   if (findIndex(context, request) !== undefined) return keyspace
   const collection = collectionNamed(keyspace, name)
+  const keyspaceName = request.keyspace || DEFAULT_KEYSPACE_NAME
+  const visible = keyspace.collections?.filter(
+    ({ prefix }) => authorizer?.seesCollection(keyspaceName, prefix) ?? true,
+  )
   const message =
     collection === undefined
-      ? unknownCollection({ ...keyspace, name: request.keyspace || DEFAULT_KEYSPACE_NAME }, name)
+      ? unknownCollection({ name: keyspaceName, collections: visible }, name)
       : unknownIndex(collection, index)
   throw new NotInMap('NOT_FOUND', message, (later) => findIndex(later, request) !== undefined)
 }

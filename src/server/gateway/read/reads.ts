@@ -18,6 +18,7 @@ import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.t
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { absentContext } from '../../../versions/context.ts'
+import type { Authorizer } from '../../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { countOrdered, readOrderedPage } from './ordered-scan.ts'
@@ -97,14 +98,21 @@ export class GatewayReads {
   query(from: Requester, request: wire.Request, body: wire.QueryRequest.$Properties): void {
     const { cluster, options } = this.context
     requireFeature(cluster.view, 'collections', 'a query')
-    this.readNow(from, request, decodeQuery(cluster, body, options.clusterId), readOrderedPage)
+    const page = decodeQuery(cluster, body, options.clusterId, this.authorizerOf(from))
+    this.readNow(from, request, page, readOrderedPage)
   }
 
   count(from: Requester, request: wire.Request, body: wire.CountRequest.$Properties): void {
     const { cluster } = this.context
     requireFeature(cluster.view, body.collection ? 'collections' : 'keyIndex', 'a count')
     const limit = body.limit || Infinity
-    this.readNow(from, request, decodeCount(cluster, body), (reads) => countOrdered(reads, limit))
+    const page = decodeCount(cluster, body, this.authorizerOf(from))
+    this.readNow(from, request, page, (reads) => countOrdered(reads, limit))
+  }
+
+  private authorizerOf({ identity }: Requester): Authorizer | undefined {
+    const { access } = this.context.options
+    return access.isSecure ? access.authorizerFor(identity) : undefined
   }
 
   /** A shard may not serve the timestamp just after a split, so the page can take a later one. */
