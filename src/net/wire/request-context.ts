@@ -57,10 +57,13 @@ export function keyspaceOf(context: RequestContext, name: string | null | undefi
 export class NotInMap extends RingKvError {
   /** Whether a later map has it. */
   readonly isIn: (context: RequestContext) => boolean
+  /** How long to wait for such a map, in milliseconds; undefined = as for a new keyspace. */
+  readonly waitMs: number | undefined
 
-  constructor(code: ErrorCode, message: string, isIn: NotInMap['isIn']) {
+  constructor(code: ErrorCode, message: string, isIn: NotInMap['isIn'], waitMs?: number) {
     super(code, message)
     this.isIn = isIn
+    this.waitMs = waitMs
   }
 }
 

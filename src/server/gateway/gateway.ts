@@ -241,7 +241,7 @@ export class Gateway implements SessionHandler {
       if (missing.isIn(cluster)) resume()
     })
     const remainingMs = deadlineMs - options.monotonic.monotonicMs()
-    const waitMs = Math.min(MAP_PROPAGATION_MS, remainingMs)
+    const waitMs = Math.min(missing.waitMs ?? MAP_PROPAGATION_MS, remainingMs)
     const timer = router.options.scheduler.after(waitMs, resume)
   }
 

@@ -41,6 +41,11 @@ export interface QueryPage {
 const QUERY_ROWS_DEFAULT = 100
 /** The rows that a count reads in one round. It reserves memory for that many. */
 const COUNT_ROWS = 2000
+/**
+ * How long a query waits for an unknown index, in milliseconds. It can be short, because a
+ * definition returns only after it has asked every node for the progress of the build.
+ */
+const NEW_INDEX_WAIT_MS = 100
 
 /**
  * @param authorizer the caller's; undefined in an insecure cluster
@@ -136,7 +141,8 @@ function indexedKeyspace(
     collection === undefined
       ? unknownCollection({ name: keyspaceName, collections: visible }, name)
       : unknownIndex(collection, index)
-  throw new NotInMap('NOT_FOUND', message, (later) => findIndex(later, request) !== undefined)
+  const isIn = (later: RequestContext): boolean => findIndex(later, request) !== undefined
+  throw new NotInMap('NOT_FOUND', message, isIn, NEW_INDEX_WAIT_MS)
 }
 
 function findIndex(

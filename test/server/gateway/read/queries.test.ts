@@ -190,7 +190,7 @@ describe('queries and counts', () => {
 
   it('wait for a definition that has not reached the gateway or a replica yet', async () => {
     const early = data.cluster.client(2).ask({ count: { collection: 'issues', index: 'late' } })
-    await data.cluster.time.pass(100)
+    await data.cluster.time.pass(20)
     const indexes = { late: ['/labels'] }
     await data.run(data.kv.defineCollection('issues', { prefix: 'issue:', indexes }))
     assert.equal((await data.run(early)).count?.count, documents.size)
@@ -219,7 +219,9 @@ describe('queries and counts', () => {
 
   it('reject what does not fit the definition, and say what to do', async () => {
     await assertRejected(data.kv.query('isues', 'mine'), 'NOT_FOUND', /no collection.*issues/)
+    const startMs = data.cluster.time.nowMs
     await assertRejected(query('min'), 'NOT_FOUND', /no index.*mine/)
+    assert(data.cluster.time.nowMs - startMs < 200, 'an unknown index fails quickly')
     await assertRejected(query('mine', { keyspace: 'none' }), 'KEYSPACE_UNKNOWN', /create it/)
     const huge = 'x'.repeat(600_000)
     await assertRejected(query('mine', { equals: [huge, huge] }), 'VALUE_TOO_LARGE', /together/)
