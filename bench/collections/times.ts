@@ -1,7 +1,7 @@
 /** The times of pages and the rates of writes. The stores take turns, round by round. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { runLoad, startLoad } from '../lib/load.ts'
-import { shownSpread, table } from '../lib/report.ts'
+import { shown, shownSpread, table } from '../lib/report.ts'
 import { median, percentileMs } from '../lib/statistics.ts'
 import type { Target } from '../lib/targets.ts'
 import { issueOf, PAGE, USERS, type Store, type Table } from './issues.ts'
@@ -39,6 +39,8 @@ export async function measureTimes(
   for (let round = 0; round <= rounds; round++) {
     for (const [at, store] of stores.entries()) {
       const result = await measureRound(store, documents)
+      const figures = Object.entries(result).map(([name, value]) => `${name} ${shown(value)}`)
+      console.error(`round ${round}, ${store.name}: ${figures.join(', ')}`)
       if (round > 0) results[at]!.push(result)
     }
   }
