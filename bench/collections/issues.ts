@@ -1,5 +1,5 @@
 /** The documents of the benchmark, and what it asks of a store. */
-import { randomBytes } from 'node:crypto'
+import { randomBytes, randomInt } from 'node:crypto'
 
 export const PAGE = 20
 export const INDEXES = {
@@ -51,7 +51,7 @@ export function issueOf(id: number, changes: Partial<Issue> = {}): Issue {
     body: '',
     ...changes,
   }
-  const start = Math.floor(Math.random() * (TEXT.length - DOCUMENT_BYTES))
+  const start = randomInt(TEXT.length - DOCUMENT_BYTES)
   return {
     ...fields,
     body: TEXT.slice(start, start + DOCUMENT_BYTES - JSON.stringify(fields).length),

@@ -1,4 +1,5 @@
 /** The times of pages and the rates of writes. The stores take turns, round by round. */
+import { randomInt } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { runLoad, startLoad } from '../lib/load.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
@@ -61,7 +62,7 @@ export async function measureTimes(
 
 async function measureRound(store: Store, documents: number): Promise<Round> {
   // Both kinds of pages start at a random place, so that neither finds its rows cached.
-  const anyId = (): number => Math.floor(documents * (0.1 + 0.8 * Math.random()))
+  const anyId = (): number => randomInt(documents / 10, documents - documents / 10)
   const query = (at: number) => store.queryPage(`user${at % USERS}`, anyId())
   const keyPage = await pageMs(() => store.keyPage(anyId()), PAGE_SECONDS)
   const queryPage = await pageMs(query, PAGE_SECONDS)

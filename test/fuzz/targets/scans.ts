@@ -27,9 +27,9 @@ const WITH_COLLECTION = {
 const VALUES = ['null', '-1.5e3', '"é\\u0000"', '[1,{"a":9007199254740993}]']
 
 /** Random names would never get as far as the filter, so the samples fit the collection. */
-function selection<Request>(
+function selection(
   method: 'Query' | 'Count',
-  decode: (context: typeof WITH_COLLECTION, request: Request, clusterId: string) => unknown,
+  decode: (context: typeof WITH_COLLECTION, request: never, clusterId: string) => unknown,
 ): Target {
   const { requestSerialize, requestDeserialize } = KV_SERVICE[method]
   return {
@@ -39,12 +39,13 @@ function selection<Request>(
     sample: (random) => {
       const bound = oneOf(random, ['gt', 'gte', 'lt', 'lte'])
       const filter = { equals: [oneOf(random, VALUES)], [bound]: oneOf(random, VALUES) }
-      return requestSerialize({ collection: ISSUES.name, index: INDEX.name, filter, limit: 5 })
+      const request = { collection: ISSUES.name, index: INDEX.name, filter, limit: 5 }
+      return requestSerialize(request as never)
     },
     decode: (bytes) => {
       const request = requestDeserialize(bytes)
       if (request instanceof UndecodableRequest) throw request.error
-      return decode(WITH_COLLECTION, request as Request, 'fuzz')
+      return decode(WITH_COLLECTION, request as never, 'fuzz')
     },
   }
 }

@@ -128,8 +128,11 @@ export class Collections implements Workload {
       merge: async (kv: Client) => {
         const { value, context } = await kv.read(key, options)
         await this.world.pause(random.integer(0, 300))
-        const edited = { ...(typeof value === 'object' ? value : {}), ...changeOf(random) }
-        return kv.put(key, edited as JsonObject, { ...options, context })
+        const edited = {
+          ...(typeof value === 'object' ? (value as object) : {}),
+          ...changeOf(random),
+        }
+        return kv.put(key, edited, { ...options, context })
       },
       patch: (kv: Client) => kv.mergePatch(key, changeOf(random), options),
       offline: async (kv: Client) => {
