@@ -3,6 +3,7 @@
  * quotas.
  */
 import { keyspaceId, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { ignoredRulesProblem } from '../state/collections.ts'
 import type { PlacementCommand } from './command.ts'
 import {
   canonicalRule,
@@ -54,7 +55,9 @@ export function alterKeyspace(state: PlacementState, command: Command<'alter-key
     retentionMs: command.retentionMs ?? known.retentionMs,
     quotaBytes: command.quotaBytes ?? known.quotaBytes,
   }
-  const problem = keyspaceProblem(altered, state.view.settings.transactionLifetimeMs)
+  const problem =
+    keyspaceProblem(altered, state.view.settings.transactionLifetimeMs) ??
+    ignoredRulesProblem(altered)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   // A lowered quota takes effect at the next usage check, a raised one immediately.
   const keyspace: Keyspace = { ...altered, fullBytes: fullBytesOf(altered, known.fullBytes) }

@@ -165,7 +165,19 @@ export function defined(
   if (known !== undefined && added.length === 0 && isSame(merge, known.merge)) return known
   const collection = { name, prefix, merge, indexes: [...kept, ...added] }
   const others = keyspace.collections?.filter((each) => each !== known) ?? []
+  const ignored = ignoredRulesProblem({ ...keyspace, collections: [collection] })
+  if (ignored !== undefined) return refusal(ignored)
   return nestingRefusal(collection, others) ?? limitRefusal(collection, others) ?? collection
+}
+
+/** Only a policy that merges reads the rules. Under another, a counter would lose updates. */
+export function ignoredRulesProblem({ policy, collections }: Keyspace): string | undefined {
+  const ruled = collections?.find(({ merge }) => merge.length > 0)
+  if (ruled === undefined || policy === 'auto' || policy === 'text') return undefined
+  return (
+    `the conflict policy ${policy} never merges, so it would ignore the merge rules of ` +
+    `collection "${ruled.name}": give the keyspace the policy auto or text, or remove the rules`
+  )
 }
 
 function changeRefusal(

@@ -89,6 +89,17 @@ describe('the definition of a collection', () => {
     accept(define({ prefix: '' }, 'shop'))
   })
 
+  it('refuses merge rules together with a policy that never merges', () => {
+    for (const policy of ['lww', 'abort'] as const) {
+      const changes = { policy, retentionMs: undefined, quotaBytes: undefined }
+      const alter = { kind: 'alter-keyspace', name: 'default', id: 0, ...changes } as const
+      refuse(alter, 'INVALID_ARGUMENT', /never merges/)
+      accept(keyspaceCommand(policy, { policy }))
+      refuse(define({ merge: VOTES }, policy), 'INVALID_ARGUMENT', /never merges/)
+      accept(define({ indexes: [MINE] }, policy))
+    }
+  })
+
   it('refuses bad names, pointers and rules', () => {
     const cases: [object, RegExp][] = [
       [{ name: '' }, /name of a collection/],
