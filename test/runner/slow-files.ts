@@ -4,6 +4,7 @@
  */
 export const SLOW_FILES: readonly string[] = [
   'test/backup/backup.test.ts',
+  'test/backup/collections.test.ts',
   'test/backup/continuity.test.ts',
   'test/backup/large-values.test.ts',
   'test/backup/model.test.ts',
@@ -32,6 +33,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/changed-addresses.test.ts',
   'test/cluster/clock-skew.test.ts',
   'test/cluster/cluster.test.ts',
+  'test/cluster/collection-definitions.test.ts',
   'test/cluster/conditional-outcomes.test.ts',
   'test/cluster/copysets.test.ts',
   'test/cluster/diagnostics.test.ts',
@@ -74,6 +76,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/split-crashes.test.ts',
   'test/cluster/split.test.ts',
   'test/cluster/stored-heads.test.ts',
+  'test/cluster/stored-rules.test.ts',
   'test/cluster/suspend.test.ts',
   'test/cluster/synced-watch.test.ts',
   'test/cluster/tasks.test.ts',

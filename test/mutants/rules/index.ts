@@ -42,6 +42,7 @@ import { VERSIONS } from './versions.ts'
 import { BACKUP_REPOSITORY } from './backup-repository.ts'
 import { CHANGE_FEED } from './change-feed.ts'
 import { CONSOLE_GROUP } from './console.ts'
+import { DEFINITIONS } from './definitions.ts'
 import { DIAGNOSTICS } from './diagnostics.ts'
 import { DIRECT_FRAMES } from './direct-frames.ts'
 import { WATCHES_GROUP } from './watches.ts'
@@ -64,6 +65,7 @@ export const GROUPS: readonly MutantGroup[] = [
   LIST_DELTAS_GROUP,
   DOCUMENTS_GROUP,
   KEYSPACES,
+  DEFINITIONS,
   SCANS,
   KEY_INDEX,
   QUERIES,
