@@ -1,24 +1,9 @@
 /** Calls this node's Admin service for a client of the HTTP API, with its checks and its audit. */
 import { Metadata } from '@grpc/grpc-js'
-import type { Identity } from '../../net/grpc/caller.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../net/grpc/services.ts'
-import type { AdminFields, AdminMethod, AdminResponse } from '../../net/wire/admin-calls.ts'
+import type { LocalAdmin } from '../../net/session/local-admin.ts'
 import { errorOfStatus } from '../../net/wire/error-codec.ts'
 import type { Handler } from './guard.ts'
-
-interface LocalCaller {
-  /** Already authenticated; undefined in an insecure cluster. */
-  readonly identity: Identity | undefined
-  readonly peer: string
-  /** In milliseconds since 1970. */
-  readonly deadline: number
-}
-
-export type LocalAdmin = <Name extends AdminMethod>(
-  name: Name,
-  request: AdminFields<Name>,
-  caller: LocalCaller,
-) => Promise<AdminResponse<Name>>
 
 export function localAdmin(service: Handlers<typeof ADMIN_SERVICE>): LocalAdmin {
   return (name, fields, { identity, peer, deadline }) => {

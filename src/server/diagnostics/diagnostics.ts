@@ -12,7 +12,6 @@ import type { Inspection, InspectionResult } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { StalledWatch } from '../gateway/watch/stalled-watches.ts'
-import type { IndexBuild } from '../maintenance/index-builds.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 import { hottest } from './hot-spots.ts'
@@ -27,7 +26,7 @@ export interface DiagnosticsSources {
   readonly store: Store
   readonly history: MetricsHistory
   readonly slow: SlowRequests
-  readonly indexBuilds: () => readonly IndexBuild[]
+  readonly indexBuilds: () => readonly { readonly id: number; readonly progress: number }[]
   readonly stalledWatches: () => readonly StalledWatch[]
 }
 

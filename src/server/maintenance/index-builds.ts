@@ -5,7 +5,7 @@ import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { IndexWorker } from './index-worker.ts'
 
-export interface IndexBuild {
+interface IndexBuild {
   readonly id: number
   /** `KEYSPACE/COLLECTION/INDEX`. */
   readonly name: string

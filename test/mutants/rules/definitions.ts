@@ -142,7 +142,7 @@ export const DEFINITIONS: MutantGroup = {
       rule: 'a restored keyspace is published with its collections',
       where: 'src/placement/commands/apply-imports.ts',
       find: '...(collections && { collections })',
-      put: '',
+      put: '...{}',
       caughtBy: BACKUP,
     },
   ],
