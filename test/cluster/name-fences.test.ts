@@ -127,14 +127,14 @@ describe('a node that has missed the change of a name', () => {
         { transact: { header: stale.header(), then: [{ get: { keyspace, key } }] } },
       ])
       const requests = [...KEYS.flatMap(writesOf), ...reads, { scan: { keyspace } }]
-      assert(!(await errorsOf(requests)).includes(undefined))
+      assert(!(await errorsOf(requests)).includes(undefined), 'a request succeeded')
       const elsewhere = await errorsOf(KEYS.map((key) => put(key, 'default')))
       assert.deepEqual(new Set(elsewhere), new Set([undefined]))
 
       // These are under way when the map arrives.
       const late = errorsOf(KEYS.flatMap(writesOf), 5_000)
       deliverMaps()
-      assert(!(await late).includes(undefined))
+      assert(!(await late).includes(undefined), 'a request succeeded')
       await run(stale.ask(put(Buffer.from('new'))))
       assert.deepEqual(await keysIn(keyspace), ['new'])
       if (title !== 'a drop') assert.deepEqual(await keysIn('old'), ['old'])
@@ -157,7 +157,7 @@ describe('a node that has missed the change of a name', () => {
     time.resume()
     await cluster.time.pass(500)
     deliverMaps()
-    for (const { error } of await run(Promise.all(sent))) assert(error)
+    for (const { error } of await run(Promise.all(sent))) assert(error, 'a write succeeded')
     assert.deepEqual(await keysIn('old'), ['old'])
   })
 
@@ -175,7 +175,10 @@ describe('a node that has missed the change of a name', () => {
     for (const { id } of others) await cluster.start(id)
     await cluster.time.pass(5_000)
     assert(halves().every(({ machine }) => machine.nameFences.length === 1))
-    assert(!(await errorsOf(KEYS.map((key) => put(key)))).includes(undefined))
+    assert(
+      !(await errorsOf(KEYS.map((key) => put(key)))).includes(undefined),
+      'a request succeeded',
+    )
   })
 
   it('lets the SDK complete its writes in the new keyspace', async () => {
@@ -245,7 +248,10 @@ describe('a node that has missed the change of a name', () => {
     withholdMaps()
     cluster.network.heal()
     await cluster.time.pass(5_000)
-    assert(!(await errorsOf(KEYS.map((key) => put(key)))).includes(undefined))
+    assert(
+      !(await errorsOf(KEYS.map((key) => put(key)))).includes(undefined),
+      'a request succeeded',
+    )
     await swap()
   })
 })

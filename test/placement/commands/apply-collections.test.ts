@@ -55,7 +55,7 @@ describe('the definition of a collection', () => {
     const before = stateText()
     for (const changes of [{ merge: VOTES, indexes: [MINE] }, {}, { prefix: undefined }]) {
       const reply = send(machine, define(changes))
-      assert(reply.kind === 'keyspace' && reply.existed)
+      assert(reply.kind === 'keyspace' && reply.existed, 'the definition changed')
     }
     assert.equal(stateText(), before)
   })
