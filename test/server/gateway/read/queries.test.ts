@@ -164,16 +164,22 @@ describe('queries and counts', () => {
   it('read no earlier than the floor, the previous page, and the newest write', async () => {
     const floor = data.cluster.node(1).node.clock.now() + 200_000
     const first = (await ask({ query: { ...byRank, limit: 1, floor } })).query!
-    assert(first.readAt! >= floor)
+    assert(first.readAt! >= floor, 'the read timestamp is too low')
     const behind = sinon
       .stub(data.cluster.node(1).node.clock, 'now')
       .returns(timestamp(floor - 100_000))
-    assert((await ask({ query: { ...byRank, cursor: first.cursor! } })).query!.readAt! >= floor)
-    assert((await ask({ count: { ...byRank, floor } })).count!.readAt! >= floor)
+    assert(
+      (await ask({ query: { ...byRank, cursor: first.cursor! } })).query!.readAt! >= floor,
+      'the read timestamp is too low',
+    )
+    assert(
+      (await ask({ count: { ...byRank, floor } })).count!.readAt! >= floor,
+      'the read timestamp is too low',
+    )
     behind.restore()
     const newest = data.cluster.node(1).node.clock.now() + 200_000
     sinon.stub(data.kv.dispatcher, 'newestWriteTimestamp').get(() => newest)
-    assert((await data.run(query('byRank'))).readAt >= newest)
+    assert((await data.run(query('byRank'))).readAt >= newest, 'the read timestamp is too low')
   })
 
   it('start again at a later timestamp if a shard cannot serve the first', async () => {
@@ -185,7 +191,7 @@ describe('queries and counts', () => {
       rows.map(({ key }) => key),
       expected('byRank'),
     )
-    assert(readAt > first!)
+    assert(readAt > first!, 'the read timestamp is too low')
   })
 
   it('wait for a definition that has not reached the gateway or a replica yet', async () => {
@@ -315,7 +321,7 @@ describe('a query, in a cluster of its own,', () => {
     for (const [at, key] of keys.entries())
       await data.run(kv.put(key, { rank: -at, bytes: 'x'.repeat(300_000) }))
     const first = await data.run(kv.query('photos', 'byRank'))
-    assert(first.rows.length < keys.length)
+    assert(first.rows.length < keys.length, 'the page is not cut')
     const rest = await data.run(kv.query('photos', 'byRank', { cursor: first.cursor }))
     assert.deepEqual(
       [...first.rows, ...rest.rows].map(({ key }) => key),
