@@ -20,6 +20,10 @@ export function usePlace(): Place {
     update()
     return () => removeEventListener('hashchange', update)
   }, [])
+  return placeOf(hash)
+}
+
+export function placeOf(hash: string): Place {
   const [, page, query] = /^#\/(\w*)(.*)$/.exec(hash) ?? []
   return { page: page || 'overview', query: new URLSearchParams(query) }
 }

@@ -48,12 +48,12 @@ function RingLayout(props: {
   const selected =
     ring.arcs.find((arc) => String(arc.shard) === shard) ??
     arcAt(ring, detail.data && middleOf(detail.data.arc))
-  const controls = new Controls(state, ring, selected)
+  const controls = new Controls(ring, selected)
   return (
     <div class="ring-page">
       <Card
         title="Shards on the hash ring"
-        aside={<Toolbar {...{ state, controls }} />}
+        aside={<Toolbar state={state} controls={controls} />}
         class="ring-card"
       >
         <RingCanvas

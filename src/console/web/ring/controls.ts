@@ -1,6 +1,6 @@
 /** The state of the Ring page, which lives in the URL, and the actions that change it. */
 import type { Arc, Ring } from '../../api/cluster.ts'
-import { linkTo } from '../lib/location.ts'
+import { linkTo, placeOf } from '../lib/location.ts'
 import type { Coloring } from './colors.ts'
 import { isWhole, middleOf, panned, viewAround, WHOLE_RING, type View } from './view.ts'
 
@@ -25,15 +25,18 @@ export function stateOf(query: URLSearchParams): RingState {
 }
 
 export class Controls {
-  private readonly state: RingState
   private readonly ring: Ring
   /** The arc that contains the selected shard, if it is in view. */
   private readonly selected: Arc | undefined
 
-  constructor(state: RingState, ring: Ring, selected: Arc | undefined) {
-    this.state = state
+  constructor(ring: Ring, selected: Arc | undefined) {
     this.ring = ring
     this.selected = selected
+  }
+
+  /** From the URL, because a second key can be pressed before the page shows the first. */
+  private get state(): RingState {
+    return stateOf(placeOf(location.hash).query)
   }
 
   change(changes: Partial<RingState>): void {
