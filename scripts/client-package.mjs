@@ -10,6 +10,7 @@ import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
 const RELATIVE_IMPORT = /(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g
 const RELATIVE_LINK = /(?<=\]\()(?![a-z]+:|#)[^)]+/g
 const DOC_COMMENT = /^ *\/\*\*[^]*?\*\/\n/gm
+const INDENTATION = /^\s+/gm
 const GUIDE = 'docs/guide/client.md'
 // Most of a bundle is generated protobuf code. Names are kept, for stack traces.
 const COMPACT = { minifySyntax: true, minifyWhitespace: true, lineLimit: 200 }
@@ -32,9 +33,12 @@ for (const [format, type] of Object.entries(FORMATS)) {
   for (const file of declarationsFrom('dist/client/index.d.ts')) {
     cpSync(file, join(root, format, relative('dist', file)))
   }
-  // The generated declarations are internal, and mostly comments.
+  // The generated declarations are internal, and mostly comments and indentation.
   const generated = join(root, format, 'gen', 'ringkv.d.ts')
-  writeFileSync(generated, readFileSync(generated, 'utf8').replace(DOC_COMMENT, ''))
+  writeFileSync(
+    generated,
+    readFileSync(generated, 'utf8').replace(DOC_COMMENT, '').replace(INDENTATION, ''),
+  )
   writeJson(`${format}/package.json`, { type })
 }
 

@@ -54,18 +54,19 @@ describe('installing the npm packages', () => {
     return project
   }
 
-  /** The first example program of a page, adapted to this cluster and the package `name`. */
-  function exampleOf(page: string, name: string): string {
-    const [, code] = /^```[jt]s\n(import \{ RingKv \}[^]*?)^```$/m.exec(
-      readFileSync(join(ROOT, page), 'utf8'),
-    )!
+  /** A page's first program that contains `text`, adapted to this cluster and package `name`. */
+  function exampleOf(page: string, name: string, text = ''): string {
+    const programs = readFileSync(join(ROOT, page), 'utf8').matchAll(
+      /^```[jt]s\n(import \{ RingKv \}[^]*?)^```$/gm,
+    )
+    const [, code] = [...programs].find(([block]) => block.includes(text))!
     return code!
       .replace(/\['127\.0\.0\.1:[^\]]*\]/, JSON.stringify(cluster.current.endpoints))
       .replace(/from 'ringkv[\w-]*'/, `from '${name}'`)
   }
 
   async function assertReadmeRuns(project: string, name: string): Promise<void> {
-    writeFileSync(join(project, 'readme.mjs'), exampleOf('README.md', name))
+    writeFileSync(join(project, 'readme.mjs'), exampleOf('README.md', name, 'user:1:name'))
     assert.match(await run(project, process.execPath, 'readme.mjs'), /^user:1:name Ada$/m)
   }
 
