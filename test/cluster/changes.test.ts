@@ -15,7 +15,7 @@ import type { KvReplica } from '../../src/server/replica/kv-replica.ts'
 import type { ReadReply } from '../../src/shard/messages/request.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
-import { Pool } from '../../src/server/intake/pool.ts'
+import { FixedPool } from '../../src/server/intake/pool.ts'
 
 type Changes = Extract<ReadReply, { kind: 'changes' }>
 
@@ -161,7 +161,7 @@ describe('changes of a shard', () => {
     const { gateway } = cluster.running[0]!.node.requests as unknown as {
       gateway: { context: GatewayContext }
     }
-    const watches = new GatewayWatches(gateway.context, new Pool(5_000))
+    const watches = new GatewayWatches(gateway.context, new FixedPool(5_000))
     const client = cluster.client(1)
     client.respond = () => undefined
     const open = (watch: number): void =>

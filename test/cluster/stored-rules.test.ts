@@ -206,7 +206,7 @@ describe('the stored merge rules of a collection', () => {
     await run(kv.put(key, { votes: 0, early: '', late: '' }))
     const session = kv.offlineSession({ wallMicros: () => cluster.time.nowMs * 1000 })
     await run(session.fetch(kv, [key]))
-    const steps = [
+    const steps: (() => unknown)[] = [
       () => session.mergePatch(key, { votes: 1, early: 'device' }),
       () => run(kv.mergePatch(key, { votes: 10, early: 'office', late: 'office' })),
       () => session.mergePatch(key, { late: 'device' }),

@@ -91,12 +91,12 @@ export class ClientFactory {
   /** Sends each Admin call to a running node, preferably one to which the client is connected. */
   private adminOf(dispatcher: RecordingDispatcher, time: NodeTime): AdminSession {
     return {
-      call: (name, request = {}) => {
+      call: (name, request) => {
         const { running } = this.cluster
         const open = dispatcher.openAddresses()
         const node = running.find(({ address }) => open.includes(address)) ?? running[0]
         if (node === undefined) return Promise.reject(new RingKvError('NO_QUORUM', 'no node is up'))
-        return callAdmin(node, time, name, request)
+        return callAdmin(node, time, name, request ?? {})
       },
       close: () => undefined,
     }

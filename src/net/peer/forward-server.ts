@@ -43,7 +43,7 @@ export class ForwardServer {
   private readonly options: ForwardServerOptions
   private readonly handlers: NodeHandlers
   private readonly responses: FrameQueue
-  /** The requests that wait for room, in order, and the bytes promised to those that have waited. */
+  /** The requests that wait for room, in order, and the bytes promised to earlier ones. */
   private readonly waiting = new Set<() => void>()
   private reservedBytes = 0
   private from: NodeId | undefined

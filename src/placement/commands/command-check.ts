@@ -73,18 +73,8 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'drop-keyspace':
       return timeProblem(command.at) ?? namedKeyspaceProblem(command)
     case 'define-collection':
-      return (
-        timeProblem(command.at) ??
-        textProblem('keyspace name', command.keyspace) ??
-        definitionProblem(command.definition)
-      )
     case 'drop-collection':
-      return (
-        timeProblem(command.at) ??
-        textProblem('keyspace name', command.keyspace) ??
-        nameProblem('a collection', command.name) ??
-        (command.index === undefined ? undefined : nameProblem('an index', command.index))
-      )
+      return timeProblem(command.at) ?? collectionProblem(command)
     case 'take-hold':
       return (
         timeProblem(command.at) ??
@@ -168,6 +158,19 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     default:
       return unreachable(command)
   }
+}
+
+function collectionProblem(
+  command: Extract<PlacementCommand, { kind: 'define-collection' | 'drop-collection' }>,
+): string | undefined {
+  const problem = textProblem('keyspace name', command.keyspace)
+  if (command.kind === 'define-collection') return problem ?? definitionProblem(command.definition)
+  const { name, index } = command
+  return (
+    problem ??
+    nameProblem('a collection', name) ??
+    (index === undefined ? undefined : nameProblem('an index', index))
+  )
 }
 
 function bootstrapProblem(

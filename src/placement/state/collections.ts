@@ -43,7 +43,7 @@ const FIELDS_MAX = 4
 const FIELD_BYTES_MAX = 256
 /** Maximum size of all definitions of a keyspace as JSON, in bytes. Every node's map has them. */
 const DEFINITIONS_BYTES_MAX = 128 * 1024
-/** Maximum size of the merge rules, in bytes. They are logged with every write that has a context. */
+/** Maximum size of the merge rules, in bytes. Every write with a context logs them. */
 const RULES_BYTES_MAX = 4096
 /** The upper bound of the setting `keyBytes`. */
 const PREFIX_BYTES_MAX = 65_536

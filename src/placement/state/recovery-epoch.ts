@@ -61,7 +61,7 @@ export function startRecoveryEpoch(state: PlacementState, node: NodeId): Descrip
   // Nodes with ids in this range may exist. They are allowed to register again under those ids.
   const unrecorded = { from: next.node, to: next.node + jump }
   state.unheardNodes = [...state.unheardNodes, unrecorded]
-  for (const name of Object.keys(next) as (keyof typeof next)[]) next[name]! += jump
+  for (const name of Object.keys(next) as (keyof typeof next)[]) next[name] += jump
   for (const operator of operators.values()) {
     if (operator.shard !== PLACEMENT_SHARD || operator.state !== 'running') continue
     const why = STORED_NOTES.groupRecovered

@@ -65,7 +65,7 @@ export class Collections {
    * @throws RingKvError NOT_FOUND, KEYSPACE_UNKNOWN, UNIMPLEMENTED
    */
   async drop(
-    { keyspace, name }: wire.DropCollectionRequest,
+    { keyspace, name }: Pick<wire.DropCollectionRequest, 'keyspace' | 'name'>,
     index: string | undefined,
     timeoutMs: number,
   ): Promise<wire.DropCollectionResponse.$Properties> {

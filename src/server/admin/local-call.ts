@@ -19,9 +19,8 @@ export function localAdmin(service: Handlers<typeof ADMIN_SERVICE>): LocalAdmin 
     }
     return new Promise((resolve, reject) => {
       ;(service[name] as Handler)(call as never, (status, response) => {
-        if (status !== null) reject(errorOfStatus(status as never)!)
-        else
-          resolve(method.responseDeserialize(method.responseSerialize(response as never)) as never)
+        if (status !== null) reject(errorOfStatus(status)!)
+        else resolve(method.responseDeserialize(method.responseSerialize(response as never)))
       })
     })
   }

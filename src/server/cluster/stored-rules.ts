@@ -33,8 +33,8 @@ export function withoutStoredRules<Operation extends TransactOperation>(
   operation: Operation,
 ): Operation {
   if (operation.op !== 'put' || operation.storedRuleCount === undefined) return operation
-  const { mergeRules, storedRuleCount, ...put } = operation as Put
-  const own = mergeRules!.slice(0, -storedRuleCount!)
+  const { mergeRules, storedRuleCount, ...put } = operation
+  const own = mergeRules!.slice(0, -storedRuleCount)
   return (own.length === 0 ? put : { ...put, mergeRules: own }) as Operation
 }
 
@@ -43,7 +43,7 @@ export function withCurrentRules(command: Command, view: ClusterView): Command {
   const renewed = <Operation extends TransactOperation>(operation: Operation): Operation => {
     if (operation.op !== 'put') return operation
     const collections = view.keyspace(operation.keyspace)?.collections ?? []
-    return withStoredRules(withoutStoredRules(operation as Put), collections) as Operation
+    return withStoredRules(withoutStoredRules<Put>(operation), collections) as Operation
   }
   if (command.kind === 'write') return { ...command, write: renewed(command.write) }
   if (command.kind === 'prepare') return { ...command, writes: command.writes.map(renewed) }

@@ -11,7 +11,7 @@ import type { Server } from '@grpc/grpc-js'
 import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
-import { Pool } from '../../../src/server/intake/pool.ts'
+import { FixedPool } from '../../../src/server/intake/pool.ts'
 import { limitPools } from '../../../src/server/intake/pools.ts'
 import { kvService } from '../../../src/server/intake/kv-service.ts'
 import type { Requester } from '../../../src/net/session/request-handler.ts'
@@ -47,7 +47,7 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
     clock: { ...systemClock, ...clock },
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
     load,
-    pools: testPools({ calls: new Pool(bytesMax) }),
+    pools: testPools({ calls: new FixedPool(bytesMax) }),
     log,
   })
   const admission = intake.queue
@@ -275,7 +275,7 @@ describe('the queue of calls', () => {
     limitPools(pools, 1 / 8)
     const node = manual(pools.calls.limit)
     node.submit(64 + 3400)
-    assert.deepEqual(node.refused, [])
+    assert.equal(node.refused.length, 0)
     node.submit(100)
     assert.equal(node.refused.at(-1), 64 + 3499)
   })

@@ -53,8 +53,10 @@ describe('the pools of a node', () => {
       const all = testPools()
       limitPools(all, share)
       // The quotas of long polls are parts of `requests`.
-      const { watches: _watches, listWaits: _listWaits, watchers, ...others } = all
-      const pools = [watchers, ...Object.values(others)]
+      const { watches, listWaits, watchers } = all
+      const pools = [...new Set([watchers, ...Object.values(all)])].filter(
+        (pool) => pool !== watches && pool !== listWaits,
+      )
       for (const pool of pools) {
         if (pool instanceof Pool) pool.force(pool.limit)
         else pool.hold({ peer: '', evict: () => assert.fail() }, pool.limit)

@@ -20,11 +20,9 @@ export class KvctlCommand extends CliCommand {
   }
 
   /** Like `action`, but `work` gets a session before the arguments and the options. */
-  run<Given extends unknown[]>(
-    work: (session: CliSession, ...given: Given) => Promise<void>,
-  ): this {
+  run(work: (session: CliSession, ...given: never[]) => Promise<void>): this {
     return this.action((...given: unknown[]) =>
-      this.inSession((session) => work(session, ...(given as Given))),
+      this.inSession((session) => work(session, ...(given as never[]))),
     )
   }
 
