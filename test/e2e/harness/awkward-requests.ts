@@ -241,6 +241,16 @@ export const ADMIN_REQUESTS: Readonly<Record<string, WellFormed>> = {
   CreateKeyspace: () => ({ name: 'valid' }),
   AlterKeyspace: () => ({ name: 'valid', quotaBytes: 2 ** 30 }),
   ShowKeyspace: () => ({ name: 'valid' }),
+  DefineCollection: (each) => ({
+    keyspace: 'valid',
+    name: 'notes',
+    prefix: b(each),
+    indexes: [{ name: 'byText', fields: [`/${each}`] }],
+  }),
+  ListCollections: () => ({ keyspace: 'valid' }),
+  ShowCollection: (name) => ({ keyspace: 'valid', name }),
+  DropIndex: (index) => ({ keyspace: 'valid', name: 'notes', index }),
+  DropCollection: (name) => ({ keyspace: 'valid', name }),
   DropKeyspace: () => ({ name: 'valid' }),
   TakeHold: (_each, { now }) => ({
     keyspace: 'default',
