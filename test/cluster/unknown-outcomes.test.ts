@@ -97,8 +97,11 @@ describe('unary writes without ids', () => {
 
   it('can be resolved after an unknown outcome, however many writes followed', async () => {
     const put = putOf('in doubt')
+    // A deadline can fire 4 ms late, and a commit must take longer than that.
+    cluster.network.latencyMs = () => 10
     const first = await unary({ put, timeoutMs: 1 })
     const second = await unary({ batchPut: { puts: [put] }, timeoutMs: 1 })
+    cluster.network.latencyMs = () => 1
     await putMany(2_000)
     for (const error of [first.error, second.batchPut!.results![0]!.error]) {
       assert.equal(error?.name, 'OUTCOME_UNKNOWN')
