@@ -27,14 +27,12 @@ const WITH_COLLECTION = {
 const VALUES = ['null', '-1.5e3', '"é\\u0000"', '[1,{"a":9007199254740993}]']
 
 /** Random names would never get as far as the filter, so the samples fit the collection. */
-function selection(
-  method: 'Query' | 'Count',
-  decode: (context: typeof WITH_COLLECTION, request: never, clusterId: string) => unknown,
-): Target {
+function selection(method: 'Query' | 'Count'): Target {
+  const decoder = method === 'Query' ? decodeQuery : decodeCount
   const { requestSerialize, requestDeserialize } = KV_SERVICE[method]
   return {
-    name: decode.name,
-    covers: [decode],
+    name: decoder.name,
+    covers: [decoder],
     form: 'bytes',
     sample: (random) => {
       const bound = oneOf(random, ['gt', 'gte', 'lt', 'lte'])
@@ -45,14 +43,16 @@ function selection(
     decode: (bytes) => {
       const request = requestDeserialize(bytes)
       if (request instanceof UndecodableRequest) throw request.error
-      return decode(WITH_COLLECTION, request as never, 'fuzz')
+      return method === 'Query'
+        ? decodeQuery(WITH_COLLECTION, request, 'fuzz')
+        : decodeCount(WITH_COLLECTION, request)
     },
   }
 }
 
 export const SCAN_TARGETS: readonly Target[] = [
-  selection('Query', decodeQuery),
-  selection('Count', decodeCount),
+  selection('Query'),
+  selection('Count'),
   {
     name: 'an index row: its value, then its key',
     covers: [decodeIndexRow],
