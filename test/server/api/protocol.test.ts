@@ -16,8 +16,15 @@ describe('the HTTP API, as the RFCs require,', () => {
 
   it('serves HEAD wherever it serves GET, and says so in Allow', async () => {
     await api.ok('PUT /keys/k', 'a')
+    await api.ok('PUT /collections/c', { prefix: 'c:', indexes: { i: ['/a'] } })
+    // The nodes build the index, so that the collection's description no longer changes.
+    await api.cluster.time.pass(5_000)
     for (const route of ROUTES.filter(({ method }) => method === 'GET')) {
-      const path = route.path.replace('{keyspace}', 'default').replace('{key}', 'k')
+      const filled = route.path
+        .replace('{keyspace}', 'default')
+        .replace('{key}', 'k')
+        .replace('{collection}', 'c')
+      const path = /\/(query|count)$/.test(filled) ? `${filled}?collection=c&index=i` : filled
       const { headers } = await api.ok(`HEAD ${path}`)
       assert.ok(headers['content-type']!.split(';')[0]! in route.response, path)
       const length = route.name === 'watch' ? undefined : (await api.ok(`GET ${path}`)).bytes.length
