@@ -55,7 +55,7 @@ export const PLACEMENT: MutantGroup = {
       name: 'ids-reused-after-recovery',
       rule: 'no id is allocated twice, even if the quorum that allocated it is lost',
       where: 'src/placement/state/recovery-epoch.ts',
-      find: 'next[name]! += jump',
+      find: 'next[name] += jump',
       put: 'next[name] += 0',
       caughtBy: { tests: ['test/placement/state/recovery-epoch.test.ts'] },
     },
