@@ -34,16 +34,19 @@ function isRunning(pid: number): boolean {
   return /^\s*[^Z\s]/.test(stdout)
 }
 
-/** The process ids that a script prints before the word "started". */
+/**
+ * The process ids that a script prints before the word "started". On a terminal, a part of another
+ * program's message can precede them. An id of 0 would send a signal to the test runner itself.
+ */
 async function idsOf(holder: Child): Promise<number[]> {
   await holder.waitForOutput('started')
-  return /([\d ]+) started/.exec(holder.stdout)![1]!.split(' ').map(Number)
+  const ids = /(?:[1-9]\d* )+(?=started)/.exec(holder.stdout)![0]
+  return ids.trim().split(' ').map(Number)
 }
 
 /** Suspends the kvctl that runs `REPORTER`, and returns the ids that it has printed. */
 async function suspend(job: Child, signal: NodeJS.Signals): Promise<number[]> {
-  await job.waitForOutput('started')
-  const pids = job.stdout.split(' ', 3).map(Number)
+  const pids = await idsOf(job)
   process.kill(pids[0]!, signal)
   await eventually('kvctl and the command are suspended', () => pids.every(isSuspended))
   return pids
