@@ -138,7 +138,16 @@ function http(port: number): Protocol {
     get: (key) => send(`/keys/${key}?timeoutMs=${PATIENT_MS}`),
     scan: (prefix, limit, timeoutMs) =>
       send(`/scan?prefix=${prefix}&limit=${limit}&timeoutMs=${timeoutMs}`),
-    watch: (prefix, signal) => send(`/watch?prefix=${prefix}`, { signal }),
+    watch: async (prefix, signal) => {
+      const { body } = await fetch(`http://127.0.0.1:${port}${base}/watch?prefix=${prefix}`, {
+        signal,
+      })
+      let last = ''
+      for await (const chunk of body!) last = Buffer.from(chunk.slice(-1024)).toString()
+      // `EventSource` needs the status 200, so the error is a comment or the last event.
+      const code = /^: (\w+)$|"code":"(\w+)"/m.exec(last)
+      if (code !== null) throw Object.assign(new Error(last), { code: code[1] ?? code[2] })
+    },
     stall: () => {
       const socket = connect(port, '127.0.0.1').on('error', () => undefined)
       for (let i = 0; i < UNREAD_GETS; i++)
@@ -157,15 +166,18 @@ async function measure(phase: string): Promise<void> {
   const repeat = async (name: string, operation: () => Promise<unknown>): Promise<void> => {
     const own = (counts[name] ??= {})
     while (!signal.aborted) {
-      const code = await operation().then(
-        () => 'OK',
-        (error: unknown) => String((error as { code?: string | number }).code ?? 'no code'),
+      const { code = 'no code', message } = await operation().then(
+        () => ({ code: 'OK', message: 'ended' }),
+        (error: unknown) => error as { code?: string; message: string },
       )
       if ((signal.aborted as boolean) && name.endsWith('watch')) return
       own[code] = (own[code] ?? 0) + 1
       // A watch must not end by itself.
       if (code === 'OK' && !name.endsWith('watch')) continue
-      if (code !== 'OVERLOADED' && !name.includes('impatient')) failures++
+      if (code !== 'OVERLOADED' && !name.includes('impatient')) {
+        failures++
+        console.log(`${name}: ${code}: ${message}`)
+      }
       await pause(BACKOFF_MS)
     }
   }

@@ -130,6 +130,16 @@ describe('client: one operation id per write', () => {
     await kv.close()
   })
 
+  it('reports OVERLOADED if a retry misses the deadline in the time that refusals have left', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    let attempts = 0
+    cluster.behaviour = ({ reject }) => reject(attempts++ < 2 ? 'OVERLOADED' : 'DEADLINE', 'late')
+    const kv = await cluster.client()
+    const { error } = await outcomeOf(cluster.time, kv.get('k', { timeoutMs: 2_000 }), 2_100)
+    assert.deepEqual([(error as RingKvError).code, attempts > 2], ['OVERLOADED', true])
+    await kv.close()
+  })
+
   it('reports the last error when every attempt was rejected without effect', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reject }) => reject('OVERLOADED', 'the node is full')

@@ -112,6 +112,22 @@ describe('the reads of scans', () => {
     })
   }
 
+  it('that read all keys for lack of the index run one at a time, or get OVERLOADED', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    const routed = sinon.spy(gateway().requests.router, 'read')
+    const walks = () => routed.args.filter(([, read]) => read.kind === 'scan').length
+    const [first, gone, last] = [1, 2, 3].map(() => scan({ limit: 10 }))
+    const impatient = scan({ limit: 10 }, 1.5 * LATENCY_MS)
+    const { error } = await data.run(impatient.response)
+    assert.equal(error?.name, 'OVERLOADED')
+    assert.match(error.message!, /building its key index/)
+    assert.equal(walks(), 6, 'one for each shard')
+    gone!.from.connected = false
+    for (const { response } of [first!, last!])
+      assert.equal((await data.run(response)).scan?.rows?.length, 10)
+    assert.equal(gateway().requests.gateway.context.walks.size, 0)
+  })
+
   it('get OVERLOADED if their turn does not come in time', async () => {
     const empty = fill(gateway().pools.responses)
     const { error } = await data.run(scan({}, 500).response)

@@ -288,7 +288,8 @@ export class Dispatcher implements CallOwner {
       return
     }
     call.failures++
-    call.lastError = error
+    // A retry has only the time that the refusals have left it.
+    if (error.code !== 'DEADLINE' || call.lastError?.code !== 'OVERLOADED') call.lastError = error
     if (call.kind === 'once') this.finish(call, error, undefined)
     else if (isInconclusive || call.kind === 'transaction') this.finishUnknown(call, error.message)
     else {

@@ -80,6 +80,14 @@ export const CONNECTION_LIMITS: MutantGroup = {
       caughtBy: SCANS,
     },
     {
+      name: 'walks-run-together',
+      rule: 'pages that read a whole keyspace take turns',
+      where: 'src/server/gateway/read/page-reads.ts',
+      find: 'turns.hold(this, 1, this.deadlineMs)',
+      put: '',
+      caughtBy: SCANS,
+    },
+    {
       name: 'scan-outlives-its-caller',
       rule: 'a read stops when its caller is gone',
       where: 'src/server/intake/ticket.ts',

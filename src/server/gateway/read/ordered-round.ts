@@ -63,6 +63,8 @@ export class OrderedRound {
   private readonly done: () => void
   /** Requests that are not sent yet. */
   private readonly queue: (() => void)[] = []
+  /** The tokens of nodes without a key index, until they are walked. */
+  private readonly unindexed: TokenRange[] = []
   private inFlight = 0
   private isWalking = false
   private isSending = false
@@ -131,11 +133,7 @@ export class OrderedRound {
         merge.add(reply.covered, placedRows(reply), reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
       } else if (rest.query !== undefined) this.awaitIndex(ranges, reply.progress, attempt)
-      else {
-        this.isWalking = true
-        this.reads.timeoutAdvice = NO_INDEX
-        for (const range of group.ranges) this.queueWalk(range, { token: range.start, key: NO_KEY })
-      }
+      else this.unindexed.push(...group.ranges)
       this.replied()
     })
   }
@@ -152,6 +150,13 @@ export class OrderedRound {
       this.request(ranges, attempt + 1)
       this.replied()
     })
+  }
+
+  private startWalks(): void {
+    this.isWalking = true
+    for (const range of this.unindexed.splice(0))
+      this.queueWalk(range, { token: range.start, key: NO_KEY })
+    this.send()
   }
 
   private queueWalk(range: TokenRange, after: ScanPosition): void {
@@ -196,14 +201,13 @@ export class OrderedRound {
       this.queue.pop()!()
     }
     this.isSending = false
-    if (this.inFlight === 0 && !this.reads.isFinished) this.done()
+    if (this.inFlight > 0 || this.reads.isFinished) return
+    if (this.unindexed.length === 0) this.done()
+    else this.reads.whenTurnToWalk(() => this.startWalks())
   }
 }
 
 const NO_KEY = '' as Key
-const NO_INDEX =
-  'a node is still building its key index, so a scan in key order reads all keys: ' +
-  '"kvctl status" shows the progress'
 
 function indexBuilding(title: string, progress: number | undefined): RingKvError {
   const state =

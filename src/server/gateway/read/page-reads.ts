@@ -6,7 +6,7 @@
  * until its ticket has room for an estimate, and for at most half of its time.
  */
 import type { Timer } from '../../../base/clock.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { Timestamp } from '../../../base/ids.ts'
 import { bindToScope, currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -15,6 +15,7 @@ import type { ScanPage } from '../codec/read-codec.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import { rowsMemory, noRoomError } from '../../calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../calls/row-bytes.ts'
+import { WaitingPool } from '../../intake/pool.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { PAGE_BYTES, scanError } from './scan-cursors.ts'
@@ -28,6 +29,11 @@ const ROW_BYTES_GUESS = 4096
 const ESTIMATE_MS = 1_000
 /** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
 const TOO_OLD_PAUSE_MS = 25
+const NO_INDEX =
+  'a node is still building its key index, so a scan in key order reads all keys: ' +
+  '"kvctl status" shows the progress'
+const NO_TURN = `other scans are ahead of this one: retry with backoff; ${NO_INDEX}`
+const RETRY = { retryAfterMs: 250 }
 
 export class PageReads {
   readonly context: GatewayContext
@@ -45,6 +51,8 @@ export class PageReads {
   private readonly lateMs: number
   private readonly routeOptions = { isAbandoned: () => this.isFinished }
   private timer: Timer | undefined
+  private turns: WaitingPool | undefined
+  private turnTimer: Timer | undefined
   private estimate = 0
   private bytes = 0
 
@@ -96,6 +104,34 @@ export class PageReads {
     }
   }
 
+  /**
+   * Calls `start` when no other page is reading all keys of the keyspace. If such pages shared the
+   * processor, none would finish in time.
+   */
+  whenTurnToWalk(start: () => void): void {
+    this.timeoutAdvice = NO_INDEX
+    if (this.turns !== undefined) {
+      start()
+      return
+    }
+    const { walks, router } = this.context
+    const { scheduler } = router.options
+    // A page that has ended with an exception gives up its turn at its deadline.
+    walks.get(this.page.keyspace)?.tick(this.nowMs)
+    const turns = (this.turns = walks.get(this.page.keyspace) ?? new WaitingPool(1))
+    walks.set(this.page.keyspace, turns)
+    const inScope = bindToScope(start)
+    const begin = (): void => {
+      this.turnTimer?.cancel()
+      turns.hold(this, 1, this.deadlineMs)
+      // Not within the response of another request.
+      scheduler.endOfTurn(inScope)
+    }
+    const refuse = bindToScope(() => this.fail(rejectionError('OVERLOADED', NO_TURN, RETRY)))
+    if (turns.admits(this, begin)) begin()
+    else this.turnTimer = scheduler.after(Math.max(0, this.lateMs - this.nowMs), refuse)
+  }
+
   read<Kind extends 'scan' | 'ordered'>(
     token: number,
     read: Read & { readonly kind: Kind },
@@ -138,6 +174,10 @@ export class PageReads {
   private finish(): void {
     this.isFinished = true
     this.timer?.cancel()
+    this.turnTimer?.cancel()
     this.account?.keepRows(0, 0)
+    this.turns?.forget(this)
+    if (this.context.walks.get(this.page.keyspace)?.holders === 0)
+      this.context.walks.delete(this.page.keyspace)
   }
 }

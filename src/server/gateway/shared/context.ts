@@ -29,6 +29,7 @@ import type { CommitBacklog } from '../../calls/commit-backlog.ts'
 import type { ClusterState } from '../../cluster/cluster-state.ts'
 import type { AccessControl } from '../../access/access-control.ts'
 import { boundId } from '../../access/bound-ids.ts'
+import type { WaitingPool } from '../../intake/pool.ts'
 import type { Pools } from '../../intake/pools.ts'
 import type { ShardRouter } from '../../routing/shard-router.ts'
 import type { KeyRef } from './shard-fragments.ts'
@@ -104,6 +105,8 @@ export interface WriteIdentity {
 export class GatewayContext {
   readonly options: GatewayOptions
   readonly formerKeyspaces: FormerKeyspaces
+  /** The turns of the pages that read a whole keyspace, for lack of a key index. */
+  readonly walks = new Map<KeyspaceId, WaitingPool>()
   /** Mints operation ids for unary calls that supply none. */
   private readonly ids: OperationIds
 
