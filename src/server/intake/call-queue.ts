@@ -9,7 +9,6 @@
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../base/errors.ts'
-import { CONCURRENCY_MAX, ConcurrencyLimit } from './concurrency-limit.ts'
 import type { Pool } from './pool.ts'
 
 export interface WaitingCall {
@@ -24,7 +23,6 @@ export interface WaitingCall {
 /** The part of `NodeLoad` that the queue uses. */
 export interface Load {
   readonly idleMs: number
-  readonly isOverloaded: boolean
   recordRefusal(): void
 }
 
@@ -34,6 +32,8 @@ export interface CallQueueOptions {
   readonly load: Load
 }
 
+/** This many commands share one Raft round, so running more calls only adds latency. */
+const CONCURRENCY_MAX = 1024
 /** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
 const STARTS_PER_TURN = 64
 const REFUSALS_PER_TURN = 128
@@ -84,7 +84,6 @@ export class CallQueue {
   private readonly queue: Queued[] = []
   /** Calls that were displaced from the queue, and are refused in the next turns. */
   private readonly excess: WaitingCall[] = []
-  private readonly limit = new ConcurrencyLimit()
   private running = 0
   private current: Generation = { number: 0, running: 0 }
   private previous: Generation | undefined
@@ -134,15 +133,12 @@ export class CallQueue {
     return () => {
       generation.running--
       this.running--
-      this.limit.recordFinish()
       if (this.queue.length > 0) this.scheduleTurn()
     }
   }
 
   private advance(nowMs: number): void {
-    const { load } = this.options
-    const { idleMs } = load
-    this.limit.advance(nowMs, load)
+    const { idleMs } = this.options.load
     const number = Math.floor((nowMs - idleMs) / BUSY_GENERATION_MS + idleMs / IDLE_GENERATION_MS)
     if (number === this.current.number) return
     this.previous = number === this.current.number + 1 ? this.current : undefined
@@ -152,7 +148,7 @@ export class CallQueue {
   private mayStart(nowMs: number): boolean {
     this.advance(nowMs)
     const recent = this.current.running + (this.previous?.running ?? 0)
-    const hasRoom = recent < this.limit.value && this.running < this.callsMax
+    const hasRoom = recent < CONCURRENCY_MAX && this.running < this.callsMax
     return hasRoom && this.startedInTurn < STARTS_PER_TURN
   }
 

@@ -88,14 +88,6 @@ export const HTTP_API: MutantGroup = {
       caughtBy: ADMISSION,
     },
     {
-      name: 'overload-keeps-concurrency',
-      rule: 'an overloaded node runs only as many calls as it can finish soon',
-      where: 'src/server/intake/call-queue.ts',
-      find: 'recent < this.limit.value',
-      put: 'recent < CONCURRENCY_MAX',
-      caughtBy: ADMISSION,
-    },
-    {
       name: 'flood-read-in-one-turn',
       rule: 'a flood of refused calls leaves Raft its turns',
       where: 'src/server/intake/grpc-streams.ts',

@@ -162,26 +162,19 @@ describe('the queue of calls', () => {
   })
 
   describe('on a node that finishes 400 calls a second', () => {
-    /** Returns how many calls are running after ten seconds. */
-    function runningAfter(node: ReturnType<typeof manual>, arrivalsPerTurn: number): number {
+    function runTenSeconds(node: ReturnType<typeof manual>, arrivalsPerTurn: number): void {
       for (let turn = 0; turn < 200; turn++) {
         node.finishers.splice(0, 20).forEach((finish) => finish())
         node.submit(arrivalsPerTurn)
         node.turns(1)
         node.nowMs += 50
       }
-      return node.finishers.length
     }
-
-    it('runs as many calls as finish in half a second while it is overloaded', () => {
-      const running = runningAfter(manual(32 * MIB, { isBusy: true }), 80)
-      assert.ok(running >= 150 && running <= 250, `${running} calls`)
-    })
 
     it('reports saturation only if it both refuses calls and is busy', () => {
       const reports = (isBusy: boolean, arrivalsPerTurn: number): boolean => {
         const node = manual(32 * MIB, { isBusy })
-        runningAfter(node, arrivalsPerTurn)
+        runTenSeconds(node, arrivalsPerTurn)
         assert.equal(node.refused.length > 0, arrivalsPerTurn > 20)
         return node.wasOverloaded
       }
@@ -189,29 +182,6 @@ describe('the queue of calls', () => {
         [reports(true, 80), reports(false, 80), reports(true, 20)],
         [true, false, false],
       )
-    })
-
-    it('runs more again afterward', () => {
-      const node = manual(32 * MIB, { isBusy: true })
-      runningAfter(node, 80)
-      while (node.admission.waiting > 0) {
-        node.finishAll()
-        node.turns(1)
-      }
-      node.finishAll()
-      for (const ms of [500, 10_000]) {
-        node.nowMs += ms
-        node.submit(1)
-      }
-      node.submit(1022)
-      node.turns(40)
-      assert.equal(node.finishers.length, 1024)
-    })
-
-    it('does not run fewer if it refuses none', () => {
-      const node = manual(32 * MIB, { isBusy: true })
-      node.submit(900)
-      assert.equal(runningAfter(node, 20), 900)
     })
   })
 
