@@ -1,12 +1,12 @@
 /** A query by one index. Its filter is in the URL, so that it can be linked to. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { CollectionRow, IndexRow, KeyRow } from '../../api/data.ts'
+import type { CollectionRow, IndexRow } from '../../api/data.ts'
 import { queryOf, useApi } from '../lib/api.ts'
-import { count, time } from '../lib/format.ts'
+import { count } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
-import { Card, Choice, Empty, Loaded, Table } from '../parts/basics.tsx'
-import { Preview } from '../parts/value.tsx'
+import { Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
+import { Rows } from './key-list.tsx'
 
 type Filter = Readonly<Record<string, string | undefined>>
 
@@ -49,7 +49,12 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
               {rows.length === 0 ? (
                 <Empty>No document matches.</Empty>
               ) : (
-                <Rows collection={collection} rows={rows} />
+                <Rows
+                  label="Documents"
+                  keyspace={collection.keyspace}
+                  prefix={collection.prefix}
+                  rows={rows}
+                />
               )}
               {(cursors.length > 0 || cursor !== null) && (
                 <nav class="pager" aria-label="Pages of documents">
@@ -129,29 +134,5 @@ function FilterForm(props: {
         A value is JSON, or else a string. null also selects a missing field.
       </small>
     </form>
-  )
-}
-
-function Rows(props: {
-  readonly collection: CollectionRow
-  readonly rows: readonly KeyRow[]
-}): VNode {
-  const { keyspace, prefix } = props.collection
-  return (
-    <Table label="Documents" headings={['Key', 'Value', '>Written']} class="keys">
-      {props.rows.map(({ key, value, timestamp }) => (
-        <tr key={key}>
-          <td class="fill">
-            <a href={linkTo('data', { keyspace, prefix, key })}>
-              <code>{key}</code>
-            </a>
-          </td>
-          <td class="fill">
-            <Preview value={value} />
-          </td>
-          <td class="number muted">{time(timestamp)}</td>
-        </tr>
-      ))}
-    </Table>
   )
 }

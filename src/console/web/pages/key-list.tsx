@@ -77,7 +77,9 @@ export function Keys(props: KeysProps): VNode {
       <Loaded reply={reply}>
         {(list) => (
           <>
-            {list.rows.length > 0 && <Rows key={list.rows[0]!.key} rows={list.rows} {...props} />}
+            {list.rows.length > 0 && (
+              <Rows key={list.rows[0]!.key} label="Keys" rows={list.rows} {...props} />
+            )}
             {list.rows.length === 0 &&
               !list.isTimedOut &&
               (isFirst ? <NoKeys {...props} /> : <Empty>There are no keys on this page.</Empty>)}
@@ -99,10 +101,15 @@ export function Keys(props: KeysProps): VNode {
   )
 }
 
-function Rows(props: KeysProps & { readonly rows: readonly KeyRow[] }): VNode {
-  const { keyspace, prefix, position, selected, rows } = props
+interface RowsProps extends Partial<KeysProps> {
+  readonly label: string
+  readonly rows: readonly KeyRow[]
+}
+
+export function Rows(props: RowsProps): VNode {
+  const { label, keyspace, prefix, position, selected, rows } = props
   return (
-    <Table label="Keys" headings={['Key', 'Value', '>Written']} class="keys">
+    <Table label={label} headings={['Key', 'Value', '>Written']} class="keys">
       {rows.map(({ key, value, timestamp }) => (
         <tr key={key} class={key === selected ? 'selected' : ''}>
           <td class="fill">
