@@ -73,7 +73,7 @@ export class BackupRig {
   /** The names of the visible keyspaces, and the number of hidden ones. */
   async keyspaces(): Promise<{ visible: string[]; hidden: number }> {
     await this.propagated()
-    const { keyspaces, imports } = await this.wait(this.kvctl().client.listImports())
+    const { keyspaces, imports } = await this.wait(this.kvctl().client.call('ListImports'))
     return { visible: keyspaces.toSorted(), hidden: imports.length }
   }
 

@@ -40,9 +40,9 @@ describe('backup and restore', () => {
   afterEach(async () => {
     const { client } = rig.kvctl()
     for (const { name } of await rig.wait(client.listBackups()))
-      await rig.wait(client.release(name))
-    for (const it of (await rig.wait(client.listImports())).imports)
-      await rig.wait(client.abortImport(it.keyspace!))
+      await rig.wait(client.call('ReleaseBackup', { name }))
+    for (const it of (await rig.wait(client.call('ListImports'))).imports)
+      await rig.wait(client.call('AbortImport', { keyspace: it.keyspace! }))
     for (const name of (await rig.keyspaces()).visible)
       if (name !== 'default') await rig.admin('DropKeyspace', { name })
     rig.cluster.assertHealthy()

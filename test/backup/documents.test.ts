@@ -93,7 +93,7 @@ describe('a backup with documents', () => {
       await assert.rejects(importing(text), { code: 'INVALID_ARGUMENT', message: /not canonical/ })
     }
     await importing('{"a":2,"b":1}')
-    await rig.wait(client.abortImport(hidden.keyspace))
+    await rig.wait(client.call('AbortImport', { keyspace: hidden.keyspace }))
     await rig.propagated()
   })
 

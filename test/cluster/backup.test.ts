@@ -95,7 +95,11 @@ class Setup {
   async publish(keyspace: number, rows: Buffer[], name: string, replacedName = ''): Promise<void> {
     const { totals, finishedAt } = await this.run(this.backup.finishImport(keyspace))
     assert.deepEqual(totals, totalsOf(rows))
-    await this.run(this.backup.publish([{ keyspace, name, replacedName, finishedAt }]))
+    await this.run(
+      this.backup.call('PublishImports', {
+        keyspaces: [{ keyspace, name, replacedName, finishedAt }],
+      }),
+    )
   }
 
   usageOf(id: number): { keys: number; bytes: number } {
@@ -229,7 +233,7 @@ describe('an export', () => {
     const s = await Setup.started({ release: releaseAt(5) })
     const query = { keyspace: 1, range: RING, at: s.now }
     await s.rejects(s.backup.exportPage(query), 'UNIMPLEMENTED', /cluster version 6/)
-    await s.rejects(s.backup.protect({ name: 'repository' }), 'UNIMPLEMENTED')
+    await s.rejects(s.backup.call('ProtectBackup', { name: 'repository' }), 'UNIMPLEMENTED')
     await s.rejects(s.backup.metadata(), 'UNIMPLEMENTED')
   })
 })
@@ -239,7 +243,7 @@ describe('the protected timestamp of a backup', () => {
     const s = await Setup.started()
     const [kept, dropped] = [await s.create('kept'), await s.create('dropped')]
     await s.fill(10, 'kept')
-    const { at: after } = await s.run(s.backup.protect({ name: 'repository' }))
+    const { at: after } = await s.run(s.backup.call('ProtectBackup', { name: 'repository' }))
     for (const name of ['kept', 'kept', 'dropped']) await s.fill(10, name)
     await s.run(dropKeyspace(s.node, new wire.DropKeyspaceRequest({ name: 'dropped' })))
     await s.cluster.time.pass(2 * RETENTION_MS)
@@ -251,7 +255,7 @@ describe('the protected timestamp of a backup', () => {
     const changes = (keyspace: number) => exportAll(s.backup, { keyspace, after, at })
     assert.equal((await s.run(changes(kept))).length, 20)
     assert.equal((await s.run(changes(dropped))).length, 10)
-    await s.run(s.backup.protect({ name: 'repository', at, backedUpTo: at }))
+    await s.run(s.backup.call('ProtectBackup', { name: 'repository', at, backedUpTo: at }))
     await s.cluster.time.pass(10_000)
     await s.rejects(changes(kept), 'SNAPSHOT_TOO_OLD')
     await s.rejects(changes(dropped), 'KEYSPACE_UNKNOWN')
@@ -262,14 +266,14 @@ describe('the protected timestamp of a backup', () => {
     const keyspace = await s.create('data')
     await s.fill(10, 'data')
     const request = { name: 'repository', maxAgeMs: 5_000 }
-    const { at } = await s.run(s.backup.protect(request))
+    const { at } = await s.run(s.backup.call('ProtectBackup', request))
     await s.fill(10, 'data')
     await s.cluster.time.pass(2 * RETENTION_MS)
     await s.rejects(exportAll(s.backup, { keyspace, at }), 'SNAPSHOT_TOO_OLD')
-    await s.rejects(s.backup.protect({ name: 'repository', at }), 'SNAPSHOT_TOO_OLD')
+    await s.rejects(s.backup.call('ProtectBackup', { name: 'repository', at }), 'SNAPSHOT_TOO_OLD')
     assert.equal((await s.run(s.backup.listBackups()))[0]?.at, at)
     assert.equal(Math.floor((await s.run(s.node.stats.measure())).node.backupProtectionRatio), 4)
-    await s.run(s.backup.release('repository'))
+    await s.run(s.backup.call('ReleaseBackup', { name: 'repository' }))
     assert.deepEqual(await s.run(s.backup.listBackups()), [])
   })
 })
@@ -364,7 +368,7 @@ describe('an import', () => {
     assert.equal(s.usageOf(keyspace).keys, 1)
     await s.rejects(s.backup.importRows(keyspace, block), 'CONFLICT')
     await s.rejects(s.backup.importRows(1, block), 'CONFLICT')
-    await s.rejects(s.backup.abortImport(keyspace), 'CONFLICT')
+    await s.rejects(s.backup.call('AbortImport', { keyspace }), 'CONFLICT')
   })
 
   it('leaves no large row behind if a duplicate is overwritten before it is flushed', async () => {
@@ -447,15 +451,15 @@ describe('an import', () => {
 
   it('can be found and dropped when it is abandoned, even while a backup runs', async () => {
     const s = await Setup.started()
-    const { at } = await s.run(s.backup.protect({ name: 'repository' }))
+    const { at } = await s.run(s.backup.call('ProtectBackup', { name: 'repository' }))
     const keyspace = await s.begin(at)
     await s.run(s.backup.importRows(keyspace, rowOf('a', 'x', at)))
-    await s.run(s.backup.noteImport(keyspace, 'file 3'))
+    await s.run(s.backup.call('NoteImport', { keyspace, note: 'file 3' }))
     await s.cluster.time.pass(1_000)
-    assert.equal((await s.run(s.backup.listImports())).imports[0]?.note, 'file 3')
-    await s.run(s.backup.abortImport(keyspace))
+    assert.equal((await s.run(s.backup.call('ListImports'))).imports[0]?.note, 'file 3')
+    await s.run(s.backup.call('AbortImport', { keyspace }))
     await s.cluster.time.pass(3_000)
-    assert.deepEqual((await s.run(s.backup.listImports())).imports, [])
+    assert.deepEqual((await s.run(s.backup.call('ListImports'))).imports, [])
     assert.equal(s.usageOf(keyspace).keys, 0)
   })
 

@@ -249,7 +249,11 @@ describe('a name that passes to another keyspace', () => {
     const source = { label: 'import', asOf: cluster.node(1).node.clock.now(), lastSourceId: 1 }
     const { keyspace: id } = await run(backup.beginImport({ ...DEFAULT_KEYSPACE_SPEC, ...source }))
     const { finishedAt } = await run(backup.finishImport(id))
-    await run(backup.publish([{ keyspace: id, name: keyspace, replacedName: 'old', finishedAt }]))
+    await run(
+      backup.call('PublishImports', {
+        keyspaces: [{ keyspace: id, name: keyspace, replacedName: 'old', finishedAt }],
+      }),
+    )
     await run(kv.listAppend('jobs', ['resize'], { keyspace }))
     assert.equal(await cluster.waitFor(waiting, 1000), 'resize')
     assert.equal(formerHolders(cluster.node(1).node.cluster.view).get(keyspace)?.length, 1)

@@ -68,7 +68,11 @@ describe('a node that has missed the change of a name', () => {
     const { keyspace: id } = await run(backup.beginImport({ ...DEFAULT_KEYSPACE_SPEC, ...source }))
     const { finishedAt } = await run(backup.finishImport(id))
     return () =>
-      run(backup.publish([{ keyspace: id, name: keyspace, replacedName: 'old', finishedAt }]))
+      run(
+        backup.call('PublishImports', {
+          keyspaces: [{ keyspace: id, name: keyspace, replacedName: 'old', finishedAt }],
+        }),
+      )
   }
 
   const CHANGES: Record<string, () => Promise<() => Promise<unknown>>> = {

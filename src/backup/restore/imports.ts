@@ -4,9 +4,9 @@
  * follows, so that only the same request inherits the moment.
  */
 import { createHash } from 'node:crypto'
-import type { BackupClient } from '../../client/api/admin/backup-client.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
 
-export type ClusterFacts = Awaited<ReturnType<BackupClient['listImports']>>
+export type ClusterFacts = wire.ListImportsResponse
 
 /** The hidden keyspace of an unfinished restore. */
 export interface Import {

@@ -147,7 +147,10 @@ class Load {
     this.checkpoint = { ...this.checkpoint, ...position, totals, expired: this.expired }
     if (this.checkpoint.isComplete || totals.bytes - this.savedBytes >= checkpointBytes) {
       await this.sender.flush()
-      await client.noteImport(this.target.keyspace, JSON.stringify(this.checkpoint))
+      await client.call('NoteImport', {
+        keyspace: this.target.keyspace,
+        note: JSON.stringify(this.checkpoint),
+      })
       this.savedBytes = totals.bytes
     }
     return this.checkpoint

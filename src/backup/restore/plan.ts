@@ -22,7 +22,7 @@ export async function planRestore(
 ): Promise<RestorePlan> {
   checkRequest(request)
   const catalog = await Catalog.load(repository)
-  const facts = await target.client.listImports()
+  const facts = await target.client.call('ListImports')
   const imports = importsOf(facts)
   const at = request.at ?? interruptedAt(repository.descriptor.id, imports, request)
   const moment = findMoment(catalog, at, request.keyspaces)

@@ -67,16 +67,15 @@ export async function restore(
   // Before publishing, so that repeating the command completes a restore that fails in between.
   if (options.withUsers)
     await client.importAccess(plan.moment.cluster.access as unknown as BackupAccess)
-  await client.publish(
-    restored.map(({ keyspace, name, replacedName = '', finishedAt }) => {
-      return { keyspace, name, replacedName, finishedAt }
-    }),
-  )
+  const keyspaces = restored.map(({ keyspace, name, replacedName = '', finishedAt }) => {
+    return { keyspace, name, replacedName, finishedAt }
+  })
+  await client.call('PublishImports', { keyspaces })
   return restored
 }
 
 async function warnOfLimits({ client, runtime, largest }: LoadContext): Promise<void> {
-  const { keyBytesMax, valueBytesMax } = await client.listImports()
+  const { keyBytesMax, valueBytesMax } = await client.call('ListImports')
   if (largest.keyBytes > keyBytesMax) {
     runtime.notify(
       `warning: a restored key has ${largest.keyBytes} bytes; only scans return it until you raise keyBytes from ${keyBytesMax}`,
@@ -104,7 +103,7 @@ async function restoreHidden(
   progress.step = `verifying ${planned.name}`
   const { totals, finishedAt } = await client.finishImport(hidden.keyspace)
   if (totals.rows !== loaded.totals.rows || totals.checksum !== loaded.totals.checksum) {
-    await client.abortImport(hidden.keyspace)
+    await client.call('AbortImport', { keyspace: hidden.keyspace })
     throw new BackupError(
       'mismatch',
       `the cluster stored ${describe(totals)} for keyspace ${planned.name}, but the repository has ${describe(loaded.totals)}; the rows were discarded`,

@@ -211,7 +211,7 @@ export class Writer {
     const { maxAgeMs, staleAfterMs } = this.options
     this.lock.check()
     const problem = this.checkHealth()
-    const protection = await client.protect({
+    const protection = await client.call('ProtectBackup', {
       name: protectionName(repository),
       maxAgeMs,
       staleAfterMs,

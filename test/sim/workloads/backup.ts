@@ -60,7 +60,7 @@ export class Backup implements Workload {
     const [worker] = await startWorkers(this.world, 1, 1910)
     if (this.end === 0) await this.advance()
     await this.restore(await this.advance(), worker!)
-    await this.client.release(NAME)
+    await this.client.call('ReleaseBackup', { name: NAME })
     for (const { key, at } of this.written) {
       if (at <= this.start || at > this.end) continue
       assert(this.exported.has(`${key} ${at}`), `the changes lack the write of ${key} at ${at}`)
@@ -100,7 +100,7 @@ export class Backup implements Workload {
     const { client, end: after, world } = this
     const keyspace = DEFAULT_KEYSPACE
     const maxBytes = choose(world.random, [300, 5_000, 1 << 20])
-    const protection = await client.protect({ name: NAME, at: after })
+    const protection = await client.call('ProtectBackup', { name: NAME, at: after })
     const { at } = await client.metadata(after === 0 ? { at: protection.at } : { after })
     const changes = after === 0 ? [] : await exportAll(client, { keyspace, after, at, maxBytes })
     const snapshot = await exportAll(client, { keyspace, at, maxBytes })
@@ -134,7 +134,7 @@ export class Backup implements Workload {
     await Promise.all(blocks.map((block) => client.importRows(keyspace, block)))
     const { totals, finishedAt } = await client.finishImport(keyspace)
     assert.deepEqual(totals, totalsOf(rows), `the import of ${name}`)
-    await client.publish([{ keyspace, name, finishedAt }])
+    await client.call('PublishImports', { keyspaces: [{ keyspace, name, finishedAt }] })
     const permanent = rows.map(opened).filter(({ expiry }) => expiry === 0)
     if (permanent.length > 0)
       await this.use(worker, name, choose(world.random, permanent), duplicates)

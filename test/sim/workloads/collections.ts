@@ -285,7 +285,7 @@ export class Collections implements Workload {
     const { keyspace: id } = await backups.beginImport({ ...spec, lastSourceId: source.id })
     if (rows.length > 0) await backups.importRows(id, Buffer.concat(rows))
     const { finishedAt } = await backups.finishImport(id)
-    await backups.publish([{ keyspace: id, name, finishedAt }])
+    await backups.call('PublishImports', { keyspaces: [{ keyspace: id, name, finishedAt }] })
     if (await this.proposeOnce(defineCommand({ ...ISSUES, keyspace: name }, INDEXES)))
       this.restored.push(name)
   }

@@ -76,8 +76,8 @@ export async function restoreRepository(
 export async function abortRestores({ client, session }: Job, flags: RestoreFlags): Promise<void> {
   const { output } = session
   const { plan = false } = flags
-  const imports = importsOf(await client.listImports())
-  if (!plan) for (const { keyspace } of imports) await client.abortImport(keyspace)
+  const imports = importsOf(await client.call('ListImports'))
+  if (!plan) for (const { keyspace } of imports) await client.call('AbortImport', { keyspace })
   const discarded = imports.map(({ name, asOf }) => ({ into: name, at: formatTimestamp(asOf) }))
   if (output.structured) {
     output.data({ plan, discarded })

@@ -63,7 +63,8 @@ export async function create(
     Writer.with({ ...options, mayCreate: !incremental }, async (writer) => {
       if (!incremental) job.progress.expectedRows = await expectedRows(job, writer)
       const manifests = await (incremental ? createIncrement : createSnapshot)(writer)
-      if (!flags.protection) await job.client.release(protectionName(writer.context.repository))
+      if (!flags.protection)
+        await job.client.call('ReleaseBackup', { name: protectionName(writer.context.repository) })
       return { written: manifests, intervals: writer.catalog.intervals }
     }),
   )
@@ -179,7 +180,7 @@ export async function release({ client, session }: Job, name: string): Promise<v
       `there is no backup ${quoted(name)}; "kvctl backup status" lists them`,
     )
   }
-  await client.release(name)
+  await client.call('ReleaseBackup', { name })
   if (session.output.structured) session.output.data({ released: name })
   else session.output.line(`released ${printable(name)}`)
 }

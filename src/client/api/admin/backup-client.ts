@@ -1,7 +1,6 @@
 /**
- * Typed wrappers for the backup and restore calls of the Admin service. Every method is idempotent,
- * so the caller may retry after any transient error or `OUTCOME_UNKNOWN`. See
- * docs/internals/backup.md.
+ * The backup and restore calls of the Admin service. All are idempotent, so the caller may retry
+ * after any transient error or `OUTCOME_UNKNOWN`. See docs/internals/backup.md.
  */
 import type {
   BackupAccess,
@@ -10,7 +9,7 @@ import type {
 } from '../../../base/backup-metadata.ts'
 import type { CollectionSpec } from '../../../base/collections.ts'
 import { keyBytes, TOKEN_END } from '../../../base/ids.ts'
-import type { AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
+import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -55,7 +54,7 @@ export interface ImportOptions extends KeyspaceOptions {
   readonly asOf: number
   /** `lastKeyspaceId` of the newest metadata of the source cluster. */
   readonly lastSourceId: number
-  readonly note?: string | undefined
+  readonly note?: string
   readonly collections?: readonly CollectionSpec[]
 }
 
@@ -90,20 +89,8 @@ export class BackupClient {
     for (const transport of this.transports) transport.close()
   }
 
-  /**
-   * Creates the named protected timestamp or moves it forward. It also keeps the rows of keyspaces
-   * that are dropped later. Throws `SNAPSHOT_TOO_OLD` if the history at `at` may be gone.
-   */
-  protect(request: wire.ProtectBackupRequest.$Properties): Promise<BackupInfo> {
-    return this.call('ProtectBackup', request)
-  }
-
-  async release(name: string): Promise<void> {
-    await this.call('ReleaseBackup', { name })
-  }
-
   async listBackups(): Promise<BackupInfo[]> {
-    return (await this.call('ListBackups', {})).backups as BackupInfo[]
+    return (await this.call('ListBackups')).backups as BackupInfo[]
   }
 
   /**
@@ -171,21 +158,6 @@ export class BackupClient {
     return this.call('BeginImport', { ...rest, ...rules, collections })
   }
 
-  /** Replaces the note of a hidden keyspace, such as a checkpoint. */
-  noteImport(keyspace: number, note: string): Promise<ImportInfo> {
-    return this.call('NoteImport', { keyspace, note })
-  }
-
-  /** The hidden keyspaces, and the facts about the cluster that a restore plan needs. */
-  listImports(): Promise<wire.ListImportsResponse> {
-    return this.call('ListImports', {})
-  }
-
-  /** Drops a hidden keyspace. Throws `CONFLICT` for a visible one. */
-  async abortImport(keyspace: number): Promise<void> {
-    await this.call('AbortImport', { keyspace })
-  }
-
   /**
    * Loads rows of any shards. Each key must have one row, which may be sent any number of times.
    * Throws `INVALID_ARGUMENT`, `KEY_INVALID` or `VALUE_TOO_LARGE` before any row is written, and
@@ -215,15 +187,10 @@ export class BackupClient {
         cursor = response.cursor
       } while (cursor.length > 0)
     }
-    const { shardStarts } = await this.listImports()
+    const { shardStarts } = await this.call('ListImports')
     const ends = [...shardStarts.slice(1), TOKEN_END]
     await Promise.all(ends.map((end, i) => finishRange({ start: shardStarts[i] ?? 0, end })))
     return { totals: tally.totals, finishedAt }
-  }
-
-  /** Makes finished imports visible, all at once. Throws `ALREADY_EXISTS` if a name is taken. */
-  async publish(keyspaces: wire.PublishedKeyspace.$Properties[]): Promise<void> {
-    await this.call('PublishImports', { keyspaces })
   }
 
   /**
@@ -234,9 +201,9 @@ export class BackupClient {
     await this.call('ImportAccess', { accessJson: JSON.stringify(access) })
   }
 
-  private call<Name extends AdminMethod>(
+  call<Name extends AdminMethod>(
     name: Name,
-    request: object,
+    request: AdminFields<Name> = {},
   ): Promise<AdminResponse<Name>> {
     return this.transports[0]!.call(name, request)
   }
