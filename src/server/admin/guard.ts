@@ -17,7 +17,6 @@ import { UndecodableRequest } from '../../net/wire/request-check.ts'
 import { checkAdminCall } from '../access/admin-permissions.ts'
 import type { Node } from '../node/node.ts'
 import { auditEntryOf, type Audit } from './audit.ts'
-import { auditLogin } from './audit-login.ts'
 import { AuditSampler } from './audit-sampler.ts'
 import { idOfInvitation } from './invitation-id.ts'
 
@@ -73,7 +72,8 @@ export function guarded(
     if (identity !== undefined) attachCaller(call, identity)
     let logOutcome: ReturnType<Audit['begin']> | undefined
     const isAudited = sampler?.isDue(user, call.request) ?? mode === 'always'
-    if (isAudited && !(call.request instanceof UndecodableRequest)) {
+    const isDecoded = !(call.request instanceof UndecodableRequest)
+    if (isAudited && isDecoded) {
       try {
         logOutcome = audit?.begin(auditEntryOf(call, user, audit))
         sampler?.markRecorded(user, call.request)
@@ -84,7 +84,8 @@ export function guarded(
     }
     handler(call, (failure, ...response) => {
       logOutcome?.(codeOf(failure))
-      if (!(call.request instanceof UndecodableRequest)) auditOpenCall(call, codeOf(failure))
+      if (isDecoded && name === 'Login') auditLogin(call, codeOf(failure))
+      if (isDecoded && name === 'TakeInvitation') auditInvitation(call, codeOf(failure))
       callback(failure, ...response)
     })
   }
@@ -94,13 +95,15 @@ export function guarded(
     return call.identity ?? access.identify(credentialsOf(call))
   }
 
-  /** Audits the RPCs that are open to unauthenticated callers. */
-  function auditOpenCall(call: Call, code: 'ok' | ErrorCode): void {
-    if (name === 'Login') {
-      const { user } = call.request as wire.LoginRequest
-      auditLogin(audit, access.denials, { user, address: call.getPeer(), code })
-    }
-    if (name === 'TakeInvitation') auditInvitation(call, code)
+  /** Anyone can cause many failures of these two, so they are denials, which are rate-limited. */
+  function auditLogin(call: Call, code: 'ok' | ErrorCode): void {
+    const entry = { address: call.getPeer(), action: name }
+    const { user } = call.request as wire.LoginRequest
+    if (code === 'ok') audit?.write({ ...entry, subject: user, outcome: code })
+    else if (code === 'OVERLOADED') {
+      // Without the claimed name, the audit log aggregates them by address.
+      access.denials.notify({ ...entry, user: '', code, reason: 'the login was rate-limited' })
+    } else access.denials.notify({ ...entry, user, code, reason: 'the login failed' })
   }
 
   function auditInvitation(call: Call, code: 'ok' | ErrorCode): void {

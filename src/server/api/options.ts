@@ -31,12 +31,6 @@ export interface ApiOptions {
   readonly access: AccessControl
   readonly cluster: ClusterState
   readonly clusterId: string
-  /** Checks a password, and records the attempt in the audit log. */
-  readonly login: (
-    user: string,
-    password: string,
-    peer: string,
-  ) => ReturnType<AccessControl['login']>
   /** Calls `use` with the TLS files, now and after every reload. Undefined = plaintext. */
   readonly followTls: ((use: (material: TlsMaterial) => void) => void) | undefined
   /** The host names, besides `localhost`, under which an insecure node may be addressed. */

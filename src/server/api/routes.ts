@@ -23,9 +23,8 @@ const loginRoute: Route = {
   body: { [JSON_TYPE]: loginBody, '': loginBody },
   response: { [JSON_TYPE]: accessToken },
   handle: async (request) => {
-    const { options, peer } = request.exchange
     const { user, password } = await envelopeOf(loginBody, request)
-    const { token, lifeMs } = await options.login(user, password, peer)
+    const { token, lifeMs } = await request.exchange.administer('Login', { user, password })
     return jsonReply({ token, expiresInMs: lifeMs }, { 'cache-control': 'no-store' })
   },
 }

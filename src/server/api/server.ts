@@ -6,11 +6,11 @@ import { createServer, type RequestListener, type Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { fastify, type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify'
-import { hostOfAddress } from '../../base/address.ts'
-import { FatalError, type RingKvError } from '../../base/errors.ts'
+import type { RingKvError } from '../../base/errors.ts'
 import { SERVER_HANDSHAKE } from '../../net/grpc/tls.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { contextOptionsOf } from '../../security/tls-options.ts'
+import { listenOn } from '../intake/listen.ts'
 import { HEADER_BYTES_MAX, protocolError } from './protocol.ts'
 import type { ApiOptions } from './options.ts'
 import { Pacer } from './pacer.ts'
@@ -52,17 +52,8 @@ export async function startApi(listen: string, options: ApiOptions): Promise<Api
       options.meters.httpConnections = sockets.size
     })
   })
-  await new Promise<void>((resolve, reject) => {
-    const failed = (error: Error): void => {
-      const message = `cannot serve the HTTP API on ${listen}: ${error.message}`
-      reject(new FatalError('address-in-use', message, { cause: error }))
-    }
-    const port = Number(listen.slice(listen.lastIndexOf(':') + 1))
-    server.once('error', failed).listen(port, hostOfAddress(listen), () => {
-      options.connections.watch(server.off('error', failed))
-      resolve()
-    })
-  })
+  await listenOn(listen, server, 'the HTTP API')
+  options.connections.watch(server)
   const stopListening = (): Promise<void> =>
     (closed ??= new Promise((resolve) => server.close(() => resolve())))
   return {

@@ -5,13 +5,11 @@ import { everyInBackground, systemClock, systemScheduler } from '../../base/cloc
 import type { NetLog } from '../../net/grpc/net-log.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
 import type { LocalAdmin } from '../../net/session/local-admin.ts'
-import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import { adminService } from '../admin/admin-service.ts'
-import { auditLogin } from '../admin/audit-login.ts'
 import type { Audit } from '../admin/audit.ts'
 import { localAdmin } from '../admin/local-call.ts'
-import { FIXED_TIMEOUTS, type ApiOptions } from '../api/options.ts'
+import { FIXED_TIMEOUTS } from '../api/options.ts'
 import type { ApiServer } from '../api/server.ts'
 import { Connections } from '../intake/connections.ts'
 import { GrpcStreams } from '../intake/grpc-streams.ts'
@@ -101,7 +99,6 @@ export class ClientServices {
       access: requests.access,
       meters: requests.meters,
       admin: this.admin,
-      login: this.login,
       followTls: security.secure ? (use) => security.followMaterial(use) : undefined,
       ownNames: [config.api, config.advertise].map((address) =>
         hostOfAddress(address).toLowerCase(),
@@ -129,18 +126,5 @@ export class ClientServices {
   private get shared() {
     const { intake, connections, node } = this
     return { intake, connections, clockReading: (): number => node.peers.clockReading }
-  }
-
-  private readonly login: ApiOptions['login'] = async (user, password, address) => {
-    const { access } = this.node.requests
-    const { audit } = this.options
-    try {
-      const granted = await access.login(user, password, address.replace(/:\d+$/, ''))
-      auditLogin(audit, access.denials, { user, address, code: 'ok' })
-      return granted
-    } catch (error) {
-      auditLogin(audit, access.denials, { user, address, code: asRingKvError(error).code })
-      throw error
-    }
   }
 }

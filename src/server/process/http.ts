@@ -1,10 +1,10 @@
 /** The HTTP endpoint: Prometheus metrics, and the liveness and readiness probes. */
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { FatalError } from '../../base/errors.ts'
 import { Metrics } from '../../metrics/exporter.ts'
 import type { ProcessCounters } from '../../metrics/measures.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
+import { listenOn } from '../intake/listen.ts'
 import type { Node } from '../node/node.ts'
 import type { FileDescriptors } from './descriptor-shortage.ts'
 import { EngineMeter } from './engine-measures.ts'
@@ -43,16 +43,7 @@ export async function startHttp(
     })
   })
   limitConnections(server, descriptors)
-  const cut = listen.lastIndexOf(':')
-  const host = listen.slice(0, cut).replace(/^\[|\]$/g, '')
-  const port = Number(listen.slice(cut + 1))
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) => {
-      const message = `cannot serve HTTP on ${listen}: ${error.message}`
-      reject(new FatalError('address-in-use', message, { cause: error }))
-    })
-    server.listen(port, host, resolve)
-  })
+  await listenOn(listen, server, 'HTTP')
   server.on('error', (error) =>
     descriptors.shortage.callFailed(errorCodeOf(error) || error.message),
   )

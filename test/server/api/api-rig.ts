@@ -48,7 +48,6 @@ export class ApiRig {
       cluster: node.cluster,
       clusterId: node.config.clusterId,
       admin: localAdmin(adminService(node, time)),
-      login: (user, password, peer) => access.login(user, password, peer),
       followTls: undefined,
       ownNames: ['node.example'],
       clockReading: () => node.peers.clockReading,
