@@ -180,7 +180,10 @@ function statusReportOf(id: number): Buffer {
     shards: led,
     speaks: RELEASE.supported,
   }
-  return encodeMessage(wire.HeartbeatRequest, encodeStatusReport('large', heartbeat))
+  return encodeMessage(wire.HeartbeatRequest, {
+    ...encodeStatusReport(heartbeat),
+    clusterId: 'large',
+  })
 }
 
 /** The fraction of a core needed to process the status reports of all nodes. */

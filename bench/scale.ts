@@ -148,7 +148,7 @@ async function runPeers(hub: string): Promise<void> {
       () => {
         setInterval(() => {
           if (phase === 'beats') sendHeartbeats(member, [HUB])
-          if (phase === 'reports') void member.transport.reportStatus(HUB, report)
+          if (phase === 'reports') void member.transport.call(HUB, 'statusReport', report)
         }, INTERVAL_MS)
       },
       (INTERVAL_MS * at) / PEERS,

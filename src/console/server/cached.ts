@@ -3,6 +3,7 @@
  * result can still be shown while the cluster is down.
  */
 import { systemClock, systemScheduler, type Clock } from '../../base/clock.ts'
+import { inTime } from '../../base/sleep.ts'
 import type { Reply } from '../api/routes.ts'
 import { failureOf } from './replies.ts'
 
@@ -34,15 +35,9 @@ export class Cached<Data> {
   }
 
   /** The current data, or the earlier data if the query is slow; undefined if it has failed. */
-  soon(): Promise<Data | undefined> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        timer.cancel()
-        resolve(this.reply.failure === undefined ? this.reply.data : undefined)
-      }
-      const timer = systemScheduler.after(SOON_MS, finish)
-      void this.get().then(finish)
-    })
+  async soon(): Promise<Data | undefined> {
+    await inTime(systemScheduler, SOON_MS, this.get())
+    return this.reply.failure === undefined ? this.reply.data : undefined
   }
 
   private async refresh(): Promise<void> {

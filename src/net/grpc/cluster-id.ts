@@ -3,12 +3,12 @@
  * caller may name the cluster that it expects; a node of another one rejects the call before it
  * reads a message, so nothing is executed, whatever the caller has pipelined.
  */
-import { Metadata, type Client } from '@grpc/grpc-js'
-import type { ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
+import type { Metadata, ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
 import { systemClock } from '../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { encodeError, statusOfError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
+import type { Connection } from './connection.ts'
 import { ADMIN_SERVICE } from './services.ts'
 
 const CLUSTER_HEADER = 'ringkv-cluster-id'
@@ -62,24 +62,17 @@ export function clusterIdInterceptor(clusterId: string): ServerInterceptor {
  * instead. With TLS that needs a permission that most users lack, and the CA is the only check.
  */
 export function clusterOfNode(
-  client: Client,
+  client: Connection,
   headers: Metadata,
   isSecure: boolean,
 ): Promise<string | undefined> {
   const reported = clusterIn(headers)
   if (reported !== undefined || isSecure) return Promise.resolve(reported)
-  const { path, requestSerialize, responseDeserialize } = ADMIN_SERVICE.Status
-  return new Promise((resolve) => {
-    client.makeUnaryRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      new wire.StatusRequest(),
-      new Metadata(),
-      { deadline: systemClock.wallMicros() / 1000 + STATUS_TIMEOUT_MS },
-      (_error, status) => resolve(status?.clusterId === '' ? undefined : status?.clusterId),
-    )
-  })
+  const deadline = systemClock.wallMicros() / 1000 + STATUS_TIMEOUT_MS
+  return client.unary(ADMIN_SERVICE.Status, new wire.StatusRequest(), deadline).then(
+    ({ clusterId }) => clusterId || undefined,
+    () => undefined,
+  )
 }
 
 function clusterIn(metadata: Metadata): string | undefined {

@@ -4,7 +4,15 @@
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
+import {
+  Client,
+  Metadata,
+  type ChannelCredentials,
+  type ChannelOptions,
+  type ClientDuplexStream,
+  type ClientReadableStream,
+  type MethodDefinition as Method,
+} from '@grpc/grpc-js'
 import { interceptLookups, isSecure, replaceTcpConnect } from './grpc-internals.ts'
 import { hostLookups } from './host-lookups.ts'
 import { dialedConnections } from './keepalive.ts'
@@ -34,6 +42,40 @@ export class Connection extends Client {
   /** Whether an established socket has closed. A later call may reach another process. */
   get wasInterrupted(): boolean {
     return this.lostSocket
+  }
+
+  /** Rejects with a `ServiceError`. @param deadline in milliseconds since 1970 */
+  unary<Request, Response>(
+    { path, requestSerialize: encode, responseDeserialize: decode }: Method<Request, Response>,
+    request: Request,
+    deadline: number,
+    metadata = new Metadata(),
+  ): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      this.makeUnaryRequest(
+        path,
+        encode,
+        decode,
+        request,
+        metadata,
+        { deadline },
+        (error, response) => (error === null ? resolve(response!) : reject(error)),
+      )
+    })
+  }
+
+  serverStream<Request, Response>(
+    { path, requestSerialize, responseDeserialize }: Method<Request, Response>,
+    request: Request,
+  ): ClientReadableStream<Response> {
+    return this.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request)
+  }
+
+  duplex<Request, Response>(
+    { path, requestSerialize, responseDeserialize }: Method<Request, Response>,
+    metadata = new Metadata(),
+  ): ClientDuplexStream<Request, Response> {
+    return this.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata)
   }
 
   /** Closes the client and its sockets at once. Calls in flight fail, unsent bytes are dropped. */

@@ -9,6 +9,7 @@
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { realClock, realScheduler } from '../../base/real-time.ts'
+import { inTime } from '../../base/sleep.ts'
 
 /** A lookup is slow after this time, milliseconds. It is well below the timeout of a dial. */
 const SLOW_MS = 1000
@@ -52,11 +53,8 @@ export class HostLookups {
       return pending
     }
     if (pending === undefined) return addresses
-    return new Promise((resolve, reject) => {
-      const waitMs = Math.max(0, name.beganMs + SLOW_MS - name.dialedMs)
-      const timer = this.scheduler.after(waitMs, () => resolve(addresses))
-      pending.finally(() => timer.cancel()).then(resolve, reject)
-    })
+    const waitMs = Math.max(0, name.beganMs + SLOW_MS - name.dialedMs)
+    return (await inTime(this.scheduler, waitMs, pending)) ?? addresses
   }
 
   private begin(name: Name, lookup: () => Promise<Addresses>): void {

@@ -6,7 +6,7 @@
  * The open requests of a connection are in its `ForwardQueue`. One timer in the transport checks
  * the deadlines of all queues.
  */
-import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
+import type { ChannelCredentials, ClientDuplexStream } from '@grpc/grpc-js'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
@@ -38,10 +38,10 @@ export interface ForwardClientOptions extends Identity {
 type Call = ClientDuplexStream<Buffer, Buffer>
 
 export class ForwardClient {
+  readonly redialer: Redialer<Call>
   private readonly peer: NodeId
   private readonly options: ForwardClientOptions
   private readonly handlers: NodeHandlers
-  private readonly redialer: Redialer<Call>
   private readonly frame = new FrameBuilder()
   /** Undefined while the peer is not connected. */
   private queue: ForwardQueue | undefined
@@ -55,17 +55,11 @@ export class ForwardClient {
     this.peer = peer
     this.options = options
     this.handlers = handlers
-    const { path, requestSerialize, responseDeserialize } = INTERNAL_SERVICE.Forward
     this.redialer = new Redialer<Call>({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
       open: (client) => {
-        const call = client.makeBidiStreamRequest(
-          path,
-          requestSerialize,
-          responseDeserialize,
-          new Metadata(),
-        )
+        const call = client.duplex(INTERNAL_SERVICE.Forward)
         this.sendHello(call)
         return call
       },
@@ -73,15 +67,6 @@ export class ForwardClient {
       data: (_call, frame) => this.received(wire.ForwardReplyFrame.decode(frame)),
       down: (reason, wasUp) => this.disconnected(reason, wasUp),
     })
-  }
-
-  start(): void {
-    this.redialer.start()
-  }
-
-  /** Redials immediately, because the peer may have a new address. */
-  redialNow(): void {
-    this.redialer.redialNow()
   }
 
   /** Fails all open requests. No callback runs afterwards. */

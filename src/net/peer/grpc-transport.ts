@@ -7,65 +7,49 @@
  * The caller injects the clock, timers and log. Nothing blocks, all queues are bounded, and this
  * layer never resends a request.
  */
-import { Metadata, type ChannelCredentials, type Client, type Server } from '@grpc/grpc-js'
+import { type ChannelCredentials, type Client, type Server } from '@grpc/grpc-js'
 import { assert } from '../../base/assert.ts'
-import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
+import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
-import type { NodeId, ShardId } from '../../base/ids.ts'
+import type { NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { localRejection } from './forward-codec.ts'
 import { ForwardClient } from './forward-client.ts'
-import type { NetLog } from '../grpc/net-log.ts'
-import type { Revocations } from '../grpc/revocations.ts'
 import { exchangeContacts, probeNode } from './join-client.ts'
 import { addNodeServices } from './node-services.ts'
 import { PeerAddresses } from './peer-addresses.ts'
+import type { PeerChecks } from './peer-identity.ts'
 import { PeerRpcClient } from './peer-rpc-client.ts'
 import { RaftListener, RaftSender, type ListenCall } from './raft-streams.ts'
 import { RAFT_SERVICE } from '../grpc/services.ts'
-import type { DigestRequest } from '../../shard/range-digest.ts'
-import type { CheckReport, CheckRequest, DigestResponse } from './check-codec.ts'
 import { encodeSnapshotRequest, receiveSnapshot } from './snapshot-stream.ts'
-import type { Survivor } from './survivor-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import type {
-  ClusterReports,
   ForwardResponse,
   ForwardRequest,
-  Inspection,
-  InspectionResult,
-  StatusReportResponse,
   MapUpdate,
-  MembersResponse,
-  MembersRequest,
+  PeerCall,
+  PeerCalls,
   PeerHeartbeat,
   NodeHandlers,
-  StatusReport,
-  PlacementResponse,
   RaftEnvelope,
+  ResponseOf,
   StoredHeadsMessage,
   SnapshotRequest,
   SnapshotSource,
   Transport,
 } from './transport.ts'
 
-export interface GrpcTransportOptions {
-  readonly clusterId: string
-  readonly node: NodeId
+export interface GrpcTransportOptions extends PeerChecks {
   /** Random id of this process run. */
   readonly bootId: string
   /** This node's advertised address; empty = not set. */
   readonly address: string
-  /** Whether the cluster uses mTLS. If so, only callers with a node certificate are served. */
-  readonly secure: boolean
-  readonly revocations: Revocations
-  readonly clock: Clock
   readonly scheduler: Scheduler
   /** The node's hybrid clock, read once per frame. */
   readonly clockReading: () => number
   /** Credentials for dialing peers. Read for each connection, because certificates are rotated. */
   readonly credentials: ChannelCredentials
-  readonly log: NetLog
 }
 
 /** Cumulative counters, for metrics. */
@@ -82,7 +66,7 @@ interface Peer {
   readonly addresses: PeerAddresses
   readonly listener: RaftListener
   readonly forward: ForwardClient
-  readonly placement: PeerRpcClient
+  readonly calls: PeerRpcClient
 }
 
 export class GrpcTransport implements Transport {
@@ -107,13 +91,7 @@ export class GrpcTransport implements Transport {
 
   /** Adds the services that peers call to a server that has not been started yet. */
   register(server: Server): void {
-    addNodeServices(server, {
-      options: this.options,
-      handlers: this.handlers,
-      secure: this.options.secure,
-      revocations: this.options.revocations,
-      listening: (peer, call) => this.listening(peer, call),
-    })
+    addNodeServices(server, this.options, this.handlers, (peer, call) => this.listening(peer, call))
   }
 
   setPeer(node: NodeId, address: string): void {
@@ -122,8 +100,8 @@ export class GrpcTransport implements Transport {
     if (this.closed) return
     if (known !== undefined) {
       if (!known.addresses.learn(address)) return
-      known.listener.redialNow()
-      known.forward.redialNow()
+      known.listener.redialer.redialNow()
+      known.forward.redialer.redialNow()
       return
     }
     const addresses = new PeerAddresses(address)
@@ -131,11 +109,11 @@ export class GrpcTransport implements Transport {
       addresses,
       listener: new RaftListener(node, addresses, this.options, this.handlers),
       forward: new ForwardClient(node, addresses, this.options, this.handlers),
-      placement: new PeerRpcClient(node, addresses, this.options),
+      calls: new PeerRpcClient(node, addresses, this.options),
     }
     this.peers.set(node, peer)
-    peer.listener.start()
-    peer.forward.start()
+    peer.listener.redialer.start()
+    peer.forward.redialer.start()
   }
 
   peerRemoved(node: NodeId): void {
@@ -171,14 +149,8 @@ export class GrpcTransport implements Transport {
     const { clusterId, node, credentials, scheduler } = this.options
     const client = dial(this.peer(from).addresses.current, credentials, SNAPSHOT_WINDOW_BYTES)
     this.snapshotClients.add(client)
-    const { path, requestSerialize, responseDeserialize } = RAFT_SERVICE.FetchSnapshot
-    const call = client.makeServerStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      new wire.SnapshotRequest(encodeSnapshotRequest(clusterId, node, from, request)),
-      new Metadata(),
-    )
+    const message = new wire.SnapshotRequest(encodeSnapshotRequest(clusterId, node, from, request))
+    const call = client.serverStream(RAFT_SERVICE.FetchSnapshot, message)
     call.on('close', () => {
       this.snapshotClients.delete(client)
       client.close()
@@ -186,40 +158,12 @@ export class GrpcTransport implements Transport {
     return receiveSnapshot(call, scheduler)
   }
 
-  reportStatus(to: NodeId, report: StatusReport): Promise<StatusReportResponse> {
-    return this.peer(to).placement.reportStatus(report)
-  }
-
-  proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementResponse> {
-    return this.peer(to).placement.propose(command)
-  }
-
-  changeMembers(to: NodeId, request: MembersRequest): Promise<MembersResponse> {
-    return this.peer(to).placement.changeMembers(request)
-  }
-
-  reports(to: NodeId): Promise<ClusterReports> {
-    return this.peer(to).placement.reports()
-  }
-
-  work(to: NodeId): Promise<PlacementResponse> {
-    return this.peer(to).placement.work()
-  }
-
-  digest(to: NodeId, request: DigestRequest): Promise<DigestResponse> {
-    return this.peer(to).placement.digest(request)
-  }
-
-  checkReplicas(to: NodeId, request: CheckRequest): Promise<CheckReport> {
-    return this.peer(to).placement.checkReplicas(request)
-  }
-
-  survivor(to: NodeId, shard: ShardId): Promise<Survivor | undefined> {
-    return this.peer(to).placement.survivor(shard)
-  }
-
-  inspect(to: NodeId, request: Inspection): Promise<InspectionResult> {
-    return this.peer(to).placement.inspect(request)
+  call<Name extends PeerCall>(
+    to: NodeId,
+    name: Name,
+    ...[request]: Parameters<PeerCalls[Name]>
+  ): Promise<ResponseOf<Name>> {
+    return this.peer(to).calls.call(name, request)
   }
 
   watchMap(
@@ -228,7 +172,7 @@ export class GrpcTransport implements Transport {
     onUpdate: (update: MapUpdate) => void,
     cancelled: AbortSignal,
   ): Promise<void> {
-    return this.peer(from).placement.watchMap(since, onUpdate, cancelled)
+    return this.peer(from).calls.watchMap(since, onUpdate, cancelled)
   }
 
   exchangeContacts(address: string, contacts: Contacts): Promise<Contacts> {
@@ -243,7 +187,11 @@ export class GrpcTransport implements Transport {
     if (this.closed) return
     this.closed = true
     this.sweep?.cancel()
-    for (const peer of this.peers.values()) this.disconnect(peer)
+    for (const { listener, forward, calls } of this.peers.values()) {
+      listener.redialer.stop()
+      forward.stop()
+      calls.close()
+    }
     for (const sender of this.senders.values()) sender.end()
     for (const client of this.snapshotClients) client.close()
     this.senders.clear()
@@ -253,12 +201,6 @@ export class GrpcTransport implements Transport {
     const peer = this.peers.get(node)
     if (peer === undefined) throw new Error(`the address of node ${node} is not known`)
     return peer
-  }
-
-  private disconnect({ listener, forward, placement }: Peer): void {
-    listener.stop()
-    forward.stop()
-    placement.close()
   }
 
   private listening(peer: NodeId, call: ListenCall): void {
@@ -279,17 +221,13 @@ export class GrpcTransport implements Transport {
     call.on('error', gone)
   }
 
-  private expire(): void {
-    // Expire slightly early rather than late: a caller must have its response by its deadline.
-    const nowMs = this.options.clock.monotonicMs() + SWEEP_MS
-    for (const peer of this.peers.values()) peer.forward.expire(nowMs)
-  }
-
   private scheduleSweep(): void {
     if (this.closed) return
     this.sweep ??= this.options.scheduler.after(SWEEP_MS, () => {
       this.sweep = undefined
-      this.expire()
+      // Expire slightly early rather than late: a caller must have its response by its deadline.
+      const nowMs = this.options.clock.monotonicMs() + SWEEP_MS
+      for (const { forward } of this.peers.values()) forward.expire(nowMs)
       for (const { forward } of this.peers.values()) if (forward.hasOpen) this.scheduleSweep()
     })
   }

@@ -2,8 +2,7 @@
  * One-off calls to a node that is known only by address: for joining, and for peer discovery after
  * addresses have changed.
  */
-import { Metadata, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
-import type { MethodDefinition } from '@grpc/grpc-js'
+import type { ChannelCredentials, MethodDefinition, ServiceError } from '@grpc/grpc-js'
 import type { Clock } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
@@ -61,28 +60,18 @@ export async function probeNode(
 }
 
 /** Makes one call on a new connection. Rejects with the error from `failureOf`. */
-export function callOnce<Request, Response>(
+export async function callOnce<Request, Response>(
   address: string,
-  { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,
+  method: MethodDefinition<Request, Response>,
   request: Request,
   { clock, credentials }: DialOptions,
 ): Promise<Response> {
   const client = dial(address, credentials, WINDOW_BYTES)
-  const deadline = clock.wallMicros() / 1000 + CALL_TIMEOUT_MS
-  return new Promise((resolve, reject) => {
-    const onResponse = (error: ServiceError | null, response?: Response): void => {
-      client.close()
-      if (error === null && response !== undefined) resolve(response)
-      else reject(failureOf(error))
-    }
-    client.makeUnaryRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      request,
-      new Metadata(),
-      { deadline },
-      onResponse,
-    )
-  })
+  try {
+    return await client.unary(method, request, clock.wallMicros() / 1000 + CALL_TIMEOUT_MS)
+  } catch (error) {
+    throw failureOf(error as ServiceError)
+  } finally {
+    client.close()
+  }
 }

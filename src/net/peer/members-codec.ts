@@ -5,11 +5,12 @@ import type { MembersRequest } from './transport.ts'
 
 const { MembersStep } = wire
 
-export function encodeMembersRequest(
-  clusterId: string,
-  { shard, epoch, step }: MembersRequest,
-): wire.ChangeMembersRequest.$Properties {
-  const common = { clusterId, shard, configEpoch: epoch.config, rangeEpoch: epoch.range }
+export function encodeMembersRequest({
+  shard,
+  epoch,
+  step,
+}: MembersRequest): wire.ChangeMembersRequest.$Properties {
+  const common = { shard, configEpoch: epoch.config, rangeEpoch: epoch.range }
   switch (step.kind) {
     case 'add-learner':
       return { ...common, step: MembersStep.MEMBERS_STEP_ADD_LEARNER, node: step.node }

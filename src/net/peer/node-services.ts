@@ -1,78 +1,60 @@
-/**
- * gRPC handlers for the node-to-node services, `Raft` and `Internal`, which delegate to
- * `NodeHandlers`. Every call except `Join` is verified to come from the same cluster before any of
- * its content is used.
- */
+/** gRPC handlers for the node-to-node services, which delegate to `NodeHandlers`. */
+import { basename } from 'node:path/posix'
 import {
   Metadata,
   status,
-  type sendUnaryData,
+  type handleUnaryCall,
   type Server,
   type ServerDuplexStream,
-  type ServerUnaryCall,
   type ServerWritableStream,
 } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
-import { decodeMembersRequest } from './members-codec.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { unknownRequest } from '../../base/version.ts'
-import { nodeId, shardId, type NodeId } from '../../base/ids.ts'
+import { nodeId, type NodeId } from '../../base/ids.ts'
 import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
 import { decodeContacts, decodeJoin, encodeJoinResponse } from './join-codec.ts'
-import { forNodesOnly, rejectMisdirected, type Introduction } from './peer-identity.ts'
-import { decodeStatusReport, encodeStatusReportResponse, encodeReports } from './placement-codec.ts'
-import {
-  decodeCheckRequest,
-  decodeDigestRequest,
-  encodeDigestResponse,
-  encodeReport,
-} from './check-codec.ts'
-import type { Revocations } from '../grpc/revocations.ts'
+import { forPeersOnly, type PeerChecks } from './peer-identity.ts'
+import { PEER_RPCS, type PeerRpc } from './peer-calls.ts'
 import type { wire } from '../wire/protobuf.ts'
 import type { ListenCall } from './raft-streams.ts'
 import { INTERNAL_SERVICE, RAFT_SERVICE, type Handlers } from '../grpc/services.ts'
 import { decodeSnapshotRequest, sendSnapshot, type SnapshotServerCall } from './snapshot-stream.ts'
-import { encodeSurvivor } from './survivor-codec.ts'
-import type { NodeHandlers } from './transport.ts'
+import type { NodeHandlers, PeerCall } from './transport.ts'
 import { toWire } from './mirrored.ts'
-import type { Clock } from '../../base/clock.ts'
 
-export interface NodeServices {
-  readonly options: ForwardServerOptions & { readonly clock: Clock }
-  readonly handlers: NodeHandlers
-  /** Whether callers must present a node certificate. */
-  readonly secure: boolean
-  /** Certificates that are rejected even though a trusted CA signed them. */
-  readonly revocations: Revocations
-  /** A peer has opened a stream for this node's Raft messages. */
-  listening(peer: NodeId, call: ListenCall): void
-}
+type WatchMapCall = ServerWritableStream<wire.WatchMapRequest, wire.MapUpdate.$Properties>
+type Respond<Request> = (request: Request) => object | Promise<object>
 
-/** Adds `Raft` and `Internal` to `server`. */
-export function addNodeServices(server: Server, services: NodeServices): void {
-  const admitted = <Service>(handlers: Handlers<Service>): Handlers<Service> =>
-    services.secure ? forNodesOnly(handlers, services.options, services.revocations) : handlers
-  server.addService(RAFT_SERVICE, admitted(raftHandlers(services)))
-  server.addService(INTERNAL_SERVICE, admitted(internalHandlers(services)))
-}
-
-function raftHandlers(services: NodeServices): Handlers<typeof RAFT_SERVICE> {
-  const { options, handlers } = services
-  return {
-    Listen: (call: ListenCall) => {
-      const { clusterId, node, to } = call.request
-      const rejection = rejectMisdirected(options, { clusterId, to }, call.getPeer(), options.log)
-      if (rejection !== undefined) call.emit('error', rejection)
-      else services.listening(nodeId(node), call)
-    },
+/**
+ * Adds `Raft` and `Internal` to `server`.
+ * @param listening is called when a peer has opened a stream for this node's Raft messages
+ */
+export function addNodeServices(
+  server: Server,
+  options: ForwardServerOptions & PeerChecks,
+  handlers: NodeHandlers,
+  listening: (peer: NodeId, call: ListenCall) => void,
+): void {
+  const unary =
+    <Request>(respond: Respond<Request>): handleUnaryCall<Request, object> =>
+    (call, callback) => {
+      Promise.resolve(respond(call.request))
+        .then((response) => callback(null, response))
+        .catch((error: unknown) => {
+          options.log({ kind: 'handler-failed', where: call.getPath(), error })
+          callback(statusOfError(encodeError(asRingKvError(error))))
+        })
+    }
+  const calls = (Object.keys(PEER_RPCS) as PeerCall[]).map((name) => {
+    const { method, request, response } = PEER_RPCS[name] as PeerRpc<PeerCall>
+    const respond: Respond<object> = (message) =>
+      Promise.resolve(handlers[name](request[1](message) as never)).then(response[0])
+    return [basename(method.path), unary(respond)]
+  })
+  const raft: Handlers<typeof RAFT_SERVICE> = {
+    Listen: (call: ListenCall) => listening(nodeId(call.request.node), call),
     FetchSnapshot: (call: SnapshotServerCall) => {
-      const rejection = rejectMisdirected(options, call.request, call.getPeer(), options.log)
-      call.on('error', () => undefined)
-      if (rejection !== undefined) {
-        call.emit('error', rejection)
-        return
-      }
       handlers
         .snapshot(decodeSnapshotRequest(call.request))
         .then((source) => sendSnapshot(call, source))
@@ -83,125 +65,20 @@ function raftHandlers(services: NodeServices): Handlers<typeof RAFT_SERVICE> {
         })
     },
   }
-}
-
-type Unary<Request, Response> = ServerUnaryCall<Request, Response>
-
-/** Handles an exception in a handler's promise, which nothing else would catch. */
-function failed({ log }: ForwardServerOptions, where: string, callback: sendUnaryData<never>) {
-  return (error: unknown): void => {
-    log({ kind: 'handler-failed', where, error })
-    callback(statusOfError(encodeError(asRingKvError(error))))
+  const internal: Handlers<typeof INTERNAL_SERVICE> = {
+    ...(Object.fromEntries(calls) as Handlers<typeof INTERNAL_SERVICE>),
+    Forward: (call: ServerDuplexStream<Buffer, Buffer>) =>
+      new ForwardServer(call, options, handlers),
+    WatchMap: (call: WatchMapCall) => watchMap(call, handlers),
+    Join: unary((request: wire.JoinRequest) =>
+      handlers.join(decodeJoin(request)).then(encodeJoinResponse),
+    ),
+    Meet: unary(({ contacts }: wire.MeetRequest) => ({
+      contacts: handlers.exchangeContacts(decodeContacts(contacts)),
+    })),
   }
-}
-
-function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERVICE> {
-  const { options, handlers } = services
-  const rejectionOf = (call: { getPeer(): string; readonly request: Introduction }) =>
-    rejectMisdirected(options, call.request, call.getPeer(), options.log) ?? null
-  /** A handler that responds at once, unless the call is meant for another node or cluster. */
-  const checked =
-    <Request extends Introduction, Response>(respond: (request: Request) => Response) =>
-    (call: { getPeer(): string; readonly request: Request }, callback: sendUnaryData<Response>) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) callback(null, respond(call.request))
-      else callback(rejection)
-    }
-  return {
-    Forward: (call: ServerDuplexStream<Buffer, Buffer>) => {
-      new ForwardServer(call, options, handlers)
-    },
-    WatchMap: (call: ServerWritableStream<wire.WatchMapRequest, wire.MapUpdate.$Properties>) => {
-      const rejection = rejectionOf(call)
-      call.on('error', () => undefined)
-      if (rejection === null) watchMap(call, handlers)
-      else call.emit('error', rejection)
-    },
-    Heartbeat: (
-      call: Unary<wire.HeartbeatRequest, wire.HeartbeatResponse>,
-      callback: sendUnaryData<wire.HeartbeatResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) {
-        const response = handlers.statusReport(decodeStatusReport(call.request))
-        callback(null, encodeStatusReportResponse(response))
-      } else callback(rejection)
-    },
-    ProposePlacement: (
-      call: Unary<wire.PlacementRequest, wire.PlacementResponse>,
-      callback: sendUnaryData<wire.PlacementResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection !== null) {
-        callback(rejection)
-        return
-      }
-      handlers
-        .proposePlacement(call.request.command)
-        .then(
-          (response) => callback(null, response),
-          (error: unknown) => {
-            const details = messageOf(error)
-            callback({ code: status.UNAVAILABLE, details })
-          },
-        )
-        .catch(failed(options, 'ProposePlacement', callback))
-    },
-    Reports: checked(() => encodeReports(handlers.reports())),
-    Work: checked(() => handlers.work()),
-    ChangeMembers: (
-      call: Unary<wire.ChangeMembersRequest, wire.ChangeMembersResponse>,
-      callback: sendUnaryData<wire.ChangeMembersResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      const request = rejection === null ? decodeMembersRequest(call.request) : undefined
-      if (request !== undefined) callback(null, { ...handlers.changeMembers(request) })
-      else callback(rejection ?? { code: status.UNIMPLEMENTED, details: unknownRequest('a step') })
-    },
-    // No cluster check: a joining node may not know the cluster id yet.
-    Join: (
-      call: Unary<wire.JoinRequest, wire.JoinResponse>,
-      callback: sendUnaryData<wire.JoinResponse.$Properties>,
-    ) => {
-      handlers
-        .join(decodeJoin(call.request))
-        .then((response) => callback(null, encodeJoinResponse(response)))
-        .catch(failed(options, 'Join', callback))
-    },
-    Meet: (
-      call: Unary<wire.MeetRequest, wire.MeetResponse>,
-      callback: sendUnaryData<wire.MeetResponse.$Properties>,
-    ) => {
-      const { clusterId, contacts } = call.request
-      const sender = { clusterId, to: 0 }
-      const rejection = rejectMisdirected(options, sender, call.getPeer(), options.log)
-      if (rejection === undefined) {
-        const known = handlers.exchangeContacts(decodeContacts(contacts))
-        callback(null, { contacts: toWire(known) })
-      } else callback(rejection)
-    },
-    DigestRange: checked((request: wire.DigestRequest) =>
-      encodeDigestResponse(handlers.digest(decodeDigestRequest(request))),
-    ),
-    CheckReplicas: checked((request: wire.CheckReplicasRequest) =>
-      encodeReport(handlers.checkReplicas(decodeCheckRequest(request))),
-    ),
-    Survivor: checked(({ shard }: wire.SurvivorRequest) =>
-      encodeSurvivor(handlers.survivor(shardId(shard))),
-    ),
-    Inspect: (
-      call: Unary<wire.InspectRequest, wire.InspectResponse>,
-      callback: sendUnaryData<wire.InspectResponse.$Properties>,
-    ) => {
-      const rejection = rejectionOf(call)
-      if (rejection === null) {
-        handlers
-          .inspect(call.request)
-          .then((result) => callback(null, result))
-          .catch(failed(options, 'Inspect', callback))
-      } else callback(rejection)
-    },
-  }
+  server.addService(RAFT_SERVICE, forPeersOnly(raft, options))
+  server.addService(INTERNAL_SERVICE, forPeersOnly(internal, options))
 }
 
 /**
@@ -210,10 +87,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
  */
 const MAP_UPDATES_QUEUED_MAX = 10_000
 
-function watchMap(
-  call: ServerWritableStream<wire.WatchMapRequest, wire.MapUpdate.$Properties>,
-  handlers: NodeHandlers,
-): void {
+function watchMap(call: WatchMapCall, handlers: NodeHandlers): void {
   const cancelled = new AbortController()
   call.on('cancelled', () => cancelled.abort())
   call.on('close', () => cancelled.abort())

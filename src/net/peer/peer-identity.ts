@@ -4,7 +4,7 @@
  * message, and a node that took over another node's address must not respond in its name. In a
  * secure cluster these services also require a node certificate (mTLS).
  */
-import { status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js'
+import { status, type sendUnaryData, type ServerUnaryCall, type StatusObject } from '@grpc/grpc-js'
 import type { NodeId } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
 import { isNodeCertificate, peerNameOf } from '../../security/subject.ts'
@@ -19,10 +19,20 @@ export interface Identity {
   readonly node: NodeId
 }
 
-export interface Introduction {
+export interface PeerChecks extends Identity {
+  /** Whether the cluster uses mTLS. If so, only callers with a node certificate are served. */
+  readonly secure: boolean
+  readonly revocations: Revocations
+  readonly clock: Clock
+  readonly log: NetLog
+}
+
+type Rejection = Pick<StatusObject, 'code' | 'details'>
+
+interface Introduction {
   readonly clusterId: string
-  /** Id of the intended node; 0 = any. */
-  readonly to: number
+  /** Id of the intended node; 0 or missing = any. */
+  readonly to?: number
 }
 
 /**
@@ -34,7 +44,7 @@ export function rejectMisdirected(
   caller: Introduction,
   peer: string,
   log: NetLog,
-): { readonly code: status; readonly details: string } | undefined {
+): Rejection | undefined {
   if (caller.clusterId !== own.clusterId) {
     log({ kind: 'foreign-cluster', peer, clusterId: caller.clusterId })
     return {
@@ -42,7 +52,7 @@ export function rejectMisdirected(
       details: `this node belongs to cluster ${own.clusterId}, not to ${textPrefix(caller.clusterId, 64)}`,
     }
   }
-  if (caller.to !== 0 && caller.to !== own.node) {
+  if (caller.to && caller.to !== own.node) {
     // Not the caller's fault: the intended node has another address, or is down.
     return {
       code: status.UNAVAILABLE,
@@ -52,44 +62,42 @@ export function rejectMisdirected(
   return undefined
 }
 
-type Handler = (call: ServerUnaryCall<unknown, unknown>, callback?: sendUnaryData<unknown>) => void
+type Call = ServerUnaryCall<Introduction | undefined, unknown>
+type Handler = (call: Call, callback?: sendUnaryData<unknown>) => void
 
-/**
- * Restricts the handlers to callers with a node certificate. A closed connection no longer has a
- * certificate, so its pending calls are rejected too.
- */
-export function forNodesOnly<Service>(
+/** Runs a handler only for a node of this cluster, and for a call that is meant for this node. */
+export function forPeersOnly<Service>(
   handlers: Handlers<Service>,
-  { log, clock }: { readonly log: NetLog; readonly clock: Clock },
-  revocations: Revocations,
+  checks: PeerChecks,
 ): Handlers<Service> {
   const guarded = Object.entries(handlers).map(([name, handler]) => {
     const guard: Handler = (call, callback) => {
-      const { certificate, id } = verifiedPeerOf(call) ?? {}
-      const isRevoked = revocations.covers(id)
-      if (isNodeCertificate(certificate) && !isRevoked) {
-        ;(handler as Handler)(call, callback)
-        return
-      }
-      const peer = call.getPeer()
-      if (!isRevoked) {
-        log({ kind: 'not-a-node', peer, name: peerNameOf(certificate) ?? '' })
-      } else if (revocations.isLogDue(clock.monotonicMs())) {
-        log({ kind: 'revoked-certificate', peer, serial: certificate!.serialNumber })
-      }
-      const rejection = {
-        code: status.PERMISSION_DENIED,
-        details:
-          'only nodes may call this method: it requires a certificate from kvctl cert create-node',
-        ...(isRevoked ? { code: status.FAILED_PRECONDITION, details: REVOKED } : {}),
-      }
-      if (callback !== undefined) callback(rejection)
-      else {
-        call.on('error', () => undefined)
-        call.emit('error', rejection)
-      }
+      // A joining node may not know the cluster id yet. `Forward` has it in its first frame.
+      const caller = name === 'Join' ? undefined : call.request
+      const rejection =
+        (checks.secure ? rejectNonNode(call, checks) : undefined) ??
+        (caller && rejectMisdirected(checks, caller, call.getPeer(), checks.log))
+      if (rejection === undefined) (handler as Handler)(call, callback)
+      else if (callback === undefined) call.emit('error', rejection)
+      else callback(rejection)
     }
     return [name, guard]
   })
   return Object.fromEntries(guarded) as Handlers<Service>
+}
+
+/** A closed connection no longer has a certificate, so its pending calls are rejected too. */
+function rejectNonNode(call: Call, { revocations, log, clock }: PeerChecks): Rejection | undefined {
+  const { certificate, id } = verifiedPeerOf(call) ?? {}
+  const peer = call.getPeer()
+  if (revocations.covers(id)) {
+    if (revocations.isLogDue(clock.monotonicMs()))
+      log({ kind: 'revoked-certificate', peer, serial: certificate!.serialNumber })
+    return { code: status.FAILED_PRECONDITION, details: REVOKED }
+  }
+  if (isNodeCertificate(certificate)) return undefined
+  log({ kind: 'not-a-node', peer, name: peerNameOf(certificate) ?? '' })
+  const details =
+    'only nodes may call this method: it requires a certificate from kvctl cert create-node'
+  return { code: status.PERMISSION_DENIED, details }
 }

@@ -18,12 +18,9 @@ import { fromWire, toWire } from './mirrored.ts'
 
 type WireRejection = Pick<wire.HeartbeatResponse, 'refusal' | 'refusalCode'>
 
-export function encodeStatusReport(
-  clusterId: string,
-  statusReport: StatusReport,
-): wire.HeartbeatRequest.$Properties {
+export function encodeStatusReport(statusReport: StatusReport): wire.HeartbeatRequest.$Properties {
   const { healthFlags, speaks, ...plain } = toWire(statusReport)
-  return { ...plain, ...healthFlags, ...encodeRange(speaks), clusterId }
+  return { ...plain, ...healthFlags, ...encodeRange(speaks) }
 }
 
 export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport {

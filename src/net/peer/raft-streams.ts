@@ -109,7 +109,7 @@ export class RaftSender {
  */
 export class RaftListener {
   readonly failures: DialFailures
-  private readonly redialer: Redialer<ClientReadableStream<Buffer>>
+  readonly redialer: Redialer<ClientReadableStream<Buffer>>
   private readonly peer: NodeId
   private readonly handlers: NodeHandlers
   /** The last known boot id of the peer; empty = none. */
@@ -125,7 +125,6 @@ export class RaftListener {
     this.peer = peer
     this.handlers = handlers
     this.failures = new DialFailures(peer, options.clock, options.log)
-    const { Listen } = RAFT_SERVICE
     const hello = new wire.RaftHello({
       clusterId: options.clusterId,
       node: options.node,
@@ -136,14 +135,7 @@ export class RaftListener {
     this.redialer = new Redialer({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
-      open: (client) =>
-        client.makeServerStreamRequest(
-          Listen.path,
-          Listen.requestSerialize,
-          Listen.responseDeserialize,
-          hello,
-          new Metadata(),
-        ),
+      open: (client) => client.serverStream(RAFT_SERVICE.Listen, hello),
       up: () => {
         this.up = true
         addresses.reached()
@@ -159,19 +151,6 @@ export class RaftListener {
         this.lost()
       },
     })
-  }
-
-  start(): void {
-    this.redialer.start()
-  }
-
-  /** Redials immediately, because the peer may have a new address. */
-  redialNow(): void {
-    this.redialer.redialNow()
-  }
-
-  stop(): void {
-    this.redialer.stop()
   }
 
   /**

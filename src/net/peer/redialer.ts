@@ -5,8 +5,9 @@
  */
 import { messageOf } from '../../base/message-of.ts'
 import { AssertionError } from '../../base/assert.ts'
-import type { Client, ClientReadableStream } from '@grpc/grpc-js'
+import type { ClientReadableStream } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
+import type { Connection } from '../grpc/connection.ts'
 import { useDirectClientFrames } from '../grpc/direct-frames.ts'
 
 const PAUSE_MS_MIN = 100
@@ -14,14 +15,14 @@ const PAUSE_MS_MAX = 1000
 const CONNECT_TIMEOUT_MS = 3000
 
 /** A server-streaming or bidirectional client call. */
-type PeerCall = ClientReadableStream<Buffer>
+type StreamCall = ClientReadableStream<Buffer>
 
-export interface RedialerOptions<Call extends PeerCall> {
+export interface RedialerOptions<Call extends StreamCall> {
   readonly scheduler: Scheduler
   /** Creates a new connection. */
-  readonly dial: () => Client
+  readonly dial: () => Connection
   /** Starts the stream on that connection. */
-  readonly open: (client: Client) => Call
+  readonly open: (client: Connection) => Call
   /** The peer accepted the stream. */
   readonly up: (call: Call) => void
   /** Handles a frame. Throws on malformed bytes, which closes the stream. */
@@ -30,11 +31,11 @@ export interface RedialerOptions<Call extends PeerCall> {
   readonly down: (reason: string, wasUp: boolean) => void
 }
 
-export class Redialer<Call extends PeerCall> {
+export class Redialer<Call extends StreamCall> {
   private readonly options: RedialerOptions<Call>
   private pauseMs = PAUSE_MS_MIN
   private timer: Timer | undefined
-  private client: Client | undefined
+  private client: Connection | undefined
   private call: Call | undefined
   private isUp = false
   private stopped = false

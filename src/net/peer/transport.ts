@@ -445,8 +445,29 @@ export interface MembersResponse {
   readonly transferring?: boolean
 }
 
+/** The unary calls that one node makes to another. peer-calls.ts has their encoding. */
+export interface PeerCalls {
+  statusReport(statusReport: StatusReport): StatusReportResponse
+  proposePlacement(command: Uint8Array): Promise<PlacementResponse>
+  reports(): ClusterReports
+  /** Returns placement's running and finished tasks and operators. */
+  work(): PlacementResponse
+  changeMembers(request: MembersRequest): MembersResponse
+  /** Returns the digest of a range of the local replica. */
+  digest(request: DigestRequest): DigestResponse
+  /** Starts or polls a consistency check on the shard's leader. */
+  checkReplicas(request: CheckRequest): CheckReport
+  /** Returns the state of the local replica; undefined = there is none. */
+  survivor(shard: ShardId): Survivor | undefined
+  inspect(request: Inspection): Promise<InspectionResult>
+}
+
+export type PeerCall = keyof PeerCalls
+export type RequestOf<Name extends PeerCall> = Parameters<PeerCalls[Name]>[0]
+export type ResponseOf<Name extends PeerCall> = Awaited<ReturnType<PeerCalls[Name]>>
+
 /** A node's handlers for messages from other nodes. They must not throw. */
-export interface NodeHandlers {
+export interface NodeHandlers extends PeerCalls {
   /** Receives the hybrid clock reading that accompanies every frame. */
   clockReading(reading: Timestamp): void
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void
@@ -458,25 +479,14 @@ export interface NodeHandlers {
   /** Calls `respond` exactly once, synchronously or later. */
   forward(from: NodeId, request: ForwardRequest, respond: (response: ForwardResponse) => void): void
   snapshot(request: SnapshotRequest): Promise<SnapshotSource>
-  statusReport(statusReport: StatusReport): StatusReportResponse
   /** Calls `push` for every change until `cancelled` is aborted. */
   watchMap(since: number, push: (update: MapUpdate) => void, cancelled: AbortSignal): void
-  proposePlacement(command: Uint8Array): Promise<PlacementResponse>
-  reports(): ClusterReports
-  /** Returns placement's running and finished tasks and operators. */
-  work(): PlacementResponse
-  changeMembers(request: MembersRequest): MembersResponse
   /**
    * Registers a joining node, or returns the reason for rejecting it. The promise never rejects.
    */
   join(request: JoinRequest): Promise<JoinResponse>
   /** Merges another node's address book, and returns this node's. */
   exchangeContacts(contacts: Contacts): Contacts
-  digest(request: DigestRequest): DigestResponse
-  checkReplicas(request: CheckRequest): CheckReport
-  /** Returns the state of the local replica; undefined = there is none. */
-  survivor(shard: ShardId): Survivor | undefined
-  inspect(request: Inspection): Promise<InspectionResult>
 }
 
 /** The node is running, but could not produce the result of an inspection. */
@@ -514,25 +524,12 @@ export interface Transport {
    */
   forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void
   fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource>
-  reportStatus(to: NodeId, reportStatus: StatusReport): Promise<StatusReportResponse>
-  proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementResponse>
-  /** Rejects if the node does not respond in time. */
-  reports(to: NodeId): Promise<ClusterReports>
-  /** Rejects if the node does not respond in time. */
-  work(to: NodeId): Promise<PlacementResponse>
-  /** Rejects if the node does not respond in time; the step may still have been executed. */
-  changeMembers(to: NodeId, request: MembersRequest): Promise<MembersResponse>
-  /** Requests a digest of a range of that node's replica. Rejects if the node does not respond. */
-  digest(to: NodeId, request: DigestRequest): Promise<DigestResponse>
-  /** Starts or polls a consistency check on that node, which leads the shard. */
-  checkReplicas(to: NodeId, request: CheckRequest): Promise<CheckReport>
-  /**
-   * Returns the state of that node's replica; undefined = it has none. Rejects if the node does not
-   * respond.
-   */
-  survivor(to: NodeId, shard: ShardId): Promise<Survivor | undefined>
-  /** Rejects if the node does not respond. */
-  inspect(to: NodeId, request: Inspection): Promise<InspectionResult>
+  /** Rejects if the node does not respond in time. It may still have executed the call. */
+  call<Name extends PeerCall>(
+    to: NodeId,
+    name: Name,
+    ...request: Parameters<PeerCalls[Name]>
+  ): Promise<ResponseOf<Name>>
   /**
    * Resolves or rejects when the stream ends. The caller then resubscribes, possibly at another
    * node.

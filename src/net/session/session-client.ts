@@ -160,13 +160,7 @@ class GrpcSession implements ClientSession {
     this.credentials = options.credentials
     this.token = options.login?.token ?? ''
     this.client = dial(address, this.credentials, WINDOW_BYTES)
-    const { path, requestSerialize, responseDeserialize } = KV_SERVICE.Session
-    this.call = this.client.makeBidiStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      withBearerToken(new Metadata(), this.token),
-    )
+    this.call = this.client.duplex(KV_SERVICE.Session, withBearerToken(new Metadata(), this.token))
     this.requests = new FrameQueue(this.call, {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,

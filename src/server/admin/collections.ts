@@ -1,5 +1,6 @@
 /** The Admin RPCs that define and drop collections. collection-info.ts has those that read them. */
 import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
+import { inTime } from '../../base/sleep.ts'
 import { requireFeature } from '../../base/features.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -15,7 +16,7 @@ import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import type { Node } from '../node/node.ts'
 import { PROPAGATION_TIMEOUT_MS } from './backups.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
-import { fenceKeyspaces, inTime } from './name-changes.ts'
+import { fenceKeyspaces } from './name-changes.ts'
 import { proposeWithRetry } from './propose.ts'
 
 interface Defined {
@@ -96,7 +97,7 @@ export class Collections {
       if (hasCode(error, 'NO_QUORUM') || hasCode(error, 'OUTCOME_UNKNOWN')) return undefined
       throw error
     })
-    const reply = await inTime(node, attempt, waitMs)
+    const reply = await inTime(node.environment.scheduler, waitMs, attempt)
     return reply === undefined ? { keyspace: known!, existed: true } : resultOf(reply)
   }
 
@@ -134,7 +135,7 @@ export class Collections {
       })
       fences.set(id, { version, isLogged })
     }
-    return (await inTime(node, fences.get(id)!.isLogged, waitMs)) ?? false
+    return (await inTime(node.environment.scheduler, waitMs, fences.get(id)!.isLogged)) ?? false
   }
 }
 

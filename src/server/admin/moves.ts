@@ -159,7 +159,7 @@ async function requestTransfer(
   const result =
     leader === node.self
       ? node.store.changeMembers(request)
-      : await node.transport.changeMembers(leader, request).catch(() => undefined)
+      : await node.transport.call(leader, 'changeMembers', request).catch(() => undefined)
   if (result === undefined) return 'lost'
   return result.notLeader ? undefined : result
 }

@@ -4,11 +4,10 @@
  * instead, and then refuses gateways whose map is older. See
  * docs/internals/placement.md "Keyspaces".
  */
-import type { Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { token, TOKEN_END, type KeyspaceId } from '../../base/ids.ts'
-import { sleep } from '../../base/sleep.ts'
+import { inTime, sleep } from '../../base/sleep.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import type { CommandOf } from '../../shard/messages/command.ts'
 import type { Node } from '../node/node.ts'
@@ -42,7 +41,7 @@ export async function completeNameChange(
     const keyspaces = formerHolders()
     return keyspaces.length === 0 || fenceKeyspaces(node, keyspaces, view.version)
   }
-  return (await inTime(node, deliver(), WAIT_MS)) ?? false
+  return (await inTime(node.environment.scheduler, WAIT_MS, deliver())) ?? false
 }
 
 /**
@@ -56,19 +55,6 @@ export function fenceKeyspaces(
 ): Promise<boolean> {
   const deadlineMs = node.environment.clock.monotonicMs() + DELIVERY_MS
   return fenceRange(node, WHOLE_RING, { kind: 'fence-names', keyspaces, mapVersion }, deadlineMs)
-}
-
-/** The result of `work`, or undefined after `waitMs`. The work then goes on in the background. */
-export async function inTime<Result>(
-  { environment: { scheduler } }: Node,
-  work: Promise<Result>,
-  waitMs: number,
-): Promise<Result | undefined> {
-  let timer: Timer | undefined
-  const late = new Promise<undefined>((resolve) => {
-    timer = scheduler.after(waitMs, () => resolve(undefined))
-  })
-  return Promise.race([work, late]).finally(() => timer!.cancel())
 }
 
 async function fenceRange(

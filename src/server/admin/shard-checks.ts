@@ -25,7 +25,7 @@ export async function checkShard(
   const request = { shard, check }
   if (leader === node.self) return encodeReport(node.maintenance.checks.startOrPoll(request))
   try {
-    return encodeReport(await node.transport.checkReplicas(leader, request))
+    return encodeReport(await node.transport.call(leader, 'checkReplicas', request))
   } catch {
     throw new RingKvError(
       'NO_QUORUM',

@@ -97,7 +97,7 @@ async function findSurvivors(
 function survivorOn(node: Node, id: NodeId, shard: ShardId): Promise<Survivor | undefined> {
   return id === node.self
     ? Promise.resolve(node.store.survivor(shard))
-    : node.transport.survivor(id, shard)
+    : node.transport.call(id, 'survivor', shard)
 }
 
 /** The response fields about the replacement shard: `heir` is its id, or 0 if there is none. */

@@ -74,7 +74,7 @@ async function queryLeader(
   if (leader === node.self) {
     return node.store.leads(shard) ? node.store.survivor(shard)?.undecided : undefined
   }
-  return node.transport.survivor(leader, shard).then(
+  return node.transport.call(leader, 'survivor', shard).then(
     (response) => response?.undecided,
     () => undefined,
   )

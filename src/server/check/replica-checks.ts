@@ -204,13 +204,13 @@ export class ReplicaChecks {
     for (const node of nodes) {
       // A voter that misses this would resume from an earlier range.
       if (node !== self)
-        transport.checkReplicas(node, { shard, check, progress }).catch(() => undefined)
+        transport.call(node, 'checkReplicas', { shard, check, progress }).catch(() => undefined)
     }
   }
 
   private async digest(node: NodeId, request: DigestRequest): Promise<DigestResponse> {
     const { self, digests, transport } = this.options
-    return node === self ? digests.poll(request) : transport.digest(node, request)
+    return node === self ? digests.poll(request) : transport.call(node, 'digest', request)
   }
 
   /** For each shard with an alarm that another node now leads, asks that node to run a check. */
@@ -228,7 +228,7 @@ export class ReplicaChecks {
     const { transport, scheduler } = this.options
     try {
       for (let check = 0; ;) {
-        const report = await transport.checkReplicas(leader, { shard, check })
+        const report = await transport.call(leader, 'checkReplicas', { shard, check })
         if (report.state === 'done') return true
         await sleep(scheduler, POLL_INTERVAL_MS)
         if (report.state === 'given-up') return false

@@ -274,7 +274,11 @@ export class ClusterMembership {
       ...this.context,
       others: consulted.filter((node) => node !== self),
       query: (node) =>
-        transport.reportStatus(node, { ...registration.describe(), shards: [], full: false }),
+        transport.call(node, 'statusReport', {
+          ...registration.describe(),
+          shards: [],
+          full: false,
+        }),
       onConfirmed: () => void this.dependencies.store.bootstrapPlacement().catch(fatal),
       onForeignDirectory: () => fatal(registration.foreignDirectoryError()),
       onWaiting: (missing) => {

@@ -8,6 +8,7 @@ import { NO_CONTACTS } from '../../base/contacts.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { rangeProblem } from '../../base/release.ts'
+import { inTime } from '../../base/sleep.ts'
 import { PROTOCOL, protocolProblem } from '../../base/version.ts'
 import type { JoinResponse, JoinRequest } from '../../net/peer/transport.ts'
 import type { NodeContext } from '../context/node-context.ts'
@@ -83,21 +84,12 @@ export class JoinService {
   }
 
   /** Dials the joining node. Resolves to the reason for a failure, or to undefined on success. */
-  private probe(address: string): Promise<string | undefined> {
+  private async probe(address: string): Promise<string | undefined> {
     const { transport, scheduler } = this.options
-    return new Promise((resolve) => {
-      const timer = scheduler.after(PROBE_TIMEOUT_MS, () => {
-        resolve(`no response within ${PROBE_TIMEOUT_MS} ms`)
-      })
-      const dial = async (): Promise<string | undefined> => {
-        const { nodes } = await transport.exchangeContacts(address, NO_CONTACTS)
-        return nodes.length === 0 ? undefined : 'another node of this cluster responds there'
-      }
-      void dial()
-        .catch((error: unknown) => messageOf(error))
-        .then(resolve)
-        .finally(() => timer.cancel())
-    })
+    const dialed = transport.exchangeContacts(address, NO_CONTACTS).catch(messageOf)
+    const result = await inTime(scheduler, PROBE_TIMEOUT_MS, dialed)
+    if (typeof result !== 'object') return result ?? `no response within ${PROBE_TIMEOUT_MS} ms`
+    return result.nodes.length === 0 ? undefined : 'another node of this cluster responds there'
   }
 
   private async register(request: JoinRequest): Promise<NodeId | JoinResponse> {

@@ -5,7 +5,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { sleep } from '../../base/sleep.ts'
+import { inTime, sleep } from '../../base/sleep.ts'
 import { RejectedByPeer, type ClusterReports } from '../../net/peer/transport.ts'
 import {
   decodeReply,
@@ -74,7 +74,7 @@ export class PlacementClient {
       const { leader } = this
       if (!local.notLeader) return decodeWork(local.reply)
       if (leader === undefined || leader === self) return undefined
-      const response = await transport.work(leader).catch(() => local)
+      const response = await transport.call(leader, 'work').catch(() => local)
       return response.notLeader ? undefined : decodeWork(response.reply)
     })
   }
@@ -105,7 +105,7 @@ export class PlacementClient {
     // Sending to an unreachable leader would leave the outcome unknown, so wait for the next one.
     if (leader === self || leader === undefined || !peers.isReachable(leader)) return undefined
     const response = await transport
-      .proposePlacement(leader, encodeCommand(command))
+      .call(leader, 'proposePlacement', encodeCommand(command))
       .catch((error: unknown) => {
         throw error instanceof RejectedByPeer ? noLeader() : noResponse(leader)
       })
@@ -138,10 +138,8 @@ export class PlacementClient {
     const local = service.reports()
     const { leader } = this
     if (!local.notLeader || leader === undefined || leader === self) return local
-    const timeout = new Promise<ClusterReports>((resolve) => {
-      scheduler.after(REPORTS_TIMEOUT_MS, () => resolve(local))
-    })
-    return Promise.race([transport.reports(leader).catch(() => local), timeout])
+    const remote = transport.call(leader, 'reports').catch(() => local)
+    return (await inTime(scheduler, REPORTS_TIMEOUT_MS, remote)) ?? local
   }
 }
 

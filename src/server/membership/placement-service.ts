@@ -82,7 +82,7 @@ export class PlacementService {
       sendMembershipStep: (node, request) =>
         node === self
           ? Promise.resolve(store.changeMembers(request))
-          : transport.changeMembers(node, request),
+          : transport.call(node, 'changeMembers', request),
       onLeaderHints: hinted,
     })
   }

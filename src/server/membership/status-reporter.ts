@@ -186,7 +186,7 @@ export class StatusReporter {
       response =
         target === options.self
           ? options.handleLocally(report)
-          : await options.transport.reportStatus(target, report)
+          : await options.transport.call(target, 'statusReport', report)
     } catch (error) {
       // The reason omits the node id, because all nodes of a foreign cluster give the same one.
       if (error instanceof RejectedByPeer) {

@@ -3,6 +3,7 @@
  * pool, which a stalled disk can block; the scrape then reports the previous values.
  */
 import type { Scheduler } from '../../base/clock.ts'
+import { inTime } from '../../base/sleep.ts'
 import type { EngineMeasures } from '../../metrics/measures.ts'
 import type { Engine } from '../../storage/engine.ts'
 
@@ -21,18 +22,13 @@ export class EngineMeter {
     this.scheduler = scheduler
   }
 
-  measure(): Promise<EngineMeasures> {
+  async measure(): Promise<EngineMeasures> {
     const reading = (this.reading ??= this.read()
       // The node learns of an engine failure from its own calls.
       .catch(() => undefined)
       .finally(() => (this.reading = undefined)))
-    return new Promise((resolve) => {
-      const timer = this.scheduler.after(WAIT_MS, () => resolve(this.latest))
-      void reading.then(() => {
-        timer.cancel()
-        resolve(this.latest)
-      })
-    })
+    await inTime(this.scheduler, WAIT_MS, reading)
+    return this.latest
   }
 
   private async read(): Promise<void> {

@@ -5,7 +5,7 @@
 import { levels } from 'pino'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
-import { sleep } from '../../base/sleep.ts'
+import { inTime } from '../../base/sleep.ts'
 import type { Config } from '../../config/config.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
 import type { ProcessAlarm } from '../context/environment.ts'
@@ -77,8 +77,7 @@ export class ProcessLog {
   /** Resolves when the log is written, or cannot be. It waits for a slow reader only briefly. */
   flushed(): Promise<void> {
     this.aggregator.flush()
-    const timeout = sleep(systemScheduler, 2 * STALL_MS)
-    return Promise.race([this.sink.flushed(), timeout])
+    return inTime(systemScheduler, 2 * STALL_MS, this.sink.flushed())
   }
 
   /** Writes what is queued, and the reason for a fatal exit, without the event loop. */

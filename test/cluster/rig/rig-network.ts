@@ -10,16 +10,18 @@
 import assert from 'node:assert/strict'
 import type { Contacts } from '../../../src/base/contacts.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
-import type { NodeId, ShardId, Timestamp } from '../../../src/base/ids.ts'
+import type { NodeId, Timestamp } from '../../../src/base/ids.ts'
 import { localRejection } from '../../../src/net/peer/forward-codec.ts'
 import type {
   ForwardResponse,
   ForwardRequest,
   MapUpdate,
-  MembersRequest,
+  PeerCall,
+  PeerCalls,
   PeerHeartbeat,
   NodeHandlers,
   RaftEnvelope,
+  ResponseOf,
   SnapshotRequest,
   SnapshotSource,
   StoredHeadsMessage,
@@ -393,18 +395,16 @@ class RigTransport implements Transport {
   }
 
   async fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource> {
-    const { header, chunks } = await this.call(from, 'call', (handlers) =>
+    const { header, chunks } = await this.unary(from, 'call', (handlers) =>
       handlers.snapshot(request),
     )
     return { header, chunks: this.chunksFrom(from, chunks) }
   }
 
-  reportStatus(to: NodeId, heartbeat: Parameters<NodeHandlers['statusReport']>[0]) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.statusReport(heartbeat)))
-  }
-
-  changeMembers(to: NodeId, request: MembersRequest) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.changeMembers(request)))
+  call<Name extends PeerCall>(to: NodeId, name: Name, ...[request]: Parameters<PeerCalls[Name]>) {
+    return this.unary(to, 'call', (handlers) =>
+      Promise.resolve(handlers[name](request as never) as ResponseOf<Name>),
+    )
   }
 
   async exchangeContacts(address: string, contacts: Contacts): Promise<Contacts> {
@@ -412,7 +412,7 @@ class RigTransport implements Transport {
     if (node === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
     // The node at that address identifies itself.
     this.setPeer(node, address)
-    return this.call(node, 'call', (handlers) =>
+    return this.unary(node, 'call', (handlers) =>
       Promise.resolve(handlers.exchangeContacts(contacts)),
     )
   }
@@ -422,35 +422,7 @@ class RigTransport implements Transport {
     if (found === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
     if (found !== node) throw new Error(`this is node ${found}, not node ${node}`)
     this.setPeer(node, address)
-    await this.call(node, 'call', () => Promise.resolve())
-  }
-
-  reports(to: NodeId) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.reports()))
-  }
-
-  work(to: NodeId) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.work()))
-  }
-
-  digest(to: NodeId, request: Parameters<NodeHandlers['digest']>[0]) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.digest(request)))
-  }
-
-  checkReplicas(to: NodeId, request: Parameters<NodeHandlers['checkReplicas']>[0]) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.checkReplicas(request)))
-  }
-
-  survivor(to: NodeId, shard: ShardId) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.survivor(shard)))
-  }
-
-  inspect(to: NodeId, request: Parameters<NodeHandlers['inspect']>[0]) {
-    return this.call(to, 'call', (handlers) => handlers.inspect(request))
-  }
-
-  proposePlacement(to: NodeId, command: Uint8Array) {
-    return this.call(to, 'call', (handlers) => handlers.proposePlacement(command))
+    await this.unary(node, 'call', () => Promise.resolve())
   }
 
   watchMap(
@@ -560,7 +532,7 @@ class RigTransport implements Transport {
     const forgetBreak = this.network.onBreak([this.self], leave)
     try {
       for (;;) {
-        const next = await this.call(from, 'snapshot-chunk', () => iterator.next())
+        const next = await this.unary(from, 'snapshot-chunk', () => iterator.next())
         if (next.done === true) return
         yield next.value
       }
@@ -571,7 +543,7 @@ class RigTransport implements Transport {
   }
 
   /** A unary call. Rejects if the request or the response is lost. */
-  private call<Response>(
+  private unary<Response>(
     to: NodeId,
     kind: PacketKind,
     run: (handlers: NodeHandlers) => Promise<Response>,

@@ -71,7 +71,7 @@ export const KEYSPACES: MutantGroup = {
       name: 'swap-returns-before-fences',
       rule: 'a change of a name is confirmed only when every shard has its fence',
       where: 'src/server/admin/name-changes.ts',
-      find: 'inTime(node, deliver(), WAIT_MS)',
+      find: 'inTime(node.environment.scheduler, WAIT_MS, deliver())',
       put: 'Promise.race([deliver(), true])',
       caughtBy: { tests: [FENCES] },
     },

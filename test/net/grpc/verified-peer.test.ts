@@ -10,7 +10,7 @@ import { dial } from '../../../src/net/grpc/channel.ts'
 import { streamOf } from '../../../src/net/grpc/grpc-internals.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
-import { forNodesOnly } from '../../../src/net/peer/peer-identity.ts'
+import { forPeersOnly } from '../../../src/net/peer/peer-identity.ts'
 import { createAuthority, issue, type Pair } from '../../../src/security/authority.ts'
 import { DAY_MS } from '../../security/support.ts'
 
@@ -46,14 +46,20 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
     const whoAmI: handleUnaryCall<Buffer, Buffer> = (call, done) => {
       done(null, Buffer.from(credentialsOf(call).certificate ?? 'anonymous'))
     }
-    const service = { Peer: methodOf('Peer') }
+    const service = { Join: methodOf('Join') }
     server.addService({ User: methodOf('User') }, { User: whoAmI })
     server.addService(
       service,
-      forNodesOnly<typeof service>(
-        { Peer: whoAmI },
-        { log: () => undefined, clock: systemClock },
-        revocations,
+      forPeersOnly<typeof service>(
+        { Join: whoAmI },
+        {
+          clusterId: 'test',
+          node: 1,
+          secure: true,
+          revocations,
+          log: () => undefined,
+          clock: systemClock,
+        },
       ),
     )
     const own = { ca: trusted.certificate, ...(await issue(trusted, NODE, lifetime)) }
@@ -94,9 +100,9 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
   })
 
   it('accepts a node only with a certificate of a trusted CA', async () => {
-    assert.equal(await call('Peer', await issue(trusted, NODE, lifetime)), 'node')
-    assert.equal(await call('Peer', await issue(foreign, NODE, lifetime)), status.PERMISSION_DENIED)
-    assert.equal(await call('Peer'), status.PERMISSION_DENIED)
+    assert.equal(await call('Join', await issue(trusted, NODE, lifetime)), 'node')
+    assert.equal(await call('Join', await issue(foreign, NODE, lifetime)), status.PERMISSION_DENIED)
+    assert.equal(await call('Join'), status.PERMISSION_DENIED)
   })
 
   it('is not trusted by a client of another CA', async () => {

@@ -4,6 +4,7 @@ import { crc32c } from '@node-rs/crc32'
 import {
   credentials,
   Metadata,
+  status,
   type Server,
   type ServerDuplexStream,
   type ServerWritableStream,
@@ -596,7 +597,7 @@ describe('grpc transport', () => {
       await until(() => one.log.events.filter(({ kind }) => kind === 'foreign-cluster').length >= 2)
       assert.equal(streamsUp(foreign), 0)
       await assert.rejects(
-        foreign.transport.proposePlacement(one.id, Buffer.from('x')),
+        foreign.transport.call(one.id, 'proposePlacement', Buffer.from('x')),
         /cluster-a/,
       )
       const wanted = { shard: shardId(1), replica: replicaId(1), resume: undefined }
@@ -623,9 +624,9 @@ describe('grpc transport', () => {
       one.transport.setPeer(former, two.address)
       const wanted = { shard: shardId(1), replica: replicaId(1), resume: undefined }
       const calls = [
-        one.transport.reportStatus(former, HEARTBEAT),
-        one.transport.proposePlacement(former, Buffer.from('x')),
-        one.transport.reports(former),
+        one.transport.call(former, 'statusReport', HEARTBEAT),
+        one.transport.call(former, 'proposePlacement', Buffer.from('x')),
+        one.transport.call(former, 'reports'),
         one.transport.watchMap(former, 0, () => undefined, new AbortController().signal),
         one.transport.fetchSnapshot(former, wanted),
       ]
@@ -646,7 +647,7 @@ describe('grpc transport', () => {
       const again = await start(2, { port, address, bootId: 'second-boot' })
       again.transport.setPeer(one.id, one.address)
       await until(() => streamsUp(again) === 2 && streamsUp(one) === 4)
-      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), RESPONSE)
+      assert.deepEqual(await one.transport.call(two.id, 'statusReport', HEARTBEAT), RESPONSE)
     })
 
     it('is found even if the newest known address is wrong', async () => {
@@ -656,7 +657,7 @@ describe('grpc transport', () => {
       one.transport.setPeer(two.id, three.address)
       await until(() => streamsUp(one) === 2)
       one.transport.setPeer(two.id, '127.0.0.1:1')
-      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), RESPONSE)
+      assert.deepEqual(await one.transport.call(two.id, 'statusReport', HEARTBEAT), RESPONSE)
       assert.equal(three.handlers.heartbeats.length, 0)
     })
   })
@@ -1012,15 +1013,15 @@ describe('grpc transport', () => {
 
     it('carry status reports and their responses', async () => {
       const [one, two] = await pair()
-      const response = await one.transport.reportStatus(two.id, HEARTBEAT)
+      const response = await one.transport.call(two.id, 'statusReport', HEARTBEAT)
       assertSameFields(response, RESPONSE)
       assertSameFields(two.handlers.heartbeats, [HEARTBEAT])
     })
 
     it("carry the placement leader's reports of all nodes", async () => {
       const [one, two] = await pair()
-      assertSameFields(await one.transport.reports(two.id), REPORTS)
-      const { reply, ...work } = await one.transport.work(two.id)
+      assertSameFields(await one.transport.call(two.id, 'reports'), REPORTS)
+      const { reply, ...work } = await one.transport.call(two.id, 'work')
       assert.equal(Buffer.from(reply).toString(), 'work')
       assertSameFields(work, { notLeader: false, leader: 9 })
     })
@@ -1029,13 +1030,15 @@ describe('grpc transport', () => {
       const [one, two] = await pair()
       for (const step of MEMBER_STEPS) {
         const request = { shard: shardId(7), epoch: { config: 3, range: 4 }, step }
-        const response = await one.transport.changeMembers(two.id, request)
+        const response = await one.transport.call(two.id, 'changeMembers', request)
         assert.deepEqual([response.done, response.entries, response.entriesTotal], [true, 3, 9])
         assert.deepEqual(two.handlers.memberRequests.at(-1), request)
       }
-      const response = await one.transport.proposePlacement(two.id, Buffer.from('add'))
+      const response = await one.transport.call(two.id, 'proposePlacement', Buffer.from('add'))
       assert.equal(Buffer.from(response.reply).toString(), 'add')
-      await assert.rejects(one.transport.proposePlacement(two.id, Buffer.alloc(0)), /empty command/)
+      await assert.rejects(one.transport.call(two.id, 'proposePlacement', Buffer.alloc(0)), {
+        code: status.INTERNAL,
+      })
     })
 
     it('carry digest requests and the results of replica checks', async () => {
@@ -1052,29 +1055,29 @@ describe('grpc transport', () => {
         end: undefined,
         cutBytes: 0,
       }
-      const response = await one.transport.digest(two.id, request)
+      const response = await one.transport.call(two.id, 'digest', request)
       const counts = { versions: 3, bytes: 4 }
       const places = { end: undefined, first: start, last: undefined }
       assert.deepEqual(response, { kind: 'digest', digest: 'ab', ...counts, ...places })
       const cut = { ...request, end: start, cutBytes: 5 }
-      assert.deepEqual(await one.transport.digest(two.id, cut), { kind: 'working' })
+      assert.deepEqual(await one.transport.call(two.id, 'digest', cut), { kind: 'working' })
       assert.deepEqual(two.handlers.digests, [request, cut])
       const { shard, check } = CHECK_REPORT
-      const report = await one.transport.checkReplicas(two.id, { shard, check })
+      const report = await one.transport.call(two.id, 'checkReplicas', { shard, check })
       assert.deepEqual(report, CHECK_REPORT)
     })
 
     it('query the surviving replica of a shard', async () => {
       const [one, two] = await pair()
-      assert.deepEqual(await one.transport.survivor(two.id, SURVIVING), SURVIVOR)
-      assert.equal(await one.transport.survivor(two.id, shardId(8)), undefined)
+      assert.deepEqual(await one.transport.call(two.id, 'survivor', SURVIVING), SURVIVOR)
+      assert.equal(await one.transport.call(two.id, 'survivor', shardId(8)), undefined)
     })
 
     it('inspect a node, with an empty result for a subject that it does not know', async () => {
       const [one, two] = await pair()
-      const { shard } = await one.transport.inspect(two.id, { shard: { shard: 7 } })
+      const { shard } = await one.transport.call(two.id, 'inspect', { shard: { shard: 7 } })
       assert.equal(shard?.lockHolders, 7)
-      assert.equal((await one.transport.inspect(two.id, { log: {} })).log ?? null, null)
+      assert.equal((await one.transport.call(two.id, 'inspect', { log: {} })).log ?? null, null)
     })
 
     it('stream the map until the watcher cancels', async () => {

@@ -169,9 +169,9 @@ describe('the node-to-node API of a secure cluster', () => {
         return credentials
       },
     })
-    await assert.rejects(client.reports(), { message: REVOKED })
+    await assert.rejects(client.call('reports', undefined), { message: REVOKED })
     credentials = channelCredentials(materialOf('node-localhost'))
-    await assert.rejects(client.reports(), /belongs to cluster a, not to b/)
+    await assert.rejects(client.call('reports', undefined), /belongs to cluster a, not to b/)
     client.close()
   })
 })

@@ -80,7 +80,7 @@ describe('the status reporter', () => {
       clock: time,
       scheduler: time,
       transport: {
-        reportStatus: (to, heartbeat) => {
+        call: (to, _name, heartbeat) => {
           sent.push({ to, heartbeat })
           return response(to)
         },

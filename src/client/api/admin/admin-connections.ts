@@ -4,6 +4,7 @@
  */
 import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
+import { inTime } from '../../../base/sleep.ts'
 import { VERSION } from '../../../base/version.ts'
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { dial } from '../../../net/grpc/channel.ts'
@@ -214,24 +215,17 @@ export class AdminConnections {
     const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminResponse<Name>>
     link.calls++
     try {
-      await within(Math.min(connectTimeoutMs, timeoutMs), link.verified)
+      const verified = link.verified.then(() => true)
+      if (!(await inTime(realScheduler, Math.min(connectTimeoutMs, timeoutMs), verified)))
+        throw new Unreachable(TIMEOUT_REASON)
       if (!this.open.has(link)) throw new Unreachable('the connection was closed')
       const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : this.token)
-      return await new Promise((resolve, reject) => {
-        link.connection.makeUnaryRequest(
-          method.path,
-          method.requestSerialize,
-          method.responseDeserialize,
-          request,
-          expectCluster(metadata, this.cluster.id),
-          { deadline },
-          (error, response) => {
-            if (error === null) resolve(response!)
-            else if (this.open.has(link)) reject(asClientError(error))
-            else reject(new NoResponse('the connection was closed'))
-          },
-        )
-      })
+      return await link.connection
+        .unary(method, request, deadline, expectCluster(metadata, this.cluster.id))
+        .catch((error: unknown) => {
+          if (!this.open.has(link)) throw new NoResponse('the connection was closed')
+          throw asClientError(error as ServiceError)
+        })
     } catch (error) {
       if (error instanceof Unreachable) this.drop(address, link)
       throw error
@@ -248,8 +242,7 @@ export class AdminConnections {
  * @throws Unreachable
  */
 function sessionHeaders(connection: Connection): Promise<Metadata> {
-  const { path, requestSerialize, responseDeserialize } = KV_SERVICE.Session
-  const call = connection.makeBidiStreamRequest(path, requestSerialize, responseDeserialize)
+  const call = connection.duplex(KV_SERVICE.Session)
   return new Promise((resolve, reject) => {
     call.on('metadata', resolve)
     call.on('status', () => resolve(new Metadata()))
@@ -258,14 +251,6 @@ function sessionHeaders(connection: Connection): Promise<Metadata> {
     })
     call.resume()
     call.end()
-  })
-}
-
-/** @throws Unreachable if `step` takes longer than `timeoutMs` */
-function within(timeoutMs: number, step: Promise<void>): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = realScheduler.after(timeoutMs, () => reject(new Unreachable(TIMEOUT_REASON)))
-    step.finally(() => timer.cancel()).then(resolve, reject)
   })
 }
 

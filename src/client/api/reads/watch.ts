@@ -10,6 +10,7 @@ import { inspect, types } from 'node:util'
 import { backoffMs } from '../../../base/backoff.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
+import { inTime } from '../../../base/sleep.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { isSyncToken } from '../../../net/wire/sync-token.ts'
 import { scannedPageOf, SyncedWatch, type SyncBatch } from '../../../net/wire/synced-watch.ts'
@@ -297,20 +298,13 @@ async function retrying<Result>(
 }
 
 /** Waits until `promise` settles or the deadline passes, and returns whether it has settled. */
-function settlesBy(
+async function settlesBy(
   { dispatcher }: ClientCore,
   promise: Promise<unknown>,
   deadlineMs: number,
 ): Promise<boolean> {
-  return new Promise((resolve) => {
-    const delayMs = Math.max(0, deadlineMs - dispatcher.nowMs())
-    const timer = dispatcher.scheduler.after(delayMs, () => resolve(false))
-    const settled = (): void => {
-      timer.cancel()
-      resolve(true)
-    }
-    promise.then(settled, settled)
-  })
+  const delayMs = Math.max(0, deadlineMs - dispatcher.nowMs())
+  return (await inTime(dispatcher.scheduler, delayMs, Promise.allSettled([promise]))) !== undefined
 }
 
 /** The long-poll loop of one watch. */

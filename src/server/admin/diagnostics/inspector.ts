@@ -60,7 +60,7 @@ export class Inspector {
       isUnresponsive: (id) => id !== self && peers.isUnresponsive(id),
       inspect: async (id) => {
         const request = { [subject]: requestFor(id) }
-        if (id !== self) return transport.inspect(id, request)
+        if (id !== self) return transport.call(id, 'inspect', request)
         return diagnostics.inspect(request).catch((error: unknown) => {
           environment.log('error', 'a request failed with an unexpected error', { error })
           throw new InspectionFailed(String(error))
