@@ -106,10 +106,11 @@ describe('a run of deleted rows', () => {
       for (let at = 1; at < 10_000; at++) deletes.delete(keyOf(at))
       for (const batch of [puts, deletes]) await engine.write(batch)
       await engine.flush()
-      const snapshot = engine.snapshot()
-      assert.equal((await snapshot.iterate(between(0, 1))).length, 1)
-      await snapshot.close()
+      // Anything else that reads the clock can make one examination fail.
       await eventually('the compaction', async () => {
+        const snapshot = engine.snapshot()
+        const rows = await snapshot.iterate(between(0, 1)).finally(() => snapshot.close())
+        assert.equal(rows.length, 1)
         const properties = await engine.property('rocksdb.aggregated-table-properties')
         return properties!.includes('# deletions=0;')
       })

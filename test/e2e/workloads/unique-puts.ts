@@ -30,18 +30,18 @@ export class UniquePuts extends Workload {
 
   async check(kv: RingKvClient): Promise<void> {
     this.outcomes.check()
-    const found = new Map<string, unknown>()
-    for await (const { key, value } of kv.scan({ prefix: this.prefix })) found.set(key, value)
-    const lost = [...this.applied].filter(([key, value]) => found.get(key) !== value)
-    assert.deepEqual(lost, [], 'acknowledged puts are lost')
-    const unexpected = [...this.rejected].filter((key) => found.has(key))
-    assert.deepEqual(unexpected, [], 'rejected puts were applied')
-    assert.equal(found.size, this.applied.size)
-    const keys = [...this.applied.keys()]
+    const keys = [...this.applied.keys(), ...this.rejected]
     const entries = await kv.getMany(keys)
     assert.deepEqual(
       entries.map((entry) => entry?.value),
       keys.map((key) => this.applied.get(key)),
+      'acknowledged puts are lost, or rejected ones were applied',
     )
+    // Without a timestamp, the scan of another client may trail by the clock skew.
+    const at = entries.reduce((newest, entry) => Math.max(newest, entry?.timestamp ?? 0), 0)
+    const found = new Map<string, unknown>()
+    for await (const { key, value } of kv.scan({ prefix: this.prefix, at: at || undefined }))
+      found.set(key, value)
+    assert.deepEqual(found, this.applied)
   }
 }
