@@ -169,7 +169,7 @@ const shape = {
   }),
 
   replicas: count(
-    'The number of replicas per shard in a new cluster, at most the number of `members`. To change it after bootstrap, use `kvctl cluster replicas`.',
+    'The number of replicas per shard in a new cluster. There must be at least as many `members`. To change it after bootstrap, use `kvctl cluster replicas`.',
     3,
     [1, REPLICATION_FACTOR_MAX],
   ),
