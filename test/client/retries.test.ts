@@ -130,14 +130,23 @@ describe('client: one operation id per write', () => {
     await kv.close()
   })
 
-  it('reports OVERLOADED if a retry misses the deadline in the time that refusals have left', async () => {
-    const cluster = new FakeCluster(['a:1'])
-    let attempts = 0
-    cluster.behaviour = ({ reject }) => reject(attempts++ < 2 ? 'OVERLOADED' : 'DEADLINE', 'late')
-    const kv = await cluster.client()
-    const { error } = await outcomeOf(cluster.time, kv.get('k', { timeoutMs: 2_000 }), 2_100)
-    assert.deepEqual([(error as RingKvError).code, attempts > 2], ['OVERLOADED', true])
-    await kv.close()
+  it('reports OVERLOADED for a missed deadline only if refusals took most of the time', async () => {
+    const codeAfter = async (refusedMs: number) => {
+      const cluster = new FakeCluster(['a:1'])
+      const kv = await cluster.client()
+      let isRefusing = true
+      let retries = 0
+      cluster.time.after(refusedMs, () => (isRefusing = false))
+      cluster.behaviour = ({ reject }) => {
+        if (isRefusing) reject('OVERLOADED', 'full')
+        else if (retries++ === 0) reject('DEADLINE', 'late')
+      }
+      const { error } = await outcomeOf(cluster.time, kv.get('k', { timeoutMs: 10_000 }), 10_100)
+      await kv.close()
+      assert(retries > 0)
+      return (error as RingKvError).code
+    }
+    assert.deepEqual([await codeAfter(100), await codeAfter(6_000)], ['DEADLINE', 'OVERLOADED'])
   })
 
   it('reports the last error when every attempt was rejected without effect', async () => {

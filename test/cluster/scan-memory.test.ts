@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, type Key } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import { OrderedMerge } from '../../src/server/gateway/read/ordered-merge.ts'
 import { KeyIndex } from '../../src/server/key-index/key-index.ts'
 import type { Node } from '../../src/server/node/node.ts'
 import { Ticket } from '../../src/server/intake/ticket.ts'
@@ -128,6 +129,15 @@ describe('the reads of scans', () => {
     assert.equal(gateway().requests.gateway.context.walks.size, 0)
   })
 
+  it('that read all keys give up their turn after an exception', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    sinon.stub(OrderedMerge.prototype, 'add').callThrough().onFirstCall().throws(new Error('bug'))
+    const failing = scan({ limit: 10 })
+    const failed = sinon.stub(failing.from, 'requestFailed').callsFake((it) => it.release())
+    const { scan: page } = await data.run(scan({ limit: 10 }, 1_000).response)
+    assert.deepEqual([failed.callCount, page?.rows?.length], [1, 10])
+  })
+
   it('get OVERLOADED if their turn does not come in time', async () => {
     const empty = fill(gateway().pools.responses)
     const { error } = await data.run(scan({}, 500).response)
@@ -190,6 +200,15 @@ describe('the reads of scans', () => {
     await data.cluster.time.pass(LATENCY_MS / 2)
     assert(snapshots.callCount <= 5, `${snapshots.callCount} reads at once`)
     for (const reply of await data.run(Promise.all(replies))) assert(!(reply instanceof Error))
+  })
+
+  it('that read all keys take a turn between the rounds of a count', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    await data.put(keysFrom('m', 25_000))
+    const counting = ask(gateway(), { count: { prefix: Buffer.from('m') } }).response
+    const page = scan({ limit: 10 }).response
+    assert.equal((await data.run(Promise.race([counting, page]))).scan?.rows?.length, 10)
+    assert.equal((await data.run(counting)).count?.count, 25_000)
   })
 })
 

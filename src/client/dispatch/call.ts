@@ -94,6 +94,8 @@ export class Call implements Attempt {
   /** Number of attempts that ended without a final response. */
   failures = 0
   lastError: RingKvError | undefined = undefined
+  /** The timeout of the first attempt that was rejected, in milliseconds. */
+  firstTimeoutMs = 0
   /** Backoff timer for the next attempt. */
   retryTimer: Timer | undefined = undefined
   /** The long poll of a watch or a list wait, which waits at the node without adding load. */

@@ -288,8 +288,11 @@ export class Dispatcher implements CallOwner {
       return
     }
     call.failures++
-    // A retry has only the time that the refusals have left it.
-    if (error.code !== 'DEADLINE' || call.lastError?.code !== 'OVERLOADED') call.lastError = error
+    const timeoutMs = call.request.timeoutMs ?? 0
+    call.firstTimeoutMs ||= timeoutMs
+    // If refusals have used up most of the time, they are the cause.
+    const isCutShort = error.code === 'DEADLINE' && timeoutMs < call.firstTimeoutMs / 2
+    if (!isCutShort || call.lastError?.code !== 'OVERLOADED') call.lastError = error
     if (call.kind === 'once') this.finish(call, error, undefined)
     else if (isInconclusive || call.kind === 'transaction') this.finishUnknown(call, error.message)
     else {

@@ -121,9 +121,10 @@ export class Exchange implements TicketOwner {
   administer<Name extends AdminMethod>(
     name: Name,
     request: AdminFields<Name>,
+    timeoutMs = this.leftMs,
   ): Promise<AdminResponse<Name>> {
     const { identity, peer, options } = this
-    const deadline = options.clock.wallMicros() / 1000 + this.leftMs
+    const deadline = options.clock.wallMicros() / 1000 + timeoutMs
     return options.admin(name, request, { identity, peer, deadline })
   }
 

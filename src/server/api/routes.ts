@@ -23,8 +23,8 @@ const loginRoute: Route = {
   body: { [JSON_TYPE]: loginBody, '': loginBody },
   response: { [JSON_TYPE]: accessToken },
   handle: async (request) => {
-    const { user, password } = await envelopeOf(loginBody, request)
-    const { token, lifeMs } = await request.exchange.administer('Login', { user, password })
+    const login = await envelopeOf(loginBody, request)
+    const { token, lifeMs } = await request.exchange.administer('Login', login, Infinity)
     return jsonReply({ token, expiresInMs: lifeMs }, { 'cache-control': 'no-store' })
   },
 }

@@ -83,7 +83,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'walks-run-together',
       rule: 'pages that read a whole keyspace take turns',
       where: 'src/server/gateway/read/page-reads.ts',
-      find: 'turns.hold(this, 1, this.deadlineMs)',
+      find: 'turns.hold(this, 1)',
       put: '',
       caughtBy: SCANS,
     },

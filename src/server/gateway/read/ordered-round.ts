@@ -202,6 +202,7 @@ export class OrderedRound {
     }
     this.isSending = false
     if (this.inFlight > 0 || this.reads.isFinished) return
+    this.reads.endTurn()
     if (this.unindexed.length === 0) this.done()
     else this.reads.whenTurnToWalk(() => this.startWalks())
   }

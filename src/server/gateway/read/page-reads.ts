@@ -105,31 +105,35 @@ export class PageReads {
   }
 
   /**
-   * Calls `start` when no other page is reading all keys of the keyspace. If such pages shared the
-   * processor, none would finish in time.
+   * Calls `start` when no other round is reading all keys of the keyspace. If such rounds shared
+   * the processor, none would finish in time. A later round may wait until the deadline.
    */
   whenTurnToWalk(start: () => void): void {
-    this.timeoutAdvice = NO_INDEX
-    if (this.turns !== undefined) {
-      start()
-      return
-    }
     const { walks, router } = this.context
     const { scheduler } = router.options
-    // A page that has ended with an exception gives up its turn at its deadline.
-    walks.get(this.page.keyspace)?.tick(this.nowMs)
+    const waitMs = (this.turns === undefined ? this.lateMs : this.deadlineMs) - this.nowMs
     const turns = (this.turns = walks.get(this.page.keyspace) ?? new WaitingPool(1))
     walks.set(this.page.keyspace, turns)
+    this.timeoutAdvice = NO_INDEX
+    currentScope()?.onFailure?.(() => this.finish())
     const inScope = bindToScope(start)
     const begin = (): void => {
       this.turnTimer?.cancel()
-      turns.hold(this, 1, this.deadlineMs)
+      turns.hold(this, 1)
       // Not within the response of another request.
       scheduler.endOfTurn(inScope)
     }
     const refuse = bindToScope(() => this.fail(rejectionError('OVERLOADED', NO_TURN, RETRY)))
     if (turns.admits(this, begin)) begin()
-    else this.turnTimer = scheduler.after(Math.max(0, this.lateMs - this.nowMs), refuse)
+    else this.turnTimer = scheduler.after(Math.max(0, waitMs), refuse)
+  }
+
+  endTurn(): void {
+    if (this.turns === undefined) return
+    const { walks } = this.context
+    this.turnTimer?.cancel()
+    this.turns.forget(this)
+    if (walks.get(this.page.keyspace)?.holders === 0) walks.delete(this.page.keyspace)
   }
 
   read<Kind extends 'scan' | 'ordered'>(
@@ -174,10 +178,7 @@ export class PageReads {
   private finish(): void {
     this.isFinished = true
     this.timer?.cancel()
-    this.turnTimer?.cancel()
     this.account?.keepRows(0, 0)
-    this.turns?.forget(this)
-    if (this.context.walks.get(this.page.keyspace)?.holders === 0)
-      this.context.walks.delete(this.page.keyspace)
+    this.endTurn()
   }
 }
