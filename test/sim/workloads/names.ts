@@ -62,6 +62,7 @@ export class Names implements Workload {
         .call('RenameKeyspace', { name: NAME, newName })
         .catch((error: unknown) => this.failed(error))
       if (renamed?.unfenced === false) this.retired.push(newName)
+      if (!node.isUp) continue
       await admin
         .call('CreateKeyspace', { name: NAME })
         .catch((error: unknown) => this.failed(error))
