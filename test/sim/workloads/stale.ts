@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict'
 import type { KeyedEntry } from '../../../src/client/wire/entries.ts'
 import type { ReadOptions } from '../../../src/client/api/options/options.ts'
+import { NodeTime } from '../../cluster/rig/rig-time.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
 import { startWorkers, type Worker, type Workload } from './workload.ts'
@@ -15,6 +16,7 @@ const PAIRS = 3
 const READERS = 3
 const WRITE_PAUSE_MS = 150
 const READ_PAUSE_MS = 120
+const SAMPLE_MS = 100
 
 /** An acknowledged count of a pair. */
 interface Written {
@@ -25,10 +27,12 @@ interface Written {
 export class Stale implements Workload {
   readonly name = 'stale'
   private readonly world: World
+  private readonly time: NodeTime
   private readonly written = Array.from({ length: PAIRS }, (): Written[] => [])
 
   constructor(world: World) {
     this.world = world
+    this.time = new NodeTime(world.cluster.time)
   }
 
   async run(): Promise<void> {
@@ -72,12 +76,17 @@ export class Stale implements Workload {
       timeoutMs,
       ...(consistency === 'stale' ? { maxStalenessMs } : {}),
     }
-    const earliest = this.earliestClock()
+    let earliest = this.earliestClock()
+    // A clock can jump back during the read, and become cluster time before the gateway uses it.
+    const sampling = this.time.every(SAMPLE_MS, () => {
+      earliest = Math.min(earliest, this.earliestClock() - SAMPLE_MS * 1000)
+    })
     const ended = await worker.ask(
       `${consistency} read of pair ${pair}, ${staleness} ms, floor ${minTimestamp}`,
       timeoutMs * 3,
       () => this.scan(worker, pair, options),
     )
+    sampling.cancel()
     if (ended.type !== 'ok') return
     const bound = Math.max(
       minTimestamp,
