@@ -143,7 +143,8 @@ function http(port: number): Protocol {
         signal,
       })
       let last = ''
-      for await (const chunk of body!) last = Buffer.from(chunk.slice(-1024)).toString()
+      for await (const chunk of body as AsyncIterable<Uint8Array>)
+        last = Buffer.from(chunk.slice(-1024)).toString()
       // `EventSource` needs the status 200, so the error is a comment or the last event.
       const code = /^: (\w+)$|"code":"(\w+)"/m.exec(last)
       if (code !== null) throw Object.assign(new Error(last), { code: code[1] ?? code[2] })

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 const ROOT = '/sys/fs/cgroup'
 /** Short, so that a throttled process never pauses for long. */
 const CPU_PERIOD_MICROS = 10_000
+const REMOVE_ATTEMPTS = 50
+const REMOVE_PAUSE_MS = 100
 const IS_FIRST_VERSION = existsSync(join(ROOT, 'cpu'))
 
 type Controller = 'cpu' | 'memory'
@@ -50,8 +52,17 @@ export class Cgroup {
   /** Lifts the limit. */
   readonly remove = (): void => {
     process.off('exit', this.remove)
-    const held = readFileSync(join(this.path, 'cgroup.procs'), 'utf8').match(/\d+/g) ?? []
-    for (const pid of held) this.release(Number(pid))
-    rmdirSync(this.path)
+    // A process that is exiting cannot be moved, and keeps the group busy for a moment.
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const held = readFileSync(join(this.path, 'cgroup.procs'), 'utf8').match(/\d+/g) ?? []
+        for (const pid of held) this.release(Number(pid))
+        rmdirSync(this.path)
+        return
+      } catch (error) {
+        if (attempt === REMOVE_ATTEMPTS) throw error
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, REMOVE_PAUSE_MS)
+      }
+    }
   }
 }

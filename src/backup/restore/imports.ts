@@ -4,9 +4,7 @@
  * follows, so that only the same request inherits the moment.
  */
 import { createHash } from 'node:crypto'
-import type { wire } from '../../net/wire/protobuf.ts'
-
-export type ClusterFacts = wire.ListImportsResponse
+import type { ClusterFacts } from '../../client/api/admin/backup-client.ts'
 
 /** The hidden keyspace of an unfinished restore. */
 export interface Import {

@@ -1,7 +1,8 @@
 /** Finds what prevents a planned restore, and what the operator should know before it starts. */
+import type { ClusterFacts } from '../../client/api/admin/backup-client.ts'
 import { describeTime } from '../../versions/describe.ts'
 import { storedBytesOf } from '../repository/manifest.ts'
-import type { ClusterFacts, Import } from './imports.ts'
+import type { Import } from './imports.ts'
 import type { PlannedKeyspace, RestorePlan, RestoreRequest, Target } from './plan-types.ts'
 
 /** All cluster versions up to this one have the same value types. */

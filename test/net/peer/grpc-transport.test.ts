@@ -614,7 +614,10 @@ describe('grpc transport', () => {
       one.transport.setPeer(two.id, two.address)
       await until(() => streamsUp(one) === 2)
       const connected = one.log.events.filter(({ kind }) => kind === 'peer-connected')
-      assert.ok(connected.every((event) => 'node' in event && event.node === 2))
+      assert.deepEqual(
+        new Set(connected.map((event) => 'node' in event && event.node)),
+        new Set([2]),
+      )
     })
 
     it('that took over an address reject calls meant for its former owner', async () => {
@@ -630,7 +633,7 @@ describe('grpc transport', () => {
         one.transport.watchMap(former, 0, () => undefined, new AbortController().signal),
         one.transport.fetchSnapshot(former, wanted),
       ]
-      for (const call of calls) await assert.rejects(call, /this is node 2, not node 3/)
+      await Promise.all(calls.map((call) => assert.rejects(call, /this is node 2, not node 3/)))
       assert.deepEqual([two.handlers.heartbeats, two.handlers.watchers], [[], []])
     })
   })

@@ -69,6 +69,8 @@ export type BackupInfo = Pick<
   'name' | 'at' | 'maxAgeMs' | 'backedUpTo' | 'staleAfterMs' | 'now' | 'problem'
 >
 export type ImportInfo = wire.ImportInfo
+/** The hidden keyspaces, and the facts about the cluster that a restore plan needs. */
+export type ClusterFacts = wire.ListImportsResponse
 
 /** Divides the ring into `parts` equal ranges, for parallel exports. */
 export function ringRanges(parts: number): RingRange[] {
