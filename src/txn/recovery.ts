@@ -544,8 +544,11 @@ export class Recovery {
       return
     }
     if (this.listCount >= LISTS_MAX) {
+      // The lists may form a cycle, whose locks nothing else releases. The id is not decided, so
+      // only the abandoned lists are aborted, and not whatever is found at the client's keys.
       this.report({ kind: 'unknown' })
-      this.finish()
+      this.cleanupTargets = this.cleanupTargets.filter(({ lookupBy }) => lookupBy === 'list')
+      this.cleanUpNext(nowMs)
       return
     }
     this.listCount++

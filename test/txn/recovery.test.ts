@@ -153,17 +153,32 @@ describe('recovery', () => {
       assert.deepEqual(script.respond(1, FENCED), ['done'])
     })
 
-    it('gives up after a few lists', () => {
-      const script = new RecoveryScript(PAIR)
-      for (let shard = 2; !script.machine.isDone; shard++) {
-        assert.ok(shard < 20, 'the recovery never ends')
-        script.respond(shard === 2 ? 1 : shard - 1, {
-          kind: 'other-list',
-          participants: listOf(0, shard),
+    for (const length of [3, 20]) {
+      for (const lookupBy of ['list', 'keys'] as const) {
+        it(`gives up on a cycle of ${length} lists by ${lookupBy}, and aborts only those it has left`, () => {
+          const listAt = (at: number) => listOf(at % length, (at + 1) % length)
+          const script = new RecoveryScript(listAt(0), lookupBy)
+          const left = new Set<string>()
+          let due: string[] = []
+          for (let at = 0; script.outcome === undefined; at++) {
+            assert.ok(at < 20, 'the recovery never ends')
+            if (at > 0 || lookupBy === 'list') left.add(`[${at % length} ${(at + 1) % length}]`)
+            script.take()
+            const other = { kind: 'other-list', participants: listAt(at + 1) } as const
+            due = script.respond((at + 1) % length, other)
+          }
+          assert.equal(due.shift(), 'decided unknown')
+          const aborted = new Set<string>()
+          while (!script.machine.isDone) {
+            const [, shard, under] = /^abort (\d+) (\[.*\]) RETRY$/.exec(due.shift()!)!
+            aborted.add(under!)
+            due.push(...script.respond(Number(shard), FENCED))
+          }
+          assert.deepEqual([...aborted], [...left].slice(0, aborted.size))
+          assert.ok(aborted.size >= Math.min(length, 6), `${aborted.size} lists`)
         })
       }
-      assert.equal(script.outcome?.kind, 'unknown')
-    })
+    }
   })
 
   describe('for a client that resolves by keys', () => {

@@ -171,6 +171,22 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: [RECOVERY] },
     },
     {
+      name: 'cycle-of-lists-keeps-its-locks',
+      rule: 'a recovery that gives up still aborts the lists that it has abandoned',
+      where: 'src/txn/recovery.ts',
+      find: "({ lookupBy }) => lookupBy === 'list'",
+      put: '() => false',
+      caughtBy: { tests: [RECOVERY] },
+    },
+    {
+      name: 'undecided-id-cleaned-by-keys',
+      rule: 'a prepare at the keys of a client is an orphan only once the id is decided',
+      where: 'src/txn/recovery.ts',
+      find: "({ lookupBy }) => lookupBy === 'list'",
+      put: '() => true',
+      caughtBy: { tests: [RECOVERY] },
+    },
+    {
       name: 'commit-record-ignored',
       rule: 'a commit record on any participant decides the outcome',
       where: 'src/txn/recovery.ts',
