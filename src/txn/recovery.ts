@@ -21,7 +21,8 @@
  *   a vote; recovery restarts with that list.
  * - A list that was abandoned in this way can never commit, because one of its members has a record
  *   under another list. Whatever was prepared under it is aborted at the end; otherwise its locks
- *   would stay until the id expires.
+ *   would stay until the id expires. No other list is aborted, even once the id is decided: requests
+ *   that reuse an id can both commit, on different shards.
  * - An abort record proves that its list can never commit. Only the anchor participant
  *   (recovery-actions.ts) can prove that the id as a whole is aborted.
  *
@@ -99,12 +100,6 @@ const SUPERSEDED: AbortRecord = {
   message: 'another sending of the same transaction went another way',
 }
 
-/** Participants that recovery must clean up once the outcome has been delivered. */
-interface CleanupTarget {
-  readonly lookupBy: LookupBy
-  readonly participants: readonly Participant[]
-}
-
 const ABANDONED: Rejection = {
   code: 'RETRY',
   message: 'the transaction was given up: a participant had not prepared it in time',
@@ -129,11 +124,8 @@ export class Recovery {
   /** Set when two participants hold records under lists that exclude each other. */
   private crossedList: readonly Participant[] | undefined
   private readonly underCrossedList = new Set<number>()
-  /**
-   * Cleanup backlog: lists that can never commit but may have prepares, and keys from the client
-   * that have not responded.
-   */
-  private cleanupTargets: CleanupTarget[] = []
+  /** Lists that can never commit, but may have prepares. */
+  private readonly abandonedLists: (readonly Participant[])[] = []
   /** The list under which the id was decided. */
   private decidedList = NO_PARTICIPANTS
   private at: Timestamp
@@ -231,8 +223,8 @@ export class Recovery {
     const index = this.indexOf(ticket)
     if (index < 0) {
       // The response is for an earlier list. A commit is valid under any list; everything else is
-      // queried again.
-      if (response.kind === 'committed') this.foundCommit(nowMs, response)
+      // queried again. The sender need not be in the current list, which may therefore commit too.
+      if (response.kind === 'committed') this.foundCommit(nowMs, response, false)
     } else if (response.kind === 'locked' || response.kind === 'stale-epoch') {
       this.round.failed(index, nowMs)
     } else {
@@ -279,7 +271,7 @@ export class Recovery {
         this.handleWhileAborting(nowMs, index, response)
         break
       case 'cleaning-up':
-        this.handleWhileCleaningUp(nowMs, index, response)
+        this.participantDone(nowMs, index)
         break
       case 'over':
         break
@@ -379,22 +371,6 @@ export class Recovery {
     }
   }
 
-  private handleWhileCleaningUp(
-    nowMs: number,
-    index: number,
-    response: DurableResponse | Extract<ParticipantResponse, { kind: 'other-list' }>,
-  ): void {
-    // The query used the decided list, so a prepare under any other list is an orphan.
-    if (
-      this.lookupBy === 'keys' &&
-      (response.kind === 'other-list' || response.kind === 'prepared') &&
-      !sameParticipants(response.participants, this.decidedList)
-    ) {
-      this.deferCleanup({ lookupBy: 'list', participants: response.participants })
-    }
-    this.participantDone(nowMs, index)
-  }
-
   /** Acts on the current verdict of the votes. */
   private conclude(nowMs: number): void {
     const { votes } = this
@@ -432,7 +408,7 @@ export class Recovery {
   }
 
   /** Reports the commit and delivers it to all participants in the transaction's own list. */
-  private foundCommit(nowMs: number, commit: CommitFacts): void {
+  private foundCommit(nowMs: number, commit: CommitFacts, isFromMember = true): void {
     const { at, succeeded, participants } = commit
     if (this.phase === 'committing') {
       if (at !== this.at && this.isSameRequest(commit))
@@ -450,7 +426,7 @@ export class Recovery {
     const own = participants
     const isOwn = sameParticipants(own, this.list)
     if (this.phase === 'aborting' || !isOwn) this.generation++
-    if (!isOwn) this.deferCleanup(this.currentTarget())
+    if (!isOwn && isFromMember) this.abandonList()
     this.phase = 'committing'
     this.at = at
     this.requestHash = commit.requestHash
@@ -496,23 +472,11 @@ export class Recovery {
     return this.anchor === 'any' || this.anchor === index
   }
 
-  /**
-   * The participants currently being queried, for later cleanup. In a lookup by keys, only those
-   * that have not responded.
-   */
-  private currentTarget(): CleanupTarget {
-    const { lookupBy, list } = this
-    if (lookupBy === 'list') return { lookupBy, participants: list }
-    return { lookupBy, participants: list.filter((_, index) => this.round.isOpen(index)) }
-  }
-
-  private deferCleanup(target: CleanupTarget): void {
-    const { lookupBy, participants } = target
-    const isKnown = this.cleanupTargets.some(
-      (other) => other.lookupBy === lookupBy && sameParticipants(other.participants, participants),
-    )
-    if (participants.length > 0 && !isKnown && this.cleanupTargets.length < LISTS_MAX)
-      this.cleanupTargets.push(target)
+  /** Call only when a member of the current list has a record that is not a vote for it. */
+  private abandonList(): void {
+    const { abandonedLists, list } = this
+    const isKnown = abandonedLists.some((other) => sameParticipants(other, list))
+    if (this.lookupBy === 'list' && !isKnown) abandonedLists.push(list)
   }
 
   /**
@@ -520,20 +484,18 @@ export class Recovery {
    * commit, one list at a time.
    */
   private cleanUpNext(nowMs: number): void {
-    const next = this.cleanupTargets.shift()
+    const next = this.abandonedLists.shift()
     if (next === undefined) {
       this.finish()
       return
     }
-    const { lookupBy, participants } = next
-    if (lookupBy === 'list' && sameParticipants(participants, this.decidedList)) {
+    if (sameParticipants(next, this.decidedList)) {
       this.cleanUpNext(nowMs)
       return
     }
     this.phase = 'cleaning-up'
     this.generation++
-    this.lookupBy = lookupBy
-    this.list = participants
+    this.list = next
     this.round = this.newRound(nowMs)
   }
 
@@ -544,17 +506,14 @@ export class Recovery {
       return
     }
     if (this.listCount >= LISTS_MAX) {
-      // The lists may form a cycle, whose locks nothing else releases. The id is not decided, so
-      // only the abandoned lists are aborted, and not whatever is found at the client's keys.
+      // The lists may form a cycle, whose locks nothing else releases.
       this.report({ kind: 'unknown' })
-      this.cleanupTargets = this.cleanupTargets.filter(({ lookupBy }) => lookupBy === 'list')
       this.cleanUpNext(nowMs)
       return
     }
     this.listCount++
     this.generation++
-    this.round.close(index)
-    this.deferCleanup(this.currentTarget())
+    this.abandonList()
     if (this.lookupBy === 'keys' || this.anchor !== 'any') this.anchor = 'all'
     this.phase = 'querying'
     this.previousList = this.lookupBy === 'list' ? this.list : undefined
@@ -629,8 +588,7 @@ export class Recovery {
         break
       }
       case 'cleaning-up':
-        if (this.lookupBy === 'keys') this.actions.resolve(ticket, participant, this.decidedList)
-        else this.actions.abort(ticket, participant, this.list, SUPERSEDED)
+        this.actions.abort(ticket, participant, this.list, SUPERSEDED)
         break
       case 'over':
         break

@@ -263,14 +263,27 @@ describe('recovery', () => {
       assert.deepEqual(script.respond(1, FENCED), ['done'])
     })
 
-    it("releases orphans at the client's keys, even if the outcome was found before they responded", () => {
+    it("leaves a prepare at the client's other keys to a recovery by its own list", () => {
       const script = new RecoveryScript(listOf(0, 2), 'keys')
       script.respond(0, committed(20, PAIR))
       script.respond(0, committed(20, PAIR))
       script.take()
-      assert.deepEqual(script.respond(1, committed(20, PAIR)), ['applied [0 1]', 'resolve 2 [0 1]'])
-      const stray = { kind: 'other-list', participants: listOf(0, 2) } as const
-      assert.deepEqual(script.respond(2, stray), ['abort 0 [0 2] RETRY', 'abort 2 [0 2] RETRY'])
+      assert.deepEqual(script.respond(1, committed(20, PAIR)), ['applied [0 1]', 'done'])
+    })
+
+    it('does not abort a list for a commit outside it, which a reused id can leave', () => {
+      const script = new RecoveryScript(PAIR)
+      const oldTicket = script.ticketOf(0)
+      script.respond(1, { kind: 'other-list', participants: listOf(1, 2) })
+      script.take()
+      assert.deepEqual(script.respond(0, committed(20, []), oldTicket), [
+        'decided committed at 20',
+        'abort 0 [0 1] RETRY',
+        'abort 1 [0 1] RETRY',
+      ])
+      script.respond(0, committed(20, []))
+      const other = { kind: 'other-list', participants: listOf(1, 2) } as const
+      assert.deepEqual(script.respond(1, other), ['done'])
     })
 
     it('does not report aborted if one key has forgotten the id and another is fenced', () => {
