@@ -16,6 +16,7 @@ import {
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
 import type { CommandOf } from '../../shard/messages/command.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../shard/messages/request.ts'
+import type { LockHolder } from '../../txn/locks.ts'
 import type { CallRejection, ReadCall, ReadOutcome } from '../calls/calls.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
 import { nameOf, writtenNames } from './command-keys.ts'
@@ -90,19 +91,28 @@ export class ReservationGrants {
   private isLocked(reserved: ReservedKey, floor: Timestamp): boolean {
     const holder = this.lockHolderOf(reserved)
     if (holder === undefined) return false
-    const release = this.proposals.locks.releaseOf(holder)
+    const release = this.releaseOf(holder)
     if (release === undefined) return true
     const isPast = floor <= this.replica.environment.clock.peek()
     return reserved.withRow && !(release.kind === 'commit' && isPast)
   }
 
-  private lockHolderOf({ keyspace, key }: ReservedKey): OperationId | undefined {
-    return this.replica.machine.locks.readBlocker(keyspace, key, Infinity)?.holder.id
+  private lockHolderOf({ keyspace, key }: ReservedKey): LockHolder | undefined {
+    return this.replica.machine.locks.readBlocker(keyspace, key, Infinity)?.holder
+  }
+
+  /** A commit below the prepare is that of an earlier use of the id, and releases nothing. */
+  private releaseOf({
+    id,
+    prepareTimestamp,
+  }: LockHolder): CommandOf<'commit' | 'abort'> | undefined {
+    const release = this.proposals.locks.releaseOf(id)
+    return release?.kind === 'commit' && release.at < prepareTimestamp ? undefined : release
   }
 
   private pendingCommitOf(reserved: ReservedKey): CommandOf<'commit'> | undefined {
     const holder = this.lockHolderOf(reserved)
-    const release = holder && this.proposals.locks.releaseOf(holder)
+    const release = holder && this.releaseOf(holder)
     return release?.kind === 'commit' ? release : undefined
   }
 

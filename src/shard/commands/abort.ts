@@ -50,6 +50,9 @@ function applyAbort(context: EntryContext, command: Abort): CommandReply {
   if (prepared !== undefined) {
     const vote = voteOf(prepared, participants)
     if (vote.kind === 'other-list') return participantReply(vote)
+    // The abort is that of an earlier use of the id, whose fences do not outlast this transaction.
+    if (prepared.requestHash !== undefined && prepared.id.expiry > id.expiry)
+      return participantReply({ kind: 'gone' })
     context.release(prepared)
     return writeAbortRecord(context, id, command.abortRecord.code, command.abortRecord.message)
   }

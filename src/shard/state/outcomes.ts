@@ -188,6 +188,8 @@ export class OutcomeTable {
   forget(id: OperationId, shardTime: Timestamp): void {
     const record = this.clients.get(id.client)?.records.get(id.sequence)
     if (record?.outcome.kind !== 'committed' || record.forgotten) return
+    // The record is that of a later use of the id. Older releases write no hash, and ignore this.
+    if (record.outcome.requestHash !== undefined && record.expiry > id.expiry) return
     record.forgotten = true
     this.unforgotten.delete(record)
     this.markChanged(record.row)

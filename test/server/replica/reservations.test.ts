@@ -95,6 +95,15 @@ describe('reservations on a leader', () => {
     assert(replyOf(granted).readAt < writeTimestamp, 'the snapshot is below the open write')
   })
 
+  it('do not take the commit of an earlier use of the id for that of the holder', () => {
+    const led = new TestLeader()
+    const command = prepare(operationId(10), [put('k', 'undecided')])
+    const prepared = led.submit({ ...command, requestHash: 7 })
+    settle(led)
+    led.submit(commit(operationId(10), votedAt(prepared) - 1))
+    assert.equal(outcomeOf(reserve(led, 11)), 'open')
+  })
+
   it('pass on with the row of a decided commit, whose entry the next prepare shares', () => {
     const led = new TestLeader()
     const prepareBy = (sequence: number, held: TestRead) =>
