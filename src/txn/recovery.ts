@@ -21,8 +21,8 @@
  *   a vote; recovery restarts with that list.
  * - A list that was abandoned in this way can never commit, because one of its members has a record
  *   under another list. Whatever was prepared under it is aborted at the end; otherwise its locks
- *   would stay until the id expires. No other list is aborted, even once the id is decided: requests
- *   that reuse an id can both commit, on different shards.
+ *   would stay until the id expires. No other list is aborted, even once the id is decided:
+ *   requests that reuse an id can both commit, on different shards.
  * - An abort record proves that its list can never commit. Only the anchor participant
  *   (recovery-actions.ts) can prove that the id as a whole is aborted.
  *

@@ -6,13 +6,7 @@
  * The second phase of a commit is not waited for. The transaction is committed already, so its
  * intents are the newest rows, and the holder's prepare can share the commit's log entry.
  */
-import {
-  timestamp,
-  type Key,
-  type KeyspaceId,
-  type OperationId,
-  type Timestamp,
-} from '../../base/ids.ts'
+import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
 import type { CommandOf } from '../../shard/messages/command.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../shard/messages/request.ts'
