@@ -105,6 +105,8 @@ const CHECK_EVERY_MS = 100
 const QUIET_WITHIN_MS = 60_000
 /** Repair time allowed per shard, since the replicas of a lost disk are rebuilt a few at a time. */
 const REPAIRED_WITHIN_MS = 4_000
+/** Placement avoids a node for this long after a snapshot did not fit on its disk. */
+const REFUSED_TARGET_MS = 180_000
 /**
  * Time allowed after a fast clock is corrected. Cluster time stands still until true time catches
  * up with the timestamps already issued, and until then a device that kept counting dates its edits
@@ -267,7 +269,8 @@ class Simulation implements World {
       injector.fitReplicas()
       return this.workIsOver()
     }
-    await this.until(isDone, 'no task or operator in progress', workWithinMs)
+    const avoidedMs = cluster.all.some((node) => node.wasShortOfSpace) ? REFUSED_TARGET_MS : 0
+    await this.until(isDone, 'no task or operator in progress', workWithinMs + avoidedMs)
     await this.until(
       () => this.shardsAreReplicated(),
       'every shard with all its replicas',

@@ -68,6 +68,8 @@ export class RigNode {
   capacityBytes = Infinity
   /** Makes the node reject writes as if its disk were nearly full, although none can fail. */
   reportedFreeBytesMax = Infinity
+  /** Whether it has ever measured less than a mebibyte of free space. */
+  wasShortOfSpace = false
   /** Called for every failure that ends the process. */
   died: (error: unknown) => void = () => undefined
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
@@ -165,11 +167,12 @@ export class RigNode {
         this.log(level, message, fields)
         if (level === 'error') this.failures.push(new Error(message, { cause: fields }))
       },
-      resources: () => ({
-        diskFreeBytes: Math.min(this.disk.freeBytes(), DISK_BYTES, this.reportedFreeBytesMax),
-        diskTotalBytes: Math.min(this.capacityBytes, DISK_BYTES),
-        memoryBytes: 2 ** 30,
-      }),
+      resources: () => {
+        const diskFreeBytes = Math.min(this.disk.freeBytes(), DISK_BYTES, this.reportedFreeBytesMax)
+        this.wasShortOfSpace ||= diskFreeBytes < 2 ** 20
+        const diskTotalBytes = Math.min(this.capacityBytes, DISK_BYTES)
+        return { diskFreeBytes, diskTotalBytes, memoryBytes: 2 ** 30 }
+      },
       fatal: (error) => this.fatal(error, time),
     })
     this.boot = { node, directory }
