@@ -19,6 +19,9 @@ import { machineText, shown, shownSpread, table } from './lib/report.ts'
 import { imbalance, median, ratios, sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
 
+// Each node's cgroup is removed at exit.
+process.setMaxListeners(0)
+
 const BASE_NODES = 3
 const KINDS = ['new', 'grown']
 const flags = parseFlags('scale-model', {

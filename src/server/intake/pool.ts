@@ -2,6 +2,7 @@
  * Pools of memory. Their three kinds differ in what happens when they are full: a new reservation
  * is refused, it waits, or a holder is evicted. All sizes are estimates, in bytes.
  */
+import { HighChurnMap } from '../../base/high-churn-map.ts'
 
 /** Memory that several pools borrow from, beyond their own. */
 export interface Common {
@@ -81,7 +82,7 @@ export class FixedPool extends Pool {
 
 /** Makes work wait, in order of arrival, until earlier work has released its memory. */
 export class WaitingPool extends BasePool {
-  private readonly held = new Map<object, { bytes: number; untilMs: number }>()
+  private readonly held = new HighChurnMap<object, { bytes: number; untilMs: number }>()
   private readonly waiting = new Map<object, () => void>()
   private isResuming = false
 
@@ -115,7 +116,7 @@ export class WaitingPool extends BasePool {
   }
 
   tick(nowMs: number): void {
-    for (const [holder, { untilMs }] of this.held) if (untilMs <= nowMs) this.release(holder)
+    for (const [holder, { untilMs }] of [...this.held]) if (untilMs <= nowMs) this.release(holder)
   }
 
   /** Work starts while half of the pool is free. The rest is for what exceeds its estimate. */
@@ -165,7 +166,7 @@ const CHECKS_MAX = 30
  * stalled holders.
  */
 export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool {
-  private readonly held = new Map<Holder, Holding>()
+  private readonly held = new HighChurnMap<Holder, Holding>()
   /** The pool's measure of time: the sum of all changes, in bytes. */
   private flow = 0
 
@@ -189,7 +190,8 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
 
   /** While the pool is short, evicts holders that have made no progress in this many calls. */
   evictStalled(checks: number): void {
-    for (const [holder, holding] of this.held) {
+    for (const [holder, holding] of [...this.held]) {
+      if (!this.held.has(holder)) continue
       const { progress } = holder
       holding.idleChecks = progress === holding.progress ? holding.idleChecks + 1 : 0
       holding.progress = progress
