@@ -79,8 +79,11 @@ describe('the metrics exporter', () => {
       for (const code of Object.keys(ERROR_TABLE)) requests.countError(kind, code)
     measurement = { ...measurement, keyspaces: Array.from({ length: 5000 }, (_, i) => keyspace(i)) }
     const series = (await metrics.text()).split('\n').filter((line) => /^\w/.test(line))
-    // The rest is for trusted CAs, and for runtime series that appear under load.
-    assert.ok(series.length <= 1400, `${series.length} series`)
+    // The rest is for trusted CAs and the runtime, whose series depend on the Node.js version, on
+    // the kinds of garbage collection so far and on the open handles: about 50 to 130.
+    const own = series.filter((line) => line.startsWith('ringkv_'))
+    assert.ok(own.length <= 1350, `${own.length} series of RingKV`)
+    assert.ok(series.length <= 1500, `${series.length} series`)
     const total = (name: string): number =>
       series
         .filter((line) => line.startsWith(`${name}{`))
