@@ -61,6 +61,7 @@ export const FEATURES = {
   noRoomAlarms: gated(9, 'alarms for voters without room for a snapshot'),
   fieldMerges: applied(10, 'merge rules in every position, and `lww` by the time of each field'),
   requestHashes: gated(10, 'refusing an operation id that is reused for another request'),
+  reuseFences: applied(10, 'atomic transactions under a sequence number that is used again'),
   nameFences: applied(
     10,
     'fencing the nodes that have missed a swap, rename or drop of a keyspace',

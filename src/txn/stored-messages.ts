@@ -51,7 +51,7 @@ const REWORDINGS: readonly (readonly [stored: RegExp, wording: string])[] = [
   ],
   [
     /^two copies of the transaction were under way at once, and had read at different moments$/,
-    'two attempts of the transaction ran concurrently and read different data',
+    'two attempts of the transaction ran concurrently, and read different data or had different expiries',
   ],
   [
     /^a version that the transaction read or built on expires before its commit timestamp$/,

@@ -106,6 +106,7 @@ export interface DetectedConflict {
  * A digest of what a gateway had read when it chose a branch and prepared it; 0 = it had read
  * nothing. Two gateways that read at different times may prepare the same request. Votes for
  * different plans must not be combined, because that could commit parts of two different branches.
+ * From cluster version 10 on, the expiry of the operation id is added to it.
  */
 export type Plan = number
 

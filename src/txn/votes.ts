@@ -165,10 +165,10 @@ export class Votes {
     switch (response.kind) {
       case 'prepared':
         this.states[index] = 'prepared'
-        if (this.prepared > 0 && response.plan !== this.plan)
-          this.firstRejection ??= PLAN_MISMATCH_REJECTION
         if (this.prepared > 0 && response.requestHash !== this.request.requestHash)
           this.firstRejection ??= REQUEST_MISMATCH_REJECTION
+        if (this.prepared > 0 && response.plan !== this.plan)
+          this.firstRejection ??= PLAN_MISMATCH_REJECTION
         this.prepared++
         this.request = response
         this.plan = response.plan

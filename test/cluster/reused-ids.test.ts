@@ -7,13 +7,14 @@ import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster, type RigOptions } from './rig/rig-cluster.ts'
 
 type Header = wire.WriteHeader.$Properties
+type Id = NonNullable<Header['id']>
 type Body = wire.Request.$Properties
 
 const REUSED = { code: 'INVALID_ARGUMENT', message: /already used for a different request/ }
 /** Another shard may have an abort record from the previous refusal. */
 const REUSED_OR_FENCED = { code: /^(INVALID_ARGUMENT|RETRY)$/ }
-/** The first bytes of two commands. */
-const [COMMIT, FORGET] = [3, 6]
+/** The first bytes of three commands. */
+const [PREPARE, COMMIT, FORGET] = [2, 3, 6]
 const text = (string: string) => ({ string })
 
 describe('an operation id that is used for a second request', () => {
@@ -184,6 +185,61 @@ describe('an operation id that is used for a second request', () => {
     cluster.network.tap = () => 'pass'
     await cluster.time.pass(10_000)
     assert.deepEqual(await valuesOf(a, b), ['1', '1'])
+  })
+
+  describe('with a later expiry, and a prepare that arrives after the first has expired', () => {
+    let client: RigClient
+    let earlier: Id, later: Id
+
+    const send = (id: Id) =>
+      client.exchange({ transact: { header: { id }, then: puts('1', a, b) } })
+    const resolve = async (id: Id, ...keys: Buffer[]) => {
+      const response = await run(
+        client.ask({ resolve: { id, keys: keys.map((key) => ({ key })) } }),
+      )
+      assert.equal(response.resolve!.outcome, wire.ResolveResponse.Outcome.OUTCOME_ABORTED)
+    }
+
+    async function assertNothingIsStored(response: ReturnType<typeof send>): Promise<void> {
+      await cluster.time.pass(600)
+      cluster.network.tap = () => 'pass'
+      cluster.network.release()
+      assert.equal((await run(response)).error?.name, 'RETRY')
+      assert.deepEqual(await valuesOf(a, b), [undefined, undefined])
+    }
+
+    beforeEach(async () => {
+      await start()
+      const [gateway, slow] = [a, b].map(
+        (key) => cluster.leader(cluster.node(1).shardOf(String(key))).node.id,
+      )
+      assert.notEqual(gateway, slow)
+      client = cluster.client(gateway!, 77)
+      const now = cluster.node(1).node.clock.peek()
+      earlier = { sequence: 1, expiry: now + 500_000 }
+      later = { sequence: 1, expiry: now + 60_000_000 }
+      cluster.network.tap = ({ request }) => (request?.command?.[0] === PREPARE ? 'hold' : 'pass')
+    })
+
+    it('stays aborted if the fence of the first aborted it', async () => {
+      await resolve(earlier, b)
+      const response = send(later)
+      await cluster.time.pass(50)
+      await resolve(later, a, b)
+      await assertNothingIsStored(response)
+    })
+
+    it('does not commit with a vote for the first, which was aborted since', async () => {
+      void send(earlier)
+      await cluster.time.pass(50)
+      const [held] = cluster.network.heldPackets
+      const response = send(later)
+      await cluster.time.pass(50)
+      await resolve(earlier, a, b)
+      await cluster.time.pass(600)
+      cluster.network.release((packet) => packet !== held)
+      await assertNothingIsStored(response)
+    })
   })
 
   it('deduplicates a retry in another encoding', async () => {

@@ -50,7 +50,7 @@ describe('messages that recovery stores in abort records', () => {
     script.respond(1, prepared(20, BOTH, 0, 2))
     assertSent(
       'two copies of the transaction were under way at once, and had read at different moments',
-      'two attempts of the transaction ran concurrently and read different data',
+      'two attempts of the transaction ran concurrently, and read different data or had different expiries',
     )
   })
 

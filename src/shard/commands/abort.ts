@@ -11,6 +11,7 @@ import {
   writeAbortRecord,
 } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
+import { fenceIfReused } from '../evaluation/reused-sequences.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import {
@@ -46,6 +47,7 @@ export const abort: CommandDefinition<Abort> = {
 
 function applyAbort(context: EntryContext, command: Abort): CommandReply {
   const { id, participants } = command
+  fenceIfReused(context, id)
   const prepared = context.state.prepared.find(id)
   if (prepared !== undefined) {
     const vote = voteOf(prepared, participants)

@@ -7,6 +7,7 @@ import { token } from '../../base/ids.ts'
 import { voteOf } from '../../txn/participant.ts'
 import { fence, outcomeResponse, participantReply, STALE_EPOCH } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
+import { fenceIfReused } from '../evaluation/reused-sequences.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -46,6 +47,7 @@ function applyResolve(context: EntryContext, command: Resolve): CommandReply {
   for (const each of tokens) {
     if (!rangeContains(state.descriptor.range, each)) return STALE_EPOCH
   }
+  fenceIfReused(context, id)
   const prepared = state.prepared.find(id)
   if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
   const found = state.outcomes.find(id, writeTimestamp)

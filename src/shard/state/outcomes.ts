@@ -14,8 +14,8 @@
  *
  * Each applied entry has one row with the records that it created, written by the next `stage`. A
  * record that is obsolete by then is never written, and a row without records is deleted. Rows may
- * contain obsolete records, which loading skips. Only `forget` rewrites a row, because nothing else
- * shows that a commit was forgotten.
+ * contain obsolete records, which loading skips. Only `forget` and `extend` rewrite a row, because
+ * nothing else shows their effect.
  *
  * The file is long because records, rows and clients change together: removing a record may remove
  * its row, its client, or both.
@@ -58,7 +58,7 @@ const MARK_EXPIRY_STEP_MICROS = 10_000_000
 interface OutcomeRecord {
   readonly client: ClientState
   readonly sequence: number
-  readonly expiry: Timestamp
+  expiry: Timestamp
   readonly outcome: Outcome
   readonly row: OutcomeRow
   readonly slot: number
@@ -132,14 +132,34 @@ export class OutcomeTable {
 
   /** The id's recorded outcome, or undefined if there is none or it is obsolete at `shardTime`. */
   find(id: OperationId, shardTime: Timestamp): Outcome | undefined {
-    const record = this.clients.get(id.client)?.records.get(id.sequence)
-    return record === undefined || this.isObsolete(record, shardTime) ? undefined : record.outcome
+    return this.liveRecord(id, shardTime)?.outcome
   }
 
   /** Whether the client has acknowledged the outcome of this id with its low-water mark. */
   isAcknowledged(id: OperationId, shardTime: Timestamp): boolean {
     const client = this.clients.get(id.client)
     return client !== undefined && id.sequence < markAt(client, shardTime)
+  }
+
+  /** The expiry of the record or mark that covers the id's sequence number, if there is one. */
+  knownUntil(id: OperationId, shardTime: Timestamp): Timestamp | undefined {
+    const record = this.liveRecord(id, shardTime)
+    if (record !== undefined) return record.expiry
+    return this.isAcknowledged(id, shardTime)
+      ? this.clients.get(id.client)!.greatestExpiry
+      : undefined
+  }
+
+  /** Keeps the id's record at least until `id.expiry`. Returns false if there is no record. */
+  extend(id: OperationId, shardTime: Timestamp): boolean {
+    const record = this.liveRecord(id, shardTime)
+    if (record !== undefined && record.expiry < id.expiry) {
+      record.expiry = id.expiry
+      this.clientOf(id, 0, shardTime)
+      this.markChanged(record.row)
+      this.scheduleRowCleanup(record.row)
+    }
+    return record !== undefined
   }
 
   /** Whether `lowWater` would raise the client's mark past its oldest record. */
@@ -359,6 +379,11 @@ export class OutcomeTable {
     return this.sortedClients()
       .filter((client) => client.greatestExpiry >= shardTime)
       .map(({ name, mark, greatestExpiry }) => ({ client: name, mark, greatestExpiry }))
+  }
+
+  private liveRecord(id: OperationId, shardTime: Timestamp): OutcomeRecord | undefined {
+    const record = this.clients.get(id.client)?.records.get(id.sequence)
+    return record === undefined || this.isObsolete(record, shardTime) ? undefined : record
   }
 
   private sortedClients(): ClientState[] {

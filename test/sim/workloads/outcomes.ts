@@ -4,7 +4,8 @@
  *
  * - Conditional writes, half of them with a false condition, are resolved if their outcome is
  *   unknown.
- * - A careless client sends different requests under one operation id, through any gateways.
+ * - A careless client sends different requests under one operation id, through any gateways. It may
+ *   change the id's expiry, repeat a request, or resolve the id in between.
  */
 import assert from 'node:assert/strict'
 import { hasFeature } from '../../../src/base/features.ts'
@@ -15,6 +16,8 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 const WORKERS = 2
 const PAUSE_MS = 100
 const REQUESTS_PER_ID = 3
+/** Short lifetimes end while the messages of the next request are in flight. */
+const LIFETIMES_MS = [20, 200, 1_000, 60_000]
 /** Longest wait for a response; a request to a node that has crashed gets none. */
 const RESPONSE_WITHIN_MS = 3_000
 const IDENTITY = 0x9_0000
@@ -99,11 +102,19 @@ export class Outcomes implements Workload {
     const { world } = this
     const { random } = worker
     const identity = IDENTITY + this.written.length
-    const expiry = (world.cluster.running[0]?.node.clock.peek() ?? 0) + 60_000_000
-    const header = { id: { sequence: 1, expiry } }
+    const idFor = (ms: number) => ({
+      sequence: 1,
+      expiry: (world.cluster.running[0]?.node.clock.peek() ?? 0) + ms * 1000,
+    })
+    const fixed = random.float() < 0.3 ? idFor(60_000) : undefined
+    let previous: Written | undefined
     for (let i = 0; i < REQUESTS_PER_ID && this.isUpgraded; i++) {
       const gateway = choose(random, world.cluster.running)
-      const written = this.next(worker)
+      const id = fixed ?? idFor(choose(random, LIFETIMES_MS))
+      const header = { id }
+      const written = previous !== undefined && random.float() < 0.5 ? previous : this.next(worker)
+      previous = written
+      const resolves = random.float() < 0.3
       const puts = written.keys.map((key) => ({ key: Buffer.from(key), value: { string: 'v' } }))
       const body =
         puts.length === 1
@@ -112,9 +123,12 @@ export class Outcomes implements Workload {
       const client = world.cluster.client(gateway.id, identity)
       gateway.time.arrive(() => {
         client.exchange({ ...body, timeoutMs: RESPONSE_WITHIN_MS }).then(
-          ({ error }) => (written.outcome = error ? 'info' : 'ok'),
+          ({ error }) => (written.outcome = error ? written.outcome : 'ok'),
           () => undefined,
         )
+        if (!resolves) return
+        const resolve = { id, keys: puts.map(({ key }) => ({ key })) }
+        client.exchange({ resolve, timeoutMs: RESPONSE_WITHIN_MS }).catch(() => undefined)
       })
       await world.pause(exponential(random, choose(random, [1, 100])))
     }

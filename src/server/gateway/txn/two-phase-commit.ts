@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import type { Timestamp } from '../../../base/ids.ts'
-import { factsOf, type Participant, type RequestFacts } from '../../../txn/types.ts'
+import { factsOf, type Participant, type Plan, type RequestFacts } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
 import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
 import { errorOfOutcome, gatherWriteResults, isWrite, resultsOf } from './transaction-results.ts'
@@ -19,7 +19,7 @@ import type {
 /** @throws RingKvError TXN_TOO_LARGE */
 export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): void {
   const { context, writeIdentity, request } = call
-  const { fragments, digest, anchor } = plan
+  const { fragments, anchor } = plan
   const { transactionParticipants: max } = context.cluster.limits
   if (fragments.length > max) {
     throw new RingKvError(
@@ -37,7 +37,7 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
     id: writeIdentity.id,
     mapVersion: writeIdentity.mapVersion,
     participants,
-    plan: digest,
+    plan: planOf(writeIdentity, plan),
     anchor,
     prepares: fragments.map((fragment) =>
       prepareOf(call, plan, fragment, participants, age, facts),
@@ -48,9 +48,20 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   )
 }
 
+/**
+ * Votes must not be combined across expiries either: the abort records that end one attempt may
+ * expire while a prepare of the other is still valid. Gateways that send no hash omit the expiry.
+ */
+function planOf(
+  { id, requestHash }: TransactionCall['writeIdentity'],
+  { digest }: MultiShardPlan,
+): Plan {
+  return requestHash === undefined ? digest : digest + id.expiry
+}
+
 function prepareOf(
   { context, writeIdentity }: TransactionCall,
-  { succeeded, digest: plan }: MultiShardPlan,
+  plan: MultiShardPlan,
   fragment: ShardFragment,
   participants: readonly Participant[],
   age: Timestamp,
@@ -66,8 +77,8 @@ function prepareOf(
       lowWater,
       author,
       age,
-      succeeded,
-      plan,
+      succeeded: plan.succeeded,
+      plan: planOf(writeIdentity, plan),
       participants,
       reads,
       ranges,
