@@ -619,7 +619,8 @@ export class Recovery {
   }
 
   private contradict(message: string): void {
-    this.actions.contradiction(`${this.id.client}/${this.id.sequence}: ${message}`)
+    // The records of one use can expire on one shard while another shard still reports them.
+    this.actions.contradiction(`${message}; harmless only if the id was reused with another expiry`)
   }
 
   private indexOf(ticket: number): number {

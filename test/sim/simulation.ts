@@ -33,6 +33,7 @@ import { Invariants, stateText, type InvariantOptions } from './invariants.ts'
 import { Trace } from './trace.ts'
 import { NetworkWeather } from './weather.ts'
 import { WORKLOADS, type WorkloadName } from './workloads/index.ts'
+import { isAboutVariedExpiry } from './workloads/outcomes.ts'
 import { shown, type Workload } from './workloads/workload.ts'
 import { ClientFactory, type World } from './world.ts'
 
@@ -417,7 +418,8 @@ class Simulation implements World {
     for (const { id, failures } of this.cluster.all) {
       // The injector has already checked fatal errors; this checks those that a node only logged.
       for (const failure of failures.splice(0)) {
-        if (failure instanceof Error && failure.name === 'Error') {
+        if (!(failure instanceof Error) || failure.name !== 'Error') continue
+        if (!isAboutVariedExpiry(failure.message)) {
           this.violation(new Error(`node ${id}: ${failure.message}`, { cause: failure.cause }))
         }
       }

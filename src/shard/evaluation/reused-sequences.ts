@@ -21,6 +21,10 @@ function fenceIdOf({ client, sequence, expiry }: OperationId): OperationId {
   return { client: `!${client}`, sequence, expiry }
 }
 
+function isFenced({ state, writeTimestamp }: EntryContext, id: OperationId): boolean {
+  return state.outcomes.find(fenceIdOf(id), writeTimestamp) !== undefined
+}
+
 /** Call before a command of two-phase commit is answered from the records of `id`. */
 export function fenceIfReused(context: EntryContext, id: OperationId): void {
   const { state, batch, writeTimestamp } = context
@@ -29,12 +33,11 @@ export function fenceIfReused(context: EntryContext, id: OperationId): void {
   if (knownUntil === undefined || knownUntil >= id.expiry || writeTimestamp > id.expiry) return
   if (batch.evaluationVersion < FEATURES.reuseFences.evaluation) return
   const fenceId = fenceIdOf(id)
-  if (!outcomes.extend(fenceId, writeTimestamp))
-    writeAbortRecord(context, fenceId, 'RETRY', MESSAGE)
+  if (isFenced(context, id)) outcomes.extend(fenceId, writeTimestamp)
+  else writeAbortRecord(context, fenceId, 'RETRY', MESSAGE)
 }
 
 /** The no vote for a prepare that has no record of its own, if its sequence number is fenced. */
 export function fencedVote(context: EntryContext, id: OperationId): CommandReply | undefined {
-  const isFenced = context.state.outcomes.find(fenceIdOf(id), context.writeTimestamp) !== undefined
-  return isFenced ? writeAbortRecord(context, id, 'RETRY', MESSAGE) : undefined
+  return isFenced(context, id) ? writeAbortRecord(context, id, 'RETRY', MESSAGE) : undefined
 }

@@ -132,7 +132,8 @@ export class OutcomeTable {
 
   /** The id's recorded outcome, or undefined if there is none or it is obsolete at `shardTime`. */
   find(id: OperationId, shardTime: Timestamp): Outcome | undefined {
-    return this.liveRecord(id, shardTime)?.outcome
+    const record = this.clients.get(id.client)?.records.get(id.sequence)
+    return record === undefined || this.isObsolete(record, shardTime) ? undefined : record.outcome
   }
 
   /** Whether the client has acknowledged the outcome of this id with its low-water mark. */
@@ -143,23 +144,20 @@ export class OutcomeTable {
 
   /** The expiry of the record or mark that covers the id's sequence number, if there is one. */
   knownUntil(id: OperationId, shardTime: Timestamp): Timestamp | undefined {
-    const record = this.liveRecord(id, shardTime)
-    if (record !== undefined) return record.expiry
-    return this.isAcknowledged(id, shardTime)
-      ? this.clients.get(id.client)!.greatestExpiry
-      : undefined
+    const client = this.clients.get(id.client)
+    if (client === undefined) return undefined
+    const record = client.records.get(id.sequence)
+    if (record !== undefined && !this.isObsolete(record, shardTime)) return record.expiry
+    return this.isAcknowledged(id, shardTime) ? client.greatestExpiry : undefined
   }
 
-  /** Keeps the id's record at least until `id.expiry`. Returns false if there is no record. */
-  extend(id: OperationId, shardTime: Timestamp): boolean {
-    const record = this.liveRecord(id, shardTime)
-    if (record !== undefined && record.expiry < id.expiry) {
-      record.expiry = id.expiry
-      this.clientOf(id, 0, shardTime)
-      this.markChanged(record.row)
-      this.scheduleRowCleanup(record.row)
-    }
-    return record !== undefined
+  /** Keeps the record that `find` returns for the id at least until `id.expiry`. */
+  extend(id: OperationId, shardTime: Timestamp): void {
+    const record = this.clientOf(id, 0, shardTime).records.get(id.sequence)!
+    if (record.expiry >= id.expiry) return
+    record.expiry = id.expiry
+    this.markChanged(record.row)
+    this.scheduleRowCleanup(record.row)
   }
 
   /** Whether `lowWater` would raise the client's mark past its oldest record. */
@@ -379,11 +377,6 @@ export class OutcomeTable {
     return this.sortedClients()
       .filter((client) => client.greatestExpiry >= shardTime)
       .map(({ name, mark, greatestExpiry }) => ({ client: name, mark, greatestExpiry }))
-  }
-
-  private liveRecord(id: OperationId, shardTime: Timestamp): OutcomeRecord | undefined {
-    const record = this.clients.get(id.client)?.records.get(id.sequence)
-    return record === undefined || this.isObsolete(record, shardTime) ? undefined : record
   }
 
   private sortedClients(): ClientState[] {

@@ -216,8 +216,8 @@ export const COMMIT: MutantGroup = {
       name: 'fence-of-reuse-not-extended',
       rule: 'the fence of a reused sequence number lasts until the latest expiry',
       where: 'src/shard/state/outcomes.ts',
-      find: '      this.markChanged(record.row)\n      this.scheduleRowCleanup(record.row)',
-      put: '      this.scheduleRowCleanup(record.row)',
+      find: '    this.markChanged(record.row)\n    this.scheduleRowCleanup(record.row)',
+      put: '    this.scheduleRowCleanup(record.row)',
       caughtBy: { tests: ['test/shard/reused-sequences.test.ts'] },
     },
     {

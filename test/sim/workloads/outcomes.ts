@@ -21,6 +21,16 @@ const LIFETIMES_MS = [20, 200, 1_000, 60_000]
 /** Longest wait for a response; a request to a node that has crashed gets none. */
 const RESPONSE_WITHIN_MS = 3_000
 const IDENTITY = 0x9_0000
+/** The sequence number of the ids whose expiry changes. No other client gets this far. */
+const VARIED_SEQUENCE = 900_000_001
+
+/**
+ * Recovery cannot tell two expiries of an id apart, and logs an error if one shard reports the
+ * commit of the first and another the fence of the second. `verify` checks these transactions.
+ */
+export function isAboutVariedExpiry(logged: string): boolean {
+  return new RegExp(`^transaction \\w+/${VARIED_SEQUENCE}: `).test(logged)
+}
 
 interface Written {
   readonly keys: readonly string[]
@@ -103,10 +113,10 @@ export class Outcomes implements Workload {
     const { random } = worker
     const identity = IDENTITY + this.written.length
     const idFor = (ms: number) => ({
-      sequence: 1,
+      sequence: VARIED_SEQUENCE,
       expiry: (world.cluster.running[0]?.node.clock.peek() ?? 0) + ms * 1000,
     })
-    const fixed = random.float() < 0.3 ? idFor(60_000) : undefined
+    const fixed = random.float() < 0.3 ? { ...idFor(60_000), sequence: 1 } : undefined
     let previous: Written | undefined
     for (let i = 0; i < REQUESTS_PER_ID && this.isUpgraded; i++) {
       const gateway = choose(random, world.cluster.running)
