@@ -134,6 +134,12 @@ export class Recovery {
   private proven = false
   private reported = false
   /**
+   * Whether the commit was found in a record. It may be that of an earlier use of the id, and a
+   * `forget` under this expiry could erase the commit of a later one. The recovery that saw the
+   * votes sends it, or else the shards do after the expiry.
+   */
+  private isCommitFromRecord = false
+  /**
    * The unlogged rejection that triggered the recovery. It is reported if the records give no more
    * specific reason than `RETRY`.
    */
@@ -430,6 +436,7 @@ export class Recovery {
     this.phase = 'committing'
     this.at = at
     this.requestHash = commit.requestHash
+    this.isCommitFromRecord = commit.outcomes !== undefined
     this.list = own
     this.decidedList = own
     this.round = this.newRound(nowMs)
@@ -555,7 +562,7 @@ export class Recovery {
   private finishIfAllDone(nowMs: number): void {
     if (this.phase === 'over' || this.round.openCount > 0) return
     if (this.phase === 'committing') {
-      if (this.list.length > 0) this.actions.applied(this.list)
+      if (!this.isCommitFromRecord) this.actions.applied(this.list)
     } else if (!this.proven) {
       this.report({ kind: 'expired' })
     }

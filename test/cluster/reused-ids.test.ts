@@ -187,6 +187,32 @@ describe('an operation id that is used for a second request', () => {
     assert.deepEqual(await valuesOf(a, b), ['1', '1'])
   })
 
+  it('keeps its commit record when a recovery under its expiry finds the first', async () => {
+    await start()
+    const [leaderOfA, leaderOfB] = [a, b].map(
+      (key) => cluster.leader(cluster.node(1).shardOf(String(key))).node.id,
+    )
+    const [resolver, client] = [cluster.client(leaderOfA!, 77), cluster.client(leaderOfB!, 77)]
+    const now = cluster.node(1).node.clock.peek()
+    const earlier = { sequence: 1, expiry: now + 500_000 }
+    const later = { sequence: 1, expiry: now + 60_000_000 }
+    // Only the shard of `a` keeps the first commit, and that of `c` misses the second.
+    cluster.network.tap = ({ request }) => (request?.command?.[0] === FORGET ? 'drop' : 'pass')
+    await ask(client, { transact: { header: { id: earlier }, then: puts('1', a, b) } })
+    await cluster.time.pass(1_000)
+    cluster.network.tap = ({ request, from }) =>
+      request?.command?.[0] === COMMIT && from !== leaderOfA ? 'drop' : 'pass'
+    await ask(client, { transact: { header: { id: later }, then: puts('2', b, c) } })
+    await cluster.time.pass(100)
+    await run(resolver.ask({ resolve: { id: later, keys: [{ key: a }] } }))
+    await cluster.time.pass(800)
+    const header = { id: { ...later, sequence: 2 }, lowWater: 2 }
+    await ask(client, { put: { header, key: Buffer.from(`${String(b)}next`), value: text('3') } })
+    await cluster.time.pass(3_500)
+    cluster.network.tap = () => 'pass'
+    assert.deepEqual(await valuesOf(a, b, c), ['1', '2', '2'])
+  })
+
   describe('with a later expiry, and a prepare that arrives after the first has expired', () => {
     let client: RigClient
     let earlier: Id, later: Id

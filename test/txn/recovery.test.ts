@@ -79,7 +79,7 @@ describe('recovery', () => {
       script.machine.acknowledged(0, ticketOfAbort)
       assert.deepEqual(script.take(), [])
       script.machine.acknowledged(0, script.ticketOf(1))
-      assert.deepEqual(script.take(), ['applied [0 1 2]', 'done'])
+      assert.deepEqual(script.take(), ['done'])
     })
 
     it('waits for all responses before it treats a missing record as a no vote', () => {
@@ -107,7 +107,7 @@ describe('recovery', () => {
       script.respond(0, committed(20, PAIR))
       script.take()
       script.respond(0, committed(20, PAIR))
-      assert.deepEqual(script.respond(1, GONE), ['applied [0 1]', 'done'])
+      assert.deepEqual(script.respond(1, GONE), ['done'])
     })
   })
 
@@ -244,7 +244,6 @@ describe('recovery', () => {
       ])
       script.respond(0, committed(20, first))
       assert.deepEqual(script.respond(1, committed(20, first)), [
-        'applied [0 1]',
         'abort 0 [0 2] RETRY',
         'abort 2 [0 2] RETRY',
       ])
@@ -268,7 +267,7 @@ describe('recovery', () => {
       script.respond(0, committed(20, PAIR))
       script.respond(0, committed(20, PAIR))
       script.take()
-      assert.deepEqual(script.respond(1, committed(20, PAIR)), ['applied [0 1]', 'done'])
+      assert.deepEqual(script.respond(1, committed(20, PAIR)), ['done'])
     })
 
     it('does not abort a list for a commit outside it, which a reused id can leave', () => {

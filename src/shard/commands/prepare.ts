@@ -9,7 +9,6 @@ import { factsOf, type PrepareRecord } from '../../txn/types.ts'
 import { knownVote, participantReply } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { fencedVote, fenceIfReused } from '../evaluation/reused-sequences.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
@@ -74,9 +73,7 @@ export const prepare: CommandDefinition<Prepare> = {
 }
 
 function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
-  const { id } = command
-  fenceIfReused(context, id)
-  const known = knownVote(context, id, command.participants) ?? fencedVote(context, id)
+  const known = knownVote(context, command.id, command.participants)
   if (known !== undefined) return known
   if (isDeferred(context, command.writes)) return DEFERRED
   const work = new TransactionWork(context, command.author)
@@ -92,7 +89,7 @@ function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
       : reply
   }
   const prepareRecord: PrepareRecord = {
-    id,
+    id: command.id,
     age: command.age,
     participants: command.participants,
     succeeded: command.succeeded,
@@ -108,6 +105,6 @@ function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
   }
   const { prepared, outcomes } = context.state
   prepared.add(prepareRecord)
-  outcomes.advanceMark(id, command.lowWater, context.writeTimestamp)
+  outcomes.advanceMark(command.id, command.lowWater, context.writeTimestamp)
   return participantReply(voteOf(prepareRecord, command.participants))
 }

@@ -3,10 +3,10 @@
  * takes effect exactly once however often it is retried.
  *
  * A command with an operation id goes through these checks in order: is its outcome recorded, has
- * the client acknowledged it, has the id expired. Only then is it evaluated. A command that is
- * blocked by a lock or uses a key of another shard has no effect, records nothing and does not
- * count as a vote. Any other rejection writes an abort record in the same entry, which makes it
- * final.
+ * the client acknowledged it, has the id expired, is it fenced (reused-sequences.ts). Only then is
+ * it evaluated. A command that is blocked by a lock or uses a key of another shard has no effect,
+ * records nothing and does not count as a vote. Any other rejection writes an abort record in the
+ * same entry, which makes it final.
  *
  * An abort record contains the rejection's message, so every message that reaches `reject` or
  * `writeAbortRecord` is replicated state and must not change (see txn/stored-messages.ts).
@@ -24,6 +24,7 @@ import type { WriteOutcome } from '../../versions/version.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { Outcome } from '../state/outcome-rows.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
+import { abortIfFenced, fenceIfReused } from './reused-sequences.ts'
 
 export const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 export const DONE: CommandReply = { kind: 'done' }
@@ -73,8 +74,10 @@ export function knownReply(context: EntryContext, id: OperationId): CommandReply
   const prepared = state.prepared.find(id)
   if (prepared !== undefined) return participantReply(voteOf(prepared, prepared.participants))
   const lost = unavailableOutcomeCode(context, id)
-  if (lost === undefined) return undefined
-  return { kind: 'rejected', rejection: unavailableOutcomeRejection(lost), recorded: true }
+  if (lost !== undefined)
+    return { kind: 'rejected', rejection: unavailableOutcomeRejection(lost), recorded: true }
+  const fenced = abortIfFenced(context, id)
+  return fenced && recordedReply(id, fenced)
 }
 
 function recordedReply(id: OperationId, outcome: Outcome): CommandReply {
@@ -96,12 +99,15 @@ export function knownVote(
   participants: readonly Participant[],
 ): CommandReply | undefined {
   const { state, writeTimestamp } = context
+  fenceIfReused(context, id)
   const found = state.outcomes.find(id, writeTimestamp)
   if (found !== undefined) return participantReply(outcomeResponse(found))
   const prepared = state.prepared.find(id)
   if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
   const code = unavailableOutcomeCode(context, id)
-  return code === undefined ? undefined : participantReply({ kind: 'no-vote', code })
+  if (code !== undefined) return participantReply({ kind: 'no-vote', code })
+  const fenced = abortIfFenced(context, id)
+  return fenced && participantReply(outcomeResponse(fenced))
 }
 
 function unavailableOutcomeCode(

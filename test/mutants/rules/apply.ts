@@ -72,13 +72,13 @@ export const DEDUPLICATION: MutantGroup = {
   const prepared = state.prepared.find(id)
   if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
   const code = unavailableOutcomeCode(context, id)
-  return code === undefined ? undefined : participantReply({ kind: 'no-vote', code })`,
+  if (code !== undefined) return participantReply({ kind: 'no-vote', code })`,
       put: `  const code = unavailableOutcomeCode(context, id)
   if (code !== undefined) return participantReply({ kind: 'no-vote', code })
   const found = state.outcomes.find(id, writeTimestamp)
   if (found !== undefined) return participantReply(outcomeResponse(found))
   const prepared = state.prepared.find(id)
-  return prepared === undefined ? undefined : participantReply(voteOf(prepared, participants))`,
+  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))`,
       caughtBy: { tests: [PARTICIPANT] },
     },
     {

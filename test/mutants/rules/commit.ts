@@ -229,6 +229,22 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: ['test/cluster/reused-ids.test.ts'] },
     },
     {
+      name: 'forget-under-another-expiry',
+      rule: 'a recovery that finds a commit record sends no forget',
+      where: 'src/txn/recovery.ts',
+      find: 'if (!this.isCommitFromRecord) this',
+      put: 'if (!this.isCommitFromRecord || this.list.length > 0) this',
+      caughtBy: { tests: ['test/cluster/reused-ids.test.ts'] },
+    },
+    {
+      name: 'write-passes-fence-of-reuse',
+      rule: 'the fence of a reused sequence number also rejects writes on one shard',
+      where: 'src/shard/evaluation/replies.ts',
+      find: '  const fenced = abortIfFenced(context, id)\n  return fenced && recordedReply(id, fenced)',
+      put: '  return undefined',
+      caughtBy: { tests: ['test/shard/reused-sequences.test.ts'] },
+    },
+    {
       name: 'earlier-commit-shows-an-intent',
       rule: 'a reservation reads an intent only with the commit of its own transaction',
       where: 'src/server/replica/reservation-grants.ts',

@@ -5,7 +5,7 @@
  * - Conditional writes, half of them with a false condition, are resolved if their outcome is
  *   unknown.
  * - A careless client sends different requests under one operation id, through any gateways. It may
- *   change the id's expiry, repeat a request, or resolve the id in between.
+ *   change the id's expiry, repeat a request, and resolve or acknowledge the id in between.
  */
 import assert from 'node:assert/strict'
 import { hasFeature } from '../../../src/base/features.ts'
@@ -124,21 +124,28 @@ export class Outcomes implements Workload {
       const header = { id }
       const written = previous !== undefined && random.float() < 0.5 ? previous : this.next(worker)
       previous = written
-      const resolves = random.float() < 0.3
       const puts = written.keys.map((key) => ({ key: Buffer.from(key), value: { string: 'v' } }))
       const body =
         puts.length === 1
           ? { put: { header, ...puts[0]! } }
           : { transact: { header, then: puts.map((put) => ({ put })) } }
+      const resolve = { id, keys: puts.map(({ key }) => ({ key })) }
+      const sequence = id.sequence + 1
+      const acknowledgment = {
+        header: { id: { ...id, sequence }, lowWater: sequence },
+        key: Buffer.from(`{${written.keys[0]!}}next`),
+        value: { string: 'v' },
+      }
+      const asides = [{ resolve }, { resolve }, { put: acknowledgment }]
+      const aside = random.float() < 0.5 ? choose(random, asides) : undefined
       const client = world.cluster.client(gateway.id, identity)
       gateway.time.arrive(() => {
         client.exchange({ ...body, timeoutMs: RESPONSE_WITHIN_MS }).then(
           ({ error }) => (written.outcome = error ? written.outcome : 'ok'),
           () => undefined,
         )
-        if (!resolves) return
-        const resolve = { id, keys: puts.map(({ key }) => ({ key })) }
-        client.exchange({ resolve, timeoutMs: RESPONSE_WITHIN_MS }).catch(() => undefined)
+        if (aside !== undefined)
+          client.exchange({ ...aside, timeoutMs: RESPONSE_WITHIN_MS }).catch(() => undefined)
       })
       await world.pause(exponential(random, choose(random, [1, 100])))
     }
