@@ -58,8 +58,11 @@ const SHARDS_MAX = 65_536
 const CLUSTER_ID_FILE = 'cluster-id'
 const BOOTSTRAP_FILE = 'founded.json'
 const ENDPOINTS_FILE = 'endpoints'
-/** A local node that takes longer than this to respond is considered hung. */
-const RESPONSE_TIMEOUT_MS = 1_000
+/**
+ * A local node that takes longer than this to respond is considered hung. The time includes loading
+ * gRPC, which is slow on a busy machine. A stopped node refuses the connection at once.
+ */
+const RESPONSE_TIMEOUT_MS = 10_000
 
 /**
  * Plans a new cluster, or the restart of an existing one. Writes nothing. Throws a usage error if
