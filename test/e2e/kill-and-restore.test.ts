@@ -17,7 +17,7 @@ describe('three real nodes', () => {
 
   it('restore a keyspace as it was at its backup', async () => {
     const keyspace = 'saved'
-    await cluster.current.node(1).admin.call('CreateKeyspace', { name: keyspace })
+    await kvctl('keyspace', 'create', keyspace)
     const kv = await cluster.current.connect()
     const keys = Array.from({ length: 20 }, (_, index) => `key-${index}`)
     await Promise.all(keys.map((key) => kv.put(key, `value of ${key}`, { keyspace })))

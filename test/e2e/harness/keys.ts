@@ -12,8 +12,7 @@ export async function keysIn(
   prefix: string,
   count: number,
 ): Promise<string[]> {
-  const running = cluster.nodes.find((node) => node.running)!
-  const info = (await running.admin.list('shards')).find((it) => it.shard === shard)!
+  const info = (await cluster.listShards()).find((it) => it.shard === shard)!
   const keys: string[] = []
   for (let number = 0; keys.length < count; number++) {
     const key = `${prefix}${number}`

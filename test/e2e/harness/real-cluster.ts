@@ -293,10 +293,15 @@ export class Cluster {
     })
   }
 
+  /** Lists the shards. It retries, because a node under load can miss the short admin timeout. */
+  listShards() {
+    const running = this.nodes.find((node) => node.running)!
+    return eventually('a node lists the shards', () => running.admin.list('shards'))
+  }
+
   /** Returns the ids of all shards. */
   async shardIds(): Promise<number[]> {
-    const running = this.nodes.find((node) => node.running)!
-    return (await running.admin.list('shards')).map(({ shard }) => shard ?? 0)
+    return (await this.listShards()).map(({ shard }) => shard ?? 0)
   }
 
   showLogs(): void {
