@@ -93,11 +93,14 @@ describe('a shard that has answered a later use from the record of an earlier on
   }
 
   it('rejects its delayed write too', () => {
-    const shard = new TestShard()
-    shard.run(resolve(first), resolve(LATER))
-    shard.pass(30 * SECOND)
-    assert.equal(kindOf(shard.one(write(LATER, put('k', 'later')))), 'RETRY')
-    assert.equal(shard.value('k'), undefined)
+    const copy = write(LATER, put('k', 'later'))
+    for (const command of [resolve(LATER), copy]) {
+      const shard = new TestShard()
+      shard.run(resolve(first), command)
+      shard.pass(30 * SECOND)
+      assert.equal(kindOf(shard.one(copy)), 'RETRY', command.kind)
+      assert.equal(shard.value('k'), undefined)
+    }
   })
 
   it('keeps the fence until the latest expiry, and no longer', () => {

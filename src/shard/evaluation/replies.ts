@@ -68,16 +68,24 @@ export function writeAbortRecord(
  * command must be evaluated.
  */
 export function knownReply(context: EntryContext, id: OperationId): CommandReply | undefined {
+  const known = replyFromRecords(context, id)
+  if (known !== undefined) {
+    fenceIfReused(context, id)
+    return known
+  }
+  const fenced = abortIfFenced(context, id)
+  return fenced && recordedReply(id, fenced)
+}
+
+function replyFromRecords(context: EntryContext, id: OperationId): CommandReply | undefined {
   const { state, writeTimestamp } = context
   const found = state.outcomes.find(id, writeTimestamp)
   if (found !== undefined) return recordedReply(id, found)
   const prepared = state.prepared.find(id)
   if (prepared !== undefined) return participantReply(voteOf(prepared, prepared.participants))
   const lost = unavailableOutcomeCode(context, id)
-  if (lost !== undefined)
-    return { kind: 'rejected', rejection: unavailableOutcomeRejection(lost), recorded: true }
-  const fenced = abortIfFenced(context, id)
-  return fenced && recordedReply(id, fenced)
+  if (lost === undefined) return undefined
+  return { kind: 'rejected', rejection: unavailableOutcomeRejection(lost), recorded: true }
 }
 
 function recordedReply(id: OperationId, outcome: Outcome): CommandReply {

@@ -24,7 +24,7 @@ function fenceIdOf({ client, sequence, expiry }: OperationId): OperationId {
   return { client: `!${client}`, sequence, expiry }
 }
 
-/** Call before a command of two-phase commit is answered from the records of `id`. */
+/** Call whenever a command is answered from the records of `id`. */
 export function fenceIfReused(context: EntryContext, id: OperationId): void {
   const { state, batch, index, writeTimestamp } = context
   const { prepared, outcomes } = state
