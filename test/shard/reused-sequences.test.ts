@@ -59,7 +59,7 @@ describe('a shard that has answered a later use from the record of an earlier on
       shard.one(prepare(first, [put('k', 'v')], { participants: PARTICIPANTS.toReversed() })),
     )
   /** Each leaves a record, and may return the commands that end its transaction. */
-  const records: Record<string, (shard: TestShard) => Command[] | void> = {
+  const records: Record<string, (shard: TestShard) => Command[] | undefined> = {
     'a fence': (shard) => void shard.one(resolve(first)),
     'a write': (shard) => void shard.one(write(first, put('k', 'v'))),
     'a low-water mark': (shard) =>
