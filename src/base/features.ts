@@ -68,6 +68,7 @@ export const FEATURES = {
   ),
   patchIfExists: applied(10, 'patches that require an existing value'),
   collections: gated(10, 'collections: stored merge rules, indexes and queries'),
+  typedIndexes: gated(11, 'index fields with types, and the corrected order of index rows'),
 }
 
 export type Feature = keyof typeof FEATURES
