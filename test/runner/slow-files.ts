@@ -70,6 +70,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/replication-factor.test.ts',
   'test/cluster/reused-ids.test.ts',
   'test/cluster/revert.test.ts',
+  'test/cluster/round-trips.test.ts',
   'test/cluster/scan-memory.test.ts',
   'test/cluster/self-healing.test.ts',
   'test/cluster/shard-recovery.test.ts',
