@@ -12,16 +12,24 @@ export interface StoredRule {
   readonly rule: string
 }
 
+export const FIELD_TYPES = ['string', 'number', 'boolean', 'time'] as const
+
+/** The type of an indexed field. A `time` is ISO 8601 text, which compares as an instant. */
+export type FieldType = 'string' | 'number' | 'boolean' | 'time'
+
 export interface IndexSpec {
   readonly name: string
   /** JSON Pointers, none of them the root. At most one has steps that are `*`. */
   readonly fields: readonly string[]
+  /** The type of each field, or null. Absent if no field has one. */
+  readonly types?: readonly (FieldType | null)[] | undefined
 }
 
 export interface Index extends IndexSpec {
   /**
    * From 1 to 2^31 - 1, unique in the cluster and never reused, so an index that is dropped and
-   * defined again cannot meet its old rows. An id's keyspace, prefix and fields never change.
+   * defined again cannot meet its old rows. An id's keyspace, prefix, fields and types never
+   * change.
    */
   readonly id: number
 }
@@ -38,6 +46,15 @@ export interface CollectionSpec {
 export interface Collection extends CollectionSpec {
   /** Sorted by id. */
   readonly indexes: readonly Index[]
+}
+
+export function isFieldType(type: unknown): type is FieldType {
+  return FIELD_TYPES.some((each) => each === type)
+}
+
+/** The stored form: without other members, and without `types` if no field has one. */
+export function indexSpec({ name, fields, types }: IndexSpec): IndexSpec {
+  return { name, fields, ...(types?.some((type) => type !== null) && { types }) }
 }
 
 export function byPrefix(a: CollectionSpec, b: CollectionSpec): number {

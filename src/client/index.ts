@@ -59,8 +59,15 @@ export type {
   MergeRulesOf,
   PatchOperationOf,
   PathOf,
+  TypedIndexesOf,
 } from './api/collections/document-types.ts'
-export type { CollectionInfo, DefineCollectionOptions, IndexInfo } from './api/admin/collections.ts'
+export type {
+  CollectionInfo,
+  DefineCollectionOptions,
+  IndexInfo,
+  TypedField,
+} from './api/admin/collections.ts'
+export type { FieldType } from '../base/collections.ts'
 export type { PartitionRule } from '../base/token.ts'
 export type {
   Transaction,

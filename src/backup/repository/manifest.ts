@@ -3,7 +3,7 @@
  * the data files. See docs/internals/repository.md "Manifests".
  */
 import { z } from 'zod'
-import type { CollectionSpec } from '../../base/collections.ts'
+import { FIELD_TYPES, type CollectionSpec } from '../../base/collections.ts'
 import type { Key } from '../../base/ids.ts'
 import { RowTally, type RowTotals } from '../../versions/row-block.ts'
 import { DATA_FILE, type Span } from './paths.ts'
@@ -29,7 +29,13 @@ const COLLECTION: z.ZodType<CollectionSpec> = z.object({
   name: z.string(),
   prefix: z.string().transform((prefix) => prefix as Key),
   merge: z.array(z.object({ path: z.string(), rule: z.string() })),
-  indexes: z.array(z.object({ name: z.string(), fields: z.array(z.string()) })),
+  indexes: z.array(
+    z.object({
+      name: z.string(),
+      fields: z.array(z.string()),
+      types: z.array(z.enum(FIELD_TYPES).nullable()).optional(),
+    }),
+  ),
 })
 
 const KEYSPACE = z.object({

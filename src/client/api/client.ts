@@ -19,7 +19,7 @@ import {
   type DefineCollectionOptions,
 } from './admin/collections.ts'
 import { Collection, type CollectionDefinition } from './collections/collection.ts'
-import type { IndexesOf } from './collections/document-types.ts'
+import type { IndexesOf, TypedIndexesOf } from './collections/document-types.ts'
 import { batchPut, getMany, type BatchEntry } from './writes/batch.ts'
 import { ClientCore, type AdminDialer } from './client-core.ts'
 import {
@@ -188,15 +188,17 @@ export class Client implements AsyncDisposable {
    * of the collection's keys.
    *
    * `T` is the type of the documents, against which the compiler checks the fields. To check the
-   * index names of queries too, declare the indexes `as const` and pass their type as `Indexes`.
-   * @throws `ALREADY_EXISTS` if the collection has another prefix, or an index has other fields.
+   * index names and bounds of queries too, declare the indexes `as const` and pass their type as
+   * `Indexes`.
+   * @throws `ALREADY_EXISTS` if the collection has another prefix, or an index has other fields or
+   *   types.
    * @throws `INVALID_ARGUMENT` for a bad name, pointer or rule, a nested prefix, or too many
    *   indexes.
-   * @throws `UNIMPLEMENTED` below cluster version 10.
+   * @throws `UNIMPLEMENTED` below cluster version 10, or 11 if a field has a type.
    */
   async defineCollection<
     T extends object = JsonObject,
-    const Indexes extends IndexesOf<T> = IndexesOf<T>,
+    const Indexes extends TypedIndexesOf<T> = TypedIndexesOf<T>,
   >(name: string, definition: CollectionDefinition<T, Indexes>): Promise<Collection<T, Indexes>> {
     const options = definition as DefineCollectionOptions
     return new Collection(this, await defineCollection(this.core, name, options))
@@ -207,7 +209,7 @@ export class Client implements AsyncDisposable {
    * type arguments are those of `defineCollection`.
    * @throws `NOT_FOUND` if it does not exist.
    */
-  async collection<T extends object = JsonObject, Indexes extends IndexesOf<T> = IndexesOf<T>>(
+  async collection<T extends object = JsonObject, Indexes extends TypedIndexesOf<T> = IndexesOf<T>>(
     name: string,
     options: KeyspaceOptions = {},
   ): Promise<Collection<T, Indexes>> {

@@ -4,6 +4,9 @@
  */
 import {
   byPrefix,
+  FIELD_TYPES,
+  indexSpec,
+  isFieldType,
   type Collection,
   type CollectionSpec,
   type IndexSpec,
@@ -91,9 +94,11 @@ function indexesProblem(indexes: unknown): string | undefined {
   if (indexes.length > INDEXES_MAX) {
     return `a collection has at most ${INDEXES_MAX} indexes, not ${indexes.length}`
   }
-  for (const { name, fields } of indexes) {
+  for (const { name, fields, types } of indexes) {
     const problem =
-      nameProblem('an index', name) ?? fieldsProblem(`index "${String(name)}"`, fields)
+      nameProblem('an index', name) ??
+      fieldsProblem(`index "${String(name)}"`, fields) ??
+      typesProblem(`index "${String(name)}"`, fields as string[], types)
     if (problem !== undefined) return problem
   }
   const repeated = firstRepeated(indexes.map(({ name }) => String(name)))
@@ -124,6 +129,21 @@ function fieldsProblem(index: string, fields: unknown): string | undefined {
     ? undefined
     : `only one field of an index may contain *, but ${index} has ` +
         `${starred.map(describePointer).join(' and ')}: define an index for each`
+}
+
+function typesProblem(
+  index: string,
+  fields: readonly string[],
+  types: unknown,
+): string | undefined {
+  if (types === undefined) return undefined
+  if (!Array.isArray(types) || types.length !== fields.length)
+    return `the types of ${index} must be a list with a type or null for each field`
+  const at = types.findIndex((type) => type !== null && !isFieldType(type))
+  return at < 0
+    ? undefined
+    : `the type of the field ${describePointer(fields[at]!)} of ${index} must be one of ` +
+        `${FIELD_TYPES.join(', ')}, not ${describeTyped(types[at])}`
 }
 
 function isFieldPointer(field: string): boolean {
@@ -160,7 +180,7 @@ export function defined(
   const kept = known?.indexes ?? []
   const added = definition.indexes
     .filter((index) => !kept.some((each) => each.name === index.name))
-    .map((index, at) => ({ id: nextIndexId + at, name: index.name, fields: index.fields }))
+    .map((index, at) => ({ id: nextIndexId + at, ...indexSpec(index) }))
   const merge = (definition.merge ?? known?.merge ?? []).map(({ path, rule }) => ({ path, rule }))
   if (known !== undefined && added.length === 0 && isSame(merge, known.merge)) return known
   const collection = { name, prefix, merge, indexes: [...kept, ...added] }
@@ -192,10 +212,11 @@ function changeRefusal(
       'ALREADY_EXISTS',
     )
   }
-  for (const { name, fields } of indexes) {
-    const stored = known.indexes.find((index) => index.name === name)?.fields ?? fields
-    if (isSame(stored, fields)) continue
-    const [is, asked] = [stored, fields].map((list) => list.map(describePointer).join(', '))
+  for (const index of indexes) {
+    const { name } = index
+    const stored = known.indexes.find((each) => each.name === name)
+    if (stored === undefined || satisfies(stored, index)) continue
+    const [is, asked] = [stored, index].map(describeFields)
     return refusal(
       `index "${name}" of collection "${known.name}" already exists with the fields ${is}, not ` +
         `${asked}: give the new index another name, and drop the old one when nothing uses it`,
@@ -203,6 +224,20 @@ function changeRefusal(
     )
   }
   return undefined
+}
+
+/** A field without a type accepts the stored one, so an older application still starts. */
+function satisfies(stored: IndexSpec, { fields, types = [] }: IndexSpec): boolean {
+  return (
+    isSame(stored.fields, fields) &&
+    types.every((type, at) => type === null || type === stored.types?.[at])
+  )
+}
+
+function describeFields({ fields, types }: IndexSpec): string {
+  return fields
+    .map((field, at) => describePointer(field) + (types?.[at] ? ` (${types[at]})` : ''))
+    .join(', ')
 }
 
 function nestingRefusal(

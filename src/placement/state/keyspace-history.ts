@@ -11,7 +11,7 @@ import {
   type BackupKeyspace,
   type KeyspaceEvent,
 } from '../../base/backup-metadata.ts'
-import type { CollectionSpec } from '../../base/collections.ts'
+import { indexSpec, type CollectionSpec } from '../../base/collections.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
 import type { Keyspace } from './keyspaces.ts'
 
@@ -119,7 +119,7 @@ function specsOf(keyspace: Keyspace | undefined): CollectionSpec[] {
   if (keyspace === undefined || keyspace.hidden) return []
   return (keyspace.collections ?? []).map((collection) => ({
     ...collection,
-    indexes: collection.indexes.map(({ name, fields }) => ({ name, fields })),
+    indexes: collection.indexes.map(indexSpec),
   }))
 }
 

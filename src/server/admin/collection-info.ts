@@ -89,10 +89,17 @@ export async function describeCollections(
     name,
     prefix: keyBytes(prefix),
     merge: [...merge],
-    indexes: indexes.map(({ id, name: index, fields }) => {
+    indexes: indexes.map(({ id, name: index, fields, types = [] }) => {
       const building = builds.get(id)!.sort((a, b) => a.node - b.node)
       const progress = Math.min(1, ...building.map((build) => build.progress))
-      return { id, name: index, fields: [...fields], progress, building }
+      return {
+        id,
+        name: index,
+        fields: [...fields],
+        types: types.map((type) => type ?? ''),
+        progress,
+        building,
+      }
     }),
   }))
 }

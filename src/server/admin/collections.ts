@@ -3,6 +3,7 @@ import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
 import { inTime } from '../../base/sleep.ts'
 import { requireFeature } from '../../base/features.ts'
 import { keyOfBytes } from '../../base/ids.ts'
+import { decodeIndex } from '../../net/wire/index-definitions.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
 import type { PlacementReply } from '../../placement/commands/command.ts'
@@ -45,7 +46,7 @@ export class Collections {
     const { node } = this
     const name = request.keyspace || DEFAULT_KEYSPACE_NAME
     const definition = decodeDefinition(request)
-    requireFeature(node.cluster.view, 'collections', 'a collection')
+    requireSupport(node, definition)
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
     const { keyspace, existed } = mayAlter
       ? await this.propose(name, definition, timeoutMs * WAIT_SHARE)
@@ -139,6 +140,13 @@ export class Collections {
   }
 }
 
+/** @throws RingKvError UNIMPLEMENTED */
+export function requireSupport({ cluster: { view } }: Node, { indexes }: Definition): void {
+  requireFeature(view, 'collections', 'a collection')
+  if (indexes.some(({ types }) => types !== undefined))
+    requireFeature(view, 'typedIndexes', 'a field with a type')
+}
+
 /** Whether the definition would change nothing. */
 function covers(keyspace: Keyspace | undefined, definition: Definition): boolean {
   const stored = keyspace && collectionNamed(keyspace, definition.name)
@@ -158,10 +166,7 @@ export function decodeDefinition(request: wire.CollectionDefinition.$Properties)
     name: name ?? '',
     prefix: prefix ? keyOfBytes(prefix) : undefined,
     merge: merge?.rules?.map(({ path, rule }) => ({ path: path ?? '', rule: rule ?? '' })),
-    indexes: (indexes ?? []).map((index) => ({
-      name: index.name ?? '',
-      fields: index.fields ?? [],
-    })),
+    indexes: (indexes ?? []).map(decodeIndex),
   }
   const problem = definitionProblem(definition)
   if (problem !== undefined) throw invalid(problem)

@@ -3,7 +3,6 @@
  * by src/server/backup/.
  */
 import { invalid, RingKvError } from '../../base/errors.ts'
-import { requireFeature } from '../../base/features.ts'
 import { keyspaceId, TOKEN_END } from '../../base/ids.ts'
 import { isRecord } from '../../base/is-record.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -13,7 +12,7 @@ import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { pastTimestamp, PROPAGATION_TIMEOUT_MS, proposeFor } from './backups.ts'
-import { decodeDefinition } from './collections.ts'
+import { decodeDefinition, requireSupport } from './collections.ts'
 import { callerOf } from './guard.ts'
 import { requestedRules } from './keyspaces.ts'
 import { completeNameChange } from './name-changes.ts'
@@ -29,7 +28,7 @@ export async function beginImport(node: Node, request: wire.BeginImportRequest):
   if (request.asOf === 0) throw invalid('an import must name the moment that it restores')
   const asOf = pastTimestamp(node, request.asOf)
   const collections = request.collections.map(decodeDefinition)
-  if (collections.length > 0) requireFeature(node.cluster.view, 'collections', 'a collection')
+  for (const definition of collections) requireSupport(node, definition)
   const { keyspace } = await proposeFor(node, 'keyspace', {
     kind: 'begin-import',
     at: node.clock.now(),

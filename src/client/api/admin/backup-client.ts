@@ -12,6 +12,7 @@ import { keyBytes, TOKEN_END } from '../../../base/ids.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'
+import { encodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { ROW_FORMAT, RowTally, type RowTotals } from '../../../versions/row-block.ts'
 
@@ -155,7 +156,7 @@ export class BackupClient {
       name,
       prefix: keyBytes(prefix),
       merge: { rules: [...merge] },
-      indexes: indexes.map((index) => ({ name: index.name, fields: [...index.fields] })),
+      indexes: indexes.map(encodeIndex),
     }))
     return this.call('BeginImport', { ...rest, ...rules, collections })
   }

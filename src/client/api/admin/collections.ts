@@ -1,8 +1,20 @@
 /** Defines, reads and drops collections. These are calls of the Admin service. */
+import {
+  FIELD_TYPES,
+  indexSpec,
+  isFieldType,
+  type FieldType,
+  type IndexSpec,
+} from '../../../base/collections.ts'
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString } from '../../../base/ids.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
+import {
+  decodeIndexInfo,
+  encodeIndex,
+  explainRefusal,
+} from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { isDocument } from '../../wire/documents.ts'
 import { toKeyBound, type KeyInput } from '../../wire/keys.ts'
@@ -12,6 +24,14 @@ import type { ClientCore } from '../client-core.ts'
 import { decodeRules, encodeRules } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { KeyspaceOptions, MergeRules } from '../options/options.ts'
+
+/** An indexed field with a type. A range on it selects only values of that type. */
+export interface TypedField<Path = string, Type = FieldType> {
+  /** The field, as a JSON Pointer. */
+  readonly path: Path
+  /** The type of its values. */
+  readonly type: Type
+}
 
 /** The definition of a collection, and the options of the call. */
 export interface DefineCollectionOptions extends KeyspaceOptions {
@@ -57,6 +77,8 @@ export interface CollectionInfo {
 export interface IndexInfo {
   /** The indexed fields, as JSON Pointers. */
   readonly fields: readonly string[]
+  /** The type of each field, or null. Absent if no field has one. */
+  readonly types?: readonly (FieldType | null)[]
   /** The build on the slowest node that is up, from 0 to 1. It is 1 only when all have finished. */
   readonly progress: number
 }
@@ -75,6 +97,7 @@ const DEFINE_KEYS = new KnownKeys<DefineCollectionOptions>('the definition of a 
   indexes: 1,
   wait: 1,
 })
+const FIELD_KEYS = new KnownKeys<TypedField>('an indexed field', { path: 1, type: 1 })
 /** Interval at which `wait` asks for the progress, in milliseconds. */
 const POLL_MS = 250
 
@@ -89,8 +112,13 @@ export async function defineCollection(
   if (typeof wait !== 'boolean') throw invalid('wait must be true or false')
   const target = { keyspace: core.keyspaceOf(options), name: checkName('a collection', name) }
   return withAdmin(core, options, async (call) => {
-    const { collection, mapVersion } = await call('DefineCollection', { ...target, ...definition })
-    const names = wait ? definition.indexes.map((index) => index.name) : []
+    const { collection, mapVersion } = await call('DefineCollection', {
+      ...target,
+      ...definition,
+    }).catch((error: unknown) => {
+      throw explainRefusal(error, definition.indexes)
+    })
+    const names = wait ? definition.indexes.map((index) => index.name!) : []
     let info = collectionInfo(collection!)
     while (!names.every((index) => isBuilt(info, index))) {
       await core.pause(POLL_MS, signal)
@@ -190,22 +218,35 @@ function encodeDefinition(options: DefineCollectionOptions) {
   return {
     prefix: keyBytes(toKeyBound(prefix, 'the prefix')),
     merge: merge === undefined ? null : { rules: encodeRules(merge, 'a collection') },
-    indexes: Object.entries<unknown>(indexes).map(([name, fields]) => ({
-      name: checkName('an index', name),
-      fields: checkFields(name, fields),
-    })),
+    indexes: Object.entries<unknown>(indexes).map(([name, fields]) =>
+      encodeIndex(checkIndex(name, fields)),
+    ),
   }
 }
 
-function checkFields(index: string, fields: unknown): string[] {
-  const list = Array.isArray(fields) ? Array.from<unknown>(fields) : undefined
-  if (!list?.every((field) => typeof field === 'string')) {
+function checkIndex(name: string, fields: unknown): IndexSpec {
+  const index = `index ${describeTyped(name)}`
+  const list = Array.isArray(fields)
+    ? Array.from(
+        fields,
+        (field: unknown) => (isDocument(field) ? field : { path: field }) as TypedField,
+      )
+    : undefined
+  if (!list?.every(({ path }) => typeof path === 'string')) {
     throw invalid(
-      `the fields of index ${describeTyped(index)} must be an array of JSON Pointers, such as ["/state"]`,
+      `the fields of ${index} must be an array of JSON Pointers, such as ["/state"] or [{ path: "/at", type: "time" }]`,
     )
   }
-  for (const field of list) checkText(field, `a field of index ${describeTyped(index)}`)
-  return list
+  const types = list.map((field) => {
+    FIELD_KEYS.require(field)
+    checkText(field.path, `a field of ${index}`)
+    const type = (field.type as unknown) ?? null
+    if (type === null || isFieldType(type)) return type
+    throw invalid(
+      `a type in ${index} must be one of ${FIELD_TYPES.join(', ')}, not ${describeTyped(type)}`,
+    )
+  })
+  return indexSpec({ name, fields: list.map(({ path }) => path), types })
 }
 
 function checkName(of: string, name: unknown): string {
@@ -215,10 +256,10 @@ function checkName(of: string, name: unknown): string {
 
 function collectionInfo(info: wire.CollectionInfo.$Properties): CollectionInfo {
   const prefixBytes = new Uint8Array(info.prefix ?? [])
-  const indexes = (info.indexes ?? []).map(({ name, fields, progress }) => [
-    name,
-    { fields: fields ?? [], progress: progress ?? 0 },
-  ])
+  const indexes = (info.indexes ?? []).map((index) => {
+    const { name, ...spec } = decodeIndexInfo(index)
+    return [name, { ...spec, progress: index.progress ?? 0 }]
+  })
   return {
     name: info.name ?? '',
     keyspace: info.keyspace ?? '',

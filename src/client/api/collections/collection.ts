@@ -9,13 +9,14 @@ import type { CollectionInfo, DefineCollectionOptions } from '../admin/collectio
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
-import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
+import type { CountOptions, QueryFilter, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
 import type { CollectionClient } from './collection-client.ts'
 import type {
   ChangesOf,
   EqualsOf,
+  FilterOf,
   IndexesOf,
   MergeRulesOf,
   PatchOperationOf,
@@ -32,8 +33,9 @@ export interface CollectionDefinition<T, Indexes = IndexesOf<T>> extends Omit<
    */
   readonly merge?: MergeRulesOf<T>
   /**
-   * Indexes by name, at most 16. Each has 1 to 4 fields, as JSON Pointers. One field may contain
-   * `*`, which indexes every element. Stored indexes that are not listed stay. Default: none.
+   * Indexes by name, at most 16. Each has 1 to 4 fields, each a JSON Pointer or `{ path, type }`.
+   * One field may contain `*`, which indexes every element. Other stored indexes stay.
+   * Default: none.
    */
   readonly indexes?: Indexes
 }
@@ -79,8 +81,24 @@ type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
   readonly equals?: EqualsOf<T, Fields> | undefined
 }
 
+/**
+ * The options of a query or count, with bounds that fit the types of the index's fields. The second
+ * member is for an index without types. A conditional type would not resolve in generic code.
+ */
+type WithFilterOf<Options, T, Fields extends readonly unknown[]> =
+  | (Omit<Options, 'keyspace' | keyof QueryFilter> & FilterOf<T, Fields>)
+  | (WithEqualsOf<Options, T, Fields> & {
+      readonly [
+        Name in keyof Fields as Name extends `${number}`
+          ? Fields[Name] extends string
+            ? never
+            : keyof QueryFilter
+          : never
+      ]?: undefined
+    })
+
 /** The fields of indexes, by name. */
-type AnyIndexes = Readonly<Record<string, readonly string[]>>
+type AnyIndexes = Readonly<Record<string, readonly unknown[]>>
 
 const WATCH_KEYS = new KnownKeys<CollectionWatchOptions>("the options of a collection's watch", {
   id: 1,
@@ -192,7 +210,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   /** Returns one page of documents in the order of an index. */
   async query<Index extends keyof Indexes & string>(
     index: Index,
-    options: WithEqualsOf<QueryOptions, T, Indexes[Index]> = {},
+    options: WithFilterOf<QueryOptions, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
     const page = await this.kv.query<T>(this.name, index, this.own(options))
     return { ...page, rows: page.rows.map((row) => this.withId(row)) }
@@ -201,7 +219,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   /** Counts the documents that `query` would return or, without an index, all keys. */
   count<Index extends keyof Indexes & string>(
     index: Index,
-    options?: WithEqualsOf<CountOptions, T, Indexes[Index]>,
+    options?: WithFilterOf<CountOptions, T, Indexes[Index]>,
   ): Promise<number>
   count(options?: CallOptions & Pick<CountOptions, 'limit'>): Promise<number>
   async count(index?: string | CallOptions, options?: object): Promise<number> {

@@ -1,6 +1,8 @@
 /** Types that the compiler derives from the type of a document. They have no effect at run time. */
+import type { FieldType } from '../../../base/collections.ts'
+import type { TypedField } from '../admin/collections.ts'
 import type { MergeRule } from '../options/options.ts'
-import type { IndexValue } from '../reads/query.ts'
+import type { IndexValue, QueryFilter } from '../reads/query.ts'
 
 type Escaped<Name> = Replaced<Replaced<`${Name & (string | number)}`, '~', '~0'>, '/', '~1'>
 
@@ -49,8 +51,28 @@ export type PathOf<T> = string extends keyof T
   ? string
   : '' | FieldSteps<T, '-' | `${number}`, never, []>
 
-/** The indexes of a collection of `T`, by name. */
+/** The indexes of a collection of `T`, by name, if no field has a type. */
 export type IndexesOf<T> = Readonly<Record<string, readonly FieldOf<T>[]>>
+
+/** The indexes of a collection of `T`, by name. A field may have a type that suits its values. */
+export type TypedIndexesOf<T> = Readonly<
+  Record<string, readonly (FieldOf<T> | TypedFieldOf<T, FieldOf<T>>)[]>
+>
+
+type TypedFieldOf<T, Path> = Path extends string
+  ? TypedField<Path, ValueAt<T, Path> extends null ? FieldType : TypesFor<ValueAt<T, Path>>>
+  : never
+
+/** An object may have a `toJSON`, and so suits any type. */
+type TypesFor<Value> = Value extends string | Date
+  ? 'string' | 'time'
+  : Value extends number | bigint
+    ? 'number'
+    : Value extends boolean
+      ? 'boolean'
+      : Value extends null
+        ? never
+        : FieldType
 
 /** Merge rules for the fields of `T`. */
 export type MergeRulesOf<T> = { readonly [Field in FieldOf<T> | '']?: MergeRule }
@@ -108,3 +130,37 @@ export type EqualsOf<T, Fields extends readonly unknown[]> = Fields extends read
   : Fields extends readonly []
     ? readonly []
     : readonly IndexValue[]
+
+interface BoundByType {
+  string: string
+  number: number | bigint
+  boolean: boolean
+  time: Date | string
+}
+
+type RangeName = Exclude<keyof QueryFilter, 'equals'>
+
+type RangeOn<Field> = Field extends TypedField
+  ? { readonly [Name in 'gt' | 'gte' | 'lt' | 'lte']?: BoundByType[Field['type']] | undefined } & {
+      readonly startsWith?: ('string' extends Field['type'] ? string : never) | undefined
+    }
+  : Pick<QueryFilter, RangeName>
+
+type EqualTo<T, Field> = Field extends TypedField
+  ? | (ValueAt<T, Field['path']> & (BoundByType[Field['type']] | null))
+    | ('time' extends Field['type'] ? BoundByType['time'] : never)
+  : ValueAt<T, Field>
+
+/** The filters of an index: for each number of values in `equals`, a range on the next field. */
+export type FilterOf<T, Fields, Equals extends unknown[] = []> = Fields extends readonly [
+  infer Next,
+  ...infer Rest,
+]
+  ? | ((Equals extends []
+        ? { readonly equals?: readonly [] | undefined }
+        : { readonly equals: Readonly<Equals> }) &
+        RangeOn<Next>)
+    | FilterOf<T, Rest, [...Equals, EqualTo<T, Next>]>
+  : Fields extends readonly []
+    ? { readonly equals: Readonly<Equals> } & { readonly [Name in RangeName]?: undefined }
+    : QueryFilter

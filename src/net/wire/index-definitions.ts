@@ -1,0 +1,42 @@
+/** Converts the definitions of indexes to and from their messages. */
+import { indexSpec, type FieldType, type IndexSpec } from '../../base/collections.ts'
+import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
+import { FEATURES } from '../../base/features.ts'
+import type { wire } from './protobuf.ts'
+
+type Definition = wire.IndexDefinition.$Properties
+
+/** With a type, `fields` stays empty, so a node that knows no types refuses the index. */
+export function encodeIndex({ name, fields, types }: IndexSpec): Definition {
+  if (types === undefined) return { name, fields: [...fields] }
+  return { name, typedFields: fields.map((path, at) => ({ path, type: types[at] ?? '' })) }
+}
+
+/** The result still needs validation. */
+export function decodeIndex({ name, fields, typedFields }: Definition): IndexSpec {
+  if (!typedFields?.length) return { name: name ?? '', fields: fields ?? [] }
+  if (fields?.length) throw invalid('an index has fields or typed_fields, not both')
+  return decodeIndexInfo({
+    name: name ?? '',
+    fields: typedFields.map(({ path }) => path ?? ''),
+    types: typedFields.map(({ type }) => type ?? ''),
+  })
+}
+
+export function decodeIndexInfo({ name, fields, types }: wire.IndexInfo.$Properties): IndexSpec {
+  const decoded = (types ?? []).map((type) => (type === '' ? null : (type as FieldType)))
+  return indexSpec({ name: name ?? '', fields: fields ?? [], types: decoded })
+}
+
+/** Explains how release 0.10.0 refuses an index with types. Any other error is returned as is. */
+export function explainRefusal(error: unknown, indexes: readonly Definition[]): unknown {
+  const isRefused = ({ name, typedFields }: Definition): boolean =>
+    Boolean(typedFields?.length) &&
+    String(error).includes(`index "${name}" must have 1 to 4 fields, not 0`)
+  if (!hasCode(error, 'INVALID_ARGUMENT') || !indexes.some(isRefused)) return error
+  return new RingKvError(
+    'UNIMPLEMENTED',
+    `a field with a type requires cluster version ${FEATURES.typedIndexes.since}: ` +
+      '"kvctl cluster show" lists the nodes that run older software',
+  )
+}
