@@ -3,6 +3,7 @@
  *
  * A RocksDB iterator steps over every deleted row until a compaction drops it. The binding gives it
  * no bound either, so it also steps over those between the end of its range and the next live row.
+ * A reverse read also passes those above its range, because it starts with a forward seek.
  * RocksDB compacts only under write load, and the binding neither counts skipped rows nor exposes
  * compaction by deletions. A slow read is therefore the signal, which also works after a restart.
  *
@@ -108,8 +109,9 @@ export class DeletedRuns {
       : { gte: rest?.gte ?? range.lt, lt: LAST_KEY }
     const ahead = await iterate({ ...beyond, reverse, limit: LOOK_AHEAD })
     const stop = ahead[LOOK_AHEAD - 1]?.key
+    const above = reverse ? await iterate({ gte: range.lt, lt: LAST_KEY, limit: 1 }) : []
     const span = reverse
-      ? { gte: stop ?? FIRST_KEY, lt: range.lt }
+      ? { gte: stop ?? FIRST_KEY, lt: above[0]?.key ?? LAST_KEY }
       : { gte: range.gte, lt: stop ?? LAST_KEY }
     const liveBytes = tableBytes(rows) + tableBytes(ahead)
     const bytes = await approximateSize(span.gte, span.lt)

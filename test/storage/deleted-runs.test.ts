@@ -56,6 +56,9 @@ class Model {
     const ahead = reverse ? this.within(Buffer.of(0), lt).reverse() : this.within(gte, Buffer.of(2))
     const found: Row[] = []
     this.nowMs += this.lagMs
+    // A reverse read seeks the first live row above its range, and steps back from there.
+    if (reverse)
+      this.nowMs += 2 * this.stepMs * this.within(lt, Buffer.of(2)).findIndex((row) => row.isLive)
     for (const { key, isLive } of ahead) {
       this.nowMs += this.stepMs
       if (!isLive) continue
@@ -73,6 +76,8 @@ describe('a run of deleted rows', () => {
     'starts its range': { ...between(100, 15_000), limit: 10 },
     'is all of its range': between(200, 300),
     'precedes its range in reverse': { ...between(10_000, 10_010), reverse: true },
+    'lies above its range in reverse': { ...between(90, 100), reverse: true },
+    'surrounds its range in reverse': { ...between(200, 300), reverse: true },
     'ends its range in reverse': { ...between(50, 10_000), reverse: true, limit: 10 },
   }
   for (const [where, range] of Object.entries(reads)) {
