@@ -1,7 +1,7 @@
 /** The typed handle of a collection. It only calls public methods of the client. */
 import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../../base/describe-value.ts'
-import { invalid } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, keyString } from '../../../base/ids.ts'
 import { isDocument, type JsonObject } from '../../wire/documents.ts'
 import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
@@ -207,7 +207,10 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     return this.kv.delete(this.key(id), this.own(options)) as Promise<WriteResult<T>>
   }
 
-  /** Returns one page of documents in the order of an index. */
+  /**
+   * Returns one page of documents in the order of an index.
+   * @throws `NOT_FOUND` if the collection has been defined again, and a key lacks this prefix.
+   */
   async query<Index extends keyof Indexes & string>(
     index: Index,
     options: WithFilterOf<QueryOptions, T, Indexes[Index]> = {},
@@ -260,7 +263,14 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   private withId<Row extends { readonly keyBytes: Uint8Array }>(row: Row): Row & { id: string } {
-    return { ...row, id: keyString(keyOfBytes(row.keyBytes.subarray(this.prefixBytes.length))) }
+    const { length } = this.prefixBytes
+    if (Buffer.compare(row.keyBytes.subarray(0, length), this.prefixBytes) !== 0) {
+      throw new RingKvError(
+        'NOT_FOUND',
+        `collection "${this.name}" has been defined again with another prefix: get a new handle with kv.collection()`,
+      )
+    }
+    return { ...row, id: keyString(keyOfBytes(row.keyBytes.subarray(length))) }
   }
 }
 
