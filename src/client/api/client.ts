@@ -416,7 +416,11 @@ export class Client implements AsyncDisposable {
     return query(this.core, { collection, index }, OPTIONS.query.copy(options))
   }
 
-  /** Iterates over all documents that `query` would return, page by page. */
+  /**
+   * Iterates over all documents that `query` would return, page by page. It returns a document at
+   * most once and ends, even if the loop writes to the collection. Documents that are created
+   * meanwhile are left out, unless the loop outlasts the keyspace's retention.
+   */
   queryAll<V = Value>(
     collection: string,
     index: string,

@@ -8,7 +8,9 @@ import type { KeyInput } from '../../wire/keys.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { KeyspaceOptions } from '../options/options.ts'
+import { getMany } from '../writes/batch.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
+import { QueryIteration } from './query-iteration.ts'
 import { fillPage } from './scan-page.ts'
 import { boundBytes, checkPageRows, isReverse } from './scan-request.ts'
 
@@ -121,18 +123,21 @@ export function queryAll(
 
   async function* rowsOf(interruption: Interruption): AsyncGenerator<KeyedEntry, void, undefined> {
     const call = { ...options, signal: interruption.signal }
-    let cursor: string | undefined = ''
+    const keysRequest = { ...request, keysOnly: true }
+    const iteration = new QueryIteration({
+      page: (cursor, rows) => readPage(core, request, { ...call, cursor, limit: rows }),
+      keysPage: (cursor, rows) => readPage(core, keysRequest, { ...call, cursor, limit: rows }),
+      getMany: (keys, at) => getMany(core, keys, { ...call, at }),
+    })
     try {
       interruption.follow(options.signal)
-      for (let left = limit; left > 0 && cursor !== undefined;) {
-        const rows = Math.min(pageRows, left)
-        const page: QueryPage = await readPage(core, request, { ...call, cursor, limit: rows })
-        for (const row of page.rows) {
+      for (let left = limit; left > 0 && !iteration.isDone;) {
+        const rows = await iteration.next(Math.min(pageRows, left))
+        for (const row of rows.slice(0, left)) {
           interruption.check()
           yield row
         }
-        left -= page.rows.length
-        cursor = page.cursor
+        left -= rows.length
       }
     } catch (error) {
       if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)

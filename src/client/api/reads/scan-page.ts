@@ -1,5 +1,6 @@
 /** One page of a scan in key order, with a cursor that an application can hand to its users. */
 import { invalid } from '../../../base/errors.ts'
+import { keyOfBytes } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -79,7 +80,8 @@ export async function fillPage(
   let cursor = bytesOfCursor(start ?? '')
   let [bytes, readAt] = [0, 0]
   const take: Parameters<PageRequest>[2] = (response) => {
-    rows.push(...(response.rows ?? []).map(decodeKeyedRow))
+    const added = (response.rows ?? []).map(decodeKeyedRow)
+    rows.push(...(response.readAt === readAt ? added : withoutKeysOf(rows, added)))
     cursor = Buffer.from(response.cursor ?? [])
     readAt = response.readAt ?? 0
     if (cursor.length > 0 && rows.length < limit) bytes += wire.QueryResponse.encode(response).pos
@@ -87,6 +89,13 @@ export async function fillPage(
   do await send(cursor, limit - rows.length, take)
   while (cursor.length > 0 && rows.length < limit && bytes < PAGE_BYTES)
   return { rows, cursor: cursor.toString('base64url') || undefined, readAt }
+}
+
+/** Between two timestamps, a document of a query may have moved ahead of the cursor. */
+function withoutKeysOf(earlier: readonly KeyedEntry[], rows: KeyedEntry[]): KeyedEntry[] {
+  if (earlier.length === 0) return rows
+  const keys = new Set(earlier.map(({ keyBytes }) => keyOfBytes(keyBytes)))
+  return rows.filter(({ keyBytes }) => !keys.has(keyOfBytes(keyBytes)))
 }
 
 /** `Buffer.from` skips characters that it cannot decode, so the result is encoded again. */
