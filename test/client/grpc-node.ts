@@ -42,6 +42,7 @@ export class GrpcNode {
   /** `DropKeyspace` and `Login` fail with this error. */
   failure: RingKvError | undefined
   nodeListings = 0
+  connections = 0
   port = 0
   private readonly server: Server
   private readonly options: GrpcNodeOptions
@@ -67,6 +68,8 @@ export class GrpcNode {
       },
       DropKeyspace: (call: ServerUnaryCall<unknown, object>, reply: sendUnaryData<object>) =>
         this.unary('DropKeyspace', reply, this.accepts(credentialsOf(call)) ? {} : undefined),
+      ShowCollection: (call: ServerUnaryCall<unknown, object>, reply: sendUnaryData<object>) =>
+        this.unary('ShowCollection', reply, this.accepts(credentialsOf(call)) ? {} : undefined),
       Login: (_: unknown, reply: sendUnaryData<object>) => {
         const { token } = this
         this.unary('Login', reply, token === undefined ? undefined : { token, lifeMs: 900_000 })
@@ -86,6 +89,7 @@ export class GrpcNode {
       )
     })
     http2ServersOf(this.server)[0]!.on('connection', (socket: Socket) => {
+      this.connections++
       this.sockets.add(socket)
       socket.once('close', () => this.sockets.delete(socket))
     })

@@ -21,6 +21,7 @@ export class Connection extends Client {
   private readonly sockets = new Set<Socket>()
   private bytesOfClosedSockets = 0
   private lostSocket = false
+  private users = 1
 
   /** `options` must select a local subchannel pool: the global one is shared with other clients. */
   constructor(address: string, credentials: ChannelCredentials, options: ChannelOptions) {
@@ -50,17 +51,24 @@ export class Connection extends Client {
     request: Request,
     deadline: number,
     metadata = new Metadata(),
+    signal?: AbortSignal,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      this.makeUnaryRequest(
+      const cancel = (): void => call.cancel()
+      const call = this.makeUnaryRequest(
         path,
         encode,
         decode,
         request,
         metadata,
         { deadline },
-        (error, response) => (error === null ? resolve(response!) : reject(error)),
+        (error, response) => {
+          signal?.removeEventListener('abort', cancel)
+          if (error === null) resolve(response!)
+          else reject(error)
+        },
       )
+      signal?.addEventListener('abort', cancel)
     })
   }
 
@@ -78,8 +86,15 @@ export class Connection extends Client {
     return this.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata)
   }
 
+  /** Adds a user. Each calls `destroy` once, and only the last call has an effect. */
+  share(): this {
+    this.users++
+    return this
+  }
+
   /** Closes the client and its sockets at once. Calls in flight fail, unsent bytes are dropped. */
   destroy(): void {
+    if (--this.users > 0) return
     this.close()
     for (const socket of this.sockets) socket.destroy()
   }

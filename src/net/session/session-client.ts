@@ -88,6 +88,13 @@ export interface SessionDialOptions {
   readonly login?: TokenSource | undefined
   /** Undefined = a node of any cluster is accepted. */
   readonly cluster?: ClusterCheck
+  /** Each open session lists its connection here by address, for other calls to share. */
+  readonly connections?: Map<string, SessionConnection>
+}
+
+export interface SessionConnection {
+  readonly connection: Connection
+  readonly credentials: ChannelCredentials
 }
 
 export interface ClientSession {
@@ -236,6 +243,8 @@ class GrpcSession implements ClientSession {
     if (this.ended) return
     this.connectTimer.cancel()
     this.call.on('data', (frame: Buffer) => this.received(frame))
+    const { address, client: connection, credentials } = this
+    this.options.connections?.set(address, { connection, credentials })
     this.events.opened()
   }
 
@@ -292,6 +301,8 @@ class GrpcSession implements ClientSession {
     this.connectTimer.cancel()
     this.requests.stop()
     this.call.cancel()
+    const { connections } = this.options
+    if (connections?.get(this.address)?.connection === this.client) connections.delete(this.address)
     this.client.destroy()
     this.options.cluster?.unreachable(this.address)
   }

@@ -13,7 +13,7 @@ import {
   type AdminMethod,
   type AdminResponse,
 } from '../../../net/wire/admin-calls.ts'
-import type { AdminConnections } from './admin-connections.ts'
+import type { AdminConnections, SharedAccess } from './admin-connections.ts'
 import type { LoginOptions } from '../connection/login-options.ts'
 import type { ClientFiles } from '../connection/tls.ts'
 
@@ -29,6 +29,7 @@ export interface AdminOptions extends LoginOptions {
    * callers that query one particular node.
    */
   readonly discover?: boolean
+  readonly shared?: SharedAccess
 }
 
 /** The role that has every permission without listing any. */
@@ -116,6 +117,7 @@ export class AdminClient {
       options.tls,
       options,
       this.pinnedId,
+      options.shared,
     ))
     connections.contact(alternatingHosts(this.seeds))
     const addresses = alternatingHosts([...this.responder, ...this.seeds, ...this.discovered])

@@ -2,7 +2,7 @@
  * The gRPC layer of AdminClient: one connection per contacted node, cluster id verification, and
  * password login.
  */
-import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
+import { Metadata, status, type ServiceError } from '@grpc/grpc-js'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
 import { inTime } from '../../../base/sleep.ts'
 import { VERSION } from '../../../base/version.ts'
@@ -13,6 +13,7 @@ import { clusterOfNode, expectCluster } from '../../../net/grpc/cluster-id.ts'
 import type { Connection } from '../../../net/grpc/connection.ts'
 import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../../net/grpc/services.ts'
 import { withBearerToken } from '../../../net/grpc/caller.ts'
+import type { SessionConnection, TokenSource } from '../../../net/session/session-client.ts'
 import type { AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import { ERROR_TRAILER } from '../../../net/wire/error-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -47,13 +48,18 @@ export class Unreachable extends Error {
 /** The request was sent but no response arrived, so the node may have executed it. */
 export class NoResponse extends Unreachable {}
 
-interface Link {
-  readonly connection: Connection
-  readonly credentials: ChannelCredentials
+/** The connections and the token of a client, which its admin calls use as long as they work. */
+export interface SharedAccess {
+  readonly connections: ReadonlyMap<string, SessionConnection>
+  readonly getCredentials: CredentialsProvider
+  readonly login: TokenSource | undefined
+}
+
+interface Link extends SessionConnection {
   /** Resolves when the node is known to belong to the expected cluster. */
   readonly verified: Promise<void>
-  /** Number of calls in flight on the link. A replaced link is closed after the last one. */
-  calls: number
+  /** The calls in flight on the link. A replaced link is closed after the last one. */
+  readonly calls: Set<AbortController>
 }
 
 export class AdminConnections {
@@ -64,7 +70,9 @@ export class AdminConnections {
   private readonly open = new Set<Link>()
   private readonly getCredentials: CredentialsProvider
   private readonly login: LoginOptions
-  private token: string
+  private readonly shared: SharedAccess | undefined
+  /** Undefined = the shared token, if there is one. */
+  private token: string | undefined
   /** Monotonic time at which to log in again. */
   private reloginAtMs = Infinity
   private closed = false
@@ -74,13 +82,15 @@ export class AdminConnections {
     tls: ClientFiles | undefined,
     login: LoginOptions,
     cluster: ClusterPin | string | undefined,
+    shared?: SharedAccess,
   ) {
     checkLogin(login)
     this.cluster = cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, realScheduler)
-    this.getCredentials = credentialsProvider(tls)
+    this.getCredentials = shared?.getCredentials ?? credentialsProvider(tls)
+    this.shared = shared
     this.login = login
-    this.token = login.token ?? ''
-    if (login.password !== undefined) this.reloginAtMs = 0
+    this.token = login.token
+    if (login.password !== undefined && shared === undefined) this.reloginAtMs = 0
   }
 
   get isClosed(): boolean {
@@ -143,6 +153,7 @@ export class AdminConnections {
       if (!hasCode(error, 'UNAUTHENTICATED') || this.login.password === undefined) throw error
       this.reloginAtMs = 0
       if (logsIn) throw error
+      this.shared?.login?.onRejected()
       // The token was revoked, and the request was not executed.
       return await this.call(address, name, request, leftMs(), connectTimeoutMs)
     }
@@ -150,7 +161,10 @@ export class AdminConnections {
 
   /** Closes all connections; calls in flight fail. Later calls dial again. */
   disconnect(): void {
-    for (const link of this.open) link.connection.destroy()
+    for (const link of this.open) {
+      for (const call of link.calls) call.abort()
+      link.connection.destroy()
+    }
     this.open.clear()
     this.links.clear()
   }
@@ -164,11 +178,17 @@ export class AdminConnections {
 
   private linkTo(address: string): Link {
     const credentials = this.getCredentials()
+    const isUsable = (link: SessionConnection | undefined): boolean =>
+      link?.credentials === credentials && !link.connection.wasInterrupted
     const known = this.links.get(address)
-    if (known?.credentials === credentials && !known.connection.wasInterrupted) return known
-    const connection = dial(address, credentials, WINDOW_BYTES)
-    const verified = this.verify(address, connection, isSecure(credentials))
-    const link = { connection, credentials, verified, calls: 0 }
+    if (isUsable(known)) return known!
+    const session = this.shared?.connections.get(address)
+    const shared = isUsable(session) ? session!.connection.share() : undefined
+    const connection = shared ?? dial(address, credentials, WINDOW_BYTES)
+    const verified = shared
+      ? Promise.resolve()
+      : this.verify(address, connection, isSecure(credentials))
+    const link = { connection, credentials, verified, calls: new Set<AbortController>() }
     verified.catch(() => this.drop(address, link))
     this.links.set(address, link)
     this.open.add(link)
@@ -183,9 +203,8 @@ export class AdminConnections {
   }
 
   private closeIfUnused(address: string, link: Link): void {
-    if (link.calls > 0 || this.links.get(address) === link) return
-    link.connection.destroy()
-    this.open.delete(link)
+    if (link.calls.size > 0 || this.links.get(address) === link) return
+    if (this.open.delete(link)) link.connection.destroy()
   }
 
   private async verify(address: string, connection: Connection, hasTls: boolean): Promise<void> {
@@ -213,15 +232,17 @@ export class AdminConnections {
     const deadline = realClock.wallMicros() / 1000 + timeoutMs
     const link = this.linkTo(address)
     const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminResponse<Name>>
-    link.calls++
+    const call = new AbortController()
+    link.calls.add(call)
     try {
       const verified = link.verified.then(() => true)
       if (!(await inTime(realScheduler, Math.min(connectTimeoutMs, timeoutMs), verified)))
         throw new Unreachable(TIMEOUT_REASON)
       if (!this.open.has(link)) throw new Unreachable('the connection was closed')
-      const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : this.token)
+      const token = this.token ?? this.shared?.login?.token ?? ''
+      const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : token)
       return await link.connection
-        .unary(method, request, deadline, expectCluster(metadata, this.cluster.id))
+        .unary(method, request, deadline, expectCluster(metadata, this.cluster.id), call.signal)
         .catch((error: unknown) => {
           if (!this.open.has(link)) throw new NoResponse('the connection was closed')
           throw asClientError(error as ServiceError)
@@ -230,7 +251,7 @@ export class AdminConnections {
       if (error instanceof Unreachable) this.drop(address, link)
       throw error
     } finally {
-      link.calls--
+      link.calls.delete(call)
       this.closeIfUnused(address, link)
     }
   }

@@ -3,7 +3,7 @@ import { uptime } from 'node:os'
 import { addressProblem } from '../../../base/address.ts'
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { realClock, realScheduler } from '../../../base/real-time.ts'
-import { sessionDialer } from '../../../net/session/session-client.ts'
+import { sessionDialer, type SessionConnection } from '../../../net/session/session-client.ts'
 import { onAbort } from '../abort.ts'
 import { Admin } from '../admin/admin-api.ts'
 import { AdminClient } from '../admin/admin-client.ts'
@@ -54,6 +54,7 @@ export async function connect(
   const context = { cluster, signal }
   const login = await SessionToken.begin(seeds, options.tls, options, connectTimeoutMs, context)
   cluster.beginVote(seeds.length)
+  const connections = new Map<string, SessionConnection>()
   const dispatcher = new Dispatcher({
     clock: realClock,
     elapsed: new ElapsedClock(realClock, () => uptime() * 1000),
@@ -66,6 +67,7 @@ export async function connect(
       },
       connectTimeoutMs: SESSION_TIMEOUT_MS,
       login,
+      connections,
       cluster,
     }),
     seeds,
@@ -88,7 +90,8 @@ export async function connect(
     throw await diagnoseTlsError(error, addresses, options.tls)
   }
   const { user, password, token, tls } = options
-  const admin = { user, password, token, tls, clusterId: dispatcher.clusterId }
+  const shared = { connections, getCredentials, login }
+  const admin = { user, password, token, tls, shared, clusterId: dispatcher.clusterId }
   return new Client(dispatcher, defaults, (timeoutMs) => {
     const known = [...dispatcher.openAddresses(), ...seeds, ...dispatcher.routes.addresses()]
     return new AdminClient([...new Set(known)].slice(0, ADMIN_ADDRESSES_MAX), {
