@@ -366,7 +366,10 @@ export class Client implements AsyncDisposable {
     keys: readonly KeyInput[],
     options?: ReadOptions,
   ): Promise<(Entry | undefined)[]>
-  getMany(keys: readonly KeyInput[], options: ReadOptions = {}): Promise<(Entry | undefined)[]> {
+  async getMany(
+    keys: readonly KeyInput[],
+    options: ReadOptions = {},
+  ): Promise<(Entry | undefined)[]> {
     OPTIONS.read.warn(options)
     return getMany(this.core, keys, OPTIONS.read.copy(options))
   }
@@ -465,7 +468,7 @@ export class Client implements AsyncDisposable {
    * the reason and the outcome. They are read from the shard's conflict log, which is replicated
    * and limited in size.
    */
-  conflicts(key: KeyInput, options: ConflictsOptions = {}): Promise<ConflictHistory> {
+  async conflicts(key: KeyInput, options: ConflictsOptions = {}): Promise<ConflictHistory> {
     OPTIONS.past.warn(options)
     return readConflicts(this.core, key, OPTIONS.past.copy(options))
   }
@@ -473,7 +476,7 @@ export class Client implements AsyncDisposable {
   /** Returns the versions of a key that are within the keyspace's retention, newest first. */
   history<V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory<V>>
   history<_V = Value>(key: KeyInput, options?: HistoryOptions): Promise<KeyHistory>
-  history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
+  async history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
     OPTIONS.past.warn(options)
     return readHistory(this.core, key, OPTIONS.past.copy(options))
   }
@@ -712,7 +715,7 @@ export class Client implements AsyncDisposable {
    * Puts of the same key are sent sequentially, so the last one wins. An abort throws the signal's
    * reason only if no put can have taken effect.
    */
-  batchPut(
+  async batchPut(
     entries: readonly BatchEntry<AnyValueInput>[],
     options: WriteOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
@@ -743,7 +746,7 @@ export class Client implements AsyncDisposable {
    *   deadline.
    * @throws `TXN_TOO_LARGE` if the transaction exceeds a size limit.
    */
-  transact<Result>(
+  async transact<Result>(
     body: (transaction: Transaction) => Promise<Result> | Result,
     options: TransactOptions = {},
   ): Promise<Result> {
@@ -752,7 +755,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** Like `transact`, but also returns the commit timestamp. */
-  transactWithTimestamp<Result>(
+  async transactWithTimestamp<Result>(
     body: (transaction: Transaction) => Promise<Result> | Result,
     options: TransactOptions = {},
   ): Promise<Committed<Result>> {
@@ -766,7 +769,7 @@ export class Client implements AsyncDisposable {
    * concurrent transaction is retried until the deadline.
    * @throws `RETRY`, `OUTCOME_UNKNOWN` and `TXN_TOO_LARGE` as for `transact`.
    */
-  transactOnce(
+  async transactOnce(
     oneShot: OneShot<AnyValueInput>,
     options: OneShotOptions = {},
   ): Promise<OneShotResult> {

@@ -26,6 +26,7 @@ import { documentEdit, encodeRules, type PatchOperation } from '../api/options/d
 import type { JsonData } from '../wire/documents.ts'
 import { expectJson } from '../wire/entries.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
+import { refuseTransaction } from '../api/options/transaction-option.ts'
 import { expiryAfter } from '../api/writes/operations.ts'
 import { encodePolicy, type CallOptions, type MergeRules } from '../api/options/options.ts'
 import type { OneShotResult } from '../api/transactions/transact-once.ts'
@@ -275,6 +276,7 @@ export class OfflineSession {
    * not fetched.
    */
   get(key: KeyInput, options: KeyspaceOption = {}): Value | undefined {
+    refuseTransaction(options)
     return ownValue(
       this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))?.value,
     )

@@ -2,7 +2,7 @@
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid } from '../../base/errors.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
-import type { Transaction } from '../api/transactions/transaction.ts'
+import { checkTransactionOption } from '../api/options/transaction-option.ts'
 
 /** The longest lease, in milliseconds: one day. */
 export const LEASE_MS_MAX = 86_400_000
@@ -62,32 +62,10 @@ export function checkFunction(what: string, value: unknown): void {
   throw invalid(`${what} must be a function, not ${describeTyped(value)}`)
 }
 
-function isTransaction(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && 'commitRequest' in value
-}
-
-/** Catches a client in place of a transaction, whose writes would not commit together. */
-export function checkTransaction(tx: unknown): void {
-  if (isTransaction(tx)) return
-  throw invalid(`expected the transaction that transact passes, not ${describeTyped(tx)}`)
-}
-
-/** The transaction in options that are not checked yet, or in their place. */
-export function transactionOf(options: unknown): unknown {
-  return isTransaction(options) ? options : (options as { tx?: unknown } | null | undefined)?.tx
-}
-
 /** Like `checkOptions`, for options with a `tx`. */
 export function checkStepOptions<Options>(keys: KnownKeys<Options>, options: unknown): void {
-  if (isTransaction(options)) throw invalid('pass the transaction as an option: { tx }')
+  checkTransactionOption(options)
   checkOptions(keys, options)
-  const tx = transactionOf(options)
-  if (tx !== undefined) checkTransaction(tx)
-}
-
-/** Runs `step`. If `tx` is a transaction, its commit waits for the step and fails with it. */
-export function stepOf<Result>(tx: unknown, step: () => Promise<Result>): Promise<Result> {
-  return isTransaction(tx) ? (tx as Transaction).track(step) : step()
 }
 
 /** An option that is left out when it is undefined. */

@@ -9,7 +9,7 @@ import type { Timer } from '../../base/clock.ts'
 import { messageOf } from '../../base/message-of.ts'
 import type { Compare } from '../api/writes/operations.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
-import { checkTransaction } from './arguments.ts'
+import { checkTransaction, refuseTransaction } from '../api/options/transaction-option.ts'
 import { LeaseLost } from './lease-lost.ts'
 import type { Holder, LockKey } from './lock-key.ts'
 import { ignore, throwIfAborted } from './runtime.ts'
@@ -90,7 +90,9 @@ export class HeldLock implements AsyncDisposable {
    * Aborts the signal and frees the lock, unless another client holds it by now. It is safe to call
    * again. If it fails, the lock expires.
    */
-  async release(): Promise<void> {
+  release(): Promise<void>
+  async release(unexpected?: unknown): Promise<void> {
+    refuseTransaction(unexpected)
     this.end('was released')
     if (this.isDeleted || this.key.runtime.isClosed) return
     await this.key.delete(this.holder)

@@ -5,11 +5,12 @@
 import { invalid } from '../../base/errors.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
+import { checkTransaction, refuseTransaction, stepOf } from '../api/options/transaction-option.ts'
 import type { AnyOperation } from '../api/writes/operations.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
-import { checkFlag, checkOptions, checkRange, checkTransaction, stepOf } from './arguments.ts'
+import { checkFlag, checkOptions, checkRange } from './arguments.ts'
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
 import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
@@ -93,7 +94,9 @@ export class Job<Payload = JsonData> {
   }
 
   /** Restarts the visibility timeout. */
-  extend(): Promise<void> {
+  extend(): Promise<void>
+  async extend(unexpected?: unknown): Promise<void> {
+    refuseTransaction(unexpected)
     return this.write({ op: 'put', ...this.context.keys.scope, key: this.key, value: this.record })
   }
 

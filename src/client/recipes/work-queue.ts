@@ -1,6 +1,7 @@
 /** A work queue; see docs/guide/work-queues.md. queue-keys.ts describes how it is stored. */
 import type { Client } from '../api/client.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
+import { refuseTransaction, stepOf, transactionOf } from '../api/options/transaction-option.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import {
@@ -11,8 +12,6 @@ import {
   LEASE_MS_MAX,
   WAIT_KEYS,
   type WaitOptions,
-  stepOf,
-  transactionOf,
 } from './arguments.ts'
 import type { Job } from './job.ts'
 import { Consumer } from './queue-consumer.ts'
@@ -149,13 +148,17 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /** Counts the jobs in one snapshot. It reads the key of each, and of recently finished ones. */
-  async count(): Promise<JobCounts> {
+  count(): Promise<JobCounts>
+  async count(unexpected?: unknown): Promise<JobCounts> {
+    refuseTransaction(unexpected)
     const { waiting, active, dead } = await this.backlog()
     return { waiting, active, dead }
   }
 
   /** Like `count`, but also tells how many of the waiting jobs are due, and since when. */
-  backlog(): Promise<Backlog> {
+  backlog(): Promise<Backlog>
+  async backlog(unexpected?: unknown): Promise<Backlog> {
+    refuseTransaction(unexpected)
     return backlogOf(this.context)
   }
 
@@ -168,7 +171,9 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /** Returns the job with this id without taking it, or `undefined` if it is not in the queue. */
-  async get(id: string): Promise<JobInfo<Payload> | undefined> {
+  get(id: string): Promise<JobInfo<Payload> | undefined>
+  async get(id: string, unexpected?: unknown): Promise<JobInfo<Payload> | undefined> {
+    refuseTransaction(unexpected)
     const job = await findJob(this.context, checkIdType(id))
     return job && (infoOf(this.context, job) as JobInfo<Payload>)
   }
@@ -186,7 +191,9 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /** Iterates over the dead letters, in no particular order. They stay until they are removed. */
-  async *deadLetters(): AsyncGenerator<DeadLetter<Payload>, void, undefined> {
+  deadLetters(): AsyncGenerator<DeadLetter<Payload>, void, undefined>
+  async *deadLetters(unexpected?: unknown): AsyncGenerator<DeadLetter<Payload>, void, undefined> {
+    refuseTransaction(unexpected)
     const { kv, keys } = this.context
     for await (const row of kv.scan(keys.range(keys.dead))) {
       const job = listedJob(this.context, row)
@@ -197,7 +204,9 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /** Returns a dead letter to the queue, with no attempts used. False if there is none. */
-  requeue(id: string): Promise<boolean> {
+  requeue(id: string): Promise<boolean>
+  async requeue(id: string, unexpected?: unknown): Promise<boolean> {
+    refuseTransaction(unexpected)
     return this.removeDead(id, async (tx, record) => {
       const job = { ...(await withKeepTime(this.context, record)), attempts: 0 }
       await this.producer.addIn(tx, job, { delayMs: 0 })
@@ -205,7 +214,9 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /** Deletes a dead letter, and frees its id. Returns false if there is no such letter. */
-  discard(id: string): Promise<boolean> {
+  discard(id: string): Promise<boolean>
+  async discard(id: string, unexpected?: unknown): Promise<boolean> {
+    refuseTransaction(unexpected)
     const { keys } = this.context
     return this.removeDead(id, (tx) => tx.delete(keys.idKey(id), keys.scope))
   }

@@ -7,6 +7,7 @@ import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import type { AdminClient } from './admin-client.ts'
 import { KnownKeys } from '../options/known-keys.ts'
+import { refuseTransaction } from '../options/transaction-option.ts'
 import { checkUnsigned, encodePolicy, readTime } from '../options/options.ts'
 
 /** The rules of a keyspace that can be changed after its creation. */
@@ -186,7 +187,9 @@ export class Admin implements AsyncDisposable {
    * @throws `KEYSPACE_UNKNOWN` if it does not exist.
    * @throws `INVALID_ARGUMENT` for the keyspace `default`.
    */
-  async dropKeyspace(name: string): Promise<void> {
+  dropKeyspace(name: string): Promise<void>
+  async dropKeyspace(name: string, unexpected?: unknown): Promise<void> {
+    refuseTransaction(unexpected)
     await this.client.call('DropKeyspace', { name })
   }
 
@@ -212,7 +215,9 @@ export class Admin implements AsyncDisposable {
    * at the latest one day after its creation.
    * @throws `NOT_FOUND` if it has expired; the history that it protected may be gone.
    */
-  async renewHold(id: number, lifeMs: number): Promise<Hold> {
+  renewHold(id: number, lifeMs: number): Promise<Hold>
+  async renewHold(id: number, lifeMs: number, unexpected?: unknown): Promise<Hold> {
+    refuseTransaction(unexpected)
     return holdOf(
       await this.client.call('RenewHold', {
         id: checkUnsigned('id', id),
@@ -222,7 +227,9 @@ export class Admin implements AsyncDisposable {
   }
 
   /** Releases a protected timestamp. Succeeds if it no longer exists. */
-  async releaseHold(id: number): Promise<void> {
+  releaseHold(id: number): Promise<void>
+  async releaseHold(id: number, unexpected?: unknown): Promise<void> {
+    refuseTransaction(unexpected)
     await this.client.call('ReleaseHold', { id: checkUnsigned('id', id) })
   }
 

@@ -1,5 +1,5 @@
 /** The public methods of the client that the handle of a collection calls. */
-import type { Entry, WriteResult } from '../../wire/entries.ts'
+import type { Entry } from '../../wire/entries.ts'
 import type { AnyValueInput } from '../../wire/values.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import type { OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
@@ -7,22 +7,22 @@ import type { CountOptions, CountPrefixOptions, QueryOptions, QueryPage } from '
 import type { SyncedWatchEvent, SyncedWatchOptions } from '../reads/watch.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
 
-export interface CollectionClient {
+/** The calls for one document. `transaction-documents.ts` makes them in a transaction. */
+export interface DocumentClient {
   get<V>(key: string, options: ReadOptions): Promise<Entry<V> | undefined>
   read<V>(key: string, options: ReadOptions): Promise<Reading<V>>
-  put(key: string, value: AnyValueInput, options: PutOptions): Promise<WriteResult<unknown>>
-  patch<V>(
-    key: string,
-    operations: PatchOperation[],
-    options: PatchOptions,
-  ): Promise<WriteResult<V>>
-  mergePatch<V>(key: string, changes: object, options: PatchOptions): Promise<WriteResult<V>>
+  put(key: string, value: AnyValueInput, options: PutOptions): unknown
+  patch(key: string, operations: PatchOperation[], options: PatchOptions): unknown
+  mergePatch(key: string, changes: object, options: PatchOptions): unknown
   update<V>(
     key: string,
     change: (value: V | undefined) => Promise<V>,
-    options: UpdateOptions,
+    options: UpdateOptions & { readonly keyspace: string },
   ): Promise<V>
-  delete(key: string, options: OverwriteOptions): Promise<WriteResult<unknown>>
+  delete(key: string, options: OverwriteOptions): unknown
+}
+
+export interface CollectionClient extends DocumentClient {
   query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
   count(options: CountPrefixOptions): Promise<number>
   count(collection: string, index: string, options: CountOptions): Promise<number>

@@ -1,4 +1,4 @@
-/** The typed handle of a collection. It only calls public methods of the client. */
+/** The typed handle of a collection. It calls the client, or the transaction that it is given. */
 import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
@@ -9,10 +9,17 @@ import type { CollectionInfo, DefineCollectionOptions } from '../admin/collectio
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
+import {
+  checkTransactionOption,
+  refuseTransaction,
+  stepOf,
+  transactionOf,
+} from '../options/transaction-option.ts'
 import type { CountOptions, QueryFilter, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
+import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
-import type { CollectionClient } from './collection-client.ts'
+import type { CollectionClient, DocumentClient } from './collection-client.ts'
 import type {
   ChangesOf,
   EqualsOf,
@@ -21,6 +28,7 @@ import type {
   MergeRulesOf,
   PatchOperationOf,
 } from './document-types.ts'
+import { documentsIn } from './transaction-documents.ts'
 
 /** The definition of a collection of `T`, and the options of the call. */
 export interface CollectionDefinition<T, Indexes = IndexesOf<T>> extends Omit<
@@ -73,6 +81,12 @@ export type CollectionEvent<T> =
 /** The options of a call, without the keyspace, which is the collection's. */
 type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
 
+/** The options of a call in a transaction, which has its own timeout, signal and actor. */
+type InTransaction<Options> = Omit<Options, 'keyspace' | 'timeoutMs' | 'signal' | 'actor'> & {
+  /** The call is a step of this transaction. With `undefined`, it runs on its own. */
+  readonly tx: Transaction | undefined
+}
+
 /** The options of a query or count, with `equals` typed by the fields of the index. */
 type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
   Options,
@@ -117,6 +131,9 @@ const COUNT_KEYS = new KnownKeys<CallOptions & Pick<CountOptions, 'limit'>>(
  * A collection of documents of type `T`, addressed by id. `RingKvClient.defineCollection` and
  * `RingKvClient.collection` return one. Each method is that of the client with the same name, for
  * the collection's keys and keyspace. Stored documents are not checked against `T`.
+ *
+ * With the option `tx`, a call for one document is part of that transaction. `put`, `patch` and
+ * `delete` then return nothing, and `transact` throws the errors that depend on stored values.
  */
 export class Collection<T extends object = JsonObject, Indexes extends AnyIndexes = AnyIndexes> {
   /** The collection's name. */
@@ -138,7 +155,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /**
-   * The key of a document, for transactions and other calls. Pass them `keyspace` too, unless it is
+   * The key of a document, for the calls of the client. Pass them `keyspace` too, unless it is
    * the client's default.
    * @throws `INVALID_ARGUMENT` unless `id` is a string that is not empty.
    */
@@ -151,23 +168,32 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Reads a document, with the context for a later `put`. Returns `undefined` if there is none. */
-  async get(id: string, options: WithoutKeyspace<ReadOptions> = {}): Promise<Entry<T> | undefined> {
-    return this.kv.get<T>(this.key(id), this.own(options))
+  get(id: string, options: InTransaction<TransactionRead>): Promise<Entry<T> | undefined>
+  get(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Entry<T> | undefined>
+  get(id: string, options: object = {}): Promise<Entry<T> | undefined> {
+    return this.call(options, (client, own) => client.get<T>(this.key(id), own))
   }
 
   /** Like `get`, but also returns a context if there is no document, so creations merge. */
-  async read(id: string, options: WithoutKeyspace<ReadOptions> = {}): Promise<Reading<T>> {
-    return this.kv.read<T>(this.key(id), this.own(options))
+  read(id: string, options: InTransaction<TransactionRead>): Promise<Reading<T>>
+  read(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Reading<T>>
+  read(id: string, options: object = {}): Promise<Reading<T>> {
+    return this.call(options, (client, own) => client.read<T>(this.key(id), own))
   }
 
   /** Writes a document. With a `context`, it merges under the collection's rules. */
-  async put(
+  put(
     id: string,
     document: T,
-    options: Omit<PutOptions, 'keyspace' | 'merge'> & { readonly merge?: MergeRulesOf<T> } = {},
-  ): Promise<WriteResult<T>> {
-    const written = this.kv.put(this.key(id), checked(document), this.own(options) as PutOptions)
-    return written as Promise<WriteResult<T>>
+    options: InTransaction<Omit<PutOptions, 'merge'>> & { readonly merge?: MergeRulesOf<T> },
+  ): Promise<void>
+  put(
+    id: string,
+    document: T,
+    options?: Omit<PutOptions, 'keyspace' | 'merge'> & { readonly merge?: MergeRulesOf<T> },
+  ): Promise<WriteResult<T>>
+  put(id: string, document: T, options: object = {}): Promise<unknown> {
+    return this.call(options, (client, own) => client.put(this.key(id), checked(document), own))
   }
 
   /**
@@ -175,36 +201,53 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
    * array a JSON Patch. `ifExists` defaults to true.
    * @throws `NOT_FOUND` if there is no such document.
    */
-  async patch(
+  patch(
     id: string,
     patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
-    options: WithoutKeyspace<PatchOptions> = {},
-  ): Promise<WriteResult<T>> {
-    const own = { ...this.own(options), ifExists: options.ifExists ?? true }
-    return Array.isArray(patch)
-      ? this.kv.patch<T>(this.key(id), patch as PatchOperation[], own)
-      : this.kv.mergePatch<T>(this.key(id), patch, own)
+    options: InTransaction<Pick<PatchOptions, 'ifExists'>>,
+  ): Promise<void>
+  patch(
+    id: string,
+    patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
+    options?: WithoutKeyspace<PatchOptions>,
+  ): Promise<WriteResult<T>>
+  patch(id: string, patch: object, options: PatchOptions = {}): Promise<unknown> {
+    return this.call(options, (client, own) => {
+      const all = { ...own, ifExists: options.ifExists ?? true }
+      return Array.isArray(patch)
+        ? client.patch(this.key(id), patch as PatchOperation[], all)
+        : client.mergePatch(this.key(id), patch, all)
+    })
   }
 
   /**
    * Writes what `change` returns for the document, and starts again if that changed in between.
    * `change` receives `undefined` if there is none, and can throw to write nothing.
    */
-  async update(
+  update(
     id: string,
     change: (document: T | undefined) => T | Promise<T>,
-    options: WithoutKeyspace<UpdateOptions> = {},
+    options: InTransaction<UpdateOptions>,
+  ): Promise<T>
+  update(
+    id: string,
+    change: (document: T | undefined) => T | Promise<T>,
+    options?: WithoutKeyspace<UpdateOptions>,
+  ): Promise<T>
+  update(
+    id: string,
+    change: (document: T | undefined) => T | Promise<T>,
+    options: object = {},
   ): Promise<T> {
     const next = async (document: T | undefined): Promise<T> => checked(await change(document))
-    return this.kv.update<T>(this.key(id), next, this.own(options))
+    return this.call(options, (client, own) => client.update<T>(this.key(id), next, own))
   }
 
   /** Deletes a document. Succeeds if there is none. */
-  async delete(
-    id: string,
-    options: WithoutKeyspace<OverwriteOptions> = {},
-  ): Promise<WriteResult<T>> {
-    return this.kv.delete(this.key(id), this.own(options)) as Promise<WriteResult<T>>
+  delete(id: string, options: InTransaction<OverwriteOptions>): Promise<void>
+  delete(id: string, options?: WithoutKeyspace<OverwriteOptions>): Promise<WriteResult<T>>
+  delete(id: string, options: object = {}): Promise<unknown> {
+    return this.call(options, (client, own) => client.delete(this.key(id), own))
   }
 
   /**
@@ -254,7 +297,20 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     return events as AsyncGenerator<CollectionEvent<T>, void, undefined>
   }
 
+  /** Makes a call for one document, in the transaction of `options` if there is one. */
+  private call<Result>(
+    options: object,
+    run: (client: DocumentClient, own: { keyspace: string }) => Result | Promise<Result>,
+  ): Promise<Result> {
+    return stepOf(transactionOf(options), async () => {
+      const { tx, ...rest } = options as { tx?: Transaction | null }
+      if (tx !== null) checkTransactionOption(options)
+      return run(tx ? documentsIn(tx) : this.kv, this.own(rest))
+    })
+  }
+
   private own<Options extends object>(options: Options): Options & { keyspace: string } {
+    refuseTransaction(options)
     const { keyspace = this.keyspace } = options as { keyspace?: unknown }
     if (keyspace === this.keyspace) return { ...options, keyspace: this.keyspace }
     throw invalid(

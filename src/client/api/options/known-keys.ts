@@ -2,13 +2,14 @@
  * Detects misspelled keys in the objects that JavaScript callers pass. In a transaction an ignored
  * key changes what is written (`if` instead of `compare` makes it unconditional), so there it is an
  * error. Elsewhere it is a warning, once per process, to stay compatible with programs that pass
- * extra keys.
+ * extra keys. A transaction is never ignored.
  */
 import { types } from 'node:util'
 import { closestMatch } from 'leven'
 import { invalid } from '../../../base/errors.ts'
 import { quoted } from '../../../base/printable.ts'
 import { describeValue } from '../../../base/describe-value.ts'
+import { refuseTransaction } from './transaction-option.ts'
 
 /** The keys of any alternative of a union. */
 type KeyOf<Shape> = Shape extends unknown ? keyof Shape & string : never
@@ -57,15 +58,18 @@ export class KnownKeys<Shape> {
   /** Throws `INVALID_ARGUMENT` for an unknown key. */
   require(object: object): void {
     for (const key in object) {
-      if (this.isUnknown(object, key)) throw invalid(this.problem(key))
+      if (!this.isUnknown(object, key)) continue
+      refuseTransaction(object, key)
+      throw invalid(this.problem(key))
     }
   }
 
   warn(object: object): void {
     for (const key in object) {
-      if (!this.isUnknown(object, key) || warned.size >= WARNINGS_MAX) continue
+      if (!this.isUnknown(object, key)) continue
+      refuseTransaction(object, key)
       const name = `${this.what} ${key}`
-      if (warned.has(name)) continue
+      if (warned.has(name) || warned.size >= WARNINGS_MAX) continue
       warned.add(name)
       process.emitWarning(`RingKV ignores an unknown option: ${this.problem(key)}`, {
         code: 'RINGKV_UNKNOWN_OPTION',

@@ -335,6 +335,12 @@ export class Transaction {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('step', step())
   }
 
+  /** @internal The number of buffered writes of a key. */
+  writesOf(key: KeyInput, options: KeyspaceOption): number {
+    const name = { keyspace: this.core.keyspaceOf(options), key: toKey(key) }
+    return this.overlays.get(pointId(name))?.writes.length ?? 0
+  }
+
   /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
     const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []
@@ -429,7 +435,7 @@ function ended(): Error {
  * Programs pass one options object to plain calls and to the steps of a transaction. Its timeout
  * and signal do not change what a step reads or writes, so they cause only a warning.
  */
-function withoutCallOptions<Options extends object>(options: Options): Options {
+export function withoutCallOptions<Options extends object>(options: Options): Options {
   if (!('timeoutMs' in options || 'signal' in options)) return options
   const { timeoutMs, signal, ...rest } = options as CallOptions
   STEP_KEYS.warn({ timeoutMs, signal })

@@ -7,6 +7,10 @@ import { toKey, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore } from '../client-core.ts'
 import { anyReplicaOf, readTime, type ReadOptions, type WriteOptions } from '../options/options.ts'
 import { transact } from '../transactions/transact.ts'
+import type { Transaction } from '../transactions/transaction.ts'
+
+/** Ends an update whose function writes its own key. Each run follows another buffered write. */
+const UPDATE_RUNS_MAX = 1024
 
 /** The result of `read`. A key that never had a value has the timestamp 0. */
 export type Reading<V = Value> = Entry<V | undefined>
@@ -61,16 +65,26 @@ export function update<V>(
 ): Promise<V> {
   const keyspace = core.keyspaceOf(options)
   const key = keyBytes(toKey(keyInput))
-  return transact(
-    core,
-    async (transaction) => {
-      const entry = await transaction.get<V>(key, { keyspace })
-      const value = await change(entry?.value)
-      if (value === undefined) throw invalid('the function of update must return the new value')
-      const expiry = ttlMs === undefined ? { expiry: entry?.expiry ?? 0 } : { ttlMs }
-      transaction.put(key, value as AnyValueInput, { keyspace, ...expiry })
-      return value
-    },
-    options,
-  )
+  return transact(core, (tx) => updateIn(tx, key, change, keyspace, ttlMs), options)
+}
+
+/** Starts again if another step of the transaction writes the key in between. */
+export async function updateIn<V>(
+  tx: Transaction,
+  key: KeyInput,
+  change: (value: V | undefined) => V | Promise<V>,
+  keyspace: string,
+  ttlMs: number | undefined,
+): Promise<V> {
+  for (let run = 0; run < UPDATE_RUNS_MAX; run++) {
+    const writes = tx.writesOf(key, { keyspace })
+    const entry = await tx.get<V>(key, { keyspace })
+    const value = await change(entry?.value)
+    if (value === undefined) throw invalid('the function of update must return the new value')
+    if (tx.writesOf(key, { keyspace }) !== writes) continue
+    const expiry = ttlMs === undefined ? { expiry: entry?.expiry ?? 0 } : { ttlMs }
+    tx.put(key, value as AnyValueInput, { keyspace, ...expiry })
+    return value
+  }
+  throw invalid('the function of update must return the new value, and not write the key itself')
 }

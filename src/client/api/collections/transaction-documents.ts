@@ -1,0 +1,37 @@
+/** The calls of a collection's handle that have the option `tx`. */
+import { KnownKeys } from '../options/known-keys.ts'
+import type { OverwriteOptions, ReadOptions } from '../options/options.ts'
+import { withoutCallOptions, type Transaction } from '../transactions/transaction.ts'
+import { updateIn, type Reading, type UpdateOptions } from '../writes/edit-loop.ts'
+import type { DocumentClient } from './collection-client.ts'
+
+const UPDATE_KEYS = new KnownKeys<Pick<UpdateOptions, 'keyspace' | 'ttlMs'>>(
+  'an update in a transaction',
+  { keyspace: 1, ttlMs: 1 },
+)
+
+export function documentsIn(tx: Transaction): DocumentClient {
+  return {
+    get: (key, options) => tx.get(key, options),
+    read: async <V>(key: string, options: ReadOptions) =>
+      (await tx.get<V>(key, options)) ?? missing(),
+    put: (key, value, options) => tx.put(key, value, withoutEmptyContext(options)),
+    patch: (key, operations, options) => tx.patch(key, operations, options),
+    mergePatch: (key, changes, options) => tx.mergePatch(key, changes, options),
+    update(key, change, options) {
+      UPDATE_KEYS.require(withoutCallOptions(options))
+      return updateIn(tx, key, change, options.keyspace, options.ttlMs)
+    },
+    delete: (key, options) => tx.delete(key, withoutEmptyContext(options)),
+  }
+}
+
+function missing(): Reading<never> {
+  return { value: undefined, context: new Uint8Array(0), timestamp: 0, author: '', expiry: 0 }
+}
+
+/** A missing document and an own write have an empty context. The commit validates those reads. */
+function withoutEmptyContext(options: OverwriteOptions): OverwriteOptions {
+  const { context, ...rest } = options
+  return ArrayBuffer.isView(context) && context.length === 0 ? rest : options
+}
