@@ -305,12 +305,18 @@ export class Dispatcher implements CallOwner {
 
   private send(call: Call, avoid: string | undefined): void {
     if (call.finished) return
+    const nowMs = this.clock.monotonicMs()
+    if (call.header !== undefined && nowMs >= call.deadlineMs) {
+      // The write could take effect, but its caller would not wait for the response.
+      const error = call.failures > 0 ? deadlineError(call, []) : notSentError()
+      this.scheduler.endOfTurn(() => this.giveUp(call, error))
+      return
+    }
     const slot = this.pick(call, avoid)
     if (slot?.session === undefined) {
       this.parked.push(call)
       return
     }
-    const nowMs = this.clock.monotonicMs()
     // A retry bypasses the window: only a node can report the outcome of the earlier send.
     if (call.sends === 0 && call.mayBeQueued) this.queues.admit(call, slot, nowMs)
     else this.transmit(call, slot, call.deadlineMs - nowMs)
@@ -500,6 +506,10 @@ function deadlineError(call: Call, connectionFailures: readonly string[]): RingK
   if (call.sends > 0) return rejectionError('DEADLINE', 'no response before the deadline')
   const reasons = connectionFailures.length > 0 ? `: ${connectionFailures.join('; ')}` : ''
   return rejectionError('DEADLINE', `no node could be reached before the deadline${reasons}`)
+}
+
+function notSentError(): RingKvError {
+  return rejectionError('DEADLINE', 'the timeout ran out before the write was sent')
 }
 
 function tooBusy(node: string): RingKvError {

@@ -1,4 +1,5 @@
 /** Sends the pending edits of an offline session as one transaction. */
+import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
 import type { Policy } from '../../versions/version.ts'
@@ -30,7 +31,9 @@ export async function sendEdits(
 ): Promise<OneShotResult> {
   const deadlineMs = core.deadline(options)
   const remaining = (): CallOptions => {
-    return { ...options, timeoutMs: Math.max(1, deadlineMs - core.dispatcher.nowMs()) }
+    const timeoutMs = deadlineMs - core.dispatcher.nowMs()
+    if (timeoutMs >= 1) return { ...options, timeoutMs }
+    throw new RingKvError('DEADLINE', 'the timeout ran out before the edits were sent')
   }
   const documents = states.filter(({ value }) => value?.type === 'json')
   for (let attempt = 1; ; attempt++) {
