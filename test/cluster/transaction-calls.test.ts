@@ -95,6 +95,56 @@ describe('the commit of a transaction', () => {
     assert.equal(await run(kv.get('half')), undefined)
   })
 
+  describe('with a helper that is not awaited and throws an error of its own', () => {
+    const soldOut = new Error('sold out')
+    const logged: unknown[] = []
+    let listeners: NodeJS.UnhandledRejectionListener[]
+    const failAfter = async (tx: Transaction, reads: number): Promise<void> => {
+      for (let i = 0; i < reads; i++) await tx.get(`stock${i}`)
+      throw soldOut
+    }
+    const logRejections = () => process.on('unhandledRejection', (reason) => logged.push(reason))
+
+    beforeEach(() => {
+      logged.length = 0
+      listeners = process.listeners('unhandledRejection')
+      process.removeAllListeners('unhandledRejection')
+    })
+    afterEach(() => {
+      process.removeAllListeners('unhandledRejection')
+      for (const listener of listeners) process.on('unhandledRejection', listener)
+    })
+
+    const helpers: Record<string, (tx: Transaction) => unknown> = {
+      'after a read': (tx) => failAfter(tx, 1),
+      'after several reads': (tx) => failAfter(tx, 3),
+      'beside others': (tx) => Promise.all([tx.get('x'), failAfter(tx, 2), failAfter(tx, 1)]),
+      'after a scan': (tx) => tx.scan({ partitionOf: 'x' }).then(() => failAfter(tx, 0)),
+    }
+    for (const [when, helper] of Object.entries(helpers)) {
+      it(`fails if it throws ${when}, whether or not the program logs rejections`, async () => {
+        for (const count of [0, 1]) {
+          const attempt = kv.transact((tx) => (tx.put('half', 1n), void helper(tx)))
+          await assert.rejects(run(attempt), soldOut)
+          assert.equal(await run(kv.get('half')), undefined)
+          assert.equal(process.listenerCount('unhandledRejection'), count)
+          logRejections()
+        }
+      })
+    }
+
+    it('succeeds if the error is handled, or belongs to other work', async () => {
+      logRejections()
+      const failing = kv.transact((tx) => void failAfter(tx, 2))
+      const handling = kv.transact((tx) => {
+        failAfter(tx, 2).catch(() => tx.put('handled', 1n))
+        void tx.get('x').then(() => cluster.time.after(0, () => void failAfter(tx, 0)))
+      })
+      await run(Promise.all([assert.rejects(failing, soldOut), handling]))
+      assert.deepEqual([await run(kv.getInt('handled')), logged.length], [1n, 2])
+    })
+  })
+
   it('succeeds after failures that the function has awaited and caught', async () => {
     await run(
       kv.transact(async (tx) => {

@@ -7,11 +7,19 @@
  * A helper that the body forgot to await also awaits its calls, and must not count. A failure is
  * therefore held back until no read is in flight and all continuations have run. If the body
  * returns before that, it was not waiting for the failure.
+ *
+ * After the body has returned, only such helpers are left. An error of their own that nothing
+ * handles then fails the attempt too.
  */
-import v8 from 'node:v8'
 import type { Scheduler } from '../../../base/clock.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 import { failedCall } from '../caller-stack.ts'
+import {
+  findUnhandledRejections,
+  markHandled,
+  rethrown,
+  withoutUnhandledRejections,
+} from './unhandled-rejections.ts'
 
 interface Call {
   /** The program has awaited the call's promise, or one derived from it. */
@@ -79,7 +87,8 @@ export class TransactionCalls {
   private readonly held: FailedCall[] = []
   /** Set once the body has returned. */
   private onDrained: (() => void) | undefined
-  private failedWrite: Failure | undefined
+  /** The first error of a helper after the body has returned. */
+  private failedHelper: Failure | undefined
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
@@ -92,7 +101,8 @@ export class TransactionCalls {
     return new CallPromise<Result>((settle) => {
       running.then(
         (result) => {
-          settle(result)
+          if (this.onDrained === undefined) settle(result)
+          else this.resumeHelper(() => settle(result))
           this.closed(kind)
         },
         (thrown: unknown) => {
@@ -108,7 +118,7 @@ export class TransactionCalls {
     try {
       return write()
     } catch (thrown) {
-      if (this.onDrained !== undefined) this.failedWrite ??= { thrown }
+      if (this.onDrained !== undefined) this.failedHelper ??= { thrown }
       throw thrown
     }
   }
@@ -124,7 +134,7 @@ export class TransactionCalls {
     })
     const missed = this.delivered.find(({ call }) => !call.isAwaited) ?? this.held[0]
     this.end()
-    return missed ?? this.failedWrite
+    return missed ?? this.failedHelper
   }
 
   /** Ends the attempt at once. Calls that fail from now on have nothing left to fail. */
@@ -133,7 +143,16 @@ export class TransactionCalls {
     const failures = this.held.splice(0)
     const reject = (): void => failures.forEach((each) => deliver(each, rethrown))
     if (!failures.some(({ call }) => call.isAwaited)) reject()
-    else this.scheduler.after(0, () => withoutUnhandledRejections(reject))
+    else withoutUnhandledRejections(this.scheduler, reject)
+  }
+
+  /** The commit waits for this as for a read. */
+  private resumeHelper(resume: () => void): void {
+    this.open.read++
+    findUnhandledRejections(this.scheduler, resume, (reasons) => {
+      if (reasons.length > 0) this.failedHelper ??= { thrown: reasons[0] }
+      this.closed('read')
+    })
   }
 
   private closed(kind: 'read' | 'step'): void {
@@ -159,35 +178,4 @@ export class TransactionCalls {
 function deliver({ thrown, call, settle }: FailedCall, reject: typeof failedCall): void {
   for (const promise of call.promises) promise.silence()
   settle(reject(thrown))
-}
-
-/** Keeps the stack, which the transaction reports. */
-function rethrown(error: unknown): Promise<never> {
-  return new Promise(() => {
-    throw error
-  })
-}
-
-/**
- * Marks every promise as handled that settles as a consequence of `run`. These are the promises of
- * async functions that nobody awaits, which would end the process with an error that the
- * transaction has reported or retried. Call it in a task of its own, so that no others settle.
- */
-function withoutUnhandledRejections(run: () => void): void {
-  const settled: Promise<unknown>[] = []
-  let stop: (() => void) | undefined
-  try {
-    stop = v8.promiseHooks.onSettled((promise) => settled.push(promise)) as () => void
-  } catch {
-    // Bun and Deno lack the hooks.
-  }
-  run()
-  afterMicrotasks(() => {
-    stop?.()
-    settled.forEach(markHandled)
-  })
-}
-
-function markHandled(promise: Promise<unknown>): void {
-  void Promise.prototype.then.call(promise, undefined, () => undefined)
 }
