@@ -45,8 +45,8 @@ export const QUEUES: MutantGroup = {
       name: 'transactional-pop-not-validated',
       rule: 'a pop or range read in an interactive transaction adds its key to the read set',
       where: 'src/client/api/transactions/transaction-reads.ts',
-      find: 'if (!isKnown) this.keys',
-      put: 'if (isKnown) this.keys',
+      find: 'if (!isKnown) this.addKey',
+      put: 'if (isKnown) this.addKey',
       caughtBy: { tests: [POP] },
     },
     {

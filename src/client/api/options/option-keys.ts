@@ -50,7 +50,10 @@ export const OPTIONS = {
     timeoutMs: 1,
   }),
   call: new KnownKeys<CallOptions>('the options of this call', CALL),
-  transact: new KnownKeys<TransactOptions>('the options of transact', TRANSACT),
+  transact: new KnownKeys<TransactOptions>('the options of transact', {
+    ...TRANSACT,
+    consistency: 1,
+  }),
   transactOnce: new KnownKeys<OneShotOptions>('the options of transactOnce', {
     ...TRANSACT,
     contexts: 1,

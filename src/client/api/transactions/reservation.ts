@@ -30,6 +30,8 @@ export interface TransactionContext {
   readonly age: number
   readonly deadlineMs: number
   readonly signal: AbortSignal | undefined
+  /** With `consistency: 'snapshot'`: it only reads, and keeps no read set. */
+  readonly isSnapshot: boolean
 }
 
 /** A key's version as a read or a grant returns it. */

@@ -2,7 +2,7 @@
  * The retry loop of an interactive transaction. The first attempt is optimistic, unless the program
  * names keys to lock. Each later one first reserves the keys that the lost attempts used.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
@@ -10,6 +10,7 @@ import { isOutcomeUnknown, type OperationKey } from '../../wire/errors.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { operationKeys } from '../writes/operations.ts'
+import { KnownKeys } from '../options/known-keys.ts'
 import { actorOf, type ActorOption, type CallOptions } from '../options/options.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
 import { TransactionCalls, type Failure } from './transaction-calls.ts'
@@ -21,7 +22,7 @@ import {
   starved,
   starvedOr,
 } from './transaction-retries.ts'
-import { Transaction } from './transaction.ts'
+import { notInSnapshot, Transaction } from './transaction.ts'
 import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
 /** Options of `transact`. */
@@ -31,6 +32,12 @@ export interface TransactOptions extends CallOptions, ActorOption {
    * turns, oldest first. Needs the `write` permission on the keys. Default: none.
    */
   readonly lock?: readonly LockedKey[]
+  /**
+   * With `'snapshot'`, `body` may only read. It runs once, sees the state at one timestamp, is not
+   * validated, and has no limit on its reads. That state includes this client's writes, and may
+   * trail those of others by the clock skew between nodes. Default: `'strict'`.
+   */
+  readonly consistency?: 'strict' | 'snapshot'
 }
 
 /** The result of `transactWithTimestamp`. */
@@ -46,6 +53,10 @@ export interface Committed<Result> {
 
 type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 
+const LEVELS = new KnownKeys<Record<Required<TransactOptions>['consistency'], 1>>(
+  'the consistency levels of transact',
+  { strict: 1, snapshot: 1 },
+)
 const NO_USES: readonly KeyUse[] = []
 /**
  * After this many attempts have held up other writers for long and still lost, reserving is not
@@ -53,6 +64,9 @@ const NO_USES: readonly KeyUse[] = []
  */
 const LONG_LOSSES_MAX = 2
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
+const SNAPSHOT_HINT =
+  "If the function only reads, pass { consistency: 'snapshot' }: it then runs once, with no limit " +
+  'on its reads'
 
 /** See `RingKvClient.transact`. */
 export async function transact<Result>(
@@ -63,7 +77,7 @@ export async function transact<Result>(
   return (await transactWithTimestamp(core, body, options)).result
 }
 
-/** Runs `body` until an attempt commits. */
+/** See `RingKvClient.transactWithTimestamp`. */
 export async function transactWithTimestamp<Result>(
   core: ClientCore,
   body: Body<Result>,
@@ -73,8 +87,46 @@ export async function transactWithTimestamp<Result>(
   const actor = actorOf(options)
   const deadlineMs = core.deadline(options)
   // Older transactions go first. The age is kept across attempts to prevent starvation.
-  const context = { core, age: core.dispatcher.clusterClock.now(), deadlineMs, signal }
+  const age = core.dispatcher.clusterClock.now()
+  const context = { core, age, deadlineMs, signal, isSnapshot: isSnapshot(options) }
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
+  if (!context.isSnapshot) return await runUntilCommitted(context, body, actor, locked)
+  if (locked.length > 0) throw notInSnapshot('lock')
+  return await runOnSnapshot(context, body)
+}
+
+/** Programs share options with plain reads, so another level only causes a warning. */
+function isSnapshot({ consistency }: TransactOptions): boolean {
+  if (consistency !== undefined) LEVELS.warn({ [consistency]: 1 })
+  return consistency === 'snapshot'
+}
+
+async function runOnSnapshot<Result>(
+  context: TransactionContext,
+  body: Body<Result>,
+): Promise<Committed<Result>> {
+  const { core } = context
+  const reads = new TransactionReads(context)
+  const calls = new TransactionCalls(core.dispatcher.scheduler)
+  const { result, error } = await runBody(new Transaction(core, reads, calls, ''), calls, body)
+  if (error !== undefined) throw error.thrown
+  return { result: result as Result, timestamp: await reads.timestamp() }
+}
+
+async function runUntilCommitted<Result>(
+  context: TransactionContext,
+  body: Body<Result>,
+  actor: string,
+  locked: readonly KeyUse[],
+): Promise<Committed<Result>> {
+  const { core, deadlineMs, signal } = context
+  let mayWrite = locked.length > 0
+  const giveUp = (error: unknown): never => {
+    const isAvoidable = hasCode(error, 'RETRY') || hasCode(error, 'TXN_TOO_LARGE')
+    if (mayWrite || !isAvoidable) throw error
+    error.message += `. ${SNAPSHOT_HINT}`
+    throw withCallerStack(error)
+  }
   let wanted = locked
   let longLosses = 0
   let hasLapsed = false
@@ -89,9 +141,10 @@ export async function transactWithTimestamp<Result>(
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
+      mayWrite ||= transaction.hasWrites
       ending = await finishAttempt(context, transaction, reads.reservation, bodyResult)
     } catch (error) {
-      throw starvedOr(error, lost, attempt)
+      return giveUp(starvedOr(error, lost, attempt))
     } finally {
       reads.end()
     }
@@ -101,14 +154,14 @@ export async function transactWithTimestamp<Result>(
     }
     lost = ending
     const { reservation } = reads
-    if (reservation?.hasGivenUp === true) throw starved(lost, attempt, '')
+    if (reservation?.hasGivenUp === true) giveUp(starved(lost, attempt, ''))
     if (reservation?.hasLastedLong === true) longLosses++
     hasLapsed ||= reservation?.wasLost === true
     if (hasLapsed) lost = new RingKvError('RETRY', `${lost.message}; ${LAPSED}`)
     wanted = longLosses < LONG_LOSSES_MAX ? merged([...wanted, ...transaction.uses()]) : locked
     // The queue of a reservation does what a backoff would.
     if (attempt > 1 || wanted.length === 0 || !canReserve(core)) {
-      await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal)
+      await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal).catch(giveUp)
     }
   }
 }

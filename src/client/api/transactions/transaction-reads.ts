@@ -72,6 +72,7 @@ export class TransactionReads {
   /** The row is shared by all reads of the key, and must not reach the program. */
   point(name: KeyName): Promise<FetchedRow> {
     const id = pointId(name)
+    if (this.context.isSnapshot) return this.fetchPoint(name, id)
     let read = this.points.get(id)
     if (read === undefined) this.points.set(id, (read = this.fetchPoint(name, id)))
     return read
@@ -85,7 +86,7 @@ export class TransactionReads {
         (read) => read.keyspace === name.keyspace && Buffer.compare(read.key!, bytes) === 0,
       )
       const keyspaceId = this.sameKeyspace(name.keyspace, listRange?.keyspaceId)
-      if (!isKnown) this.keys.push(readKeyOf(name, listRange?.timestamp ?? 0, at, keyspaceId))
+      if (!isKnown) this.addKey(readKeyOf(name, listRange?.timestamp ?? 0, at, keyspaceId))
       return decodeListPart(listRange!)
     })
   }
@@ -108,11 +109,16 @@ export class TransactionReads {
           return scan ?? {}
         })
       })
-      this.ranges.push({ ...result.range, keyspace })
+      if (!this.context.isSnapshot) this.ranges.push({ ...result.range, keyspace })
       return result
     } finally {
       if (at !== undefined) this.inFlight--
     }
+  }
+
+  /** The read timestamp; 0 if nothing was read. */
+  async timestamp(): Promise<number> {
+    return this.hasRead ? this.begin() : 0
   }
 
   /** The keys that this attempt has read or tried to lock, for the next attempt to reserve. */
@@ -212,6 +218,10 @@ export class TransactionReads {
 
   // ---- requests ---------------------------------------------------------------------------------
 
+  private addKey(read: wire.ReadKey.$Properties): void {
+    if (!this.context.isSnapshot) this.keys.push(read)
+  }
+
   private begin(): Promise<number> {
     return (this.readAt ??= this.fetchTimestamp())
   }
@@ -230,7 +240,7 @@ export class TransactionReads {
     const at = await this.begin()
     const record = (row: FetchedRow): FetchedRow => {
       const { timestamp, keyspaceId } = row
-      this.keys.push(readKeyOf(name, timestamp, at, this.sameKeyspace(name.keyspace, keyspaceId)))
+      this.addKey(readKeyOf(name, timestamp, at, this.sameKeyspace(name.keyspace, keyspaceId)))
       return row
     }
     const granted = this.granted?.get(id)
@@ -259,7 +269,7 @@ export class TransactionReads {
       this.hasRead = true
       return result
     } catch (error) {
-      if (!hasCode(error, 'SNAPSHOT_TOO_OLD')) throw error
+      if (!hasCode(error, 'SNAPSHOT_TOO_OLD') || this.context.isSnapshot) throw error
       // The key is readable at a later timestamp, so restart the transaction.
       const message = `the transaction ran longer than the history retention: ${error.message}`
       throw new RingKvError('RETRY', message)
@@ -279,7 +289,7 @@ export class TransactionReads {
     else if (known !== found) {
       const name = shownKeyspace(keyspace)
       const message = `the keyspace "${name}" was dropped and recreated during the transaction`
-      throw new RingKvError('RETRY', message)
+      throw new RingKvError(this.context.isSnapshot ? 'KEYSPACE_UNKNOWN' : 'RETRY', message)
     }
     return found
   }

@@ -17,7 +17,7 @@ import { isElsewhere, sharedPrefix } from '../reads/partition-bounds.ts'
 import { warnOfPartition } from '../reads/scan-warnings.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 
-/** Maximum number of stored rows that one scan may read. */
+/** Maximum number of stored rows in a page, and in a scan that the commit validates. */
 const ROWS_MAX = 1000
 const NO_RULE =
   'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
@@ -28,6 +28,8 @@ type Options = Pick<ScanOptions, 'prefix' | 'start' | 'end' | 'partitionOf' | 'l
 
 /** The transaction's view of the scanned keyspace. */
 interface Source {
+  /** The commit validates the range, and so needs its rows. */
+  readonly isValidated: boolean
   /** Reads a page at the transaction's snapshot timestamp. */
   readPage(request: wire.ScanRequest.$Properties): Promise<Page>
   /** The keys that have buffered writes. */
@@ -78,7 +80,7 @@ export async function scanInTransaction(
   source: Source,
 ): Promise<{ readonly rows: KeyedEntry[]; readonly range: wire.ReadRange.$Properties }> {
   const range = { partitionKey, ...boundsOf(options), reverse: isReverse(options) }
-  const limit = limitOf(options)
+  const limit = limitOf(options, source.isValidated ? ROWS_MAX : Number.MAX_SAFE_INTEGER)
   // Each own write may hide one stored row.
   const pageRows = Math.min(limit + keysInside(source, range).length, ROWS_MAX)
   const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
@@ -117,10 +119,12 @@ class StoredRows {
 
   /** Passes the row that `peek` returned. */
   take(): KeyedEntry {
+    if (!this.source.isValidated) return this.rows.pop()!
     if (this.taken.length === ROWS_MAX) {
       throw new RingKvError(
         'TXN_TOO_LARGE',
-        `a scan inside a transaction may see at most ${ROWS_MAX} rows; narrow its range or set a limit`,
+        `a scan inside a transaction may see at most ${ROWS_MAX} rows; narrow its range or set a limit. ` +
+          "If the function only reads, pass { consistency: 'snapshot' }",
       )
     }
     const row = this.rows.pop()!
@@ -194,9 +198,9 @@ function encodeRange({
   return { partitionOf: keyBytes(partitionKey), start: keyBytes(start), end: keyBytes(end) }
 }
 
-function limitOf({ limit }: Options): number {
+function limitOf({ limit }: Options, max: number): number {
   if (limit === undefined) return Infinity
   checkNumber('the limit of a scan in a transaction', limit)
-  if (Number.isInteger(limit) && limit > 0 && limit <= ROWS_MAX) return limit
-  throw invalid(`the limit of a scan in a transaction must be from 1 to ${ROWS_MAX}, not ${limit}`)
+  if (Number.isInteger(limit) && limit > 0 && limit <= max) return limit
+  throw invalid(`the limit of a scan in a transaction must be from 1 to ${max}, not ${limit}`)
 }

@@ -83,8 +83,8 @@ export interface TransactionScan extends KeyspaceOption, KeyRange {
   /** Any key of the partition to scan. The key need not exist. */
   readonly partitionOf: KeyInput
   /**
-   * Stop after this many rows, from 1 to 1,000. The commit then validates the range only as far as
-   * the last row. Default: no limit.
+   * Stop after this many rows, from 1 to 1,000, or any number with `consistency: 'snapshot'`. The
+   * commit then validates the range only as far as the last row. Default: no limit.
    */
   readonly limit?: number
   /** Return the rows in descending key order. Needs cluster version 7. Default: false. */
@@ -197,6 +197,7 @@ export class Transaction {
   listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
     return this.call(async () => {
       checkListOptions('listPop', options)
+      this.requireStrict('a pop')
       return (await popIn(this.listHost(), key, 1, withoutCallOptions(options)))[0]
     })
   }
@@ -209,6 +210,7 @@ export class Transaction {
   ): Promise<Scalar[]> {
     return this.call(async () => {
       checkPopMany(count, options)
+      this.requireStrict('a pop')
       return popIn(this.listHost(), key, count, withoutCallOptions(options))
     })
   }
@@ -232,7 +234,7 @@ export class Transaction {
   /**
    * Returns rows of one partition in key order, including the transaction's own writes. The commit
    * verifies that no row in the range was added, changed or removed, so there are no phantoms.
-   * @throws `TXN_TOO_LARGE` if the scan has to read more than 1,000 rows.
+   * @throws `TXN_TOO_LARGE` if the scan of a strict transaction has to read more than 1,000 rows.
    * @throws `KEY_INVALID` if the options select no partition, or two different ones.
    */
   scan<V = Value>(options: TransactionScan | TransactionTagScan): Promise<KeyedEntry<V>[]>
@@ -248,6 +250,7 @@ export class Transaction {
       const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
         scanInTransaction(key, options, {
           readPage,
+          isValidated: !this.reads.context.isSnapshot,
           writtenKeys: () =>
             [...this.overlays.values()].flatMap(({ name }) =>
               name.keyspace === keyspace ? [name.key] : [],
@@ -341,6 +344,11 @@ export class Transaction {
     return this.overlays.get(pointId(name))?.writes.length ?? 0
   }
 
+  /** @internal Whether a write has been buffered. */
+  get hasWrites(): boolean {
+    return this.writes.length > 0
+  }
+
   /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
     const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []
@@ -362,10 +370,17 @@ export class Transaction {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
   }
 
+  private requireStrict(what: string): void {
+    if (this.reads.context.isSnapshot) throw notInSnapshot(what)
+  }
+
   private async entry(key: KeyInput, options: TransactionRead): Promise<Entry | undefined> {
     READ_KEYS.require(withoutCallOptions(options))
     const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
-    if (flagOf('forUpdate', options.forUpdate)) await this.reads.lock(name)
+    if (flagOf('forUpdate', options.forUpdate)) {
+      this.requireStrict('forUpdate')
+      await this.reads.lock(name)
+    }
     return this.read(name)
   }
 
@@ -393,9 +408,10 @@ export class Transaction {
     if (this.calls.hasEnded) throw ended()
     const given = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
-    const write = this.calls.trackWrite(() => ({
-      operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock),
-    }))
+    const write = this.calls.trackWrite(() => {
+      this.requireStrict('a write')
+      return { operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock) }
+    })
     this.writes.push(write)
     this.overlayOf({ keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }).writes.push(
       write,
@@ -422,6 +438,10 @@ export class Transaction {
       write: (operation) => this.write(operation),
     }
   }
+}
+
+export function notInSnapshot(what: string): Error {
+  return invalid(`${what} needs a strict transaction: one with consistency 'snapshot' only reads`)
 }
 
 function ended(): Error {

@@ -65,7 +65,8 @@ export function update<V>(
 ): Promise<V> {
   const keyspace = core.keyspaceOf(options)
   const key = keyBytes(toKey(keyInput))
-  return transact(core, (tx) => updateIn(tx, key, change, keyspace, ttlMs), options)
+  const strict = { ...options, consistency: 'strict' } as const
+  return transact(core, (tx) => updateIn(tx, key, change, keyspace, ttlMs), strict)
 }
 
 /** Starts again if another step of the transaction writes the key in between. */
