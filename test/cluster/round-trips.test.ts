@@ -19,12 +19,9 @@ const ROUND_TRIP_MS = 80
 const SAMPLES = 11
 /** The present limits of the operations that do not meet their requirement yet. */
 const PRESENT: Partial<typeof ROUND_TRIPS_MAX> = {
-  put: { quiet: 2.3, busy: 3 },
   'read-modify-write': { quiet: 5.3, busy: 5.3 },
   'transfer across shards': { quiet: 6.3, busy: 6.3 },
   'read-only transaction of two keys': { quiet: 5.3, busy: 5.3 },
-  'page of a scan': { quiet: 3.3, busy: 3.5 },
-  'page of a query': { quiet: 3.3, busy: 3.5 },
 }
 
 describe('the median latency in network round trips', function () {
@@ -45,6 +42,7 @@ describe('the median latency in network round trips', function () {
       pause: (ms) => new Promise<void>((resolve) => time.after(ms, resolve)),
     }
     network.latencyMs = () => ROUND_TRIP_MS / 2
+    for (const node of cluster.all) node.hasIdleProcessor = true
     sdk = new RigSdk(cluster)
     operations = await cluster.waitFor(loadOperations(await sdk.connect('measured'), link.random))
   })

@@ -161,6 +161,7 @@ class Simulation implements World {
     const { time, network } = this.cluster
     this.trace = new Trace(() => time.nowMs)
     this.weather = new NetworkWeather(random.fork(), network)
+    for (const node of this.cluster.all) node.hasIdleProcessor = this.weather.isSlow
     this.clients = new ClientFactory(this.cluster, random.fork())
     this.random = random.fork()
     const names = options.workloads ?? this.setup.workloads

@@ -28,6 +28,8 @@ const BASELINE: Treatment = { lost: false, copyAfterMs: undefined, overtakes: fa
 
 export class NetworkWeather {
   readonly conditions = new Set<NetworkCondition>()
+  /** Whether the links are slow enough for leaders to pipeline. */
+  readonly isSlow: boolean
   private readonly random: SeededRandom
   private readonly network: RigNetwork
   private readonly baseMs: number
@@ -38,8 +40,10 @@ export class NetworkWeather {
   constructor(random: SeededRandom, network: RigNetwork) {
     this.random = random
     this.network = network
-    this.baseMs = 0.05 + 0.4 * random.float()
-    this.jitterMs = random.float() < 0.2 ? 5 : 0.3
+    const baseMs = 0.05 + 0.4 * random.float()
+    this.isSlow = random.float() < 0.2
+    this.baseMs = baseMs + (this.isSlow ? 2.5 : 0)
+    this.jitterMs = this.isSlow ? 5 : 0.3
     // The workloads' requests are small, so only a small window ever fills.
     network.forwardWindowBytes = choose(random, [1, 256, FORWARD_WINDOW_BYTES])
     network.latencyMs = (packet) => this.latencyMs(packet)

@@ -46,7 +46,7 @@ export class NodeLoad {
   private readonly options: NodeLoadOptions
   private readonly listeners: ((lateMs: number) => void)[] = []
   private second = { operations: 0, lateTicks: 0, wasServing: false, wasSlow: false }
-  private interval = { startMs: 0, idleMs: 0, refusals: 0, wasBusy: false }
+  private interval = { startMs: 0, idleMs: 0, refusals: 0, idleShare: 1 }
   private overloadedUntilMs = -Infinity
 
   constructor(options: NodeLoadOptions) {
@@ -69,6 +69,11 @@ export class NodeLoad {
     return this.options.idleMs()
   }
 
+  /** The share of the last interval for which the event loop waited for events. */
+  get idleShare(): number {
+    return this.interval.idleShare
+  }
+
   /** Calls `listener` at every tick, with its lag in milliseconds. */
   onTick(listener: (lateMs: number) => void): void {
     this.listeners.push(listener)
@@ -81,8 +86,8 @@ export class NodeLoad {
     const elapsedMs = startMs - this.interval.startMs
     if (elapsedMs < INTERVAL_MS) return
     const { idleMs } = this
-    const wasBusy = idleMs - this.interval.idleMs < elapsedMs * IDLE_SHARE_MAX
-    this.interval = { startMs, idleMs, refusals: 0, wasBusy }
+    const idleShare = (idleMs - this.interval.idleMs) / elapsedMs
+    this.interval = { startMs, idleMs, refusals: 0, idleShare }
   }
 
   /** @param bytes of the requests and responses that were in transit at a tick with this lag */
@@ -93,7 +98,7 @@ export class NodeLoad {
 
   /** Records that a call was refused because it could not start in time. */
   recordRefusal(): void {
-    if (++this.interval.refusals < REFUSALS_MIN || !this.interval.wasBusy) return
+    if (++this.interval.refusals < REFUSALS_MIN || this.idleShare >= IDLE_SHARE_MAX) return
     this.overloadedUntilMs = this.options.clock.monotonicMs() + this.options.holdMs
   }
 

@@ -29,6 +29,7 @@ import { createRaftDriver } from '../multiraft/multiraft.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { Peers } from '../peers/peers.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
+import { Pipelining } from '../replica/pipelining.ts'
 import { Store } from '../store/store.ts'
 import { logElection, logMembership, logShardChange } from './change-log.ts'
 import { SubsystemConditions } from './subsystem-conditions.ts'
@@ -59,6 +60,7 @@ export class ComposedNode implements Subsystems {
   readonly membership: ClusterMembership
   readonly stats: NodeStats
   readonly diagnostics: Diagnostics
+  readonly pipelining = new Pipelining()
   protected readonly ticker: Ticker
 
   constructor(config: NodeConfig, environment: NodeEnvironment) {
@@ -113,6 +115,7 @@ export class ComposedNode implements Subsystems {
       fitness,
       isMapInDoubt: () => this.membership.mapFreshness.isInDoubt(),
       replicaCount: () => this.store.count,
+      pipelining: this.pipelining,
     })
     const store = new Store(context, {
       peers,

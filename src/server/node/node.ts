@@ -146,6 +146,7 @@ export class Node extends ComposedNode {
   private everySecond(): void {
     this.load.everySecond(this.driver.takeSlowness())
     this.pacer.everySecond()
+    this.pipelining.everySecond(this.peers.time.roundTripsMicros(), this.load.idleShare)
     this.pools.responses.evictStalled(STALLED_SECONDS)
     this.membership.everySecond()
     this.peers.everySecond()

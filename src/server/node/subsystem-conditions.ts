@@ -6,6 +6,7 @@ import type { ShardSettings } from '../cluster/shard-settings.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { NodeConditions } from '../replica/node-conditions.ts'
+import type { Pipelining } from '../replica/pipelining.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 
 /**
@@ -20,9 +21,11 @@ export interface ConditionSources {
   /** Whether the cached cluster map may be stale after a suspend of the machine. */
   readonly isMapInDoubt: () => boolean
   readonly replicaCount: () => number
+  readonly pipelining: Pipelining
 }
 
 export class SubsystemConditions implements NodeConditions {
+  readonly pipelining: Pipelining
   private readonly context: NodeContext
   private readonly sources: ConditionSources
   /** Monotonic time of the last wall clock step after which leaders were allowed to continue. */
@@ -31,6 +34,7 @@ export class SubsystemConditions implements NodeConditions {
   constructor(context: NodeContext, sources: ConditionSources) {
     this.context = context
     this.sources = sources
+    this.pipelining = sources.pipelining
   }
 
   get settings(): ShardSettings {

@@ -47,9 +47,14 @@ export function writtenNames(
   if (command.kind === 'delete-range') {
     return [...candidates].filter((name) => isInRange(command, keyOfName(name), rules))
   }
+  return writtenKeys(command).map(nameOf)
+}
+
+/** The keys that the operations of any branch of the command write. */
+export function writtenKeys(command: Command): readonly LockKey[] {
   const visitor = new WrittenKeys()
   definitionOf(command).visit(command, visitor)
-  return visitor.found.map(nameOf)
+  return visitor.found
 }
 
 export function nameOf({ keyspace, key }: LockKey): string {

@@ -30,6 +30,10 @@ export class FollowerReads implements ReadHost {
     new ShardRead(this, call, Math.min(call.deadlineMs, waitUntilMs)).step()
   }
 
+  lastIndexAffecting(): number {
+    return 0
+  }
+
   wait(read: ShardRead, reason: WaitReason): void {
     assert(reason === 'lock', () => `a read at a closed timestamp waits for ${reason}`)
     this.waiting.push(read)

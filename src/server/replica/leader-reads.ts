@@ -5,6 +5,7 @@
  */
 import { HighChurnMap } from '../../base/high-churn-map.ts'
 import type { ReadState } from '../../raft/index.ts'
+import type { Read } from '../../shard/messages/request.ts'
 import { rejected, type ReadCall, type CallRejection } from '../calls/calls.ts'
 import type { ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
@@ -20,7 +21,15 @@ const REASONS = [
   'split',
 ] as const satisfies readonly WaitReason[]
 
-type LeaderProposals = Pick<Proposals, 'expedite' | 'peek' | 'raiseReadBound' | 'isSplitInFlight'>
+type LeaderProposals = Pick<
+  Proposals,
+  | 'expedite'
+  | 'peek'
+  | 'raiseReadBound'
+  | 'isSplitInFlight'
+  | 'isReadBoundInFlight'
+  | 'lastIndexAffecting'
+>
 
 export class LeaderReads implements ReadHost {
   readonly replica: ReplicaContext
@@ -68,6 +77,10 @@ export class LeaderReads implements ReadHost {
     return Infinity
   }
 
+  lastIndexAffecting(read: Read, upTo: number): number {
+    return this.proposals.lastIndexAffecting(read, upTo)
+  }
+
   /** Whether no read is waiting, except for the engine. */
   get isIdle(): boolean {
     return this.rounds.size === 0 && REASONS.every((reason) => this.waits[reason].length === 0)
@@ -90,8 +103,7 @@ export class LeaderReads implements ReadHost {
   wait(read: ShardRead, reason: WaitReason): void {
     const reads = this.waits[reason]
     if (reason === 'index') {
-      // The read almost always goes last. Only the index of a confirmed round can be below entries
-      // proposed since.
+      // Few entries are in flight, so the read usually goes last.
       let position = reads.length
       while (position > 0 && reads[position - 1]!.index > read.index) position--
       reads.splice(position, 0, read)
@@ -141,6 +153,8 @@ export class LeaderReads implements ReadHost {
 
   /** Fails reads whose deadline has passed, and retries what the others are waiting for. */
   tick(nowMs: number): void {
+    const { lock, readBound, time } = this.waits
+    if (lock.length + readBound.length + time.length === 0) return
     this.expire('lock', nowMs)
     this.expire('readBound', nowMs)
     this.expire('time', nowMs)
@@ -169,6 +183,7 @@ export class LeaderReads implements ReadHost {
   }
 
   private raiseReadBoundFor({ at }: ShardRead): void {
-    this.proposals.raiseReadBound(at === 0 ? this.replica.environment.clock.peek() : at)
+    const bound = at === 0 ? this.replica.environment.clock.peek() : at
+    if (!this.proposals.isReadBoundInFlight(bound)) this.proposals.raiseReadBound(bound)
   }
 }

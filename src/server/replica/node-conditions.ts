@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
+import type { Pipelining } from './pipelining.ts'
 
 export interface NodeConditions {
   /** Cluster limits and keyspace rules. */
@@ -15,6 +16,7 @@ export interface NodeConditions {
   readonly isTimeKnown: boolean
   /** Whether cluster time is only an estimate, so that a later timestamp may be legitimate. */
   readonly isTimeGuessed: boolean
+  readonly pipelining: Readonly<Pick<Pipelining, 'entriesInFlightMax' | 'slowLinkMicros'>>
   /** Size limit of one shard's outcome (deduplication) table, in bytes. */
   readonly outcomeBytesMax: number
   /** Whether this node's data disk is below its reserve, or a peer reports any health flag. */

@@ -17,9 +17,11 @@ import { evaluationNeededBy, isRecorded } from '../../shard/commands/index.ts'
 import { encodeBatch } from '../../shard/entries/command-codec.ts'
 import { collectKeyspaces } from '../../shard/entries/named-keyspaces.ts'
 import { type Batch, type Command, type KeyspaceRules } from '../../shard/messages/command.ts'
+import type { Read } from '../../shard/messages/request.ts'
 import { internalCall, rejected, type CommandCall, type CallRejection } from '../calls/calls.ts'
 import { unknownKeyspaceRejection } from '../cluster/shard-settings.ts'
 import { EntryStages } from './entry-stages.ts'
+import { EntryWrites } from './entry-writes.ts'
 import { diskRejection, onlyRemoves } from './disk-space.ts'
 import { ProjectedLocks } from './projected-locks.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
@@ -29,14 +31,13 @@ import { leadershipLost, type ReplicaContext } from './replica-context.ts'
  * The leader may serve reads up to the bound, and every later leader writes above it.
  */
 const READ_BOUND_AHEAD_MICROS = 100_000
+/**
+ * A bound counts only once it is applied, so the round trip of a slow link is added, up to this
+ * many microseconds. The sum must stay within the margin of base/clock-skew.ts.
+ */
+const READ_BOUND_LINK_MICROS_MAX = 100_000
 /** Maximum number of commands per entry, which keeps each apply step short. */
 const BATCH_COMMANDS_MAX = 1024
-/**
- * Maximum number of in-flight entries per shard before a batch that is not full has to wait. One is
- * enough: commands that arrive during a Raft round share the next entry, so batches grow with the
- * load.
- */
-const ENTRIES_IN_FLIGHT_MAX = 1
 
 const UNCOMMITTED_LIMIT_REACHED = rejected(
   'OVERLOADED',
@@ -64,6 +65,8 @@ export interface Proposal {
   readonly batch: Batch
   readonly calls: readonly CommandCall[]
   readonly stages: EntryStages
+  /** Computed when the first read needs it. */
+  writes: EntryWrites | undefined
 }
 
 export class Proposals {
@@ -121,6 +124,26 @@ export class Proposals {
   hasPending(test: (call: CommandCall) => boolean): boolean {
     for (const { calls } of this.proposed.values()) if (calls.some(test)) return true
     return this.open.some(test)
+  }
+
+  /**
+   * The index of the last in-flight entry that may change what `read` returns, among those with a
+   * timestamp at or below `upTo`; 0 = none.
+   */
+  lastIndexAffecting(read: Read, upTo: number): number {
+    let last = 0
+    for (const proposal of this.proposed.values()) {
+      if (proposal.batch.writeTimestamp > upTo) continue
+      proposal.writes ??= new EntryWrites(proposal.batch.commands)
+      if (proposal.writes.affects(read)) last = Math.max(last, proposal.index)
+    }
+    return last
+  }
+
+  /** Whether an in-flight entry raises the read-timestamp bound to `at`. */
+  isReadBoundInFlight(at: Timestamp): boolean {
+    for (const { batch } of this.proposed.values()) if (batch.readBound >= at) return true
+    return false
   }
 
   /** Rejects the open batch. In-flight entries are not affected. */
@@ -200,17 +223,18 @@ export class Proposals {
   }
 
   /**
-   * A full batch can be proposed immediately. A smaller one waits until a caller needs it and no
-   * entry is in flight.
+   * A full batch can be proposed immediately. A smaller one waits until a caller needs it and the
+   * pipeline has room.
    */
   get mayPropose(): boolean {
     // Raft accepts no proposals during a leadership transfer. Open commands are proposed here if it
     // fails, and otherwise redirected to the new leader.
     if (this.splitProposed || this.replica.raft.leadTransferee !== NONE) return false
+    const { conditions, batchBytesMax } = this.replica.environment
     return (
-      (this.isAwaited && this.proposed.size < ENTRIES_IN_FLIGHT_MAX) ||
+      (this.isAwaited && this.proposed.size < conditions.pipelining.entriesInFlightMax) ||
       this.open.length >= BATCH_COMMANDS_MAX ||
-      this.openBytes >= this.replica.environment.batchBytesMax
+      this.openBytes >= batchBytesMax
     )
   }
 
@@ -381,8 +405,9 @@ export class Proposals {
     // Needed here too, because a leader also proposes commands without any request.
     this.syncClockWithLog()
     const writeTimestamp = clock.reserve(calls.length)
+    const linkMicros = Math.min(conditions.pipelining.slowLinkMicros, READ_BOUND_LINK_MICROS_MAX)
     const readBound = Math.max(
-      writeTimestamp + calls.length + READ_BOUND_AHEAD_MICROS,
+      writeTimestamp + calls.length + READ_BOUND_AHEAD_MICROS + linkMicros,
       this.requestedReadBound,
     )
     const batch: Batch = {
@@ -404,7 +429,7 @@ export class Proposals {
       this.requestedReadBound = 0
       const { index, term } = result
       const stages = new EntryStages(calls, environment)
-      this.proposed.set(index, { index, term, batch, calls, stages })
+      this.proposed.set(index, { index, term, batch, calls, stages, writes: undefined })
       if (endsWithSplit(calls)) this.splitProposed = true
       return
     }

@@ -12,7 +12,7 @@
  *
  * 1. merges T into the clock, so that every later write timestamp is above T;
  * 2. waits for a read-timestamp bound at or above T, so that the same holds for later leaders;
- * 3. waits until every proposal with a timestamp at or below T is applied;
+ * 3. waits until the proposals at or below T that may write its keys are applied;
  * 4. waits for exclusive locks whose prepare timestamp is at or below T.
  *
  * The rows as of T are then immutable under any leader, so no lease is needed. If T is closed, only
@@ -97,6 +97,8 @@ export interface ReadHost {
   readonly isSplitInFlight: boolean
   /** The timestamp of the oldest write that is proposed here but not applied; `Infinity` = none. */
   readonly firstUnappliedTimestamp: number
+  /** The last unapplied entry at or below `upTo` that may write what is read; 0 = none. */
+  lastIndexAffecting(read: Read, upTo: number): number
   /** Parks the read until the condition is met. */
   wait(read: ShardRead, reason: WaitReason): void
 }
@@ -233,7 +235,7 @@ export class ShardRead {
 
   /** Continues the read once the rows as of its timestamp can no longer change. */
   private awaitStable(): void {
-    const { machine, raft, environment } = this.host.replica
+    const { machine, environment } = this.host.replica
     const { limits } = environment.conditions.settings
     // A caller can choose any timestamp, so a read moves the clock by less than a peer may.
     if (!environment.clock.mergeNear(this.at, limits.clockMaxAheadMicros)) {
@@ -245,10 +247,10 @@ export class ShardRead {
       return
     }
     this.isStable = true
-    // Any entry proposed so far may have a timestamp at or below the read's; later entries are
-    // above it. A point read below all of them is affected only by a commit, whose locks block it.
-    const isBelowAll = this.call.read.kind === 'get' && this.at < this.host.firstUnappliedTimestamp
-    this.stepWhenApplied(isBelowAll ? 0 : raft.lastIndex)
+    // A confirmation is about the newest versions, whatever its timestamp.
+    const { read } = this.call
+    const upTo = read.kind === 'confirm' ? Infinity : this.at
+    this.stepWhenApplied(this.host.lastIndexAffecting(read, upTo))
   }
 
   /**
@@ -365,9 +367,9 @@ export class ShardRead {
   }
 
   /**
-   * Validates a read set. All earlier proposals are applied, and later commands get timestamps
-   * above the reads. A version that is unchanged now was therefore the latest when validation
-   * started, on all shards at once.
+   * Validates a read set. Earlier proposals that write it are applied, and later commands get
+   * timestamps above the reads. A version that is unchanged now was therefore the latest when
+   * validation started, on all shards at once.
    */
   private confirm(read: ConfirmRead): void {
     const { machine, environment } = this.host.replica

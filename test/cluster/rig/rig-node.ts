@@ -73,6 +73,8 @@ export class RigNode {
   /** Called for every failure that ends the process. */
   died: (error: unknown) => void = () => undefined
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
+  /** Whether the event loop reports that it is always idle, or else always busy. */
+  hasIdleProcessor = false
   /**
    * See `JoinOptions.listen`. If undefined, the node joins without an address check, as
    * earlier releases do.
@@ -167,6 +169,7 @@ export class RigNode {
         this.log(level, message, fields)
         if (level === 'error') this.failures.push(new Error(message, { cause: fields }))
       },
+      idleMs: () => (this.hasIdleProcessor ? time.monotonicMs() : 0),
       resources: () => {
         const diskFreeBytes = Math.min(this.disk.freeBytes(), DISK_BYTES, this.reportedFreeBytesMax)
         this.wasShortOfSpace ||= diskFreeBytes < 2 ** 20

@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const READS = 'test/server/replica/leader-reads.test.ts'
+const IN_FLIGHT = 'test/server/replica/entry-writes.test.ts'
 const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
 const SUSPEND = 'test/cluster/suspend.test.ts'
 const READ_ONLY = 'test/server/gateway/txn/read-only-transactions.test.ts'
@@ -161,9 +162,49 @@ export const READS_GROUP: MutantGroup = {
       name: 'open-proposals-not-awaited',
       rule: 'a snapshot read waits for proposals at or below its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: 'isBelowAll ? 0 : raft.lastIndex',
-      put: 'isBelowAll ? 0 : 0 * raft.lastIndex',
+      find: 'this.host.lastIndexAffecting(read, upTo)',
+      put: '0 * this.host.lastIndexAffecting(read, upTo)',
       caughtBy: { tests: [READS] },
+    },
+    {
+      name: 'prepare-in-flight-ignored',
+      rule: 'a read waits for a proposed prepare of its keys',
+      where: 'src/server/replica/entry-writes.ts',
+      find: 'of writtenKeys(command))',
+      put: "of command.kind === 'prepare' ? [] : writtenKeys(command))",
+      caughtBy: { sim: { workloads: ['bank'] }, tests: [IN_FLIGHT] },
+    },
+    {
+      name: 'range-deletion-in-flight-ignored',
+      rule: 'a read waits for a proposed deletion of a range that it overlaps',
+      where: 'src/server/replica/entry-writes.ts',
+      find: '        this.ranges.push(command)\n',
+      put: '',
+      caughtBy: { tests: [IN_FLIGHT] },
+    },
+    {
+      name: 'scan-ignores-writes-in-flight',
+      rule: 'a scan or query waits for the proposed writes in its range',
+      where: 'src/server/replica/entry-writes.ts',
+      find: 'return this.overlaps(read)',
+      put: 'return false',
+      caughtBy: { sim: { workloads: ['collections'] }, tests: [IN_FLIGHT] },
+    },
+    {
+      name: 'drop-in-flight-ignored',
+      rule: 'a read waits for a proposal that changes what the shard has',
+      where: 'src/server/replica/entry-writes.ts',
+      find: 'this.affectsAll = true',
+      put: 'this.affectsAll = false',
+      caughtBy: { tests: [IN_FLIGHT] },
+    },
+    {
+      name: 'only-first-write-in-flight-awaited',
+      rule: 'a read waits for the last of several entries that write its keys',
+      where: 'src/server/replica/proposals.ts',
+      find: 'last = Math.max(last, proposal.index)',
+      put: 'last ||= proposal.index',
+      caughtBy: { tests: [IN_FLIGHT] },
     },
     {
       name: 'later-write-below-read',

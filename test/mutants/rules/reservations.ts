@@ -66,11 +66,11 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     },
     {
       name: 'point-read-skips-earlier-proposals',
-      rule: 'a point read skips the wait for proposals only if all of them are above its timestamp',
+      rule: 'a point read skips the wait for writes of its keys only if all of them are above its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: ' && this.at < this.host.firstUnappliedTimestamp',
-      put: '',
-      caughtBy: { tests: [LEADER] },
+      find: '? Infinity : this.at',
+      put: '? Infinity : 0',
+      caughtBy: { tests: ['test/server/replica/entry-writes.test.ts'] },
     },
     {
       name: 'granted-rows-of-different-times',

@@ -40,6 +40,13 @@ async function requestSplit(led: TestLeader): Promise<void> {
   await promisesSettle()
 }
 
+/** Proposes a write of `k` behind the entry that is in flight. */
+function proposeBehind(led: TestLeader): void {
+  led.conditions.pipelining = { entriesInFlightMax: 2, slowLinkMicros: 0 }
+  led.submit(write(operationId(3), put('k', 'behind')))
+  led.turn()
+}
+
 describe('reads on a leader', () => {
   let led: TestLeader
 
@@ -345,18 +352,16 @@ describe('reads on a leader', () => {
       return outcome.reply.changed
     }
 
-    it('wait for the read-timestamp bound and all proposals, and advance the clock past the reads', () => {
+    it('wait for the read-timestamp bound and writes of their keys, and advance the clock past the reads', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
       const at = led.machine.readBound + 10
       const call = led.read(confirmOf(at))
       assert(led.clock.peek() >= at, 'later timestamps are above the reads')
       led.turn()
       assert(led.raft.batches.at(-1)!.readBound >= at)
-      led.raft.lastIndex++
-      led.commit()
+      proposeBehind(led)
+      led.commit(1)
       sinon.assert.notCalled(confirm)
-      led.raft.lastIndex--
-      led.raft.propose(led.state.entry({ kind: 'raise-read-bound' }))
       led.commit()
       sinon.assert.calledOnce(confirm)
       assert(confirm.firstCall.args[3] >= at, 'expiry is evaluated again at that time or later')
@@ -438,14 +443,14 @@ describe('reads on a leader', () => {
   it('wait for their own log index, independently of other reads', () => {
     led.submit(write(operationId(2), put('k', 'x')))
     led.turn()
-    led.raft.lastIndex++
+    proposeBehind(led)
     const stuck = led.read({ at: led.machine.readBound })
     led.raft.isLeased = false
     const confirmed = led.read()
     led.turn()
     led.confirmRound(led.raft.lastIndex - 1)
     assert.equal(outcomeOf(confirmed), 'open')
-    led.commit()
+    led.commit(1)
     assert.deepEqual([stuck, confirmed].map(outcomeOf), ['open', 'rows'])
   })
 

@@ -279,8 +279,6 @@ describe('reservations on a leader', () => {
     const keys = [{ ...K, mode: 'update', withRow: true } as const]
     const terms = { isOrdered: true, isLast: true, waitMs: WAIT_MS }
     const granted = led.read({ kind: 'reserve', id: operationId(10), age: at, at, keys, ...terms })
-    assert.equal(outcomeOf(granted), 'open')
-    led.commit()
     assert.equal(replyOf(granted).readAt, at)
   })
 

@@ -159,6 +159,7 @@ export class TestReplicaContext implements ReplicaContext {
       settings: SETTINGS,
       isTimeKnown: true,
       isTimeGuessed: false,
+      pipelining: { entriesInFlightMax: 1, slowLinkMicros: 0 },
       outcomeBytesMax: 100_000,
       isAnyDiskShort: false,
       isDiskNearlyOut: false,
