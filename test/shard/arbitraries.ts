@@ -340,7 +340,7 @@ const someTokenRanges = fc.uniqueArray(aToken, { maxLength: 6 }).map((tokens) =>
 const orUndefined = <Value>(some: fc.Arbitrary<Value>) => fc.option(some, { nil: undefined })
 const aNonEmptyText = aKey.filter((key) => key !== '')
 const aBound = orUndefined(plain({ value: aNonEmptyText, inclusive: fc.boolean() }))
-const aQuery = plain({
+const QUERY = {
   prefix: aKey,
   fields: few(fc.string({ unit: 'grapheme' })),
   equals: few(aNonEmptyText),
@@ -348,7 +348,13 @@ const aQuery = plain({
   upper: aBound,
   startsWith: orUndefined(aNonEmptyText),
   after: orUndefined(aNonEmptyText),
-})
+}
+const aType = fc.constantFrom(null, 'number', 'string', 'boolean', 'time')
+const aQuery = fc.oneof(
+  plain(QUERY),
+  plain({ ...QUERY, isLegacy: fc.constant(true) }),
+  plain({ ...QUERY, types: fc.array(aType, { minLength: 1, maxLength: 4 }) }),
+)
 
 const ORDERED_READ = {
   kind: fc.constant('ordered'),
@@ -577,6 +583,7 @@ export const aReadReply = fc.oneof(
     positions: reply.rows.map(({ key }) => `at ${key}`),
   })),
   anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: reply.rows.length / 8 })),
+  anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: 0, hasLegacy: true })),
   plain({ kind: fc.constant('export'), block: someBytes, next: aPosition, readAt: aTimestamp }),
   plain({ kind: fc.constant('rows'), rows: few(aRow), readAt: aTimestamp }),
   plain({

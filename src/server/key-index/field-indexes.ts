@@ -5,6 +5,8 @@
  * The engine's state row must never claim more than is true, whichever batch is the last to survive
  * a crash. An index is therefore maintained from after its row is written until after that row says
  * that it is dropped.
+ *
+ * During an upgrade from release 0.10.0, a definition has a second index in the legacy format.
  */
 import { collectionOfKey } from '../../base/collections.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
@@ -17,6 +19,7 @@ import {
 } from '../../shard/rows/keys.ts'
 import type { Engine, Row } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
+import { ExpiredRows } from './expired-rows.ts'
 import { FieldIndex, identityOf, type IndexDefinition } from './field-index.ts'
 import { NOTHING_BUILT } from './local-index.ts'
 
@@ -30,15 +33,18 @@ const NONE: readonly FieldIndex[] = []
 export class FieldIndexes {
   /** The ranges of dropped indexes whose disk space has not been reclaimed. */
   readonly uncompacted: KeyBounds[] = []
+  readonly expired: ExpiredRows
   private readonly engine: Engine
   private readonly earlierWrites: () => Promise<void>
   /** The maintained indexes, by identity. */
   private readonly indexes = new Map<string, FieldIndex>()
   /** The same for each keyspace, sorted by prefix. */
   private readonly prefixes = new Map<KeyspaceId, IndexedPrefix[]>()
-  /** The definitions that are yet to be applied, by identity. */
-  private wanted: ReadonlyMap<string, IndexDefinition> | undefined
-  /** The version of the cluster map that has them. */
+  private definitions: readonly IndexDefinition[] = []
+  /** What becomes of their indexes in the legacy format. */
+  private legacy: 'build' | 'keep' | 'drop' = 'keep'
+  private isApplied = true
+  /** The version of the cluster map that has the definitions. */
   private mapVersion = 0
   private isLoaded = false
   private lastNumber = 0
@@ -46,6 +52,7 @@ export class FieldIndexes {
 
   constructor(engine: Engine, earlierWrites: () => Promise<void>) {
     this.engine = engine
+    this.expired = new ExpiredRows(engine)
     this.earlierWrites = earlierWrites
   }
 
@@ -59,6 +66,7 @@ export class FieldIndexes {
       const bounds = overflowBounds(index.table, index.keyspace)
       index.mayOverflow = (await this.engine.iterate({ ...bounds, limit: 1 })).length > 0
     }
+    await this.expired.load()
     this.lastNumber = loaded.at(-1)?.number ?? 0
     this.maintain(kept)
     this.isLoaded = true
@@ -81,6 +89,25 @@ export class FieldIndexes {
     return this.indexes.get(identityOf(definition))
   }
 
+  /** Whether the index is complete in the legacy format. */
+  hasLegacy(definition: IndexDefinition): boolean {
+    return this.find(legacyOf(definition))?.serves(definition.keyspace) === true
+  }
+
+  /** Whether there are indexes in the legacy format, and their replacements are complete. */
+  get hasReplacedLegacy(): boolean {
+    const legacy = this.all().filter(({ definition }) => definition.isLegacy)
+    const isReplaced = ({ definition, keyspace }: FieldIndex): boolean =>
+      this.find({ ...definition, isLegacy: false })?.serves(keyspace) === true
+    return legacy.length > 0 && legacy.every(isReplaced)
+  }
+
+  /** Whether the index is complete in a format that queries can use. */
+  canServe(definition: IndexDefinition): boolean {
+    if (this.hasLegacy(definition)) return true
+    return this.legacy !== 'build' && this.find(definition)?.serves(definition.keyspace) === true
+  }
+
   /** The indexes that list this key. */
   of(keyspace: KeyspaceId, key: Key): readonly FieldIndex[] {
     const prefixes = this.prefixes.get(keyspace)
@@ -92,21 +119,34 @@ export class FieldIndexes {
     for (const index of this.of(keyspace, key)) index.putRowsOf(batch, head)
   }
 
-  /** Sets the indexes that the node should have. The prefixes of a keyspace must not nest. */
-  define(definitions: readonly IndexDefinition[], mapVersion: number): void {
+  /**
+   * Sets the indexes that the node should have. The prefixes of a keyspace must not nest.
+   * @param needsLegacy whether the cluster version allows only queries in the legacy format
+   */
+  define(definitions: readonly IndexDefinition[], mapVersion: number, needsLegacy = false): void {
+    this.definitions = definitions
     this.mapVersion = mapVersion
-    this.wanted = new Map(definitions.map((each) => [identityOf(each), each]))
+    this.legacy = needsLegacy ? 'build' : 'keep'
+    this.isApplied = false
+  }
+
+  dropLegacy(): void {
+    this.legacy = 'drop'
+    this.isApplied = false
   }
 
   get hasChanges(): boolean {
-    return this.isLoaded && this.wanted !== undefined
+    return this.isLoaded && !this.isApplied
   }
 
   /** Drops and adds indexes as `define` asked. No build step may be in progress. */
   async applyChanges(): Promise<void> {
-    const wanted = this.wanted!
-    const { mapVersion } = this
-    this.wanted = undefined
+    const { definitions, mapVersion } = this
+    const legacy = definitions
+      .map(legacyOf)
+      .filter((each) => (this.legacy === 'keep' ? this.find(each) : this.legacy === 'build'))
+    const wanted = new Map([...legacy, ...definitions].map((each) => [identityOf(each), each]))
+    this.isApplied = true
     // After a restart, the map may be older than the engine's definitions for a while.
     if (this.all().some(({ since }) => since > mapVersion)) return
     // First, because a new prefix may nest with a dropped one.
@@ -161,4 +201,8 @@ export class FieldIndexes {
     for (const prefixes of this.prefixes.values())
       prefixes.sort((a, b) => (a.prefix < b.prefix ? -1 : 1))
   }
+}
+
+function legacyOf(definition: IndexDefinition): IndexDefinition {
+  return { ...definition, isLegacy: true }
 }

@@ -13,10 +13,11 @@
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../../base/token.ts'
-import type { IndexWriter } from '../../shard/rows/index-writer.ts'
+import { partsOf } from '../../shard/rows/index-batches.ts'
+import type { HeadFields, IndexWriter } from '../../shard/rows/index-writer.ts'
 import { DenseRanges } from '../../shard/reads/dense-ranges.ts'
 import type { Listing } from '../../shard/reads/query-page.ts'
-import { IndexTable } from '../../shard/rows/index-rows.ts'
+import { IndexTable, NO_EXPIRY } from '../../shard/rows/index-rows.ts'
 import {
   headKeyOfLarge,
   INDEX_STALE_KEY,
@@ -36,7 +37,7 @@ import {
 } from './local-index.ts'
 
 const NO_VALUE = Buffer.alloc(0)
-const ONE_ROW: readonly string[] = ['']
+const ONE_ROW: HeadFields = { rows: [''], expiry: NO_EXPIRY }
 
 export class KeyIndex extends LocalIndex implements IndexWriter {
   readonly table = new IndexTable()
@@ -110,7 +111,7 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
     batch.put(INDEX_STATE_KEY, writeProgress(new ByteWriter(), progress).finish())
   }
 
-  fieldsOfHead(): readonly string[] {
+  fieldsOfHead(): HeadFields {
     return ONE_ROW
   }
 
@@ -138,7 +139,9 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
   /** Like `Engine.write`. All batches with heads go through here, in the turn that builds them. */
   write(batch: WriteBatch): Promise<void> {
     const leavesRows = this.isEnabled && batch.deletedRangeStarts.some(isHeadKey)
-    const written = this.engine.write(leavesRows ? batch.put(INDEX_STALE_KEY, NO_VALUE) : batch)
+    if (leavesRows) batch.put(INDEX_STALE_KEY, NO_VALUE)
+    const parts = partsOf(batch)
+    const written = parts === undefined ? this.engine.write(batch) : this.writeInOrder(parts)
     const settled = (): void => {
       this.writesInFlight.delete(written)
       if (leavesRows) this.staleMarks += 1
@@ -146,5 +149,12 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
     this.writesInFlight.add(written)
     written.then(settled, settled)
     return written
+  }
+
+  private async writeInOrder(batches: Iterable<WriteBatch>): Promise<void> {
+    for (const batch of batches) {
+      // An empty write would not let the event loop turn.
+      await (batch.size > 0 ? this.engine.write(batch) : this.engine.get(INDEX_STATE_KEY))
+    }
   }
 }

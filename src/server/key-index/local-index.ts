@@ -2,9 +2,10 @@
  * What the key index and the field indexes have in common. One builder, sweep and check serve both.
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import type { KeyspaceId } from '../../base/ids.ts'
+import type { Key, KeyspaceId } from '../../base/ids.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { indexRowOfHead, type IndexRow, type IndexTable } from '../../shard/rows/index-rows.ts'
+import type { HeadFields } from '../../shard/rows/index-writer.ts'
 import { tableBounds, type HeadPosition } from '../../shard/rows/keys.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
@@ -53,13 +54,15 @@ export abstract class LocalIndex {
   /** Adds the row that records the progress; undefined = the index is complete. */
   abstract putState(batch: WriteBatch, progress: BuildProgress | undefined): void
 
-  /** The fields of each row that a listed head needs. Large values must be joined. */
-  abstract fieldsOfHead(head: Row): readonly string[]
+  /** The rows that a listed head needs. Large values must be joined. */
+  abstract fieldsOfHead(key: Key, head: Row): HeadFields
 
   /** The rows that a head row needs. */
   rowsOf(head: Row): IndexRow[] {
     const row = indexRowOfHead(head.key)
-    return this.lists(row) ? this.fieldsOfHead(head).map((fields) => ({ ...row, fields })) : []
+    if (!this.lists(row)) return []
+    const { rows, expiry } = this.fieldsOfHead(row.key, head)
+    return rows.map((fields) => ({ ...row, fields, expiry }))
   }
 
   putRowsOf(batch: WriteBatch, head: Row): void {

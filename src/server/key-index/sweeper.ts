@@ -14,15 +14,18 @@ import { addTo } from '../../base/maps.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { decodeIndexRow, INDEX_ROWS_PER_TRIP, type IndexRow } from '../../shard/rows/index-rows.ts'
 import { headKey } from '../../shard/rows/keys.ts'
-import { rangeAfter, reachedEnd, type Engine, type Row } from '../../storage/engine.ts'
+import { rangeAfter, reachedEnd, type Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import type { LocalIndex } from './local-index.ts'
+import { NeededRows } from './needed-rows.ts'
 
 const PAGE = { limit: 500, maxBytes: 1 << 20, rowsPerTrip: INDEX_ROWS_PER_TRIP }
 /** Heads read at once. Their values may be large. */
 const HEADS_READ = { limit: 64, maxBytes: 1 << 20 }
 /** For the pacer, reading this many bytes of heads costs as much as an index row. */
 const BYTES_PER_ROW = 1024
+/** Extracting this many elements from documents costs as much as a page. */
+const ELEMENTS_PER_PAGE = 10_000
 
 /** Who may write the head of a row: an open replica, `busy` for any other writer, or none. */
 export type RowOwner = (row: IndexRow) => ShardMachine | 'busy' | undefined
@@ -47,6 +50,7 @@ export interface SweeperOptions {
 /** @param isThorough also look for extra rows of open replicas, which costs a get per row */
 export async function sweepIndex(options: SweeperOptions, isThorough: boolean): Promise<void> {
   const { index, engine, isPurged, pace } = options
+  const needed = isThorough ? new NeededRows(index) : undefined
   let range = { ...index.table.bounds, ...PAGE }
   for (let isFirst = true; ; isFirst = false) {
     if (!isFirst) await pace(PAGE.limit)
@@ -62,16 +66,17 @@ export async function sweepIndex(options: SweeperOptions, isThorough: boolean): 
       continue
     }
     const rows = all.filter((row) => row.keyspace === keyspace)
-    await sweepRows(options, rows, isThorough)
+    await sweepRows(options, rows, needed)
     if (rows.length === all.length && reachedEnd(range, stored)) return
     range = rangeAfter(range, stored[rows.length - 1]!)
   }
 }
 
+/** @param needed undefined unless the sweep is thorough */
 async function sweepRows(
   options: SweeperOptions,
   rows: readonly IndexRow[],
-  isThorough: boolean,
+  needed: NeededRows | undefined,
 ): Promise<void> {
   const { index, engine, owners, retireSegment, markDirty } = options
   const ownerOf = owners()
@@ -82,7 +87,7 @@ async function sweepRows(
     if (owner === undefined) {
       retireSegment(row.segment)
       unowned.push(row)
-    } else if (owner !== 'busy' && isThorough) {
+    } else if (owner !== 'busy' && needed !== undefined) {
       addTo(owned, owner, row)
     }
   }
@@ -90,10 +95,8 @@ async function sweepRows(
   const searches = [...owned].map(([machine, places]) => {
     return { machine, suspects: machine.extraIndexRows.suspects(index.table, places) }
   })
-  const isNeeded = (row: IndexRow, head: Row): boolean =>
-    index.fieldsOfHead(head).includes(row.fields)
   for (const { machine, suspects } of searches) {
-    const extra = await unneeded(options, suspects.rows, isNeeded)
+    const extra = await unneeded(options, suspects.rows, needed)
     if (extra.length === 0) continue
     machine.extraIndexRows.remove({ ...suspects, rows: extra })
     markDirty(machine)
@@ -101,18 +104,18 @@ async function sweepRows(
   if (unowned.length === 0) return
   // A replica that is being removed owns nothing, but returns after a crash if it has its heads.
   await options.earlierWrites()
-  const stale = await unneeded(options, unowned, () => true)
+  const stale = await unneeded(options, unowned)
   if (stale.length === 0) return
   const batch = new WriteBatch()
   for (const row of stale) index.table.delete(batch, row.segment, row)
   await engine.write(batch)
 }
 
-/** The rows that have no head, or one that does not need them. */
+/** The rows that have no head, or with `needed`, one that does not need them. */
 async function unneeded(
   { engine, pace }: SweeperOptions,
   rows: readonly IndexRow[],
-  isNeeded: (row: IndexRow, head: Row) => boolean,
+  needed?: NeededRows,
 ): Promise<IndexRow[]> {
   const found: IndexRow[] = []
   for (let from = 0; from < rows.length;) {
@@ -120,11 +123,14 @@ async function unneeded(
     const keys = some.map((each) => headKey(each.segment, each.keyspace, each.token, each.key))
     const heads = await engine.multiGet(keys, HEADS_READ.maxBytes)
     let bytes = 0
-    heads.forEach((value, at) => {
+    for (const [at, value] of heads.entries()) {
       bytes += value?.length ?? 0
-      if (value === undefined || !isNeeded(some[at]!, { key: keys[at]!, value }))
+      if (value === undefined || needed?.has(some[at]!, { key: keys[at]!, value }) === false)
         found.push(some[at]!)
-    })
+      if (needed === undefined || needed.extracted < ELEMENTS_PER_PAGE) continue
+      needed.extracted = 0
+      await pace(PAGE.limit)
+    }
     from += heads.length
     if (bytes >= HEADS_READ.maxBytes) await pace(bytes / BYTES_PER_ROW)
   }

@@ -16,10 +16,10 @@ interface IndexBuild {
 export function indexBuilds(view: ClusterView, worker: IndexWorker): IndexBuild[] {
   return view.keyspaces().flatMap(({ id: keyspace, name: keyspaceName, collections = [] }) =>
     collections.flatMap(({ name: collection, prefix, indexes }) =>
-      indexes.map(({ id, name, fields }) => ({
+      indexes.map(({ id, name, fields, types }) => ({
         id,
         name: `${keyspaceName}/${collection}/${name}`,
-        progress: worker.progressOf({ keyspace, prefix, fields }),
+        progress: worker.progressOf({ keyspace, prefix, fields, types }),
       })),
     ),
   )

@@ -4,6 +4,7 @@
  * checks verify the indexes.
  */
 import { hasCode, RingKvError } from '../../base/errors.ts'
+import { hasFeature } from '../../base/features.ts'
 import { PLACEMENT_SHARD, type KeyspaceId } from '../../base/ids.ts'
 import { sleep } from '../../base/sleep.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -18,6 +19,7 @@ import type { LocalIndex } from '../key-index/local-index.ts'
 import { sweepIndex } from '../key-index/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../store/store.ts'
+import { LegacyIndexes } from './legacy-indexes.ts'
 
 /** The build pauses below this multiple of `diskReserve`, before the node would reject writes. */
 const RESERVE_FACTOR = 1.5
@@ -39,6 +41,7 @@ export class IndexWorker {
   private readonly store: IndexedStore
   private readonly driver: Pick<RaftDriver, 'markDirty'>
   private readonly builder: IndexBuilder
+  private readonly legacy: LegacyIndexes
   private isRunning = false
   private isClosed = false
   /** The index's `staleMarks` at the start of the last completed sweep. */
@@ -60,10 +63,15 @@ export class IndexWorker {
       pause: (ms) => this.unlessClosed(sleep(scheduler, ms)),
       pace: (heads) => this.unlessClosed(pacer.pace('indexBuild', heads)),
     })
+    this.legacy = new LegacyIndexes(context)
+    let needsLegacy = false
     cluster.onChange(({ full, keyspaces, droppedKeyspaces }) => {
-      if (!full && keyspaces.length + droppedKeyspaces.length === 0) return
+      const neededLegacy = needsLegacy
+      needsLegacy = !hasFeature(cluster.view, 'typedIndexes')
+      if (!full && needsLegacy === neededLegacy && keyspaces.length + droppedKeyspaces.length === 0)
+        return
       const definitions = cluster.view.allKeyspaces().flatMap(definitionsOf)
-      keyIndex.fields.define(definitions, cluster.view.version)
+      keyIndex.fields.define(definitions, cluster.view.version, needsLegacy)
       if (definitions.length > 0) this.tick()
     })
   }
@@ -71,6 +79,7 @@ export class IndexWorker {
   /** Starts the job that is due, if none is running. */
   tick(): void {
     if (this.isRunning || this.isClosed) return
+    this.legacy.tick()
     const job = this.nextJob()
     if (job === undefined) return
     this.isRunning = true
@@ -129,9 +138,10 @@ export class IndexWorker {
     const unrefuted = new Set(this.context.keyIndex.all().filter((each) => each.serves(keyspace)))
     if (unrefuted.size === 0) return undefined
     this.isThoroughWanted = true
+    const { deletedUpTo } = this.context.keyIndex.fields.expired
     return async (snapshot, heads) => {
       for (const index of unrefuted) {
-        if (await hasRowsOf(index, snapshot, heads)) continue
+        if (await hasRowsOf(index, snapshot, heads, deletedUpTo)) continue
         unrefuted.delete(index)
         if (!index.serves(keyspace)) continue
         this.context.log('error', `the ${index.name} lacks a key, and is rebuilt`, { keyspace })
@@ -257,6 +267,6 @@ export class IndexWorker {
 
 function definitionsOf({ id: keyspace, collections = [] }: Keyspace): IndexDefinition[] {
   return collections.flatMap(({ prefix, indexes }) =>
-    indexes.map(({ fields }) => ({ keyspace, prefix, fields })),
+    indexes.map(({ fields, types }) => ({ keyspace, prefix, fields, types })),
   )
 }

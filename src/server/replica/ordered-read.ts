@@ -17,7 +17,7 @@ import { orderedPage, type OrderedPage } from '../../shard/reads/ordered-scan.ts
 import type { EngineReads } from '../../shard/reads/page-rows.ts'
 import { QueryPlan } from '../../shard/reads/query-page.ts'
 import { joinRanges, tokenCount } from '../../shard/token-ranges.ts'
-import { abandoned, type CallRejection, type ReadCall } from '../calls/calls.ts'
+import { abandoned, snapshotTooOld, type CallRejection, type ReadCall } from '../calls/calls.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import type { KvReplica } from './kv-replica.ts'
 import { admitRead, readBytes, readInSnapshot } from './scan-page.ts'
@@ -38,6 +38,8 @@ export function serveOrdered(
 ): void {
   const scope = currentScope()
   const { environment } = routed
+  const { expired } = environment.keyIndex.fields
+  if (read.query !== undefined) expired.keepFor(read.at, environment.monotonic.monotonicMs())
   const others = read.shards.flatMap((shard) => local.replica(shard) ?? [])
   const replicas = new Set([routed, ...others])
   const stable: KvReplica[] = []
@@ -63,6 +65,10 @@ export function serveOrdered(
     const { keyspace, query } = read
     const index = query && keyIndex.fields.find({ keyspace, ...query })
     const complete = index?.serves(keyspace) === true ? index : undefined
+    if (complete !== undefined && read.at < expired.deletedUpTo) {
+      call.onReadOutcome(snapshotTooOld(read.at, expired.deletedUpTo))
+      return
+    }
     const plan = query && new QueryPlan(read, query, complete)
     const shards = stable.flatMap((replica) => {
       const isOpen = !replica.isClosed && !replica.raft.isRetired
@@ -70,8 +76,14 @@ export function serveOrdered(
     })
     const covered = joinRanges(shards.flatMap(({ ranges }) => ranges))
     const reply = { kind: 'ordered', readAt: read.at, covered } as const
+    const buildState = () => {
+      const progress = index?.progress(local.replicas())
+      const hasLegacy =
+        query && !query.isLegacy && keyIndex.fields.hasLegacy({ keyspace, ...query })
+      return hasLegacy ? { progress: progress ?? 0, hasLegacy } : index && { progress }
+    }
     const respond = (page: OrderedPage | undefined): void => {
-      const progress = page === undefined && index && { progress: index.progress(local.replicas()) }
+      const progress = page === undefined && buildState()
       const found = { isIndexed: page !== undefined, ...(page ?? NO_ROWS), ...progress }
       call.onReadOutcome({ kind: 'read', reply: { ...reply, ...found } })
     }
@@ -97,6 +109,10 @@ export function serveOrdered(
         isolated(() => {
           if (call.isAbandoned === true) call.onReadOutcome(abandoned())
           else respond(page)
+          if (complete === undefined || plan!.expired.length === 0) return
+          expired
+            .delete(complete.table, plan!.expired, read.at)
+            .catch((error: unknown) => readFailed(environment, error))
         }),
       (error: unknown) => readFailed(environment, error),
     )

@@ -14,17 +14,9 @@ import {
   stringOf,
   toUtf8,
 } from '../../versions/json/text.ts'
-import type { Value } from '../../versions/value.ts'
-import { encodeField, FIELD_BYTES_MAX } from './field-values.ts'
 
-/** A document with more rows than this in one index gets the overflow row instead. */
-const ROWS_MAX = 1000
-/** The fields of an overflow row. They sort before all others. */
-export const OVERFLOW = '\x00'
-
-const WILDCARD = '*'
+export const WILDCARD = '*'
 const MISSING = 'null'
-const NO_ROWS: readonly string[] = []
 
 /** The member names and array indexes that lead to a field, as UTF-8. */
 export type FieldPath = readonly string[]
@@ -34,39 +26,24 @@ export function pathsOf(pointers: readonly string[]): FieldPath[] {
   return pointers.map((pointer) => pathOf(toUtf8(pointer)) ?? [])
 }
 
-/** The encoded fields of each row that a value has in an index. Only documents have rows. */
-export function rowFieldsOf(
-  paths: readonly FieldPath[],
-  value: Value | undefined,
-): readonly string[] {
-  if (value?.type !== 'json') return NO_ROWS
-  let rows = ['']
-  for (const path of paths) {
-    const distinct = new Set<string>()
-    const overflows = someValueAt(value.value, path, (text) => {
-      return distinct.add(encodeField(text, FIELD_BYTES_MAX)).size * rows.length > ROWS_MAX
-    })
-    if (overflows) return [OVERFLOW]
-    const longer: string[] = []
-    for (const row of rows) for (const field of distinct) longer.push(row + field)
-    rows = longer
-  }
-  return rows
-}
-
 /**
  * Passes the text of each value at `path` to `test`, until that returns true. There is at least
- * one: what is missing is null, and so is a `*` that matches nothing.
+ * one: what is missing is null, and so is a `*` that matches nothing. For `*`, a scalar is
+ * like an array with that one element.
+ * @param isLegacy `*` matches nothing in a scalar
  */
 export function someValueAt(
   document: string,
   path: FieldPath,
   test: (text: string) => boolean,
+  isLegacy = false,
 ): boolean {
   const visit = (start: number, depth: number): boolean => {
     if (depth === path.length) return test(document.slice(start, endOfValue(document, start)))
     const step = path[depth]!
     const isObject = document.charCodeAt(start) === OPEN_OBJECT
+    if (step === WILDCARD && !isLegacy && !isOpening(document.charCodeAt(start)))
+      return visit(start, depth + 1)
     if (!hasChildren(document, start)) return test(MISSING)
     for (let at = start + 1, index = 0; at < document.length; index++) {
       const valueStart = isObject ? endOfString(document, at) + 1 : at
@@ -90,7 +67,8 @@ function hasChildren(text: string, start: number): boolean {
   return isOpening(text.charCodeAt(start)) && !isClosing(text.charCodeAt(start + 1))
 }
 
-function endOfValue(text: string, start: number): number {
+/** The offset after the value that starts at `start`. */
+export function endOfValue(text: string, start: number): number {
   if (!isOpening(text.charCodeAt(start))) return endOfScalar(text, start)
   let at = start + 1
   for (let depth = 1; depth > 0 && at < text.length; at++) {

@@ -2,21 +2,24 @@
  * What a query asks of an index, and which documents match it.
  *
  * A document's *position* in an index is the encoding of its fields (field-values.ts), followed by
- * its escaped key. Positions compare as strings. They hold truncated values, so a range of them
- * only names candidates, and the whole values decide.
+ * its escaped key. Positions compare as strings. They may lack the end of a value, so a range of
+ * them only names candidates, and the whole values decide.
  */
 import type { Key } from '../../base/ids.ts'
 import type { Value } from '../../versions/value.ts'
 import type { IndexQuery, ValueBound } from '../messages/request.ts'
 import { escapeKey } from '../rows/keys.ts'
-import { pathsOf, someValueAt, type FieldPath } from './document-fields.ts'
+import { someValueAt } from './document-fields.ts'
 import {
   ABOVE_VALUES,
   BELOW_VALUES,
-  encodeField,
   encodeStringPrefix,
-  FIELD_BYTES_MAX,
+  sortedBytesOf,
+  TYPE_RANGES,
 } from './field-values.ts'
+import { IndexLayout } from './index-layout.ts'
+import { orderedPartOf, startsWithShared } from './legacy-format.ts'
+import { hasHashOf, OVERFLOW } from './overflow-rows.ts'
 
 export function positionOf(fields: string, key: Key): Key {
   return (fields + escapeKey(key)) as Key
@@ -26,10 +29,15 @@ export class QueryFilter {
   /** All matches have positions in [start, end). */
   readonly start: string
   readonly end: string
-  private readonly paths: readonly FieldPath[]
+  /** The same range for index rows, which may be truncated. */
+  readonly rowStart: string
+  readonly rowEnd: string
+  readonly layout: IndexLayout
+  private readonly values: readonly string[]
+  private overflow: string | undefined
   /** Whole encodings. */
   private readonly equals: readonly string[]
-  /** The truncated encodings of `equals`. */
+  /** How the positions of all matches start. */
   private readonly leading: string
   /** The whole encoding of the next field must be in [least, beyond). */
   private readonly least: string
@@ -37,17 +45,33 @@ export class QueryFilter {
 
   constructor(query: IndexQuery, reverse: boolean) {
     const { equals, after } = query
-    this.paths = pathsOf(query.fields)
-    this.equals = equals.map((text) => encodeField(text))
-    this.leading = equals.map((text) => encodeField(text, FIELD_BYTES_MAX)).join('')
-    ;[this.least, this.beyond] = fieldRange(query, Infinity)
-    const hasNext = equals.length < this.paths.length
-    const [least, beyond] = fieldRange(query, FIELD_BYTES_MAX)
+    const layout = (this.layout = new IndexLayout(query))
+    this.values = equals
+    this.equals = equals.map((text, at) => layout.whole(text, at))
+    this.leading = layout.leading(equals)
+    ;[this.least, this.beyond] = wholeRange(query, layout)
+    const hasNext = equals.length < layout.paths.length
+    const [least, beyond] = sortedRange(query, layout)
     this.start = hasNext ? this.leading + least : this.leading
     this.end = hasNext ? this.leading + beyond : successorOf(this.leading)
-    if (after === undefined) return
-    if (reverse) this.end = lesser(this.end, after)
-    else this.start = greater(this.start, successorOf(after))
+    if (after !== undefined && reverse) this.end = lesser(this.end, after)
+    else if (after !== undefined) this.start = greater(this.start, successorOf(after))
+    this.rowStart = layout.truncatedPartOf(this.start) ?? this.start
+    const lastPart = layout.truncatedPartOf(this.end)
+    this.rowEnd = lastPart === undefined ? this.end : successorOf(lastPart)
+  }
+
+  /** The overflow row that a document would have for the wanted element alone. */
+  get overflowRow(): string {
+    return (this.overflow ??= this.layout.overflowRowOf(this.values))
+  }
+
+  /** Whether this is an overflow row or a truncated one, and its document may match. */
+  needsDocument(fields: string): boolean {
+    if (fields.startsWith(OVERFLOW))
+      return this.layout.isLegacy || hasHashOf(fields, this.overflowRow)
+    const part = this.layout.truncatedPartOf(fields)
+    return part !== undefined && part >= this.rowStart && part < this.rowEnd
   }
 
   contains(position: string): boolean {
@@ -64,14 +88,14 @@ export class QueryFilter {
   /** The position of a document that matches; undefined for any other value. */
   positionOf(key: Key, value: Value | undefined): Key | undefined {
     if (value?.type !== 'json') return undefined
-    const { equals, least, beyond } = this
+    const { equals, least, beyond, layout } = this
     let fields = this.leading
-    const matches = this.paths.every((path, at) =>
+    const matches = layout.paths.every((path, at) =>
       someValueAt(value.value, path, (text) => {
-        if (at < equals.length) return encodeField(text) === equals[at]
-        const whole = at === equals.length ? encodeField(text) : least
+        if (at < equals.length) return layout.whole(text, at) === equals[at]
+        const whole = at === equals.length ? layout.whole(text, at) : least
         if (whole < least || whole >= beyond) return false
-        fields += encodeField(text, FIELD_BYTES_MAX)
+        fields += layout.sorted(text, at)
         return true
       }),
     )
@@ -79,20 +103,57 @@ export class QueryFilter {
   }
 }
 
-/** The half-open range of encodings, truncated to `bytesMax`, that the next field may have. */
-function fieldRange({ lower, upper, startsWith }: IndexQuery, bytesMax: number): [string, string] {
-  // Values on both sides of a bound may share its truncated encoding.
-  const includes = ({ value, inclusive }: ValueBound): boolean =>
-    inclusive || value.length >= bytesMax
-  let least: string = BELOW_VALUES
-  let beyond = ABOVE_VALUES
+/**
+ * The same query of an index without types, in the legacy format or in the current one. Returns
+ * undefined if its `after` has no equivalent there.
+ */
+export function inFormat(query: IndexQuery, isLegacy: boolean): IndexQuery | undefined {
+  const { fields, equals, after } = query
+  const converted = { ...query, isLegacy }
+  if (after === undefined || isLegacy === (query.isLegacy ?? false)) return converted
+  const leading = new IndexLayout(query).leading(equals)
+  const rest = after.slice(leading.length)
+  if (!after.startsWith(leading) || !startsWithShared(rest, fields.length - equals.length))
+    return undefined
+  return { ...converted, after: (new IndexLayout(converted).leading(equals) + rest) as Key }
+}
+
+/** Half-open. */
+type Range = readonly [string, string]
+
+/** The whole encodings that the field after those of `equals` may have. */
+function wholeRange(query: IndexQuery, layout: IndexLayout): Range {
+  return fieldRange(query, Infinity, ({ value, inclusive }) => {
+    return { value: layout.whole(value, query.equals.length), inclusive }
+  })
+}
+
+/** The encodings by which those values sort. */
+function sortedRange(query: IndexQuery, layout: IndexLayout): Range {
+  const field = query.equals.length
+  const bytesMax = sortedBytesOf(query.types?.[field])
+  return fieldRange(query, bytesMax, ({ value, inclusive }) => {
+    const part = layout.isLegacy ? orderedPartOf(value) : undefined
+    if (part !== undefined) return { value: part, inclusive: true }
+    // Values on both sides of a bound may share its first bytes.
+    return { value: layout.sorted(value, field), inclusive: inclusive || value.length >= bytesMax }
+  })
+}
+
+function fieldRange(
+  { types, equals, lower, upper, startsWith }: IndexQuery,
+  bytesMax: number,
+  encode: (bound: ValueBound) => ValueBound,
+): Range {
+  const type = (lower ?? upper) && types?.[equals.length]
+  let [least, beyond]: Range = type ? TYPE_RANGES[type] : [BELOW_VALUES, ABOVE_VALUES]
   if (lower !== undefined) {
-    const encoded = encodeField(lower.value, bytesMax)
-    least = includes(lower) ? encoded : successorOf(encoded)
+    const { value, inclusive } = encode(lower)
+    least = inclusive ? value : successorOf(value)
   }
   if (upper !== undefined) {
-    const encoded = encodeField(upper.value, bytesMax)
-    beyond = includes(upper) ? successorOf(encoded) : encoded
+    const { value, inclusive } = encode(upper)
+    beyond = inclusive ? successorOf(value) : value
   }
   if (startsWith === undefined) return [least, beyond]
   const prefix = encodeStringPrefix(startsWith, bytesMax)

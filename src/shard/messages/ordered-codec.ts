@@ -3,20 +3,36 @@ import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/byt
 import { shardId, TOKEN_END, type Timestamp } from '../../base/ids.ts'
 import type { TokenRange } from '../descriptor.ts'
 import { readKey, readKeyspace, readList, readMember, writeList } from '../rows/field-codecs.ts'
-import type { IndexQuery, OrderedRead, ReadReply, ReadRow, ValueBound } from './request.ts'
+import type {
+  IndexQuery,
+  IndexShape,
+  OrderedRead,
+  ReadReply,
+  ReadRow,
+  ValueBound,
+} from './request.ts'
 
 type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
 
-/** Cluster version 9 has only the first two forms of a read and of a reply. */
-const READ_FORMS = ['rows', 'keys', 'query-rows', 'query-keys'] as const
-const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions'] as const
+/** Cluster version 9 has the first two forms of a read and of a reply, and version 10 four. */
+const READ_FORMS = [
+  'rows',
+  'keys',
+  'legacy-rows',
+  'legacy-keys',
+  'query-rows',
+  'query-keys',
+] as const
+const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions', 'has-legacy'] as const
+const TYPES = ['none', 'number', 'string', 'boolean', 'time'] as const
 const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
 /** The progress of a build is sent in units of this fraction. */
 const PROGRESS_UNITS = 1000
 
 export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   writer.varint(read.keyspace).latin1(read.start).latin1(read.end)
-  const form = `${read.query ? 'query-' : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
+  const order = read.query?.isLegacy === true ? 'legacy-' : 'query-'
+  const form = `${read.query ? order : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
   writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form)).bool(read.reverse)
   writeTokenRanges(writer, read.ranges)
   writeList(writer, read.shards, (to, shard) => to.varint(shard))
@@ -45,7 +61,7 @@ export function readOrderedRead(
     reverse: reader.bool(),
     ranges: readTokenRanges(reader),
     shards: readList(reader, (from) => shardId(from.varint())),
-    ...(form.startsWith('query') && { query: readQuery(reader) }),
+    ...(form.includes('-') && { query: readQuery(reader, form.startsWith('legacy')) }),
   }
 }
 
@@ -55,9 +71,10 @@ function writeQuery(writer: ByteWriter, query: IndexQuery): void {
   writeBound(writer, query.lower)
   writeBound(writer, query.upper)
   writer.latin1(query.startsWith ?? '').latin1(query.after ?? '')
+  if (query.isLegacy !== true) writeFieldTypes(writer, query.types)
 }
 
-function readQuery(reader: ByteReader): IndexQuery {
+function readQuery(reader: ByteReader, isLegacy: boolean): IndexQuery {
   return {
     prefix: readKey(reader),
     fields: readList(reader, (from) => from.utf8()),
@@ -66,7 +83,18 @@ function readQuery(reader: ByteReader): IndexQuery {
     upper: readBound(reader),
     startsWith: reader.latin1() || undefined,
     after: readKey(reader) || undefined,
+    ...(isLegacy ? { isLegacy } : readFieldTypes(reader)),
   }
+}
+
+/** The state row of an index stores its types in the same way. */
+export function writeFieldTypes(writer: ByteWriter, types: IndexShape['types'] = []): void {
+  writeList(writer, types, (to, type) => to.u8(TYPES.indexOf(type ?? 'none')))
+}
+
+export function readFieldTypes(reader: ByteReader): Pick<IndexShape, 'types'> {
+  const names = readList(reader, (from) => readMember(from, TYPES, 'type of a field'))
+  return names.length === 0 ? {} : { types: names.map((name) => (name === 'none' ? null : name)) }
 }
 
 function writeBound(writer: ByteWriter, bound: ValueBound | undefined): void {
@@ -84,13 +112,20 @@ export function writeOrderedReply(writer: ByteWriter, reply: OrderedReply): void
   const form = formOf(reply)
   writer.u8(REPLY_FORMS.indexOf(form)).latin1(reply.completeTo ?? '')
   writeTokenRanges(writer, reply.covered)
-  if (form === 'progress') writer.varint(Math.round(reply.progress! * PROGRESS_UNITS))
+  if (form === 'progress' || form === 'has-legacy')
+    writer.varint(Math.round(reply.progress! * PROGRESS_UNITS))
   if (form === 'positions') for (const position of reply.positions!) writer.latin1(position)
 }
 
-function formOf({ isIndexed, positions, progress }: OrderedReply): (typeof REPLY_FORMS)[number] {
+function formOf({
+  isIndexed,
+  positions,
+  progress,
+  hasLegacy,
+}: OrderedReply): (typeof REPLY_FORMS)[number] {
   if (isIndexed) return positions === undefined ? 'rows' : 'positions'
-  return progress === undefined ? 'not-indexed' : 'progress'
+  if (progress === undefined) return 'not-indexed'
+  return hasLegacy === true ? 'has-legacy' : 'progress'
 }
 
 export function readOrderedReply(
@@ -103,10 +138,14 @@ export function readOrderedReply(
   const [completeTo, covered] = [readKey(reader) || undefined, readTokenRanges(reader)]
   const reply = { kind: 'ordered', rows, readAt, isIndexed, covered, completeTo } as const
   if (form === 'positions') return { ...reply, positions: rows.map(() => readKey(reader)) }
-  if (form !== 'progress') return reply
+  if (form !== 'progress' && form !== 'has-legacy') return reply
   const units = reader.varint()
   if (units > PROGRESS_UNITS) throw new MalformedBytes('a build is more than complete')
-  return { ...reply, progress: units / PROGRESS_UNITS }
+  return {
+    ...reply,
+    progress: units / PROGRESS_UNITS,
+    ...(form === 'has-legacy' && { hasLegacy: true }),
+  }
 }
 
 /** Writes the gap before each range and its length, so that only ascending lists exist. */

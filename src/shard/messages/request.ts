@@ -2,6 +2,7 @@
  * The reads that a gateway sends to a shard, and the replies to reads and commands. Commands
  * (command.ts) go through the Raft log; reads never do.
  */
+import type { IndexSpec } from '../../base/collections.ts'
 import type { Key, KeyspaceId, OperationId, ShardId, Timestamp } from '../../base/ids.ts'
 import type {
   ParticipantResponse,
@@ -46,18 +47,25 @@ export interface ValueBound {
   readonly inclusive: boolean
 }
 
+/** What determines a document's rows and its position in an index. */
+export interface IndexShape {
+  /** JSON Pointers. */
+  readonly fields: readonly string[]
+  readonly types?: IndexSpec['types'] | undefined
+  /** The format of release 0.10.0, which has no types. The other one needs cluster version 11. */
+  readonly isLegacy?: boolean | undefined
+}
+
 /**
  * The part of a collection's index that a query reads. Values are canonical JSON text, in the form
  * of a stored document. Needs cluster version 10.
  *
- * A _position_ is a document's place in that part. The gateway compares positions bytewise and does
- * not interpret them, so all nodes must compute the same.
+ * A _position_ is a document's place in that part. The gateway compares positions bytewise, so
+ * all nodes must compute the same.
  */
-export interface IndexQuery {
-  /** The collection's prefix. With the keyspace and `fields`, it identifies the index. */
+export interface IndexQuery extends IndexShape {
+  /** The collection's prefix. With the keyspace and the shape, it identifies the index. */
   readonly prefix: Key
-  /** JSON Pointers. */
-  readonly fields: readonly string[]
   /** The values of the leading fields, which include any with `*`. */
   readonly equals: readonly string[]
   /** This and the next two apply to the field that follows those of `equals`. */
@@ -287,6 +295,8 @@ export type ReadReply =
       readonly positions?: readonly Key[] | undefined
       /** For a query that is not `isIndexed`: the fraction of the index that is built. */
       readonly progress?: number | undefined
+      /** With `progress`: the node can serve the query in the legacy format meanwhile. */
+      readonly hasLegacy?: boolean | undefined
     }
   /** `changed` is a key that has changed since it was read, or undefined if none has. */
   | { readonly kind: 'confirmed'; readonly changed: Key | undefined; readonly readAt: Timestamp }

@@ -110,10 +110,17 @@ interface IndexRange {
   readonly start: string
   readonly end: string
   readonly boundsOf: (start: string, end: string) => KeyBounds
-  readonly positionOf: (row: IndexRow) => Key
   /** The start of the positions that follow this one. */
   readonly after: (position: Key) => string
-  readonly candidateOf: (row: IndexRow, position: Key) => Candidate | undefined
+  /** @param hasMore whether more rows may follow these */
+  readonly candidatesOf: (rows: IndexRow[], hasMore: boolean) => Listed | EngineReads<Listed>
+}
+
+/** What one read of an index has found. */
+export interface Listed {
+  readonly candidates: readonly Candidate[]
+  /** The position up to which they are complete; undefined = the end of the range. */
+  readonly last: Key | undefined
 }
 
 export function orderedPage(
@@ -127,9 +134,11 @@ export function orderedPage(
     start: read.start,
     end: read.end,
     boundsOf: (start, end) => indexBounds(read.keyspace, start as Key, end as Key),
-    positionOf: ({ key }) => key,
     after: (key) => `${key}\0`,
-    candidateOf: (row) => owners.candidate(row),
+    candidatesOf: (rows, hasMore) => ({
+      candidates: rows.flatMap((row) => owners.candidate(row) ?? []),
+      last: hasMore ? rows.at(-1)!.key : undefined,
+    }),
   })
 }
 
@@ -162,13 +171,10 @@ export function* indexPage(
       rowsPerTrip: INDEX_ROWS_PER_TRIP,
     }
     const stored = (yield [range])[0]!
-    const candidates: Candidate[] = []
+    const found = index.candidatesOf(stored.map(decodeIndexRow), !reachedEnd(range, stored))
+    const { candidates, last: completeTo } = 'next' in found ? yield* found : found
     const passed = last
-    for (const row of stored.map(decodeIndexRow)) {
-      const candidate = index.candidateOf(row, (last = index.positionOf(row)))
-      if (candidate !== undefined) candidates.push(candidate)
-    }
-    if (reachedEnd(range, stored)) last = undefined
+    last = completeTo
     // Beyond `last`, the index may have rows that precede an unlisted candidate.
     const isReached = ({ key, position = key }: Candidate): boolean =>
       last === undefined || (reverse ? position >= last : position <= last)

@@ -6,7 +6,9 @@
  * - dirty heads;
  * - keys whose stored head is newer than T, and whose row as of T may be gone. The change index
  *   lists them;
- * - documents with an overflow row.
+ * - documents with an overflow row that has the hash of the wanted element.
+ *
+ * The documents of truncated rows are read to find their positions too, as the loop reaches them.
  *
  * A candidate counts only if its version at T is live, matches, and has exactly that position.
  */
@@ -16,29 +18,31 @@ import { rangeAfter, reachedEnd, type Row, type ScanRange } from '../../storage/
 import { timestampOf } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import { OVERFLOW } from '../indexes/document-fields.ts'
 import { positionOf, QueryFilter, successorOf } from '../indexes/index-query.ts'
+import { bucketOf, OVERFLOW } from '../indexes/overflow-rows.ts'
 import type { FieldIndexWriter } from '../rows/index-writer.ts'
 import type { IndexQuery, OrderedRead } from '../messages/request.ts'
 import {
   decodeIndexRow,
+  hasExpired,
   INDEX_ROWS_PER_TRIP,
   indexBounds,
+  type IndexRow,
   type IndexTable,
 } from '../rows/index-rows.ts'
 import { decodeHeadKey, garbageKey, partitionBounds, type KeyBounds } from '../rows/keys.ts'
 import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
 import type { ShardState } from '../state/shard-state.ts'
+import { FirstMatches } from './first-matches.ts'
 import {
   freezeShard,
   indexPage,
-  orderOf,
   Owners,
   type FrozenShard,
+  type Listed,
   type OrderedPage,
 } from './ordered-scan.ts'
 import {
-  overlay,
   PageRows,
   type Candidate,
   type EngineReads,
@@ -54,6 +58,10 @@ const LIST_READ = { limit: 512, maxBytes: 1 << 18 }
 const PLACE_READ = { limit: 64, maxBytes: 1 << 20 }
 /** Estimated memory of a frozen dirty head, excluding its version. */
 const DIRTY_HEAD_BYTES = 128
+/** Sorts after whatever can follow the bytes of a truncated row in a position. */
+const ABOVE_REST = '\xff'.repeat(16)
+/** A page reports expired rows with up to this many bytes of fields and keys. */
+const EXPIRED_BYTES_MAX = 1 << 20
 
 export interface QueriedIndex extends FieldIndexWriter {
   /** False = the index has no overflow row. */
@@ -64,7 +72,11 @@ export interface QueriedIndex extends FieldIndexWriter {
 export type Listing = 'key-index' | { readonly onlyToken: number }
 
 export function overflowBounds(table: IndexTable, keyspace: KeyspaceId): KeyBounds {
-  return table.between(keyspace, OVERFLOW, successorOf(OVERFLOW))
+  return rowsStartingWith(table, keyspace, OVERFLOW)
+}
+
+function rowsStartingWith(table: IndexTable, keyspace: KeyspaceId, bytes: string): KeyBounds {
+  return table.between(keyspace, bytes, successorOf(bytes))
 }
 
 /** The stored changes above T in one shard. */
@@ -75,6 +87,9 @@ interface Changes {
 
 /** Call `add` for each shard, and take the engine snapshot, all in one event-loop turn. */
 export class QueryPlan {
+  /** The rows of expired documents that the page has passed. */
+  readonly expired: IndexRow[] = []
+  private expiredBytes = 0
   private readonly read: OrderedRead
   private readonly prefix: Key
   private readonly filter: QueryFilter
@@ -86,8 +101,8 @@ export class QueryPlan {
   private readonly dirtyCandidates: Candidate[] = []
   /** Dirty heads that do not show the position at T. */
   private readonly unplaced: Candidate[] = []
-  /** The first matches among the keys that `place` has read. */
-  private placed: Candidate[] = []
+  /** The first matches among the keys whose positions the index does not give. */
+  private readonly placed: FirstMatches
   private placedBytes = 0
 
   /** @param index undefined if it is not complete */
@@ -96,6 +111,7 @@ export class QueryPlan {
     this.prefix = query.prefix
     this.filter = new QueryFilter(query, read.reverse)
     this.index = index
+    this.placed = new FirstMatches(read)
   }
 
   add(state: ShardState): FrozenShard {
@@ -107,7 +123,8 @@ export class QueryPlan {
       this.dirty.set(head.key, head)
       const isCurrent = timestampOf(head.head) <= at
       const rows = isCurrent ? rowsOf?.(state.heads.peek(keyspace, head.key)!) : undefined
-      if (rows === undefined || rows[0] === OVERFLOW) this.unplaced.push(head)
+      if (rows === undefined || rows.some((fields) => filter.needsDocument(fields)))
+        this.unplaced.push(head)
       else
         for (const fields of rows) {
           const position = filter.positionInRange(fields, head.key)
@@ -140,18 +157,56 @@ export class QueryPlan {
     for (const { lists, state } of this.changes)
       yield* this.placeListed(lists, (rows) => stored(this.changedKeys(state, rows)))
     if (mayOverflow) {
-      const overflows = overflowBounds(table, read.keyspace)
-      yield* this.placeListed(overflows, (rows) => stored(rows.map(decodeIndexRow)))
+      const overflows = rowsStartingWith(table, read.keyspace, bucketOf(filter.overflowRow))
+      const mayMatch = (row: IndexRow): boolean =>
+        this.isLive(row) && filter.needsDocument(row.fields)
+      yield* this.placeListed(overflows, (rows) =>
+        stored(rows.map(decodeIndexRow).filter(mayMatch)),
+      )
     }
     return yield* indexPage(read, this.known(), rowsPerCandidate, this.newPage(), {
-      start: filter.start,
-      end: filter.end,
+      start: filter.rowStart,
+      end: filter.rowEnd,
       boundsOf: (start, end) => table.between(read.keyspace, start, end),
-      positionOf: ({ fields, key }) => positionOf(fields, key),
       after: successorOf,
-      candidateOf: (row, position) =>
-        dirty.has(row.key) ? undefined : owners.candidate(row, position),
+      candidatesOf: (rows, hasMore) => this.candidatesOf(owners, rows, hasMore),
     })
+  }
+
+  private *candidatesOf(owners: Owners, rows: IndexRow[], hasMore: boolean): EngineReads<Listed> {
+    const { read, dirty } = this
+    const { layout } = this.filter
+    const positionOfRow = ({ fields, key }: IndexRow): Key =>
+      (layout.truncatedPartOf(fields) as Key | undefined) ?? positionOf(fields, key)
+    const isTruncated = ({ fields }: IndexRow): boolean =>
+      layout.truncatedPartOf(fields) !== undefined
+    const owned = (some: readonly IndexRow[]): Candidate[] =>
+      some.flatMap((row) => {
+        if (!this.isLive(row) || dirty.has(row.key)) return []
+        return owners.candidate(row, positionOfRow(row)) ?? []
+      })
+    // The next read starts after the last position, which may have more rows: those of other
+    // documents if it is truncated, and a live one if this one is left over from an earlier head.
+    const end = hasMore ? rows.at(-1)! : undefined
+    let last = end && positionOfRow(end)
+    const isOpen = end !== undefined && (isTruncated(end) || hasExpired(end, read.at))
+    while (isOpen && rows.length > 0 && positionOfRow(rows.at(-1)!) === last) rows.pop()
+    const found = new FirstMatches(read)
+    yield* this.place(owned(rows.filter(isTruncated)), found)
+    if (isOpen && !found.excludes(last!)) {
+      const rest = rowsStartingWith(this.index!.table, read.keyspace, last!)
+      yield* this.placeListed(rest, (more) => owned(more.map(decodeIndexRow)), found)
+    }
+    if (isOpen && isTruncated(end) && !read.reverse) last = (last! + ABOVE_REST) as Key
+    return { candidates: owned(rows.filter((row) => !isTruncated(row))).concat(found.all()), last }
+  }
+
+  /** Adds any other row to `expired`. */
+  private isLive(row: IndexRow): boolean {
+    if (!hasExpired(row, this.read.at)) return true
+    this.expiredBytes += row.fields.length + row.key.length
+    if (this.expiredBytes <= EXPIRED_BYTES_MAX) this.expired.push(row)
+    return false
   }
 
   /** Reads all documents of the collection instead. Returns undefined if there are too many. */
@@ -176,16 +231,16 @@ export class QueryPlan {
       const candidate = keys.has(place.key) ? undefined : owners.candidate(place)
       if (candidate !== undefined) keys.set(place.key, candidate)
     }
-    yield* this.place([...keys.values()], WALK.maxBytes)
+    yield* this.place([...keys.values()], this.placed, WALK.maxBytes)
     if (this.placedBytes > WALK.maxBytes) return undefined
     const page = this.newPage()
-    const tookAll = yield* page.fetchAndTake(this.placed)
+    const tookAll = yield* page.fetchAndTake(this.placed.all())
     const completeTo = tookAll ? undefined : page.lastPosition
     return { rows: page.rows, positions: page.positions, completeTo }
   }
 
   private known(): Candidate[] {
-    return this.dirtyCandidates.concat(this.placed)
+    return this.dirtyCandidates.concat(this.placed.all())
   }
 
   private newPage(): PageRows {
@@ -214,39 +269,45 @@ export class QueryPlan {
   private *placeListed(
     bounds: KeyBounds,
     candidatesOf: (rows: readonly Row[]) => Candidate[],
+    found = this.placed,
   ): EngineReads<void> {
     for (let range: ScanRange = { ...bounds, ...LIST_READ }; ;) {
       const rows = (yield [range])[0]!
-      yield* this.place(candidatesOf(rows))
+      yield* this.place(candidatesOf(rows), found)
       if (reachedEnd(range, rows)) return
       range = rangeAfter(range, rows.at(-1)!)
     }
   }
 
   /**
-   * Reads the versions at T of keys whose positions are unknown, and adds the matches to `placed`.
-   * It keeps one more than fit the page, so that the page does not seem to be the last.
+   * Reads the versions at T of keys whose positions are unknown, and adds the matches to `found`.
+   * Candidates from index rows are in order, and each has the start of its position.
    */
-  private *place(candidates: readonly Candidate[], bytesMax = Infinity): EngineReads<void> {
+  private *place(
+    candidates: readonly Candidate[],
+    found = this.placed,
+    bytesMax = Infinity,
+  ): EngineReads<void> {
     const { read, filter } = this
-    const order = orderOf(read)
     const note = (head: ScanHead, { value }: Version): boolean => {
       const position = filter.positionOf(head.key, value)
       this.placedBytes += valueBytes(value!)
       if (position === undefined || !filter.contains(position)) return false
+      if (!position.startsWith(head.position ?? '')) return false
       const { token, key, source } = head
       const frozen = this.dirty.get(key)
-      this.placed.push(frozen ? placedAt(frozen, position) : { token, key, source, position })
+      found.add(frozen ? placedAt(frozen, position) : { token, key, source, position })
       return false
     }
     for (const slice of slicesOf(candidates, PLACE_READ.limit)) {
+      const { position } = slice[0]!
+      if (position !== undefined && found.excludes(position)) return
       for (let rest = slice; rest.length > 0 && this.placedBytes <= bytesMax;) {
         const reader = new PageRows({ ...read, ...PLACE_READ }, read.at, note)
         if (yield* reader.fetchAndTake(rest)) break
         rest = rest.slice(rest.findIndex(({ key }) => key === reader.last!.key) + 1)
       }
     }
-    this.placed = overlay([], this.placed, order).slice(0, read.limit + 1)
   }
 }
 

@@ -2,7 +2,8 @@
  * The rows of a node's indexes. A row has the key (table, keyspace, fields, escaped key, segment),
  * and the token as its value. The *key index* has no fields, and so lists the keys of all heads in
  * key order. A *field index* lists the documents of a collection by the encoded values of their
- * fields (indexes/field-values.ts).
+ * fields (indexes/field-values.ts). If a document expires, that time precedes the segment. In the
+ * row's value, a build that has read an earlier head could overwrite it.
  *
  * Indexes are local and derived: they are not logged, sent in snapshots, backed up or digested.
  * They only name candidates, and the heads decide what a read returns. An extra row is therefore
@@ -11,7 +12,15 @@
  * Their keys do not start with a segment, so they are not among the tables in `TABLE`.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
-import { keyspaceId, token, type Key, type KeyspaceId, type Segment } from '../../base/ids.ts'
+import {
+  keyspaceId,
+  timestamp,
+  token,
+  type Key,
+  type KeyspaceId,
+  type Segment,
+  type Timestamp,
+} from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import {
@@ -29,6 +38,8 @@ import {
 const KEY_TABLE = 0x30
 /** The index's number follows this byte. */
 const FIELD_TABLE = 0x31
+const EXPIRY_BYTES = 8
+export const NO_EXPIRY = timestamp(0)
 
 /** Index rows are small, so an iterator can read this many per round trip to the engine. */
 export const INDEX_ROWS_PER_TRIP = 512
@@ -37,11 +48,14 @@ export const INDEX_ROWS_PER_TRIP = 512
 export interface IndexEntry extends HeadPosition {
   /** Absent or empty in the key index. */
   readonly fields?: string
+  /** Absent or 0 = the row has none. */
+  readonly expiry?: Timestamp
 }
 
 export interface IndexRow extends IndexEntry {
   readonly segment: Segment
   readonly fields: string
+  readonly expiry: Timestamp
 }
 
 const writer = new ByteWriter()
@@ -69,18 +83,20 @@ export class IndexTable {
     this.bounds = { gte, lt: successorOfPrefix(gte) }
   }
 
-  keyOf(segment: Segment, { keyspace, key, fields = '' }: Omit<IndexEntry, 'token'>): Buffer {
-    return this.prefixOf(keyspace)
-      .rawLatin1(fields)
-      .rawLatin1(escapeKey(key))
-      .u32be(segment)
-      .finish()
+  keyOf(
+    segment: Segment,
+    { keyspace, key, fields = '', expiry }: Omit<IndexEntry, 'token'>,
+  ): Buffer {
+    this.prefixOf(keyspace).rawLatin1(fields).rawLatin1(escapeKey(key))
+    if (expiry) writer.u64be(expiry)
+    return writer.u32be(segment).finish()
   }
 
   put(batch: WriteBatch, segment: Segment, entry: IndexEntry): void {
     const key = this.keyOf(segment, entry)
     writer.reset().u32be(entry.token)
     if (entry.fields) writer.varint(entry.fields.length)
+    if (entry.expiry) writer.bool(true)
     batch.put(key, writer.finish())
     this.writtenRows += 1
   }
@@ -116,7 +132,7 @@ export function indexBounds(keyspace: KeyspaceId, start: Key, end: Key): KeyBoun
 export function indexRowOfHead(headKey: Buffer): IndexRow {
   const { keyspace, token: keyToken, key } = decodeHeadKey(headKey)
   const segment = headKey.readUInt32BE(SEGMENT_OFFSET) as Segment
-  return { segment, keyspace, token: keyToken, key, fields: '' }
+  return { segment, keyspace, token: keyToken, key, fields: '', expiry: NO_EXPIRY }
 }
 
 /** @throws MalformedBytes if this is not an index row */
@@ -129,7 +145,14 @@ export function decodeIndexRow({ key: bytes, value }: Row): IndexRow {
   else if (table !== KEY_TABLE) throw new MalformedBytes('not a key of an index')
   const keyspace = keyspaceId(reader.u32be())
   const fields = table === FIELD_TABLE ? reader.rawLatin1(valueReader.varint()) : ''
-  const key = unescapeKey(reader.rawLatin1(Math.max(reader.remaining - SEGMENT_BYTES, 0)))
+  const expires = valueReader.remaining > 0 && valueReader.bool()
+  const endBytes = SEGMENT_BYTES + (expires ? EXPIRY_BYTES : 0)
+  const key = unescapeKey(reader.rawLatin1(Math.max(reader.remaining - endBytes, 0)))
+  const expiry = expires ? timestamp(reader.u64be()) : NO_EXPIRY
   const segment = reader.u32be() as Segment
-  return { segment, keyspace, token: keyToken, key, fields }
+  return { segment, keyspace, token: keyToken, key, fields, expiry }
+}
+
+export function hasExpired({ expiry }: IndexRow, at: Timestamp): boolean {
+  return expiry !== NO_EXPIRY && expiry <= at
 }

@@ -1,12 +1,18 @@
 /** What a replica needs to know about its node's indexes to keep them current. */
-import type { Key, KeyspaceId } from '../../base/ids.ts'
-import type { Value } from '../../versions/value.ts'
+import type { Key, KeyspaceId, Timestamp } from '../../base/ids.ts'
+import type { Version } from '../../versions/version.ts'
 import type { IndexTable } from './index-rows.ts'
+
+/** The rows that a head needs in one index. */
+export interface HeadFields {
+  /** The encoded fields of each. */
+  readonly rows: readonly string[]
+  readonly expiry: Timestamp
+}
 
 export interface FieldIndexWriter {
   readonly table: IndexTable
-  /** The encoded fields of each row that a head with this value needs. */
-  fieldsOf(value: Value | undefined): readonly string[]
+  fieldsOf(key: Key, head: Version | undefined): HeadFields
 }
 
 export interface IndexWriter {

@@ -346,6 +346,7 @@ const META_LOG_MARK = 0x03
 const META_INDEX_STATE = 0x04
 const META_INDEX_STALE = 0x05
 const META_FIELD_INDEX = 0x06
+const META_INDEX_EXPIRED = 0x07
 
 export function metaKey(shard: ShardId): Buffer {
   return writer.reset().u8(TABLE.meta).u8(META_SHARD).u32be(shard).finish()
@@ -370,6 +371,9 @@ export const INDEX_STATE_KEY = Buffer.from([TABLE.meta, META_INDEX_STATE])
 
 /** The key of a row that exists while the key index may have rows of deleted ranges of heads. */
 export const INDEX_STALE_KEY = Buffer.from([TABLE.meta, META_INDEX_STALE])
+
+/** The key of the row with the latest expiry of an index row that was deleted before its head. */
+export const INDEX_EXPIRED_KEY = Buffer.from([TABLE.meta, META_INDEX_EXPIRED])
 
 /** The key of the row that defines a field index of this node, and records how far it is built. */
 export function fieldIndexStateKey(number: number): Buffer {

@@ -6,15 +6,16 @@ import type { Segment, Timestamp } from '../../base/ids.ts'
 import { LazyMap } from '../../base/lazy-map.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { unpackVersion } from '../../versions/packed-version.ts'
-import type { Value } from '../../versions/value.ts'
-import type { FieldIndexWriter, IndexWriter } from '../rows/index-writer.ts'
+import type { Version } from '../../versions/version.ts'
+import { elementCount } from '../indexes/overflow-rows.ts'
+import { changeRows, type RowChange } from '../rows/index-batches.ts'
+import type { FieldIndexWriter, HeadFields, IndexWriter } from '../rows/index-writer.ts'
 import type { IndexTable } from '../rows/index-rows.ts'
 import type { DirtyHistory, HeadEntry, HeadPlace } from './head-entry.ts'
 
 /** The rows of one head in one index. */
-export interface HeadRows {
+export interface HeadRows extends HeadFields {
   readonly table: IndexTable
-  readonly rows: readonly string[]
 }
 
 interface Extracted {
@@ -27,18 +28,25 @@ interface Extracted {
 const USUAL_ROWS = 16
 /** Estimated memory of an index row in a write batch, beyond its key and value, in bytes. */
 const ROW_BYTES = 300
+/** Queries remember this many bytes of the rows of heads that have more than usual. */
+const EXTRACTED_BYTES_MAX = 8 << 20
+/** Estimated memory of a string beyond its characters, in bytes. */
+const STRING_BYTES = 48
 
 export class FieldRows {
   /**
    * The memory that the index rows are expected to add to each pending version row, judging by the
-   * last batches, in bytes. A small document can have a thousand rows in each index.
+   * last batches, in bytes. A small document can have thousands of rows in each index.
    */
   bytesPerRow = 0
   private stagedBytes = 0
+  /** The heads whose index rows are not in `stagedBytes`, because the batch was full. */
+  private deferredHeads = 0
+  private extractedBytes = 0
   private readonly segment: Segment
   private readonly incarnation: string
   /** Collected documents that a pending head has replaced. They leave no history. */
-  private readonly collected = new LazyMap<HeadEntry, Value>()
+  private readonly collected = new LazyMap<HeadEntry, Version>()
   /** The rows of the dirty heads that queries have passed since the last batch. */
   private readonly extracted = new LazyMap<FieldIndexWriter, Map<HeadEntry, Extracted>>()
 
@@ -48,8 +56,8 @@ export class FieldRows {
   }
 
   /** Call when a head that has expired and been collected is overwritten. */
-  replacesCollected(entry: HeadEntry, value: Value): void {
-    if (value.type === 'json' && !this.collected.has(entry)) this.collected.set(entry, value)
+  replacesCollected(entry: HeadEntry, head: Version): void {
+    if (head.value?.type === 'json' && !this.collected.has(entry)) this.collected.set(entry, head)
   }
 
   /** @param superseded oldest first. Unless the entry is new, the first is the stored head. */
@@ -60,38 +68,59 @@ export class FieldRows {
     superseded: readonly DirtyHistory[],
   ): void {
     if (indexes.length === 0) return
-    const { keyspace, token, key, isNew } = entry
+    const { isNew, version } = entry
     const { size, byteSize } = batch
-    const value = entry.version?.value
     const former = isNew
       ? this.collected.get(entry)
-      : unpackVersion(superseded[0]!.packed, this.incarnation).value
-    for (const index of indexes) {
-      const unneeded = new Set(index.fieldsOf(former))
-      for (const fields of index.fieldsOf(value)) {
-        // The rows of a collected head may be gone.
-        const isStored = unneeded.delete(fields) && !isNew
-        if (!isStored) index.table.put(batch, this.segment, { keyspace, token, key, fields })
-      }
-      for (const fields of unneeded)
-        index.table.delete(batch, this.segment, { keyspace, key, fields })
-    }
+      : unpackVersion(superseded[0]!.packed, this.incarnation)
+    const added = indexes.filter((index) =>
+      changeRows(batch, this.change(index, entry, former, version)),
+    )
+    if (added.length === 0) this.deferredHeads += 1
     const rows = batch.size - size
     if (rows > USUAL_ROWS) this.stagedBytes += rows * ROW_BYTES + batch.byteSize - byteSize
   }
 
+  private change(
+    index: FieldIndexWriter,
+    { keyspace, token, key, isNew }: HeadEntry,
+    former: Version | undefined,
+    head: Version | undefined,
+  ): RowChange {
+    const { segment } = this
+    const { table } = index
+    return (puts, deletes) => {
+      if (table.isClosed || ((puts && head?.value) ?? (deletes && former?.value)) === undefined)
+        return 0
+      const stored = index.fieldsOf(key, former)
+      const { rows, expiry } = index.fieldsOf(key, head)
+      const unneeded = new Set(stored.rows)
+      for (const fields of rows) {
+        // The rows of a collected head may be gone.
+        const isStored = expiry === stored.expiry && unneeded.delete(fields) && !isNew
+        if (puts && !isStored) table.put(puts, segment, { keyspace, token, key, fields, expiry })
+      }
+      if (deletes !== undefined) {
+        for (const fields of unneeded)
+          table.delete(deletes, segment, { keyspace, key, fields, expiry: stored.expiry })
+      }
+      return elementCount(stored.rows) + elementCount(rows)
+    }
+  }
+
   /** Call after each batch is built, with the number of its version rows, indexed or not. */
   staged(versionRows: number): void {
-    if (versionRows > 0) {
-      const mean = this.stagedBytes / versionRows
+    if (versionRows > this.deferredHeads) {
+      const mean = this.stagedBytes / (versionRows - this.deferredHeads)
       this.bytesPerRow = Math.floor(Math.max(mean, this.bytesPerRow / 2))
       this.stagedBytes = 0
     }
+    this.deferredHeads = this.extractedBytes = 0
     this.collected.clear()
     this.extracted.clear()
   }
 
-  /** Returns a function that gives the rows of a dirty head, and parses each head only once. */
+  /** Returns a function that gives the rows of a dirty head, and remembers them. */
   dirtyRowsIn(index: FieldIndexWriter): (entry: HeadEntry) => readonly string[] {
     const known = this.extracted.get(index) ?? new Map<HeadEntry, Extracted>()
     this.extracted.set(index, known)
@@ -99,22 +128,42 @@ export class FieldRows {
       const { timestamp } = entry
       let found = known.get(entry)
       if (found === undefined || found.timestamp !== timestamp) {
-        found = { timestamp, rows: index.fieldsOf(entry.version?.value) }
-        known.set(entry, found)
+        const { rows } = index.fieldsOf(entry.key, entry.version)
+        if (rows.length > USUAL_ROWS) {
+          for (const fields of rows) this.extractedBytes += fields.length + STRING_BYTES
+          if (this.extractedBytes > EXTRACTED_BYTES_MAX) return rows
+        }
+        known.set(entry, (found = { timestamp, rows }))
       }
       return found.rows
     }
   }
 }
 
-/** The rows that a head with this value has in all field indexes. */
+/** The rows that a head has in all field indexes. */
 export function fieldRowsOf(
   index: IndexWriter | undefined,
   { keyspace, key }: Omit<HeadPlace, 'token'>,
-  value: Value | undefined,
+  head: Version | undefined,
 ): HeadRows[] {
-  if (index === undefined || value === undefined) return []
+  if (index === undefined || head?.value === undefined) return []
   return index.fields.of(keyspace, key).map((each) => {
-    return { table: each.table, rows: each.fieldsOf(value) }
+    return { table: each.table, ...each.fieldsOf(key, head) }
   })
+}
+
+/** Deletes rows that `fieldRowsOf` has returned. */
+export function deleteFieldRows(
+  batch: WriteBatch,
+  segment: Segment,
+  place: Omit<HeadPlace, 'token'>,
+  found: readonly HeadRows[],
+): void {
+  for (const { table, rows, expiry } of found) {
+    changeRows(batch, (_, deletes) => {
+      if (deletes === undefined) return 0
+      for (const fields of rows) table.delete(deletes, segment, { ...place, fields, expiry })
+      return rows.length
+    })
+  }
 }

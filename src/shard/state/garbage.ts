@@ -29,7 +29,8 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
-import { fieldRowsOf, type HeadRows } from './field-rows.ts'
+import { elementCount } from '../indexes/overflow-rows.ts'
+import { deleteFieldRows, fieldRowsOf, type HeadRows } from './field-rows.ts'
 import type { HeadCache } from './head-cache.ts'
 import type { HeadEntry } from './head-entry.ts'
 import {
@@ -146,7 +147,7 @@ export class Sweep {
   }
 
   countFieldRows(found: readonly HeadRows[]): readonly HeadRows[] {
-    for (const { rows } of found) this.fieldRows += rows.length
+    for (const { rows } of found) this.fieldRows += elementCount(rows)
     return found
   }
 
@@ -327,7 +328,7 @@ export class Garbage {
       head.requested = sweep.fieldRows < FIELD_ROWS_MAX
       if (!head.requested) return
       const version = decodeHead(value, this.state.incarnation)
-      const expired = this.state.isCollected(keyspace, version) ? version.value : undefined
+      const expired = this.state.isCollected(keyspace, version) ? version : undefined
       const rows = fieldRowsOf(index, { keyspace, key: head.row.key }, expired)
       head.found = outlineOf(version, sweep.countFieldRows(rows))
     })
@@ -422,10 +423,9 @@ export class Garbage {
       const place = { keyspace, key: row.key }
       if (index?.covers(keyspace) === true) index.table.delete(batch, state.segment, place)
       const fieldRows = entry
-        ? sweep.countFieldRows(fieldRowsOf(index, place, version.value))
+        ? sweep.countFieldRows(fieldRowsOf(index, place, version))
         : head.found!.fieldRows
-      for (const { table, rows } of fieldRows)
-        for (const fields of rows) table.delete(batch, state.segment, { ...place, fields })
+      deleteFieldRows(batch, state.segment, place, fieldRows)
       const pointer = pointerBy(state.large, present!)
       if (pointer !== undefined) batch.delete(largeKeyFor(head.key, pointer.at))
       if (entry !== undefined) state.heads.drop(entry)

@@ -207,8 +207,7 @@ export class ShardState {
       if (entry.valueBytes > 0) usage.valueRemoved(bytes, nonSimple?.expiry ?? NEVER)
       const stored = delta === undefined ? bytes : keyBytes + delta.row.length
       usage.superseded(version.timestamp, stored, gcPoint)
-    } else if (nonSimple?.value !== undefined)
-      this.fieldRows.replacesCollected(entry, nonSimple.value)
+    } else if (nonSimple?.value !== undefined) this.fieldRows.replacesCollected(entry, nonSimple)
     if (entry.sequence !== PENDING) entry.replaced = pointerBy(this.large, entry)
     if (delta === undefined) this.heads.write(entry, version, keep)
     else this.heads.writeOverDelta(entry, version, delta)

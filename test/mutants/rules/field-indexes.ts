@@ -15,8 +15,8 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'integers-indexed-as-doubles',
       rule: 'integers and doubles compare exactly',
       where: 'src/shard/indexes/field-values.ts',
-      find: 'REMAINDER_BIAS + remainder',
-      put: 'REMAINDER_BIAS + 0 * remainder',
+      find: 'REMAINDER_BIAS + 2 * remainderOf',
+      put: 'REMAINDER_BIAS + 0 * remainderOf',
       caughtBy: VALUES,
     },
     {
@@ -31,8 +31,8 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'truncated-value-matches',
       rule: 'a query matches whole values, not the bytes that a row holds',
       where: 'src/shard/indexes/index-query.ts',
-      find: 'return encodeField(text) === equals[at]',
-      put: 'return encodeField(text, FIELD_BYTES_MAX) === equals[at]',
+      find: 'return layout.whole(text, at) === equals[at]',
+      put: 'return layout.sorted(text, at) === equals[at]',
       caughtBy: VALUES,
     },
     {
@@ -55,8 +55,8 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'unchanged-field-row-written',
       rule: 'an update that changes no indexed field writes no row',
       where: 'src/shard/state/field-rows.ts',
-      find: 'if (!isStored) index',
-      put: 'if (isStored || !isStored) index',
+      find: 'if (puts && !isStored) table',
+      put: 'if (puts) table',
       caughtBy: ROWS,
     },
     {
@@ -159,8 +159,8 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'query-misses-dirty-heads',
       rule: 'dirty heads are candidates of a query',
       where: 'src/shard/reads/query-page.ts',
-      find: 'this.dirtyCandidates.concat(this.placed)',
-      put: 'this.placed',
+      find: 'this.dirtyCandidates.concat(this.placed.all())',
+      put: '[...this.placed.all()]',
       caughtBy: QUERIES,
     },
     {

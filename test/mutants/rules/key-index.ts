@@ -75,8 +75,8 @@ export const KEY_INDEX: MutantGroup = {
       name: 'sweep-deletes-live-rows',
       rule: 'a sweep deletes only index rows that have no head',
       where: 'src/server/key-index/sweeper.ts',
-      find: 'if (value === undefined || !isNeeded(',
-      put: 'if (value === undefined || isNeeded(',
+      find: 'if (value === undefined || needed?.has(',
+      put: 'if (value === undefined || needed !== null || needed?.has(',
       caughtBy: INDEX,
     },
     {

@@ -70,16 +70,16 @@ describe("a node's part of a query", () => {
     await rig.assertFinds('byState', STATES, 4)
   })
 
-  it('finds documents with an overflow row by any element, also after a restart', async () => {
+  it('finds documents with overflow rows by any element, also after a restart', async () => {
     const { rig } = await indexed(0)
-    const many = keysFrom('label', 1001)
+    const many = keysFrom('label'.repeat(50), 1001)
     await rig.put(keysFrom('issue:', 12), (at) => {
       return { ...issueOf(at), labels: at % 3 === 0 ? [many[7]!] : many }
     })
     const labels = [many[7]!, many[1000]!, 'unused']
     await rig.assertFinds('byLabel', labels, 2)
     await rig.written()
-    assert.equal(rig.indexOn(rig.cluster.node(1), 'byLabel')!.table.writtenRows, 12)
+    assert.equal(rig.indexOn(rig.cluster.node(1), 'byLabel')!.table.writtenRows, 4 + 8 * 16)
     await rig.assertFinds('byLabel', labels, 2)
     await rig.cluster.install(1, RELEASE)
     await rig.assertFinds('byLabel', labels, 2)

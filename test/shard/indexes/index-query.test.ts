@@ -1,12 +1,13 @@
 /** The order of field values, the rows of a document, and the matching of queries. */
 import assert from 'node:assert/strict'
 import { keyOfText } from '../../../src/base/ids.ts'
-import { OVERFLOW, pathsOf, rowFieldsOf } from '../../../src/shard/indexes/document-fields.ts'
 import { encodeField } from '../../../src/shard/indexes/field-values.ts'
+import { IndexLayout } from '../../../src/shard/indexes/index-layout.ts'
 import { positionOf, QueryFilter } from '../../../src/shard/indexes/index-query.ts'
 import type { IndexQuery } from '../../../src/shard/messages/request.ts'
 import { parseJson } from '../../../src/versions/json/canonicalize.ts'
 
+const key = keyOfText('k')
 const LONG = 'x'.repeat(255)
 const canonical = (text: string): string => parseJson(text).value
 const quoted = (text: string): string => JSON.stringify(text)
@@ -15,9 +16,17 @@ const quoted = (text: string): string => JSON.stringify(text)
 const GROUPS = [
   ...['null', 'false', 'true', '-1.7976931348623157e308', '-1e19'].map((text) => [text]),
   ['-9223372036854775808', '-9.223372036854775808e18'],
-  ...['-9223372036854775807', '-9007199254740993', '-9007199254740992', '-1.5', '-5e-324'].map(
-    (text) => [text],
-  ),
+  ...[
+    '-9223372036854775807',
+    '-9007199254740993',
+    '-9007199254740992',
+    '-1000',
+    '-512',
+    '-100',
+    '-2',
+    '-1.5',
+    '-5e-324',
+  ].map((text) => [text]),
   ['0', '-0', '0.0'],
   ...['5e-324', '0.1', '1', '2', '10', '9007199254740991'].map((text) => [text]),
   ['9007199254740992', '9.007199254740992e15'],
@@ -29,10 +38,23 @@ const GROUPS = [
   ...['', '\0', '\0\0', '\0a', '\x01', '\n', '"', '\\', 'a', 'a\0', 'ab'].map((s) => [quoted(s)]),
   ...['', 'a', 'aa', 'ab', 'b', 'é', 'ê'].map((end) => [quoted(LONG + end)]),
   ...['é', '\uffff', '😀'].map((text) => [quoted(text)]),
-  ...['["a"]', '[1,2]', '[1]', '[]', '{"a":1}', '{}'].map((text) => [text]),
+  ...[
+    '[]',
+    '[-512]',
+    '[-2]',
+    '[1]',
+    '[1,2]',
+    '[1,10]',
+    '["a"]',
+    '[[],1]',
+    '[[1]]',
+    '{"a":1}',
+    '{}',
+  ].map((text) => [text]),
 ].map((group) => group.map(canonical))
 
-const rowsOf = (fields: string[], text: string) => rowFieldsOf(pathsOf(fields), parseJson(text))
+const rowsOf = (fields: string[], text: string) =>
+  new IndexLayout({ fields }).rowsOf(key, parseJson(text))
 const encoded = (...texts: string[]): string[] => texts.map((text) => encodeField(canonical(text)))
 
 describe('the encoding of a field', () => {
@@ -49,12 +71,15 @@ describe('the encoding of a field', () => {
 
 describe('the rows of a value', () => {
   it('have null for whatever is missing, and only documents have any', () => {
-    for (const text of ['{}', '5', '"a"', '[]', '{"a":{}}', '{"a":"b"}', '{"a":[]}', '{"z":1}']) {
+    for (const text of ['{}', '5', '"a"', '[]', '{"a":{}}', '{"a":null}', '{"a":[]}', '{"z":1}']) {
       for (const field of ['/a/b', '/a/*', '/a/0', '/constructor', '/a/length'])
         assert.deepEqual(rowsOf([field], text), encoded('null'), `${field} of ${text}`)
     }
-    assert.deepEqual(rowFieldsOf([['a']], { type: 'string', value: '{"a":1}' }), [])
-    assert.deepEqual(rowFieldsOf([['a']], undefined), [])
+    assert.deepEqual(
+      new IndexLayout({ fields: ['/a'] }).rowsOf(key, { type: 'string', value: '{"a":1}' }),
+      [],
+    )
+    assert.deepEqual(new IndexLayout({ fields: ['/a'] }).rowsOf(key, undefined), [])
   })
 
   it('follow odd names, escapes and array indexes', () => {
@@ -66,23 +91,33 @@ describe('the rows of a value', () => {
     assert.deepEqual(rowsOf(['/*'.repeat(64)], deep), encoded('7'))
   })
 
-  it('are one for each distinct element, up to 1,000', () => {
+  it('are one for each distinct element, and take a scalar for the only one', () => {
     const text = '{"a":[{"b":1},{"b":1},{},{"b":[2]}],"m":{"x":1,"y":2}}'
     assert.deepEqual(rowsOf(['/a/*/b'], text), encoded('1', 'null', '[2]'))
     assert.deepEqual(rowsOf(['/m/*'], text), encoded('1', '2'))
-    const numbers = (length: number) => JSON.stringify(Array.from({ length }, (_, at) => at))
-    assert.equal(rowsOf(['/*', '/0'], numbers(1000)).length, 1000)
-    assert.deepEqual(rowsOf(['/*', '/0'], numbers(1001)), [OVERFLOW])
+    assert.deepEqual(rowsOf(['/*/*'], '["a",["b"],false]'), encoded('"a"', '"b"', 'false'))
+    for (const field of ['/a/b', '/a/0', '/a/length', '/a/*/b'])
+      assert.deepEqual(rowsOf([field], '{"a":"b"}'), encoded('null'))
   })
 
-  it('hold the first 256 bytes of a value', () => {
+  it('are 16 overflow rows if they would be too large, whether by number, key or value', () => {
+    const layout = new IndexLayout({ fields: ['/a/*', '/b'], types: [null, 'string'] })
+    const count = (length: number, keyBytes: number, valueBytes: number): number => {
+      const document = { a: Array.from({ length }, (_, at) => at), b: 'b'.repeat(valueBytes) }
+      const value = parseJson(JSON.stringify(document))
+      return layout.rowsOf(keyOfText('k'.repeat(keyBytes)), value).length
+    }
+    assert.deepEqual([count(5000, 9, 1), count(100, 9, 50_000)], [5000, 100])
+    assert.deepEqual([count(9000, 9, 1), count(300, 4000, 1), count(300, 9, 4000)], [16, 16, 16])
+  })
+
+  it('hold the first 256 bytes of a string in a field without a type', () => {
     const rows = ['a', 'ab', 'b'].map((end) => rowsOf(['/0'], `[${quoted(LONG + end)}]`)[0])
     assert(rows[0] === rows[1] && rows[1] !== rows[2])
   })
 })
 
 describe('the filter of a query', () => {
-  const key = keyOfText('k')
   const documents = GROUPS.flatMap((group, rank) =>
     group.map((text) => ({ rank, text, value: { type: 'json', value: `[1,${text}]` } as const })),
   )
@@ -98,7 +133,7 @@ describe('the filter of a query', () => {
       const where = `${text} in ${JSON.stringify(query)}`
       assert.equal(position !== undefined, expected(rank, text), where)
       if (position === undefined) continue
-      assert.equal(position, positionOf(rowFieldsOf(pathsOf(fields), value)[0]!, key), where)
+      assert.equal(position, positionOf(filter.layout.rowsOf(key, value)[0]!, key), where)
       assert(filter.contains(position), where)
     }
   }

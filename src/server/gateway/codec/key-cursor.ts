@@ -24,6 +24,8 @@ import {
 
 /** Cursors of ring-order scans have the versions 1 to 4. */
 export const KEY_CURSOR_VERSION = 5
+/** That of a query with a position in the legacy format. */
+const LEGACY_QUERY_VERSION = 6
 const KINDS = {
   scan: {
     version: KEY_CURSOR_VERSION,
@@ -31,7 +33,7 @@ const KINDS = {
     other: "a scan of other keys: repeat that scan's prefix, start, end and partition",
   },
   query: {
-    version: 6,
+    version: 7,
     issuer: 'a query',
     other: "another query: repeat that query's collection, index and filter",
   },
@@ -54,10 +56,12 @@ export interface KeyCursor {
   readonly key: Key
   /** The next page of a scan reads at this timestamp, and that of a query not below it. */
   readonly at: Timestamp
+  /** Whether the position has the legacy format. */
+  readonly isLegacy?: boolean | undefined
 }
 
-export function encodeKeyCursor(scope: CursorScope, { key, at }: KeyCursor): Buffer {
-  const writer = new ByteWriter(64).u8(KINDS[scope.kind].version)
+export function encodeKeyCursor(scope: CursorScope, { key, at, isLegacy }: KeyCursor): Buffer {
+  const writer = new ByteWriter(64).u8(isLegacy ? LEGACY_QUERY_VERSION : KINDS[scope.kind].version)
   writer.u32be(hashOf([keyOfText(scope.clusterId)])).varint(scope.keyspace)
   writer.bool(scope.reverse).u32be(hashOf(scope.bounds)).varint(at).rawLatin1(key)
   return writer.u32be(checksumOfBytes(writer.view())).finish()
@@ -69,12 +73,15 @@ export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCurso
     const body = bytes.subarray(0, Math.max(bytes.length - CHECKSUM_BYTES, 0))
     const isIntact = new ByteReader(bytes, body.length).u32be() === checksumOfBytes(body)
     const reader = new ByteReader(body)
-    if (!isIntact || reader.u8() !== KINDS[scope.kind].version) throw new MalformedBytes('checksum')
+    const version = reader.u8()
+    const isLegacy = scope.kind === 'query' && version === LEGACY_QUERY_VERSION
+    if (!isIntact || (version !== KINDS[scope.kind].version && !isLegacy))
+      throw new MalformedBytes('checksum')
     checkScope(scope, reader)
     const at = timestamp(reader.varint())
     const key = reader.rawLatin1(reader.remaining) as Key
     if (at === 0 || key === '') throw new MalformedBytes('no position')
-    return { key, at }
+    return { key, at, ...(isLegacy && { isLegacy }) }
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
     throw invalid(

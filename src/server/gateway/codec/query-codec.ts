@@ -2,7 +2,7 @@
  * Validates queries and counts against the definitions of the collections, and turns them into
  * pages like those of a scan in key order.
  */
-import type { Collection, Index } from '../../../base/collections.ts'
+import type { Collection, FieldType, Index } from '../../../base/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyOfText, timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -20,6 +20,7 @@ import {
   unknownCollection,
   unknownIndex,
 } from '../../../placement/state/collections.ts'
+import { encodeField, typeAt } from '../../../shard/indexes/field-values.ts'
 import type { IndexQuery, ValueBound } from '../../../shard/messages/request.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { describePointer, pathOf } from '../../../versions/json/text.ts'
@@ -38,6 +39,12 @@ export interface QueryPage {
   readonly floor: Timestamp
 }
 
+const VALUES_OF: Record<FieldType, string> = {
+  number: 'a number',
+  string: 'a string',
+  boolean: 'true or false',
+  time: 'an ISO 8601 time, such as "2026-03-01T12:00:00Z"',
+}
 const QUERY_ROWS_DEFAULT = 100
 /** The rows that a count reads in one round. It reserves memory for that many. */
 const COUNT_ROWS = 2000
@@ -62,7 +69,7 @@ export function decodeQuery(
   const indexTitle = `index "${index.name}" of collection "${collection.name}"`
   const { prefix } = collection
   const filter = decodeFilter(context, request.filter ?? {}, index, indexTitle)
-  const query = { prefix, fields: index.fields, ...filter }
+  const query = { prefix, fields: index.fields, types: index.types, ...filter }
   const reverse = request.reverse ?? false
   const bounds = identityOf(query)
   const cursorScope: CursorScope = { kind: 'query', clusterId, keyspace, reverse, bounds }
@@ -84,7 +91,7 @@ export function decodeQuery(
     keysOnly: request.keysOnly ?? false,
     reverse,
     anyReplica: false,
-    query: { ...query, after: cursor?.key },
+    query: { ...query, after: cursor?.key, isLegacy: cursor?.isLegacy },
     indexTitle,
   }
   return { page, floor: timestamp(Math.max(request.floor ?? 0, cursor?.at ?? 0)) }
@@ -158,19 +165,26 @@ function findIndex(
 function decodeFilter(
   context: RequestContext,
   filter: Filter,
-  { fields }: Index,
+  { fields, types }: Index,
   title: string,
 ): Omit<IndexQuery, 'prefix' | 'fields'> {
   checkShape(filter, fields, title)
   const { valueBytes } = context.limits
+  const next = filter.equals?.length ?? 0
+  const typed = (field: number): string =>
+    `${describePointer(fields[field]!)} of ${title} has the type ${types?.[field]}`
   let bytes = 0
-  const valueOf = (name: string, text: string): string => {
+  const valueOf = (name: string, text: string, field = next): string => {
     // All values are sent to every node in one message.
     if ((bytes += Buffer.byteLength(text)) > valueBytes) {
       const message = `the values of a filter may have ${valueBytes} bytes together, like a document`
       throw new RingKvError('VALUE_TOO_LARGE', message)
     }
-    return canonicalValue(name, text)
+    const value = canonicalValue(name, text)
+    const type = types?.[field]
+    if (!type || (field < next && value === 'null')) return value
+    if (typeAt(encodeField(value, type), 0) === type) return value
+    throw invalid(`${name} must be ${VALUES_OF[type]}, because ${typed(field)}`)
   }
   const boundOf = (open: 'gt' | 'lt', closed: 'gte' | 'lte'): ValueBound | undefined => {
     if (isSet(filter[open]) && isSet(filter[closed]))
@@ -178,11 +192,13 @@ function decodeFilter(
     const name = [open, closed].find((each) => isSet(filter[each]))
     return name && { value: valueOf(name, filter[name]!), inclusive: name === closed }
   }
+  if (filter.startsWith && (types?.[next] ?? 'string') !== 'string')
+    throw invalid(`startsWith selects strings, but ${typed(next)}: use a range`)
   const startsWith = filter.startsWith ? valueOf('startsWith', filter.startsWith) : undefined
   if (startsWith?.startsWith('"') === false)
     throw invalid('startsWith must be a JSON string, in double quotes')
   return {
-    equals: (filter.equals ?? []).map((text, at) => valueOf(`equals[${at}]`, text)),
+    equals: (filter.equals ?? []).map((text, at) => valueOf(`equals[${at}]`, text, at)),
     lower: boundOf('gt', 'gte'),
     upper: boundOf('lt', 'lte'),
     startsWith,
@@ -228,7 +244,16 @@ function isSet(text: string | null | undefined): boolean {
 }
 
 /** What a cursor must agree on. No value is empty, so different queries have different lists. */
-function identityOf({ prefix, fields, equals, lower, upper, startsWith }: IndexQuery): string[] {
+function identityOf({
+  prefix,
+  fields,
+  types,
+  equals,
+  lower,
+  upper,
+  startsWith,
+}: IndexQuery): string[] {
   const bounds = [lower, upper].map((bound) => (bound ? `${+bound.inclusive}${bound.value}` : ''))
-  return [prefix, ...fields.map(keyOfText), '', ...equals, ...bounds, startsWith ?? '']
+  const typed = fields.map((field, at) => keyOfText((types?.[at] ?? '') + field))
+  return [prefix, ...typed, '', ...equals, ...bounds, startsWith ?? '']
 }

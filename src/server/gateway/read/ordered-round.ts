@@ -8,14 +8,17 @@
  *
  * A node whose key index is not built yet returns no rows. Its tokens are then read completely in
  * ring order, and the merge keeps the first keys. A query has no such fallback: it waits briefly
- * for a node that has not heard of its index, and fails while a node is building it.
+ * for a node that has not heard of its index, and fails while a node is building it. If that
+ * node has the index in the legacy format, the whole page is read again in that format.
  */
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { invalid, rejectionError, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import type { Key, NodeId, ShardId, Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import { SCAN_ROWS_MAX, type ScanPosition } from '../codec/read-codec.ts'
 import type { KeyRange } from '../../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
+import { inFormat } from '../../../shard/indexes/index-query.ts'
 import { joinRanges, subtractRanges, tokenCount } from '../../../shard/token-ranges.ts'
 import type { IndexQuery, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { PlacedRow } from '../../calls/row-bytes.ts'
@@ -132,14 +135,34 @@ export class OrderedRound {
       else if (reply.isIndexed) {
         merge.add(reply.covered, placedRows(reply), reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
-      } else if (rest.query !== undefined) this.awaitIndex(ranges, reply.progress, attempt)
+      } else if (rest.query !== undefined) this.awaitIndex(ranges, reply, attempt)
       else this.unindexed.push(...group.ranges)
       this.replied()
     })
   }
 
-  /** @param progress undefined = the node does not know the index */
-  private awaitIndex(ranges: TokenRange[], progress: number | undefined, attempt: number): void {
+  /** A reply without `progress` is from a node that does not know the index. */
+  private awaitIndex(
+    ranges: TokenRange[],
+    { progress, hasLegacy }: OrderedReply,
+    attempt: number,
+  ): void {
+    const { page } = this.reads
+    const query = page.query!
+    const legacy = hasLegacy === true ? inFormat(query, true) : undefined
+    if (legacy !== undefined) {
+      this.reads.restartAs({ ...page, query: legacy })
+      return
+    }
+    const isUpgraded = hasFeature(this.context.cluster.view, 'typedIndexes')
+    if (isUpgraded && progress === undefined && inFormat(query, false) === undefined) {
+      this.reads.fail(
+        invalid(
+          `an upgrade has corrected the order of ${page.indexTitle!} since the cursor was issued: start again without a cursor`,
+        ),
+      )
+      return
+    }
     const hasWaited = attempt * UNKNOWN_INDEX_PAUSE_MS >= MAP_PROPAGATION_MS || this.reads.isLate
     if (progress !== undefined || hasWaited) {
       this.reads.fail(indexBuilding(this.reads.page.indexTitle!, progress))

@@ -11,14 +11,18 @@ import { encodeKeyCursor } from '../codec/key-cursor.ts'
 import { encodeRow } from '../codec/read-codec.ts'
 import { rangeAfterKey } from '../../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
-import type { ReadRow } from '../../../shard/messages/request.ts'
+import { IndexLayout, ROW_FIELD_BYTES } from '../../../shard/indexes/index-layout.ts'
+import type { IndexQuery, ReadRow } from '../../../shard/messages/request.ts'
 import { OrderedMerge } from './ordered-merge.ts'
 import { OrderedRound, type Remainder } from './ordered-round.ts'
+import { otherTypeWarning } from './other-types.ts'
 import type { PageReads } from './page-reads.ts'
 import { PAGE_BYTES } from './scan-cursors.ts'
 
 /** Bounds the work of a page: in each round, a node passes up to 10,000 deleted keys. */
 const ROUNDS_MAX = 4
+/** A longer position is shortened for the cursor, which should fit a URL. */
+const CURSOR_POSITION_BYTES = 2 * ROW_FIELD_BYTES
 
 interface Consumer {
   /** The rows of earlier rounds that are still in memory. */
@@ -37,36 +41,66 @@ export function readOrderedPage(reads: PageReads): void {
   const held: ReadRow[] = []
   let bytes = 0
   let rounds = 0
+  // A position has whole values. If the page ends at a long one, the next row is read too, so that
+  // the cursor needs only the bytes that tell the two apart.
+  let longEnd: Key | undefined
+  let next: Key | undefined
   readRounds(reads, {
     held,
-    newMerge: () => new OrderedMerge(reverse, limit - held.length, PAGE_BYTES - bytes),
+    newMerge: () =>
+      longEnd === undefined
+        ? new OrderedMerge(reverse, limit - held.length, PAGE_BYTES - bytes)
+        : new OrderedMerge(reverse, 1, PAGE_BYTES),
     take: (merge) => {
+      if (longEnd !== undefined) {
+        next = merge.rows[0]?.position ?? merge.completeTo
+        return false
+      }
       for (const row of merge.rows) held.push(row)
       bytes += merge.bytes
-      return !merge.isFull && ++rounds < ROUNDS_MAX && !reads.isLate
+      if (!merge.isFull && ++rounds < ROUNDS_MAX && !reads.isLate) return true
+      if (query && !reads.isLate && isLong(query, merge.completeTo)) longEnd = merge.completeTo
+      return longEnd !== undefined
     },
-    end: (key) => {
-      const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at })
+    end: (completeTo) => {
+      const key = longEnd === undefined ? completeTo : next && shortened(longEnd, next)
+      const isLegacy = query?.isLegacy
+      const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at, isLegacy })
       const page = { rows: held.map(encodeRow), cursor, readAt: at }
-      if (query !== undefined) reads.respond({ query: page })
+      if (query !== undefined)
+        reads.respond({ query: { ...page, warning: otherTypeWarning(reads.page, held) } })
       else reads.respond({ scan: { ...page, keyspaceId: keyspace, reverse, keyOrder: true } })
     },
   })
+}
+
+function isLong(query: IndexQuery, position = ''): boolean {
+  if (position.length <= CURSOR_POSITION_BYTES) return false
+  return new IndexLayout(query).truncatedPartOf(position) !== undefined
+}
+
+/** A start of `position` that `next` does not have. A query resumes beyond all that start so. */
+function shortened(position: Key, next: Key): Key {
+  let shared = 0
+  while (shared < position.length && position[shared] === next[shared]) shared++
+  return position.slice(0, Math.max(shared + 1, CURSOR_POSITION_BYTES)) as Key
 }
 
 /** Counts the rows of the page and of all that follow it, up to `limit`. */
 export function countOrdered(reads: PageReads, limit: number): void {
   const { page } = reads
   let count = 0
+  let warning: string | null = null
   readRounds(reads, {
     held: [],
     newMerge: () => new OrderedMerge(false, Math.min(page.limit, limit - count), PAGE_BYTES),
     take: (merge) => {
       count += merge.rows.length
+      warning ??= otherTypeWarning(page, merge.rows)
       reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
       return count < limit
     },
-    end: () => reads.respond({ count: { count, readAt: page.at } }),
+    end: () => reads.respond({ count: { count, readAt: page.at, warning } }),
   })
 }
 

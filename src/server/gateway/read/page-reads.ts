@@ -157,6 +157,13 @@ export class PageReads {
     this.from.respond(this.request.id, response)
   }
 
+  /** Discards what has been read, and reads this page instead. */
+  restartAs(page: ScanPage): void {
+    if (this.isFinished) return
+    this.finish()
+    this.run(new PageReads(this.context, this.from, this.request, page, this.run, this))
+  }
+
   fail(error: RingKvError): void {
     if (this.isFinished) return
     this.finish()

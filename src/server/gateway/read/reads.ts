@@ -18,6 +18,7 @@ import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.t
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { absentContext } from '../../../versions/context.ts'
+import { inFormat } from '../../../shard/indexes/index-query.ts'
 import type { Authorizer } from '../../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
@@ -124,7 +125,10 @@ export class GatewayReads {
   ): void {
     const { context } = this
     const at = currentTimestamp(context, floor)
-    const reads = new PageReads(context, from, request, { ...page, at }, run)
+    const isLegacy = !hasFeature(context.cluster.view, 'typedIndexes')
+    // A cursor that cannot be converted continues in its own format.
+    const query = page.query && (inFormat(page.query, isLegacy) ?? page.query)
+    const reads = new PageReads(context, from, request, { ...page, at, query }, run)
     reads.newTimestamp = () => timestamp(Math.max(context.options.clock.now(), at))
     run(reads)
   }
