@@ -1,0 +1,116 @@
+/** The text forms of documents, keys and bytes. */
+import fc from 'fast-check'
+import { quoted } from '../../src/base/printable.ts'
+import { decodeText } from '../../src/base/text-encoding.ts'
+import { fromJson, toJson } from '../../src/client/offline/offline-json.ts'
+import { dataOf, documentText, stringifyExactly } from '../../src/client/wire/documents.ts'
+import { decodeToken, encodeToken } from '../../src/security/invitation.ts'
+import { fieldValueOf } from '../../src/syntax/field-values.ts'
+import { keyOfArgument, nameOfKey } from '../../src/syntax/key-names.ts'
+import { parseBytes, parseCount } from '../../src/syntax/units.ts'
+import { parseJson } from '../../src/versions/json/canonicalize.ts'
+import { decodeBase64 } from '../../src/versions/json/notation.ts'
+import { formatPatch, parsePatch } from '../../src/versions/json/patch-steps.ts'
+import { fromUtf8, pathOf, pointerOf } from '../../src/versions/json/text.ts'
+import {
+  anyBytes,
+  anyInt64,
+  anyJson,
+  anyKey,
+  anyText,
+  anyUint53,
+  few,
+  maybe,
+  plain,
+} from '../domain.ts'
+import { arbitraryValue } from '../versions/support.ts'
+import { roundTrips } from './round-trip.ts'
+
+const textOf = (data: unknown): string => documentText(data, String)
+const madeOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units) })
+
+describe('writing and reading text', () => {
+  roundTrips(
+    'a stored document',
+    anyJson,
+    (data) => dataOf(fromUtf8(parseJson(textOf(data)).value)),
+    500,
+  )
+  roundTrips(
+    'a printed value as a bound',
+    anyJson,
+    (data) => fieldValueOf(stringifyExactly(data)),
+    500,
+  )
+  roundTrips('quoted text', anyText, (text) => JSON.parse(quoted(text)))
+
+  const paths = few(fc.oneof(anyText, madeOf('~', '/', '0', '1')))
+  roundTrips('the steps of a JSON Pointer', paths, (path) => pathOf(pointerOf(path)))
+
+  const steps = plain({
+    op: fc.constantFrom('add', 'replace', 'test'),
+    path: paths.map(pointerOf),
+    value: anyJson,
+  })
+  roundTrips('a JSON Patch', fc.tuple(steps, steps), (patch) =>
+    dataOf(formatPatch(parsePatch(textOf(patch)))),
+  )
+
+  const keys = few(fc.oneof(anyBytes, anyText, madeOf('\\', 'x', '5c', '\\x', '\0')))
+  roundTrips(
+    'a printed key as an argument',
+    keys.map((parts) => Buffer.concat(parts.map((part) => Buffer.from(part)))),
+    (key) => Buffer.from(keyOfArgument(nameOfKey(key))),
+  )
+
+  for (const form of ['base64', 'base64url'] as const)
+    roundTrips(`bytes in ${form}`, anyBytes, (bytes) => decodeBase64(bytes.toString(form)))
+  for (const form of ['utf8', 'utf16le'] as const)
+    roundTrips(`a file in ${form}`, anyText, (text) =>
+      decodeText(Buffer.from(`\ufeff${text}`, form)),
+    )
+
+  roundTrips('a count', anyUint53, (count) => parseCount(String(count), '--limit', 0))
+  roundTrips('a size', anyUint53, (bytes) => parseBytes(String(bytes)))
+  roundTrips(
+    'the secret of a join token',
+    fc.uint8Array({ minLength: 32, maxLength: 32 }),
+    (secret) => decodeToken(encodeToken(Buffer.from(secret))),
+  )
+
+  const aDocument = anyJson.map((data) => parseJson(textOf(data)))
+  const aValue = fc.oneof(arbitraryValue, aDocument)
+  const date = anyUint53
+  const anOperation = fc.oneof(
+    plain({ op: fc.constant('put'), value: aValue, expiry: anyUint53, date }),
+    plain({ op: fc.constant('delete'), date }),
+    plain({ op: fc.constant('increment'), by: anyInt64, date }),
+    plain({ op: fc.constant('mergePatch'), patch: aDocument, date }),
+  )
+  const anOfflineKey = plain({
+    keyspace: anyText,
+    key: anyKey,
+    read: plain({
+      timestamp: anyUint53,
+      value: maybe(aValue),
+      context: anyBytes,
+      expiry: anyUint53,
+    }),
+    value: maybe(aValue),
+    expiry: anyUint53,
+    edit: maybe(
+      plain({ operations: fc.tuple(anOperation), onConflict: maybe(fc.constant('lww')) }),
+    ),
+    sent: fc.tuple(anyUint53),
+  })
+  roundTrips(
+    'an offline session',
+    plain({
+      actor: anyText.map((text) => `a${text}`),
+      keyspace: anyText,
+      clock: plain({ reading: anyUint53, wall: anyUint53, last: anyUint53 }),
+      keys: few(anOfflineKey),
+    }),
+    (state) => fromJson(toJson(state)),
+  )
+})
