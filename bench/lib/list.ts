@@ -21,6 +21,7 @@ export const BENCHMARKS = {
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
   price: 'CPU time per command, log entry and wake-up, fitted over several shard counts',
   publish: 'the tables and plots of the performance page and the README',
+  'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',
   queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',
   retention: 'disk space while history accumulates and is collected',
   scale: 'CPU usage of an idle node among 1,000, extrapolated from unit costs',
