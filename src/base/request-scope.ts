@@ -33,6 +33,11 @@ export interface RequestScope {
   admitsReply?(bytes: number, resume: () => void): boolean
   /** Where the router records the request's routes; set on its gateway. */
   readonly timing?: RequestTiming
+  /**
+   * On a gateway: the version of the cluster map by which the request's names were translated. The
+   * router checks the request's reads against it, however late they start.
+   */
+  readonly mapVersion?: number | undefined
   /** A command of this request was handed to the router, so it may reach a log. */
   commandSent(id: OperationId | undefined): void
   /** `cleanUp` runs if the request fails by an exception. */

@@ -57,7 +57,13 @@ describe('changes of a shard', () => {
     }
     return cluster.waitFor(
       new Promise((resolve) => {
-        leader.read({ read, rangeEpoch, deadlineMs: Infinity, onReadOutcome: resolve })
+        leader.read({
+          read,
+          rangeEpoch,
+          mapVersion: undefined,
+          deadlineMs: Infinity,
+          onReadOutcome: resolve,
+        })
       }),
     )
   }

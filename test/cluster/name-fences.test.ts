@@ -1,6 +1,7 @@
 /** Nodes that have missed a change of a keyspace's name, after the change has returned. */
 import assert from 'node:assert/strict'
-import { nodeId } from '../../src/base/ids.ts'
+import { nodeId, type Key } from '../../src/base/ids.ts'
+import { tokenOf } from '../../src/base/token.ts'
 import { BackupClient } from '../../src/client/api/admin/backup-client.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../src/placement/state/keyspaces.ts'
@@ -18,6 +19,15 @@ const LAGGING = 4
 const keyspace = 'shop'
 const value = { string: 'v' }
 const KEYS = Array.from({ length: 24 }, (_, i) => Buffer.from(`k${i}`))
+const COLLECTION = { name: 'c', prefix: Buffer.from('o'), indexes: [{ name: 'n', fields: ['/n'] }] }
+const SCANS: Body[] = [
+  { scan: { keyspace } },
+  { scan: { keyspace, keyOrder: true } },
+  { scan: { keyspace, keyOrder: true, reverse: true } },
+  { count: { keyspace } },
+  { count: { keyspace, collection: 'c', index: 'n' } },
+  { query: { keyspace, collection: 'c', index: 'n' } },
+]
 
 describe('a node that has missed the change of a name', () => {
   let cluster: RigCluster
@@ -47,6 +57,7 @@ describe('a node that has missed the change of a name', () => {
     admin = new RigAdmin(cluster)
     ;[stale, fresh] = [cluster.client(LAGGING), cluster.client(1)]
     await run(admin.call('CreateKeyspace', { name: keyspace }))
+    await run(admin.call('DefineCollection', { keyspace, ...COLLECTION }))
     await run(stale.ask(put(Buffer.from('old'))))
     assert(cluster.shards.some((shard) => cluster.leader(shard).node.id === LAGGING))
   }
@@ -114,6 +125,7 @@ describe('a node that has missed the change of a name', () => {
     it(`neither writes nor reads the former keyspace after ${title}, even as a leader`, async () => {
       await start(3)
       const change = await prepare()
+      assert.deepEqual(new Set(await errorsOf(SCANS)), new Set([undefined]))
       withholdMaps()
       await change()
       await cluster.time.pass(3_000)
@@ -130,13 +142,13 @@ describe('a node that has missed the change of a name', () => {
         { batchGet: { keyspace, keys: [key] } },
         { transact: { header: stale.header(), then: [{ get: { keyspace, key } }] } },
       ])
-      const requests = [...KEYS.flatMap(writesOf), ...reads, { scan: { keyspace } }]
+      const requests = [...KEYS.flatMap(writesOf), ...reads, ...SCANS]
       assert(!(await errorsOf(requests)).includes(undefined), 'a request succeeded')
       const elsewhere = await errorsOf(KEYS.map((key) => put(key, 'default')))
       assert.deepEqual(new Set(elsewhere), new Set([undefined]))
 
       // These are under way when the map arrives.
-      const late = errorsOf(KEYS.flatMap(writesOf), 5_000)
+      const late = errorsOf([...KEYS.flatMap(writesOf), ...SCANS], 5_000)
       deliverMaps()
       assert(!(await late).includes(undefined), 'a request succeeded')
       await run(stale.ask(put(Buffer.from('new'))))
@@ -183,6 +195,25 @@ describe('a node that has missed the change of a name', () => {
       !(await errorsOf(KEYS.map((key) => put(key)))).includes(undefined),
       'a request succeeded',
     )
+  })
+
+  it('does not read the former keyspace when one map brings the swap and a split', async () => {
+    await start(3)
+    const swap = await loadRestore()
+    const lagging = cluster.node(LAGGING)
+    const shard = cluster.shards.find((each) => lagging.node.store.replica(each) === undefined)!
+    const { cluster: map } = lagging.node
+    const { id, partition } = map.keyspace(keyspace)!
+    const keys = Array.from({ length: 200 }, (_, i) => `k${i}` as Key)
+      .filter((key) => map.view.shards.byToken(tokenOf(id, key, partition))!.shard === shard)
+      .map((key) => Buffer.from(key))
+    withholdMaps()
+    await swap()
+    await beginSplit(cluster, shard)
+    await cluster.time.pass(3_000)
+    const late = errorsOf([{ batchGet: { keyspace, keys } }], 5_000)
+    deliverMaps()
+    assert.deepEqual(await late, ['STALE_EPOCH'])
   })
 
   it('lets the SDK complete its writes in the new keyspace', async () => {

@@ -102,6 +102,7 @@ describe('garbage lists', () => {
         bytes: encodeCommand(command),
         mustLog: false,
         rangeEpoch: epoch.range,
+        mapVersion: undefined,
         deadlineMs: Infinity,
         onOutcome: () => undefined,
       })

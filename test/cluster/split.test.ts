@@ -424,6 +424,7 @@ function submit(cluster: RigCluster, shard: ShardId, command: Command): Promise<
       bytes: encodeCommand(command),
       mustLog: false,
       rangeEpoch: 1,
+      mapVersion: undefined,
       deadlineMs: Infinity,
       onOutcome: (outcome) => {
         assert(outcome.kind === 'reply')

@@ -40,7 +40,7 @@ export function decodeForwardRequest(request: wire.ForwardRequest.$Properties): 
     relay: request.relay ?? false,
     trace: request.trace ?? false,
     age: request.age || undefined,
-    ...(request.mapVersion ? { mapVersion: request.mapVersion } : undefined),
+    mapVersion: request.mapVersion || undefined,
   }
 }
 

@@ -158,7 +158,7 @@ export interface ForwardRequest {
   /** The start of a one-phase commit's first attempt, if that was long ago. */
   readonly age?: number | undefined
   /** A version of the cluster map in which the client's names mean the request's keyspaces. */
-  readonly mapVersion?: number | undefined
+  readonly mapVersion: number | undefined
 }
 
 export type ForwardResponse = ForwardOutcome & {

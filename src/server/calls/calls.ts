@@ -43,8 +43,11 @@ export interface CommandCall {
    */
   readonly mustLog: boolean
   readonly rangeEpoch: number
-  /** A version of the cluster map in which the request's names mean its keyspaces. */
-  readonly mapVersion?: number | undefined
+  /**
+   * A version of the cluster map in which the request's names mean its keyspaces. Undefined skips
+   * the name fences: the leader made the call itself, or its gateway predates them.
+   */
+  readonly mapVersion: number | undefined
   /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
   readonly deadlineMs: number
   /** The start of a one-phase commit's first attempt, if that was long ago. It is not logged. */
@@ -60,7 +63,7 @@ export interface ReadCall {
   readonly read: Read
   readonly rangeEpoch: number
   /** See `CommandCall`. */
-  readonly mapVersion?: number | undefined
+  readonly mapVersion: number | undefined
   readonly deadlineMs: number
   /** Whether nobody waits for the outcome any more, so that the read may stop. */
   readonly isAbandoned?: boolean
@@ -83,6 +86,7 @@ export function internalCall(
     bytes: encodeCommand(command),
     mustLog: false,
     rangeEpoch,
+    mapVersion: undefined,
     deadlineMs: Infinity,
     onOutcome: onDone,
   }

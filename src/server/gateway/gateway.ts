@@ -6,7 +6,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import { bindToScope, runInScope } from '../../base/request-scope.ts'
+import { bindToScope, currentScope, runInScope } from '../../base/request-scope.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'
 import { WRITE_KINDS, type WriteKind } from '../../net/wire/operation-table.ts'
@@ -285,6 +285,8 @@ export class Gateway implements SessionHandler {
     }
     const { access } = this.context.options
     if (access.isSecure) access.checkRequest(from, request)
+    const scope = currentScope()
+    if (scope instanceof MeteredRequest) scope.mapVersion = this.context.cluster.view.version
     // `RequestHandlers` guarantees that the handler matches the body's type.
     const handle = this.handlers[body] as Handler<unknown>
     handle(from, request, request[body])

@@ -27,6 +27,7 @@ export class MeteredRequest implements Requester, RequestScope {
   readonly client: string
   readonly actor: string
   readonly timing: RequestTiming
+  mapVersion: number | undefined = undefined
   private readonly observer: RequestObserver
   private readonly from: Requester
   private readonly request: wire.Request
@@ -74,6 +75,8 @@ export class MeteredRequest implements Requester, RequestScope {
   }
 
   commandSent(id: OperationId | undefined): void {
+    // Later reads look for the command's effects, whatever its keyspace is called by then.
+    this.mapVersion = undefined
     this.outer?.commandSent(id)
   }
 

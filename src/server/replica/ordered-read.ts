@@ -124,6 +124,7 @@ export function serveOrdered(
     replica.read({
       read,
       rangeEpoch: isRouted ? call.rangeEpoch : replica.descriptor.epoch.range,
+      mapVersion: call.mapVersion,
       deadlineMs: call.deadlineMs,
       marks: isRouted ? call.marks : undefined,
       onReadOutcome: (outcome) => {

@@ -147,13 +147,14 @@ export class ReservationGrants {
   }
 
   private readKeyspace(
-    { rangeEpoch, deadlineMs, marks }: ReadCall,
+    { rangeEpoch, mapVersion, deadlineMs, marks }: ReadCall,
     get: { readonly keyspace: KeyspaceId; readonly keys: Key[]; readonly at: Timestamp },
     onReadOutcome: (outcome: ReadOutcome) => void,
   ): void {
     this.reads.submit({
       read: { kind: 'get', ...get },
       rangeEpoch,
+      mapVersion,
       deadlineMs,
       marks,
       onReadOutcome,

@@ -147,12 +147,13 @@ export class SplitProposal {
 }
 
 function withShares(call: CommandCall, command: SplitCommand): CommandCall {
-  const { mustLog, rangeEpoch, deadlineMs } = call
+  const { mustLog, rangeEpoch, mapVersion, deadlineMs } = call
   return {
     command,
     bytes: encodeCommand(command),
     mustLog,
     rangeEpoch,
+    mapVersion,
     deadlineMs,
     onOutcome: (outcome) => call.onOutcome(outcome),
   }

@@ -143,7 +143,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.routing = routing
     this.request = request
     this.deadlineMs = request.deadlineMs
-    this.mapVersion = request.options?.mapVersion ?? routing.options.cluster.view.version
+    this.mapVersion =
+      request.options?.mapVersion ?? this.scope?.mapVersion ?? routing.options.cluster.view.version
     const { command, read } = request
     const startMs = routing.options.clock.monotonicMs()
     this.route = { kind: (command ?? read)!.kind, startMs, endMs: undefined, attempts: [] }

@@ -6,7 +6,10 @@ import type { Reply, RoutingError } from './replies.ts'
 export interface RouteOptions {
   /** The operation id has been sent before, by another gateway or attempt. */
   readonly resent?: boolean
-  /** The version of the cluster map by which the request was decoded. Default: the current one. */
+  /**
+   * The version of the cluster map by which the request was decoded. Default: that of the request's
+   * scope, and for other work the current one.
+   */
   readonly mapVersion?: number | undefined
   /** See `CommandCall.age`. */
   readonly age?: number | undefined

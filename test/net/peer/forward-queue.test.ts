@@ -42,6 +42,7 @@ describe('the queue of forwarded requests', () => {
     const request = {
       shard: shardId(1),
       rangeEpoch: 1,
+      mapVersion: undefined,
       timeoutMs,
       log: false,
       relay: false,

@@ -424,6 +424,7 @@ describe('grpc transport', () => {
     return {
       shard: shardId(1),
       rangeEpoch: 1,
+      mapVersion: undefined,
       timeoutMs: 10_000,
       command: Buffer.from('command'),
       read: undefined,
@@ -713,6 +714,7 @@ describe('grpc transport', () => {
         relay: true,
         trace: true,
         rangeEpoch: 77,
+        mapVersion: 5,
         age: 5,
       }
       await ask(one, two, sent)

@@ -168,6 +168,7 @@ describe('forwarded requests on the wire', () => {
     const request = record({
       shard: fc.nat().map(shardId),
       rangeEpoch: number,
+      mapVersion: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
       timeoutMs: fc.integer({ min: 1, max: 60_000 }),
       command: fc.option(body, { nil: undefined }),
       read: fc.option(body, { nil: undefined }),

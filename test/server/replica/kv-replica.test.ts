@@ -81,6 +81,7 @@ describe('a replica of a shard', () => {
       bytes: encodeCommand(command),
       mustLog: false,
       rangeEpoch: 1,
+      mapVersion: undefined,
       deadlineMs,
       onOutcome: sinon.fake<[CommandOutcome], unknown>(),
     }
@@ -97,6 +98,7 @@ describe('a replica of a shard', () => {
     const call = {
       read: { ...get, ...fields } as Read,
       rangeEpoch: 1,
+      mapVersion: undefined,
       deadlineMs: Infinity,
       onReadOutcome: sinon.fake<[ReadOutcome], unknown>(),
     }

@@ -31,6 +31,7 @@ describe('commands that wait for a lock', () => {
       bytes: encodeCommand(command),
       mustLog: false,
       rangeEpoch: 1,
+      mapVersion: undefined,
       deadlineMs: DEADLINE_MS,
       onOutcome: (outcome) => outcomes.push(outcome),
     }

@@ -27,7 +27,13 @@ describe('a watch that catches up', () => {
     } as const
     const outcome = await cluster.waitFor(
       new Promise<ReadOutcome>((onReadOutcome) => {
-        replica.read({ read, rangeEpoch: epoch.range, deadlineMs: Infinity, onReadOutcome })
+        replica.read({
+          read,
+          rangeEpoch: epoch.range,
+          mapVersion: undefined,
+          deadlineMs: Infinity,
+          onReadOutcome,
+        })
       }),
     )
     assert.equal('code' in outcome ? outcome.code : outcome.kind, 'KEYSPACE_UNKNOWN')

@@ -226,6 +226,7 @@ export function callOf(command: Command, overrides: Partial<CommandCall> = {}): 
     bytes: encodeCommand(command),
     mustLog: false,
     rangeEpoch: 1,
+    mapVersion: undefined,
     deadlineMs: Infinity,
     ...overrides,
     onOutcome: sinon.fake<[CommandOutcome], unknown>(),
@@ -238,6 +239,7 @@ export function readOf(read: Partial<Read> = {}, deadlineMs = Infinity): TestRea
   return {
     read: { ...get, ...read } as Read,
     rangeEpoch: 1,
+    mapVersion: undefined,
     deadlineMs,
     onReadOutcome: sinon.fake<[ReadOutcome], unknown>(),
   }

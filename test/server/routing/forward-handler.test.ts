@@ -52,7 +52,15 @@ describe('the handler for forwarded requests', () => {
 
   function ask(parts: Pick<ForwardRequest, 'command' | 'read'>, relay = false): void {
     const shard = shardId(1)
-    const request = { shard, rangeEpoch: 1, timeoutMs: TIMEOUT_MS, log: false, relay, ...parts }
+    const request = {
+      shard,
+      rangeEpoch: 1,
+      mapVersion: 1,
+      timeoutMs: TIMEOUT_MS,
+      log: false,
+      relay,
+      ...parts,
+    }
     handler.handle(request, (response) => responses.push(response))
   }
 

@@ -103,6 +103,7 @@ export class Constant implements Workload {
       node.node.store.read(replica.shard, {
         read,
         rangeEpoch: epoch.range,
+        mapVersion: undefined,
         deadlineMs: node.time.monotonicMs() + TIMEOUT_MS,
         onReadOutcome: (outcome) => {
           if (outcome.kind !== 'read') return

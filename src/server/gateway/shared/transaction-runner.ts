@@ -76,7 +76,7 @@ export interface TransactionResult {
 export interface PlannedTransaction {
   readonly id: OperationId
   /** See `RouteOptions`. */
-  readonly mapVersion?: number
+  readonly mapVersion: number
   /** The participant list that every prepare carries, in the order of `prepares`. */
   readonly participants: readonly Participant[]
   /** The read digest that every prepare carries. */

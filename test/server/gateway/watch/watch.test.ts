@@ -41,6 +41,7 @@ describe('a watch', () => {
         bytes: encodeCommand(command),
         mustLog: false,
         rangeEpoch: 1,
+        mapVersion: undefined,
         deadlineMs: Infinity,
         onOutcome: (outcome) => {
           assert(outcome.kind === 'reply')
