@@ -392,6 +392,14 @@ export const aRead = fc.oneof(
     anyReplica: fc.boolean(),
   }),
   plain({
+    kind: fc.constant('get'),
+    keyspace: aKeyspace,
+    keys: few(aKey),
+    at: aTimestamp,
+    anyReplica: fc.boolean(),
+    minValidUntil: aTimestamp,
+  }),
+  plain({
     kind: fc.constant('scan'),
     keyspace: aKeyspace,
     token: fc.option(aToken, { nil: undefined }),
@@ -586,6 +594,12 @@ export const aReadReply = fc.oneof(
   anOrderedReply.map((reply) => ({ ...reply, isIndexed: false, progress: 0, hasLegacy: true })),
   plain({ kind: fc.constant('export'), block: someBytes, next: aPosition, readAt: aTimestamp }),
   plain({ kind: fc.constant('rows'), rows: few(aRow), readAt: aTimestamp }),
+  plain({
+    kind: fc.constant('rows'),
+    rows: few(aRow),
+    readAt: aTimestamp,
+    valid: plain({ from: aTimestamp, until: aTimestamp }),
+  }),
   plain({
     kind: fc.constant('page'),
     rows: few(aRow),

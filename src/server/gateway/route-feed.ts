@@ -98,6 +98,7 @@ export class RouteFeed {
     return {
       full: true,
       maxSkewMicros: maxSkewMicros(this.cluster.limits),
+      clusterVersion: view.clusterVersion.number,
       shards,
       nodes: view.nodes().map(({ id, addresses }) => ({ id, address: addresses.rpc })),
       keyspaces: view

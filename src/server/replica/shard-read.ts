@@ -16,7 +16,7 @@
  * 4. waits for exclusive locks whose prepare timestamp is at or below T.
  *
  * The rows as of T are then immutable under any leader, so no lease is needed. If T is closed, only
- * step 4 applies.
+ * step 4 applies. With `minValidUntil`, step 2 waits only for that bound (valid-interval.ts).
  *
  * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
  * in the read set has changed or is locked, and checks the lease last.
@@ -49,6 +49,7 @@ import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 import { admitRead, readBytes, readInSnapshot, rowsIn } from './scan-page.ts'
+import { validInterval } from './valid-interval.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -233,6 +234,11 @@ export class ShardRead {
     else this.wait('index')
   }
 
+  private get neededBound(): Timestamp {
+    const { read } = this.call
+    return (read.kind === 'get' ? read.minValidUntil : undefined) ?? this.at
+  }
+
   /** Continues the read once the rows as of its timestamp can no longer change. */
   private awaitStable(): void {
     const { machine, environment } = this.host.replica
@@ -242,7 +248,7 @@ export class ShardRead {
       this.awaitTime(maxSkewMicros(limits))
       return
     }
-    if (machine.readBound < this.at) {
+    if (machine.readBound < this.neededBound) {
       this.wait('readBound')
       return
     }
@@ -303,7 +309,13 @@ export class ShardRead {
     if (rules === undefined) return
     const result = this.host.replica.machine.getAt({ ...read, at }, rules, fetched)
     if (result.kind !== 'rows') this.handleNoResult(result)
+    else if (read.minValidUntil !== undefined) this.respondWithInterval(result.rows, rules)
     else this.respond({ kind: 'read', reply: { kind: 'rows', rows: result.rows, readAt: at } })
+  }
+
+  private respondWithInterval(rows: readonly ReadRow[], rules: KeyspaceRules): void {
+    const valid = validInterval(this.host.replica.machine, rules, rows, this.at)
+    this.respond({ kind: 'read', reply: { kind: 'rows', rows, readAt: this.at, valid } })
   }
 
   private scan(read: ScanRead): void {

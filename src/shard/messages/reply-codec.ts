@@ -181,6 +181,8 @@ export function encodeReadReply(reply: ReadReply): Buffer {
     return writer.finish()
   }
   writeList(writer, reply.rows, writeRow)
+  if (reply.kind === 'rows' && reply.valid)
+    writer.varint(reply.valid.from).varint(reply.valid.until)
   if (reply.kind === 'reserved') writer.bool(reply.isHeld)
   if (reply.kind === 'changes') writer.varint(reply.sent).varint(reply.end)
   if (reply.kind === 'ordered') writeOrderedReply(writer, reply)
@@ -218,7 +220,15 @@ function readReadReply(
     return { kind, records: readList(reader, readConflict), since, readAt }
   }
   const rows = readList(reader, readRow)
-  if (kind === 'rows') return { kind, rows, readAt }
+  if (kind === 'rows') {
+    if (reader.done) return { kind, rows, readAt }
+    return {
+      kind,
+      rows,
+      readAt,
+      valid: { from: readTimestamp(reader), until: readTimestamp(reader) },
+    }
+  }
   if (kind === 'reserved') return { kind, rows, readAt, isHeld: reader.bool() }
   if (kind === 'changes') return { kind, rows, readAt, sent: reader.varint(), end: reader.varint() }
   if (kind === 'ordered') return readOrderedReply(reader, rows, readAt)

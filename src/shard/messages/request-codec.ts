@@ -51,6 +51,7 @@ export function encodeRead(read: Read): Buffer {
     case 'get':
       writer.varint(read.keyspace)
       writeList(writer, read.keys, (to, key) => to.latin1(key))
+      if (read.minValidUntil !== undefined) writer.varint(read.minValidUntil)
       break
     case 'scan': {
       const { token, after } = read
@@ -118,7 +119,10 @@ function readRead(reader: ByteReader): Read {
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }
   }
   const keyspace = readKeyspace(reader)
-  if (kind === 'get') return { kind, keyspace, at, keys: readList(reader, readKey), anyReplica }
+  if (kind === 'get') {
+    const get = { kind, keyspace, at, keys: readList(reader, readKey), anyReplica }
+    return reader.done ? get : { ...get, minValidUntil: readTimestamp(reader) }
+  }
   if (kind === 'conflicts') {
     return { kind, keyspace, at, key: readKey(reader), limit: reader.varint() }
   }

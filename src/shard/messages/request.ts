@@ -152,6 +152,11 @@ export type Read =
        * the leader may.
        */
       readonly anyReplica?: boolean
+      /**
+       * The rows need to be final only up to this timestamp, not up to `at`, and the reply has
+       * `valid`. Needs cluster version 11.
+       */
+      readonly minValidUntil?: Timestamp | undefined
     }
   | {
       /**
@@ -251,6 +256,17 @@ export interface ReadRow {
   readonly editedSince?: number
 }
 
+/** When the row was written, or when it expired. */
+export function lastChangeOf(row: ReadRow): number {
+  return row.value === undefined ? Math.max(row.timestamp, row.expiry) : row.timestamp
+}
+
+/** The timestamps at which rows are valid, including both ends. */
+export interface ValidInterval {
+  readonly from: Timestamp
+  readonly until: Timestamp
+}
+
 export type ReadReply =
   | {
       readonly kind: 'reserved'
@@ -267,7 +283,12 @@ export type ReadReply =
       readonly next: ExportPosition
       readonly readAt: Timestamp
     }
-  | { readonly kind: 'rows'; readonly rows: readonly ReadRow[]; readonly readAt: Timestamp }
+  | {
+      readonly kind: 'rows'
+      readonly rows: readonly ReadRow[]
+      readonly readAt: Timestamp
+      readonly valid?: ValidInterval | undefined
+    }
   | {
       readonly kind: 'page'
       readonly rows: readonly ReadRow[]

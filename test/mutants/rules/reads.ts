@@ -144,7 +144,7 @@ export const READS_GROUP: MutantGroup = {
       name: 'snapshot-read-above-read-bound',
       rule: 'a snapshot read needs a read-timestamp bound at or above its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: 'if (machine.readBound < this.at) {',
+      find: 'if (machine.readBound < this.neededBound) {',
       put: 'if (machine.readBound < 0) {',
       caughtBy: { tests: [READS] },
     },

@@ -6,7 +6,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../codec/read-codec.ts'
-import type { ReadRow } from '../../../shard/messages/request.ts'
+import type { ReadRow, ValidInterval } from '../../../shard/messages/request.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard } from '../shared/shard-fragments.ts'
@@ -20,6 +20,8 @@ export type ReadKeysResult =
       readonly readAt: Timestamp
       /** For each row, the read timestamp of its shard. */
       readonly rowsReadAt: readonly Timestamp[]
+      /** With `minValidUntil`: the intersection of the shards' intervals, which may be empty. */
+      readonly valid?: ValidInterval | undefined
     }
   | { readonly error: RingKvError }
 
@@ -44,6 +46,7 @@ class MultiKeyRead {
   private readonly rows: ReadRow[]
   private readonly rowsReadAt: Timestamp[]
   private readAt = 0
+  private valid: ValidInterval | undefined
   private bytes = 0
   /** Number of shards that have not responded yet. */
   private pending = 0
@@ -119,7 +122,7 @@ class MultiKeyRead {
     context.router.read(tokens[0]!, { ...read, keys }, deadlineMs, done, { span })
   }
 
-  private addRows(positions: readonly number[], { rows, readAt }: ReplyTo<'get'>): void {
+  private addRows(positions: readonly number[], { rows, readAt, valid }: ReplyTo<'get'>): void {
     for (const row of rows) this.bytes += rowBytes(row)
     if (this.bytes > RESPONSE_BYTES_MAX) {
       this.fail(responseTooLarge(this.bytes))
@@ -130,14 +133,21 @@ class MultiKeyRead {
       this.rowsReadAt[position] = readAt
     })
     this.readAt = Math.max(this.readAt, readAt)
+    if (valid !== undefined) this.valid = intersection(valid, this.valid ?? valid)
     if (--this.pending > 0) return
-    this.done({ rows: this.rows, readAt: timestamp(this.readAt), rowsReadAt: this.rowsReadAt })
+    const result = { rows: this.rows, readAt: timestamp(this.readAt), rowsReadAt: this.rowsReadAt }
+    this.done(this.valid === undefined ? result : { valid: this.valid, ...result })
   }
 
   private fail(error: RingKvError): void {
     this.failed = true
     this.done({ error })
   }
+}
+
+function intersection(one: ValidInterval, other: ValidInterval): ValidInterval {
+  const from = timestamp(Math.max(one.from, other.from))
+  return { from, until: timestamp(Math.min(one.until, other.until)) }
 }
 
 /** The keys that one shard owns, and their indexes in the result. */

@@ -10,14 +10,18 @@ import type { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../codec/read-codec.ts'
-import type { ReadRow } from '../../../shard/messages/request.ts'
+import { lastChangeOf, type ReadRow, type ValidInterval } from '../../../shard/messages/request.ts'
 import { rowsBytes } from '../../calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { readKeys } from './read-keys.ts'
 
 /** The rows as of `readAt`, in the order of the requested keys, or an error. */
 export type Snapshot =
-  | { readonly rows: readonly ReadRow[]; readonly readAt: Timestamp }
+  | {
+      readonly rows: readonly ReadRow[]
+      readonly readAt: Timestamp
+      readonly valid?: ValidInterval | undefined
+    }
   | { readonly error: RingKvError }
 
 export function readSnapshot(
@@ -44,11 +48,6 @@ export function readSnapshot(
       done('error' in reread ? reread : withRows(rows, outdated, reread.rows, changedAt))
     })
   })
-}
-
-/** When the row was written, or when it expired. */
-export function lastChangeOf(row: ReadRow): number {
-  return row.value === undefined ? Math.max(row.timestamp, row.expiry) : row.timestamp
 }
 
 /** Replaces the rows at `positions`. */

@@ -24,8 +24,9 @@ import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { countOrdered, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
-import { readSnapshot } from './read-snapshot.ts'
+import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
+import { readForTransaction } from './transaction-read.ts'
 
 export class GatewayReads {
   private readonly context: GatewayContext
@@ -68,7 +69,7 @@ export class GatewayReads {
       const tokens = requested.keys.map((key) => context.tokenOf(requested.keyspace, key))
       read = anyReplicaAt(requested, chooseReadTimestamp(context, body, tokens))
     }
-    readSnapshot(context, read, context.deadlineOf(request), (result) => {
+    const respond = (result: Snapshot): void => {
       if ('error' in result) context.respondError(from, request.id, result.error)
       else {
         const { readAt } = result
@@ -76,9 +77,17 @@ export class GatewayReads {
           body.contextIfMissing === true && hasFeature(context.cluster.view, 'documents')
             ? result.rows.map((row) => withContext(read.keyspace, row))
             : result.rows
-        from.respond(request.id, { batchGet: { rows: rows.map(encodeRow), readAt } })
+        const batchGet: wire.BatchGetResponse.$Properties = { rows: rows.map(encodeRow), readAt }
+        if (body.inTransaction === true) {
+          batchGet.keyspaceId = read.keyspace
+          batchGet.valid = result.valid ?? { from: readAt, until: readAt }
+        }
+        from.respond(request.id, { batchGet })
       }
-    })
+    }
+    const deadlineMs = context.deadlineOf(request)
+    if (body.inTransaction === true) readForTransaction(context, read, body, deadlineMs, respond)
+    else readSnapshot(context, read, deadlineMs, respond)
   }
 
   /** Reads one page from as many shards as needed, all at the same timestamp. */

@@ -38,7 +38,7 @@ import {
   planTransaction,
   type TransactionPlan,
 } from './transaction-plan.ts'
-import { maxSkewMicros } from '../../../base/clock-skew.ts'
+import { mergeFloor } from '../read/transaction-read.ts'
 import { locationsIn } from '../shared/former-keyspaces.ts'
 
 export class GatewayTransactions {
@@ -56,9 +56,7 @@ export class GatewayTransactions {
    */
   begin(from: Requester, request: wire.Request, body: wire.BeginRequest.$Properties): void {
     const { clock, commitBacklog, monotonic, router } = this.context.options
-    const minTimestamp = timestamp(body.floor ?? 0)
-    this.context.checkReadTime(minTimestamp)
-    clock.mergeNear(minTimestamp, maxSkewMicros(this.context.cluster.limits))
+    mergeFloor(this.context, timestamp(body.floor ?? 0))
     const clusterVersion = this.context.cluster.view.clusterVersion.number
     const rules = body.rulesOf?.length ? storedRulesOf(this.context.cluster, body.rulesOf) : null
     const respond = (): void =>
