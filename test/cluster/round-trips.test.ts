@@ -17,12 +17,6 @@ import {
 const SHARDS = 12
 const ROUND_TRIP_MS = 80
 const SAMPLES = 11
-/** The present limits of the operations that do not meet their requirement yet. */
-const PRESENT: Partial<typeof ROUND_TRIPS_MAX> = {
-  'read-modify-write': { quiet: 5.3, busy: 5.3 },
-  'transfer across shards': { quiet: 6.3, busy: 6.3 },
-  'read-only transaction of two keys': { quiet: 5.3, busy: 5.3 },
-}
 
 describe('the median latency in network round trips', function () {
   this.timeout(120_000)
@@ -49,7 +43,7 @@ describe('the median latency in network round trips', function () {
 
   function checkAll(condition: Condition): void {
     for (const name of OPERATION_NAMES) {
-      const limit = (PRESENT[name] ?? ROUND_TRIPS_MAX[name])[condition]
+      const limit = ROUND_TRIPS_MAX[name][condition]
       it(`is at most ${limit} for a ${name}`, async () => {
         const median = medianRoundTrips(link, operations[name], condition, SAMPLES)
         const trips = await cluster.waitFor(median)

@@ -16,6 +16,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/hints.test.ts',
   'test/cli/views.test.ts',
   'test/client/api/collections/misspellings.test.ts',
+  'test/client/api/transactions/snapshot-consistency.test.ts',
+  'test/client/api/transactions/snapshot.test.ts',
   'test/client/close-and-abort.test.ts',
   'test/client/overload.test.ts',
   'test/client/recipes/lock.test.ts',

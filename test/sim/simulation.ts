@@ -576,6 +576,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   // others named here, which leaves the workloads of the seeds that catch mutants as they are.
   const additional: WorkloadName[] = [
     'backup',
+    'intervals',
     'queue',
     'constant',
     'documents',
@@ -597,6 +598,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 7 === 6) workloads.push('backup')
   if (options.seed % 7 === 0 || options.seed % 14 === 6) workloads.push('documents')
   if (options.seed % 14 === 11) workloads.push('patches')
+  if (options.seed % 7 === 5) workloads.push('intervals')
   if (options.seed % 7 === 3) workloads.push('queue')
   if (options.seed % 7 === 2 || options.seed % 7 === 5) workloads.push('ordered')
   if (options.seed % 7 === 4) workloads.push('fencing')

@@ -32,6 +32,8 @@ const { KIND_ALL, KIND_FIRST } = wire.PartitionRule.Kind
 export class Routes {
   /** How far one node's time can be ahead of another's; 0 = no node has reported it. */
   maxSkewMicros = 0
+  /** The highest cluster version in any routes; 0 = none. */
+  clusterVersion = 0
   private readonly nodes = new Map<number, string>()
   private shards = new Map<number, Shard>()
   private readonly keyspaces = new Map<string, Keyspace>()
@@ -41,6 +43,7 @@ export class Routes {
   apply(update: WireRoutes): void {
     const before = this.shards
     if (update.maxSkewMicros) this.maxSkewMicros = update.maxSkewMicros
+    this.clusterVersion = Math.max(this.clusterVersion, update.clusterVersion ?? 0)
     if (update.full === true) {
       // A node that has just started has no map yet; keep the known addresses in that case.
       if ((update.nodes?.length ?? 0) > 0) this.nodes.clear()

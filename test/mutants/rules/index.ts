@@ -31,6 +31,7 @@ import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
 import { RECIPES } from './recipes.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
+import { READ_INTERVALS } from './read-intervals.ts'
 import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
 import { SCANS } from './scans.ts'
@@ -58,6 +59,7 @@ export const GROUPS: readonly MutantGroup[] = [
   CLOCKS,
   COMMIT,
   RESERVATIONS_GROUP,
+  READ_INTERVALS,
   CONFLICTS,
   READS_GROUP,
   GARBAGE_GROUP,

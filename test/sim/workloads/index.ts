@@ -12,6 +12,7 @@ import { Counters } from './counters.ts'
 import { Documents } from './documents.ts'
 import { Fencing } from './fencing.ts'
 import { Fresh } from './fresh.ts'
+import { Intervals } from './intervals.ts'
 import { Jobs } from './jobs.ts'
 import { Keys } from './keys.ts'
 import { Lists } from './lists.ts'
@@ -51,6 +52,7 @@ export const WORKLOADS = {
   unary: (world) => new Unary(world),
   queue: (world) => new Queue(world),
   reserved: (world) => new Reserved(world),
+  intervals: (world) => new Intervals(world),
   backup: (world) => new Backup(world),
   constant: (world) => new Constant(world),
   documents: (world) => new Documents(world),

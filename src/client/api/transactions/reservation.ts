@@ -32,6 +32,8 @@ export interface TransactionContext {
   readonly signal: AbortSignal | undefined
   /** With `consistency: 'snapshot'`: it only reads, and keeps no read set. */
   readonly isSnapshot: boolean
+  /** The caller gets the commit timestamp, which must therefore be recent. */
+  readonly returnsTimestamp: boolean
 }
 
 /** A key's version as a read or a grant returns it. */

@@ -13,6 +13,7 @@ import { operationKeys } from '../writes/operations.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import { actorOf, type ActorOption, type CallOptions } from '../options/options.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
+import type { Snapshot } from './snapshot.ts'
 import { TransactionCalls, type Failure } from './transaction-calls.ts'
 import { TransactionReads } from './transaction-reads.ts'
 import {
@@ -63,6 +64,8 @@ const NO_USES: readonly KeyUse[] = []
  * expected to help.
  */
 const LONG_LOSSES_MAX = 2
+/** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
+const LATE_CONFIRM_MS = 1000
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 const SNAPSHOT_HINT =
   "If the function only reads, pass { consistency: 'snapshot' }: it then runs once, with no limit " +
@@ -74,21 +77,37 @@ export async function transact<Result>(
   body: Body<Result>,
   options: TransactOptions,
 ): Promise<Result> {
-  return (await transactWithTimestamp(core, body, options)).result
+  return (await run(core, body, options, false)).result
 }
 
 /** See `RingKvClient.transactWithTimestamp`. */
-export async function transactWithTimestamp<Result>(
+export function transactWithTimestamp<Result>(
   core: ClientCore,
   body: Body<Result>,
   options: TransactOptions,
+): Promise<Committed<Result>> {
+  return run(core, body, options, true)
+}
+
+async function run<Result>(
+  core: ClientCore,
+  body: Body<Result>,
+  options: TransactOptions,
+  returnsTimestamp: boolean,
 ): Promise<Committed<Result>> {
   const { lock, signal } = options
   const actor = actorOf(options)
   const deadlineMs = core.deadline(options)
   // Older transactions go first. The age is kept across attempts to prevent starvation.
   const age = core.dispatcher.clusterClock.now()
-  const context = { core, age, deadlineMs, signal, isSnapshot: isSnapshot(options) }
+  const context = {
+    core,
+    age,
+    deadlineMs,
+    signal,
+    isSnapshot: isSnapshot(options),
+    returnsTimestamp,
+  }
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
   if (!context.isSnapshot) return await runUntilCommitted(context, body, actor, locked)
   if (locked.length > 0) throw notInSnapshot('lock')
@@ -106,11 +125,11 @@ async function runOnSnapshot<Result>(
   body: Body<Result>,
 ): Promise<Committed<Result>> {
   const { core } = context
-  const reads = new TransactionReads(context)
+  const reads = new TransactionReads(context, true)
   const calls = new TransactionCalls(core.dispatcher.scheduler)
   const { result, error } = await runBody(new Transaction(core, reads, calls, ''), calls, body)
   if (error !== undefined) throw error.thrown
-  return { result: result as Result, timestamp: await reads.timestamp() }
+  return { result: result as Result, timestamp: reads.snapshot.at }
 }
 
 async function runUntilCommitted<Result>(
@@ -133,7 +152,8 @@ async function runUntilCommitted<Result>(
   let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
-    const reads = new TransactionReads(context)
+    // A deposed leader could serve the same outdated rows to every attempt.
+    const reads = new TransactionReads(context, attempt > 1)
     const calls = new TransactionCalls(core.dispatcher.scheduler)
     const transaction = new Transaction(core, reads, calls, actor)
     let bodyResult: BodyResult<Result>
@@ -142,7 +162,7 @@ async function runUntilCommitted<Result>(
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
       mayWrite ||= transaction.hasWrites
-      ending = await finishAttempt(context, transaction, reads.reservation, bodyResult)
+      ending = await finishAttempt(context, transaction, reads, bodyResult)
     } catch (error) {
       return giveUp(starvedOr(error, lost, attempt))
     } finally {
@@ -211,7 +231,7 @@ async function runBody<Result>(
 async function finishAttempt(
   context: TransactionContext,
   transaction: Transaction,
-  reservation: Reservation | undefined,
+  { reservation, snapshot }: TransactionReads,
   bodyResult: BodyResult<unknown>,
 ): Promise<RingKvError | number> {
   const thrown = bodyResult.error?.thrown
@@ -224,12 +244,41 @@ async function finishAttempt(
   const { reads, ranges, writes } = request
   if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return 0
   request.age = context.age
+  if (writes?.length === 0 && !context.returnsTimestamp) {
+    // Every shard's read-timestamp bound covers this timestamp, so none has to log an entry.
+    const readAt = snapshot.until
+    request.reads = reads!.map((read) => ({ ...read, readAt }))
+  }
   try {
-    return await commit(context, request, reservation)
+    if (bodyResult.error === undefined) return await commit(context, request, reservation)
+    await confirmError(context, request, snapshot, thrown)
+    return 0
   } catch (error) {
     if (error instanceof RingKvError && error.retry === 'new-id') return error
-    if (bodyResult.error !== undefined) return 0
     throw error
+  }
+}
+
+/**
+ * Returns if the body's error may be rethrown. If its reads cannot be validated, they must at least
+ * be final as of the read timestamp: those of a deposed leader can be of any age.
+ */
+async function confirmError(
+  context: TransactionContext,
+  request: wire.CommitRequest.$Properties,
+  snapshot: Snapshot,
+  thrown: unknown,
+): Promise<void> {
+  const nowMs = context.core.dispatcher.nowMs()
+  const deadlineMs = nowMs < context.deadlineMs ? context.deadlineMs : nowMs + LATE_CONFIRM_MS
+  try {
+    await commit({ ...context, deadlineMs }, request, undefined)
+  } catch (error) {
+    if (error instanceof RingKvError && error.retry === 'new-id') throw error
+    await snapshot.finalize().catch((failure: unknown) => {
+      if (failure instanceof RingKvError && failure !== thrown) failure.cause ??= thrown
+      throw failure
+    })
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * The reads of one transaction attempt: its read timestamp, its read set and its reservations. All
+ * The reads of one transaction attempt: its snapshot, its read set and its reservations. All
  * reads see one snapshot. A locking read that finds a newer version moves that snapshot forward,
  * but only after the earlier reads have been validated at the new timestamp.
  */
@@ -17,6 +17,7 @@ import {
   type Grant,
   type TransactionContext,
 } from './reservation.ts'
+import { Snapshot } from './snapshot.ts'
 import { explicitUses, forUpdate, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 
 type ReadPage = (request: wire.ScanRequest.$Properties) => Promise<wire.ScanResponse.$Properties>
@@ -24,7 +25,7 @@ type ReadPage = (request: wire.ScanRequest.$Properties) => Promise<wire.ScanResp
 /** Locking reads that start together, and share one request. */
 interface LockBatch {
   readonly names: KeyName[]
-  readonly done: Promise<number | undefined>
+  readonly done: Promise<void>
 }
 
 export class TransactionReads {
@@ -33,11 +34,13 @@ export class TransactionReads {
   /** Created by the first request for a reservation. */
   reservation: Reservation | undefined
   readonly context: TransactionContext
-  /** The read timestamp. A locking read replaces the promise, so later reads wait for it. */
-  private readAt: Promise<number> | undefined
+  /** A grant replaces it. */
+  snapshot: Snapshot
+  /** Settles after the locking reads so far. Later reads wait, because the snapshot may move. */
+  private locking: Promise<unknown> | undefined
   /** A read has succeeded, so this attempt has passed admission control. */
   private hasRead = false
-  /** Number of reads that have their timestamp, but are not in the read set yet. */
+  /** Number of reads that have their snapshot, but are not in the read set yet. */
   private inFlight = 0
   private readonly points = new Map<string, Promise<FetchedRow>>()
   /** The id of each keyspace name that was read so far. */
@@ -48,16 +51,16 @@ export class TransactionReads {
   private lockBatch: LockBatch | undefined
   private readonly locked: KeyName[] = []
 
-  constructor(context: TransactionContext) {
+  /** @param isFinal every read waits until its rows are final as of the read timestamp */
+  constructor(context: TransactionContext, isFinal: boolean) {
     this.context = context
+    this.snapshot = new Snapshot(context, this.read.bind(this), 0, isFinal)
   }
 
   /** Reserves keys before the body runs. The grant sets the read timestamp. */
   async reserveFirst(uses: readonly KeyUse[]): Promise<void> {
     const grant = await this.acquire(uses, 0)
-    if (grant === undefined) return
-    this.readAt = Promise.resolve(grant.readAt)
-    this.granted = grant.rows
+    if (grant !== undefined) this.moveTo(grant)
   }
 
   /** Reserves a key for a locking read. Its newest version is in the snapshot afterwards. */
@@ -78,47 +81,38 @@ export class TransactionReads {
     return read
   }
 
-  async listRange(name: KeyName, range: wire.ListRangeRequest.$Properties): Promise<ListPart> {
-    const at = await this.begin()
-    return this.read({ listRange: { ...range, at } }, name, ({ listRange }) => {
+  listRange(name: KeyName, range: wire.ListRangeRequest.$Properties): Promise<ListPart> {
+    const decode = ({ listRange }: WireResponse): ListPart => {
       const bytes = keyBytes(name.key)
       const isKnown = this.keys.some(
         (read) => read.keyspace === name.keyspace && Buffer.compare(read.key!, bytes) === 0,
       )
       const keyspaceId = this.sameKeyspace(name.keyspace, listRange?.keyspaceId)
-      if (!isKnown) this.addKey(readKeyOf(name, listRange?.timestamp ?? 0, at, keyspaceId))
+      if (!isKnown) this.addKey(name, listRange?.timestamp ?? 0, keyspaceId)
       return decodeListPart(listRange!)
-    })
+    }
+    return this.onSnapshot(() =>
+      this.snapshot.range((time) => ({ listRange: { ...range, ...time } }), name, decode),
+    )
   }
 
   /** Runs a scan of the partition of `name`, and adds the range that it covered to the read set. */
-  async scan<Result extends { readonly range: wire.ReadRange.$Properties }>(
+  scan<Result extends { readonly range: wire.ReadRange.$Properties }>(
     name: KeyName,
     run: (readPage: ReadPage) => Promise<Result>,
   ): Promise<Result> {
     const { keyspace } = name
-    let at: number | undefined
-    try {
-      const result = await run(async (request) => {
-        if (at === undefined) {
-          at = await this.begin()
-          this.inFlight++
-        }
-        return this.read({ scan: { ...request, keyspace, at } }, name, ({ scan }) => {
-          this.sameKeyspace(keyspace, scan?.keyspaceId)
-          return scan ?? {}
-        })
-      })
+    const decode = ({ scan }: WireResponse): wire.ScanResponse.$Properties => {
+      this.sameKeyspace(keyspace, scan?.keyspaceId)
+      return scan ?? {}
+    }
+    return this.onSnapshot(async () => {
+      const result = await run((request) =>
+        this.snapshot.range((time) => ({ scan: { ...request, keyspace, ...time } }), name, decode),
+      )
       if (!this.context.isSnapshot) this.ranges.push({ ...result.range, keyspace })
       return result
-    } finally {
-      if (at !== undefined) this.inFlight--
-    }
-  }
-
-  /** The read timestamp; 0 if nothing was read. */
-  async timestamp(): Promise<number> {
-    return this.hasRead ? this.begin() : 0
+    })
   }
 
   /** The keys that this attempt has read or tried to lock, for the next attempt to reserve. */
@@ -157,42 +151,45 @@ export class TransactionReads {
 
   private startLockBatch(): LockBatch {
     const names: KeyName[] = []
-    const previous = this.readAt
-    const done = this.lockAfter(previous, names)
+    const done = this.lockAfter(this.locking, names)
     // The error belongs to the locking reads. Other reads go on with the previous snapshot.
-    this.readAt = done.catch(() => undefined).then((at) => at ?? previous ?? this.fetchTimestamp())
-    this.readAt.catch(() => undefined)
+    this.locking = done.catch(() => undefined)
     return { names, done }
   }
 
-  /** Returns the new read timestamp; undefined = it is unchanged. */
   private async lockAfter(
-    previous: Promise<number> | undefined,
+    previous: Promise<unknown> | undefined,
     names: readonly KeyName[],
-  ): Promise<number | undefined> {
-    let at: number | undefined
-    try {
-      at = await previous
-    } finally {
-      this.lockBatch = undefined
-    }
-    const grant = await this.acquire(explicitUses(names), at ?? 0)
-    if (grant === undefined) return undefined
-    if (at !== undefined && this.keys.length + this.ranges.length + this.inFlight > 0) {
+  ): Promise<void> {
+    await previous
+    if (this.inFlight > 0) await this.snapshot.chosen()
+    this.lockBatch = undefined
+    const { at } = this.snapshot
+    // Granted rows have no interval, so the others must be valid at the read timestamp itself.
+    const [grant] = await Promise.all([
+      this.acquire(explicitUses(names), at),
+      this.snapshot.finalize(),
+    ])
+    if (grant === undefined) return
+    if (this.keys.length + this.ranges.length + this.inFlight > 0) {
       const rows = await Promise.all(names.map((name) => this.grantedRow(grant, name)))
       if (rows.every(({ changedAt }) => changedAt <= at)) {
         this.keepUnchanged(grant)
-        return undefined
+        return
       }
       const { timestamp, keyspaceId } = rows[0]!
       await this.revalidate(readKeyOf(names[0]!, timestamp, grant.readAt, keyspaceId))
     }
-    this.granted = grant.rows
-    return grant.readAt
+    this.moveTo(grant)
+  }
+
+  private moveTo({ readAt, rows }: Grant): void {
+    this.snapshot = new Snapshot(this.context, this.read.bind(this), readAt, true)
+    this.granted = rows
   }
 
   private async grantedRow({ rows, readAt }: Grant, name: KeyName): Promise<FetchedRow> {
-    const row = rows.get(pointId(name)) ?? (await this.fetchRow(name, readAt, (found) => found))
+    const row = rows.get(pointId(name)) ?? (await this.fetchRow(name, readAt))
     rows.set(pointId(name), row)
     return row
   }
@@ -218,42 +215,33 @@ export class TransactionReads {
 
   // ---- requests ---------------------------------------------------------------------------------
 
-  private addKey(read: wire.ReadKey.$Properties): void {
-    if (!this.context.isSnapshot) this.keys.push(read)
+  private addKey(name: KeyName, timestamp: number, keyspaceId: number): void {
+    if (this.context.isSnapshot) return
+    this.keys.push(readKeyOf(name, timestamp, this.snapshot.at, keyspaceId))
   }
 
-  private begin(): Promise<number> {
-    return (this.readAt ??= this.fetchTimestamp())
-  }
-
-  private fetchTimestamp(): Promise<number> {
-    const { core, deadlineMs, signal } = this.context
-    return core.invoke(
-      { kind: 'read', request: { begin: { floor: core.dispatcher.newestTimestamp } } },
-      deadlineMs,
-      signal,
-      (response) => response.begin?.timestamp ?? 0,
-    )
-  }
-
-  private async fetchPoint(name: KeyName, id: string): Promise<FetchedRow> {
-    const at = await this.begin()
-    const record = (row: FetchedRow): FetchedRow => {
-      const { timestamp, keyspaceId } = row
-      this.addKey(readKeyOf(name, timestamp, at, this.sameKeyspace(name.keyspace, keyspaceId)))
-      return row
+  /** Runs a read after the locking reads that precede it. The snapshot does not move meanwhile. */
+  private async onSnapshot<Result>(read: () => Promise<Result>): Promise<Result> {
+    if (this.locking !== undefined) await this.locking
+    this.inFlight++
+    try {
+      return await read()
+    } finally {
+      this.inFlight--
     }
-    const granted = this.granted?.get(id)
-    return granted === undefined ? this.fetchRow(name, at, record) : record(granted)
   }
 
-  private fetchRow<Result>(
-    name: KeyName,
-    at: number,
-    accept: (row: FetchedRow) => Result,
-  ): Promise<Result> {
+  private fetchPoint(name: KeyName, id: string): Promise<FetchedRow> {
+    return this.onSnapshot(async () => {
+      const row = this.granted?.get(id) ?? (await this.snapshot.point(name))
+      this.addKey(name, row.timestamp, this.sameKeyspace(name.keyspace, row.keyspaceId))
+      return row
+    })
+  }
+
+  private fetchRow(name: KeyName, at: number): Promise<FetchedRow> {
     const request = { get: { keyspace: name.keyspace, key: keyBytes(name.key), at } }
-    return this.read(request, name, ({ get }) => accept(fetchedRow(get ?? {})))
+    return this.read(request, name, ({ get }) => fetchedRow(get ?? {}))
   }
 
   private async read<Result>(
@@ -263,7 +251,6 @@ export class TransactionReads {
   ): Promise<Result> {
     const { core, deadlineMs, signal } = this.context
     const invocation = { kind: 'read', request, keyspace, key, completes: this.hasRead } as const
-    this.inFlight++
     try {
       const result = await core.invoke(invocation, deadlineMs, signal, decode)
       this.hasRead = true
@@ -273,8 +260,6 @@ export class TransactionReads {
       // The key is readable at a later timestamp, so restart the transaction.
       const message = `the transaction ran longer than the history retention: ${error.message}`
       throw new RingKvError('RETRY', message)
-    } finally {
-      this.inFlight--
     }
   }
 

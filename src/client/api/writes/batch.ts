@@ -10,6 +10,7 @@ import { KnownKeys } from '../options/known-keys.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../../wire/entries.ts'
 import { isOutcomeUnknown } from '../../wire/errors.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
+import type { KeyName } from '../transactions/wanted-keys.ts'
 import { putRequest } from './operations.ts'
 import {
   actorField,
@@ -41,8 +42,7 @@ const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
   ...PUT_KEYS,
 })
 
-interface RequestedKey {
-  readonly key: Key
+interface RequestedKey extends KeyName {
   /** Index of the key's result in the array returned to the caller. */
   readonly position: number
 }
@@ -86,7 +86,10 @@ export async function getMany(
     })
     return readAt
   }
-  const groups = groupByLeader(core, keyspace, toKeys(keys))
+  const groups = groupByLeader(
+    core,
+    keys.map((key, position) => ({ keyspace, key: toKey(key), position })),
+  )
   let time = options
   // All groups must read one snapshot, so the first response fixes the timestamp. Otherwise each
   // group would pick its own.
@@ -115,23 +118,23 @@ export async function inParts<Item>(
   }
 }
 
-function toKeys(keys: readonly KeyInput[]): Key[] {
-  return keys.map((key) => toKey(key))
-}
-
-function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[]): RequestedKey[][] {
-  const open = new Map<string | undefined, RequestedKey[]>()
-  const groups: RequestedKey[][] = []
-  keys.forEach((key, position) => {
-    const address = core.dispatcher.routes.addressOf(keyspace, key)
+/** Groups keys into requests, each for one keyspace and one node. */
+export function groupByLeader<Name extends KeyName>(
+  core: ClientCore,
+  names: readonly Name[],
+): Name[][] {
+  const open = new Map<string | undefined, Name[]>()
+  const groups: Name[][] = []
+  for (const name of names) {
+    const address = core.dispatcher.routes.addressOf(name.keyspace, name.key)
     let group = open.get(address)
-    if (group === undefined || group.length >= KEYS_PER_REQUEST) {
+    if (group?.[0]!.keyspace !== name.keyspace || group.length >= KEYS_PER_REQUEST) {
       group = []
       open.set(address, group)
       groups.push(group)
     }
-    group.push({ key, position })
-  })
+    group.push(name)
+  }
   return groups
 }
 

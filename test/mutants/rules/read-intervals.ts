@@ -1,0 +1,132 @@
+/** The reads of interactive transactions, and the intervals in which their rows are valid. */
+import type { MutantGroup } from '../mutant.ts'
+
+const SNAPSHOT = 'src/client/api/transactions/snapshot.ts'
+const INTERVAL = 'src/server/replica/valid-interval.ts'
+const MODEL = 'test/client/api/transactions/snapshot.test.ts'
+const ROWS = 'test/server/replica/valid-interval.test.ts'
+const CLUSTER = 'test/server/gateway/read/transaction-read.test.ts'
+const DEPOSED = {
+  workloads: ['intervals'],
+  faults: ['depose', 'isolate', 'pause'],
+  nodes: 3,
+  shards: 6,
+}
+
+export const READ_INTERVALS: MutantGroup = {
+  title: 'Read intervals',
+  mutants: [
+    {
+      name: 'interval-beyond-read-bound',
+      rule: 'rows are valid only up to the applied read-timestamp bound',
+      where: INTERVAL,
+      find: 'Math.min(at, machine.readBound)',
+      put: 'at',
+      caughtBy: { tests: [ROWS], sim: DEPOSED },
+    },
+    {
+      name: 'interval-ignores-collected-key',
+      rule: 'a key without a version is absent only from the GC point on',
+      where: INTERVAL,
+      find: 'machine.gcPoint(rules.id)',
+      put: '0',
+      caughtBy: { tests: [ROWS] },
+    },
+    {
+      name: 'interval-ignores-expiry',
+      rule: 'an expired row is absent only from its expiry on',
+      where: INTERVAL,
+      find: 'lastChangeOf(row)',
+      put: 'row.timestamp',
+      caughtBy: { tests: [ROWS] },
+    },
+    {
+      name: 'interval-before-restore',
+      rule: 'restored rows are valid only from their publication on',
+      where: INTERVAL,
+      find: 'rules.readableFrom ?? 0',
+      put: '0',
+      caughtBy: { tests: [ROWS] },
+    },
+    {
+      name: 'interval-of-one-shard',
+      rule: 'the interval of a request holds on all its shards',
+      where: 'src/server/gateway/read/read-keys.ts',
+      find: 'intersection(valid, this.valid ?? valid)',
+      put: 'valid',
+      caughtBy: { tests: [CLUSTER] },
+    },
+    {
+      name: 'interval-before-version-11',
+      rule: 'no node is asked for an interval that it may not know',
+      where: 'src/server/gateway/read/transaction-read.ts',
+      find: "hasFeature(context.cluster.view, 'readIntervals')",
+      put: 'true',
+      caughtBy: { tests: [CLUSTER] },
+    },
+    {
+      name: 'new-rows-end-too-early',
+      rule: 'new rows whose interval ends before the others start are read again',
+      where: SNAPSHOT,
+      find: 'parts.filter(({ until }) => until < from)',
+      put: 'parts.slice(0, 0)',
+      caughtBy: { tests: [MODEL], sim: DEPOSED },
+    },
+    {
+      name: 'seen-rows-end-too-early',
+      rule: 'a newer row waits until the earlier rows are known to be valid with it',
+      where: SNAPSHOT,
+      find: ' && this.until >= from',
+      put: '',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'seen-rows-not-compared',
+      rule: 'an attempt ends if a row that it has seen differs at the read timestamp',
+      where: SNAPSHOT,
+      find: 'isSameVersion(row, part.rows[i]!)',
+      put: 'true',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'range-beside-outdated-rows',
+      rule: 'a range is returned only with rows that are final at the read timestamp',
+      where: SNAPSHOT,
+      find: '[reading, this.finalize()]',
+      put: '[reading]',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'grant-beside-outdated-rows',
+      rule: 'a granted row is returned only with rows that are final at the read timestamp',
+      where: 'src/client/api/transactions/transaction-reads.ts',
+      find: 'this.snapshot.finalize()',
+      put: 'undefined',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'snapshot-transaction-not-final',
+      rule: 'a transaction that is not validated reads final rows',
+      where: 'src/client/api/transactions/transact.ts',
+      find: 'TransactionReads(context, true)',
+      put: 'TransactionReads(context, false)',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'error-on-unconfirmed-rows',
+      rule: 'an error of the function is not rethrown on the word of a deposed leader',
+      where: 'src/client/api/transactions/transact.ts',
+      find: 'snapshot.finalize()',
+      put: 'Promise.resolve()',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'old-commit-timestamp-returned',
+      rule: 'the timestamp of a read-only transaction is not that of an idle shard',
+      where: 'src/client/api/transactions/transact.ts',
+      find: ' && !context.returnsTimestamp',
+      put: '',
+      caughtBy: { tests: [CLUSTER] },
+    },
+  ],
+}
