@@ -3,6 +3,7 @@
  */
 import { describeTime } from '../versions/describe.ts'
 import { usageError } from '../base/exit.ts'
+import { parseInstant } from '../base/instant.ts'
 import { parseDuration } from './units.ts'
 
 /**
@@ -10,7 +11,7 @@ import { parseDuration } from './units.ts'
  * machines.
  */
 const DATE =
-  /^(\d{4}-\d{2}-\d{2})[Tt ](\d{2}:\d{2})(?::(\d{2})(?:[.,](\d+))?)? ?(?:[Zz]|UTC|([+-])(\d{2})(?::?(\d{2}))?)$/
+  /^\d{4}-\d\d-\d\d[Tt ](\d\d):\d\d(?::(\d\d)(?:[.,]\d+)?)? ?(?:[Zz]|UTC|[+-]\d\d(?::?\d\d)?)$/
 
 /** A hybrid timestamp as date and time in UTC with microseconds; empty for 0. */
 export function formatTimestamp(micros: number): string {
@@ -32,19 +33,15 @@ export function parseMoment(text: string): number {
       `"${text}" is not a time; use -5m, 2026-01-31T12:00:00Z, or a version timestamp in microseconds`,
     )
   }
-  const [, date, minute, second = '00', fraction = '', sign, hours = '0', minutes = '0'] = match
-  const time = `${minute}:${second}`
-  const millis = Date.parse(`${date}T${time}Z`)
-  // Date.parse accepts February 30 as March 2, and 24:00 as the next day.
-  const exists = !isNaN(millis) && new Date(millis).toISOString() === `${date}T${time}.000Z`
-  if (!exists || Number(hours) > 23 || Number(minutes) > 59) {
+  const [, hour, second] = match
+  const nanos = parseInstant(text)
+  if (nanos === undefined || hour === '24' || second === '60') {
     throw usageError(
       `"${text}" is not a time: the day, hour, minute, second or offset is out of range`,
     )
   }
-  const offset = (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -60_000 : 60_000)
   // Versions have whole microseconds, so finer digits are dropped.
-  return checkRange(text, (millis - offset) * 1000 + Number(fraction.slice(0, 6).padEnd(6, '0')))
+  return checkRange(text, Number(nanos / 1000n))
 }
 
 function checkRange(text: string, micros: number): number {
