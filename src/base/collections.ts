@@ -40,6 +40,8 @@ export interface CollectionSpec {
   readonly prefix: Key
   /** The first rule that matches a path applies. */
   readonly merge: readonly StoredRule[]
+  /** Hashes of the rule sets that `merge` has superseded, oldest first. Absent = none. */
+  readonly superseded?: readonly string[] | undefined
   readonly indexes: readonly IndexSpec[]
 }
 
@@ -55,6 +57,21 @@ export function isFieldType(type: unknown): type is FieldType {
 /** The stored form: without other members, and without `types` if no field has one. */
 export function indexSpec({ name, fields, types }: IndexSpec): IndexSpec {
   return { name, fields, ...(types?.some((type) => type !== null) && { types }) }
+}
+
+/** Each field as `kvctl` takes and shows it: `/state`, or with a type `time:/createdAt`. */
+export function fieldLabels({ fields, types }: IndexSpec): string[] {
+  return fields.map((field, at) => (types?.[at] ? `${types[at]}:${field}` : field))
+}
+
+/** The rules that `others` lack or change. */
+export function rulesNotIn(
+  others: readonly StoredRule[],
+  rules: readonly StoredRule[],
+): StoredRule[] {
+  return rules.filter(
+    ({ path, rule }) => !others.some((each) => each.path === path && each.rule === rule),
+  )
 }
 
 export function byPrefix(a: CollectionSpec, b: CollectionSpec): number {

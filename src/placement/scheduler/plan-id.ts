@@ -3,18 +3,11 @@
  * that were shown: the plan is recomputed, and a different id means that the cluster has changed
  * since.
  */
+import { setHash } from '../state/set-hash.ts'
 import type { TaskMove } from '../state/task.ts'
 
-const OFFSET = 0xcbf29ce484222325n
-const PRIME = 0x100000001b3n
-
-/** 64-bit FNV-1a hash of the moves, independent of their order, as 16 hexadecimal digits. */
 export function planId(moves: readonly TaskMove[]): string {
-  let hash = OFFSET
-  for (const byte of Buffer.from(moves.map(textOf).sort().join('\n'), 'utf8')) {
-    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * PRIME)
-  }
-  return hash.toString(16).padStart(16, '0')
+  return setHash(moves.map(textOf))
 }
 
 /** The difference between the plan that was shown and the current one. */

@@ -21,12 +21,12 @@ import { parseRules } from '../../versions/json/rules.ts'
 import { describePointer, pathOf } from '../../versions/json/text.ts'
 import { isWellFormedText } from '../../versions/value.ts'
 import type { Keyspace } from './keyspaces.ts'
+import { rulesAfter, supersededProblem, type RulesRequest } from './superseded-rules.ts'
 
 /** What a caller asks for. An absent prefix or list of rules keeps the stored one. */
-export interface Definition {
+export interface Definition extends RulesRequest {
   readonly name: string
   readonly prefix?: Key | undefined
-  readonly merge?: readonly StoredRule[] | undefined
   readonly indexes: readonly IndexSpec[]
 }
 
@@ -59,7 +59,12 @@ export function definitionProblem(definition: unknown): string | undefined {
   const { name, prefix = '', merge = [], indexes } = definition
   if (typeof prefix !== 'string' || NOT_LATIN_1.test(prefix)) return 'the prefix is not a key'
   if (prefix.length > PREFIX_BYTES_MAX) return 'the prefix is too long: it is limited like a key'
-  return nameProblem('a collection', name) ?? rulesProblem(merge) ?? indexesProblem(indexes)
+  return (
+    nameProblem('a collection', name) ??
+    rulesProblem(merge) ??
+    indexesProblem(indexes) ??
+    supersededProblem(definition)
+  )
 }
 
 export function nameProblem(of: 'a collection' | 'an index', name: unknown): string | undefined {
@@ -181,9 +186,9 @@ export function defined(
   const added = definition.indexes
     .filter((index) => !kept.some((each) => each.name === index.name))
     .map((index, at) => ({ id: nextIndexId + at, ...indexSpec(index) }))
-  const merge = (definition.merge ?? known?.merge ?? []).map(({ path, rule }) => ({ path, rule }))
-  if (known !== undefined && added.length === 0 && isSame(merge, known.merge)) return known
-  const collection = { name, prefix, merge, indexes: [...kept, ...added] }
+  const rules = rulesAfter(known, definition)
+  if (known !== undefined && added.length === 0 && isSame(rules.merge, known.merge)) return known
+  const collection = { name, prefix, ...rules, indexes: [...kept, ...added] }
   const others = keyspace.collections?.filter((each) => each !== known) ?? []
   const ignored = ignoredRulesProblem({ ...keyspace, collections: [collection] })
   if (ignored !== undefined) return refusal(ignored)
@@ -268,9 +273,9 @@ function limitRefusal(collection: Collection, others: readonly Collection[]): Re
       `a keyspace has at most ${COLLECTIONS_MAX} collections: drop one, or use another keyspace`,
     )
   }
-  // Without the ids, so that a restore fits wherever the original did.
+  // Without ids and hashes, so that a restore fits wherever the original did.
   const json = JSON.stringify([...others, collection], (key, value: unknown) =>
-    key === 'id' ? undefined : value,
+    key === 'id' || key === 'superseded' ? undefined : value,
   )
   if (Buffer.byteLength(json, 'utf8') <= DEFINITIONS_BYTES_MAX) return undefined
   return refusal(

@@ -28,7 +28,9 @@ export async function listCollections(
     ? node.cluster.view.keyspaces()
     : [keyspaceNamed(node, request.keyspace || DEFAULT_KEYSPACE_NAME)]
   const visible = keyspaces.map((keyspace) => visibleTo(node, request, keyspace))
-  return { collections: await describeCollections(node, visible, timeoutMs) }
+  return {
+    collections: await describeCollections(node, visible, timeoutMs, !request.withoutProgress),
+  }
 }
 
 /** @throws RingKvError NOT_FOUND, KEYSPACE_UNKNOWN, NO_QUORUM */
@@ -78,20 +80,21 @@ export async function describeCollections(
   node: Node,
   keyspaces: readonly Keyspace[],
   timeoutMs: number,
+  withProgress = true,
 ): Promise<Info[]> {
   const all = keyspaces.flatMap(({ name: keyspace, collections = [] }) =>
     collections.map((collection) => ({ ...collection, keyspace })),
   )
   const ids = all.flatMap(({ indexes }) => indexes.map(({ id }) => id))
-  const builds = await unfinishedBuilds(node, ids, timeoutMs)
+  const builds = await unfinishedBuilds(node, withProgress ? ids : [], timeoutMs)
   return all.map(({ keyspace, name, prefix, merge, indexes }) => ({
     keyspace,
     name,
     prefix: keyBytes(prefix),
     merge: [...merge],
     indexes: indexes.map(({ id, name: index, fields, types = [] }) => {
-      const building = builds.get(id)!.sort((a, b) => a.node - b.node)
-      const progress = Math.min(1, ...building.map((build) => build.progress))
+      const building = builds.get(id)?.sort((a, b) => a.node - b.node) ?? []
+      const progress = withProgress ? Math.min(1, ...building.map((build) => build.progress)) : 0
       return {
         id,
         name: index,

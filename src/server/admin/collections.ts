@@ -1,7 +1,7 @@
 /** The Admin RPCs that define and drop collections. collection-info.ts has those that read them. */
 import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
 import { inTime } from '../../base/sleep.ts'
-import { requireFeature } from '../../base/features.ts'
+import { hasFeature, requireFeature } from '../../base/features.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import { decodeIndex } from '../../net/wire/index-definitions.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -17,6 +17,7 @@ import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import type { Node } from '../node/node.ts'
 import { PROPAGATION_TIMEOUT_MS } from './backups.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
+import { definitionWarnings } from './definition-warnings.ts'
 import { fenceKeyspaces } from './name-changes.ts'
 import { proposeWithRetry } from './propose.ts'
 
@@ -45,7 +46,12 @@ export class Collections {
   ): Promise<wire.DefineCollectionResponse.$Properties> {
     const { node } = this
     const name = request.keyspace || DEFAULT_KEYSPACE_NAME
-    const definition = decodeDefinition(request)
+    const definition = {
+      ...decodeDefinition(request),
+      ...(hasFeature(node.cluster.view, 'supersededRules') && {
+        replaceMerge: request.replaceMerge,
+      }),
+    }
     requireSupport(node, definition)
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
     const { keyspace, existed } = mayAlter
@@ -59,7 +65,8 @@ export class Collections {
       timeoutMs * WAIT_SHARE,
     )
     const mapVersion = keyspace.collectionsVersion ?? 0
-    return { collection: collection!, changed: !existed, unfenced: !isFenced, mapVersion }
+    const warnings = definitionWarnings(definition, collections[0]!)
+    return { collection: collection!, changed: !existed, unfenced: !isFenced, mapVersion, warnings }
   }
 
   /**
@@ -109,7 +116,9 @@ export class Collections {
       const keyspace = node.cluster.view.keyspaceNamed(name)
       return keyspace && visibleTo(node, request, keyspace)
     }
-    const isDefined = (): boolean => covers(visible(), definition)
+    // Below cluster version 11, rules were stored in the given order.
+    const verbatim = { ...definition, replaceMerge: undefined }
+    const isDefined = (): boolean => covers(visible(), definition) || covers(visible(), verbatim)
     await node.membership.placement.waitForMap(isDefined, PROPAGATION_TIMEOUT_MS)
     if (isDefined()) return { keyspace: visible()!, existed: true }
     throw new RingKvError(
@@ -141,10 +150,15 @@ export class Collections {
 }
 
 /** @throws RingKvError UNIMPLEMENTED */
-export function requireSupport({ cluster: { view } }: Node, { indexes }: Definition): void {
+export function requireSupport(
+  { cluster: { view } }: Node,
+  { indexes, superseded }: Definition,
+): void {
   requireFeature(view, 'collections', 'a collection')
   if (indexes.some(({ types }) => types !== undefined))
     requireFeature(view, 'typedIndexes', 'a field with a type')
+  if (superseded !== undefined)
+    requireFeature(view, 'supersededRules', 'a list of superseded rules')
 }
 
 /** Whether the definition would change nothing. */
@@ -161,12 +175,13 @@ function resultOf(reply: PlacementReply): Defined {
 
 /** @throws RingKvError INVALID_ARGUMENT */
 export function decodeDefinition(request: wire.CollectionDefinition.$Properties): Definition {
-  const { name, prefix, merge, indexes } = request
+  const { name, prefix, merge, indexes, superseded } = request
   const definition = {
     name: name ?? '',
     prefix: prefix ? keyOfBytes(prefix) : undefined,
     merge: merge?.rules?.map(({ path, rule }) => ({ path: path ?? '', rule: rule ?? '' })),
     indexes: (indexes ?? []).map(decodeIndex),
+    ...(superseded?.length && { superseded }),
   }
   const problem = definitionProblem(definition)
   if (problem !== undefined) throw invalid(problem)

@@ -72,6 +72,56 @@ describe('the definition of a collection', () => {
     assert.deepEqual(stored(), [{ name: 'issues', prefix: 'issue:', merge: [], indexes }])
   })
 
+  it('keeps the types of an index for a definition without them, and refuses others', () => {
+    const typed = (...types: unknown[]) =>
+      define({ indexes: [{ ...index('at', '/a', '/b'), types }] })
+    refuse(typed('date', null), 'INVALID_ARGUMENT', /one of string, number/)
+    refuse(typed('time'), 'INVALID_ARGUMENT', /for each field/)
+    accept(typed(null, 'time'))
+    accept(define({ indexes: [index('at', '/a', '/b')] }))
+    assert.deepEqual(stored()[0]!.indexes[1]!.types, [null, 'time'])
+    refuse(typed(null, 'string'), 'ALREADY_EXISTS', /another name/)
+    refuse(typed('string', 'time'), 'ALREADY_EXISTS', /another name/)
+  })
+
+  it('lets a superseded set of rules add rules, but not remove or change one', () => {
+    // A step is the rules that are defined, and after ">" those that result if they differ. A small
+    // letter is a counter and a capital a maximum. "!" is replaceMerge, and "?" an old log entry.
+    const rulesOf = (letters: string) =>
+      (letters.match(/[a-z]/gi) ?? []).map((letter) => ({
+        path: `/${letter.toLowerCase()}`,
+        rule: letter < 'a' ? 'max' : 'counter',
+      }))
+    for (const steps of [
+      'a ab a>ab abc ba>abc a>abc',
+      'a A a>A a! A>a',
+      'ab a ab a>ab b',
+      'a - a - a',
+      '- a ->a -! a -',
+      '-! a -',
+      'a? ab? a? ab a>ab',
+    ]) {
+      accept(drop('issues'))
+      for (const step of steps.split(' ')) {
+        const [asked = '', expected = asked] = step.split('>')
+        const replaceMerge = asked.includes('?') ? undefined : asked.includes('!')
+        accept(define({ merge: rulesOf(asked), replaceMerge }))
+        assert.deepEqual(stored()[0]!.merge, rulesOf(expected), `${step} of ${steps}`)
+      }
+    }
+  })
+
+  it('stores a rule before those that would hide it, except in an old log entry', () => {
+    const merge = ['/*/*', '/a/*', '/a/b', '/c'].map((path) => ({ path, rule: 'max' }))
+    accept(define({ merge }))
+    assert.deepEqual(stored()[0]!.merge, merge)
+    accept(define({ merge, replaceMerge: false }))
+    assert.deepEqual(
+      stored()[0]!.merge.map(({ path }) => path),
+      ['/a/b', '/a/*', '/*/*', '/c'],
+    )
+  })
+
   it('refuses another prefix, and other fields of an index', () => {
     refuse(define({ prefix: 'bug:' }), 'ALREADY_EXISTS', /prefix "issue:", not "bug:": choose/)
     for (const fields of [['/assignee'], ['/state', '/assignee']]) {
