@@ -7,6 +7,7 @@ import { MemoryStore } from './memory-store.ts'
 
 const SMALL = { nodes: 1, settings: { initialShards: 2 } }
 const prefix = Uint8Array.of(0xff, 0x3a)
+const AGE = ['/state', { path: '/age', type: 'number' }]
 const KEY = Uint8Array.of(...prefix, 0x31)
 
 describe('a backup with collections', () => {
@@ -21,7 +22,11 @@ describe('a backup with collections', () => {
   async function definitionsIn(target: BackupRig, name: string) {
     const collections = await target.wait(target.client.listCollections({ keyspace: name }))
     return collections.map(({ name: collection, prefixBytes, merge, indexes }) => {
-      const fields = Object.entries(indexes).map(([index, info]) => [index, info.fields])
+      const fields = Object.entries(indexes).map(([index, info]) => [
+        index,
+        info.fields,
+        info.types,
+      ])
       return { collection, prefixBytes, merge, fields }
     })
   }
@@ -46,7 +51,7 @@ describe('a backup with collections', () => {
     const moments = []
     for (const change of [
       () => Promise.resolve(),
-      () => define({ merge: {}, indexes: { byAge: ['/age'] } }),
+      () => define({ merge: {}, indexes: { byAge: AGE } }),
       () => rig.admin('AlterKeyspace', { name: keyspace, quotaBytes: 1e9 }),
       () => rig.wait(rig.client.defineCollection('notes', { prefix: 'note:', keyspace })),
       () => rig.wait(rig.client.dropIndex('issues', 'byState', { keyspace })),
@@ -81,6 +86,36 @@ describe('a backup with collections', () => {
       const options = { keyspace, equals: ['open'] }
       assert.equal(await target.wait(target.client.count('issues', 'byState', options)), 1)
     }
+  })
+
+  it('names the indexes and rules that a replacement drops, and keeps superseded rules so', async () => {
+    await define({ merge: { '/votes': 'max' } })
+    await create()
+    await define({ merge: { '/votes': 'max', '/likes': 'counter' }, indexes: { byAge: AGE } })
+    await rig.wait(rig.client.defineCollection('notes', { prefix: 'note:', keyspace }))
+    const { warnings } = await rig.wait(rig.kvctl().plan({ keyspaces: [keyspace], replace: true }))
+    assert.deepEqual(
+      warnings.map((text) => /drops (.*);/.exec(text)?.[1]),
+      [
+        'collection notes',
+        'index byAge (/state, number:/age), merge rule /likes=counter of collection issues',
+      ],
+    )
+    await restore(rig, { replace: true })
+    const merge = { rules: [{ path: '/votes', rule: 'counter' }] }
+    await rig.admin('DefineCollection', { keyspace, name: 'issues', merge })
+    assert.deepEqual((await definitionsIn(rig, keyspace))[0]!.merge, { '/votes': 'max' })
+  })
+
+  it('warns that cluster version 10 gets no index with types', async () => {
+    await define({ merge: {}, indexes: { byAge: AGE } })
+    await create()
+    const older = await BackupRig.start({ ...SMALL, release: releaseAt(10), seed: 2 }, 3_600_000)
+    older.store = rig.store
+    const { warnings } = await older.wait(older.kvctl().plan({ keyspaces: [keyspace] }))
+    assert.match(warnings.join(), /without index byAge/)
+    await restore(older, {})
+    assert.equal((await definitionsIn(older, keyspace))[0]!.fields.length, 1)
   })
 
   it('warns that an older cluster gets only the keys', async () => {

@@ -29,6 +29,7 @@ const COLLECTION: z.ZodType<CollectionSpec> = z.object({
   name: z.string(),
   prefix: z.string().transform((prefix) => prefix as Key),
   merge: z.array(z.object({ path: z.string(), rule: z.string() })),
+  superseded: z.array(z.string()).optional(),
   indexes: z.array(
     z.object({
       name: z.string(),

@@ -90,13 +90,6 @@ export function warningsOf(
       `the retention of ${name} is raised to this cluster's transactionLifetimeMs, ${plan.retentionMsMin} ms`,
     )
   }
-  for (const { name, source, collections } of plan.keyspaces) {
-    const lost = source.keyspace.collections?.slice(collections.length) ?? []
-    if (lost.length === 0) continue
-    warnings.push(
-      `this cluster is too old for collections, so ${name} is restored without the merge rules and indexes of ${lost.map((it) => it.name).join(', ')}; upgrade the cluster first to keep them`,
-    )
-  }
   const settings = Object.entries(plan.settings).map(([name, value]) => `${name}=${value}`)
   if (settings.length > 0 && !request.withSettings) {
     warnings.push(

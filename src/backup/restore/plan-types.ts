@@ -35,7 +35,7 @@ export interface PlannedKeyspace {
   /** Identifies the hidden keyspace. */
   readonly label: string
   readonly isResumed: boolean
-  /** Those of the source; none if the cluster is too old for them. */
+  /** Those of the source, without what the cluster is too old for. */
   readonly collections: readonly CollectionSpec[]
   /** The rows to read, including superseded versions, and their stored and encoded sizes. */
   readonly rows: number

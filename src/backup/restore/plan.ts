@@ -1,11 +1,11 @@
 /** Plans a restore: what it would load, and what prevents it. Changes nothing. */
-import { FEATURES } from '../../base/features.ts'
 import { replacedName } from '../../base/replaced-name.ts'
 import { BackupError } from '../errors.ts'
 import { Catalog } from '../repository/catalog.ts'
 import { storedBytesOf, totalsOf } from '../repository/manifest.ts'
 import type { Repository } from '../repository/repository.ts'
 import { problemsOf } from '../repository/verify.ts'
+import { definitionWarnings, restorable } from './definitions.ts'
 import { importsOf, interruptedAt, labelOf } from './imports.ts'
 import { filesOfSource, findMoment } from './moment.ts'
 import { nameConflicts, obstaclesOf, versionWarnings, warningsOf } from './obstacles.ts'
@@ -30,7 +30,6 @@ export async function planRestore(
     ...facts.keyspaces,
     ...moment.sources.map(({ keyspace }) => keyspace.name),
   ])
-  const hasCollections = facts.clusterVersion >= FEATURES.collections.since
   const keyspaces = moment.sources.map((source): PlannedKeyspace => {
     const name = request.into ?? source.keyspace.name
     const subject = {
@@ -46,7 +45,7 @@ export async function planRestore(
       source,
       name,
       label,
-      collections: hasCollections ? (source.keyspace.collections ?? []) : [],
+      collections: restorable(facts.clusterVersion, source.keyspace.collections),
       rows,
       rowBytes,
       storedBytes: storedBytesOf(files),
@@ -83,6 +82,7 @@ export async function planRestore(
     warnings: [
       ...versionWarnings(plan, facts),
       ...warningsOf(plan, request, imports),
+      ...(await definitionWarnings(target, keyspaces, facts.clusterVersion)),
       ...problemsOf(catalog).map(({ message }) => `in the repository, ${message}`),
     ],
   }

@@ -1,7 +1,13 @@
 /** Converts the definitions of indexes to and from their messages. */
-import { indexSpec, type FieldType, type IndexSpec } from '../../base/collections.ts'
+import {
+  indexSpec,
+  type CollectionSpec,
+  type FieldType,
+  type IndexSpec,
+} from '../../base/collections.ts'
 import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
 import { FEATURES } from '../../base/features.ts'
+import { keyOfBytes } from '../../base/ids.ts'
 import type { wire } from './protobuf.ts'
 
 type Definition = wire.IndexDefinition.$Properties
@@ -26,6 +32,15 @@ export function decodeIndex({ name, fields, typedFields }: Definition): IndexSpe
 export function decodeIndexInfo({ name, fields, types }: wire.IndexInfo.$Properties): IndexSpec {
   const decoded = (types ?? []).map((type) => (type === '' ? null : (type as FieldType)))
   return indexSpec({ name: name ?? '', fields: fields ?? [], types: decoded })
+}
+
+export function decodeCollection(info: wire.CollectionInfo.$Properties): CollectionSpec {
+  return {
+    name: info.name!,
+    prefix: keyOfBytes(info.prefix!),
+    merge: info.merge!.map(({ path, rule }) => ({ path: path!, rule: rule! })),
+    indexes: info.indexes!.map(decodeIndexInfo),
+  }
 }
 
 /** Explains how release 0.10.0 refuses an index with types. Any other error is returned as is. */

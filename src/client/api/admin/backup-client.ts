@@ -12,7 +12,7 @@ import { keyBytes, TOKEN_END } from '../../../base/ids.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'
-import { encodeIndex } from '../../../net/wire/index-definitions.ts'
+import { decodeCollection, encodeIndex } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { ROW_FORMAT, RowTally, type RowTotals } from '../../../versions/row-block.ts'
 
@@ -144,6 +144,12 @@ export class BackupClient {
     return tally.totals
   }
 
+  /** The definitions in a live keyspace that the user may see. */
+  async collections(keyspace: string): Promise<CollectionSpec[]> {
+    const { collections } = await this.call('ListCollections', { keyspace, withoutProgress: true })
+    return collections.map(decodeCollection)
+  }
+
   /** Creates a hidden keyspace. Throws `CLOCK_AHEAD` if `asOf` is in this cluster's future. */
   beginImport({
     partition,
@@ -152,11 +158,12 @@ export class BackupClient {
     ...rest
   }: ImportOptions): Promise<ImportInfo> {
     const rules = { partition: encodePartition(partition), policy: encodePolicy(policy) }
-    const collections = specs.map(({ name, prefix, merge, indexes }) => ({
+    const collections = specs.map(({ name, prefix, merge, indexes, superseded = [] }) => ({
       name,
       prefix: keyBytes(prefix),
       merge: { rules: [...merge] },
       indexes: indexes.map(encodeIndex),
+      superseded: [...superseded],
     }))
     return this.call('BeginImport', { ...rest, ...rules, collections })
   }
