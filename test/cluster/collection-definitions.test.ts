@@ -1,5 +1,6 @@
 /** Defining collections in a running cluster: faults, versions, permissions and build progress. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { addRole, addUser, login } from '../../src/server/admin/users.ts'
 import { releaseAt } from './rig/releases.ts'
@@ -59,6 +60,42 @@ describe('defining a collection', () => {
     await assert.rejects(run(kv.dropCollection('issues')), unimplemented)
   })
 
+  it('needs cluster version 11 for a type', async () => {
+    const kv = await start({ nodes: 1, release: releaseAt(10) })
+    const call = kv.defineCollection('a', {
+      prefix: 'a',
+      indexes: { at: [{ path: '/at', type: 'time' }] },
+    })
+    await assert.rejects(run(call), { code: 'UNIMPLEMENTED', message: /cluster version 11/ })
+    assert.deepEqual(await run(kv.listCollections()), [])
+  })
+
+  it('makes the SDK warn once of superseded rules, hidden rules and ranges across types', async () => {
+    const kv = await start({ nodes: 1 })
+    const older = { ...DEFINITION, merge: { '/a': 'max' } } as const
+    const issues = await run(kv.defineCollection('warned', older))
+    await run(kv.defineCollection('warned', { ...older, merge: { '/a': 'counter' } }))
+    const { context } = await run(issues.put('1', {}))
+    const warn = sinon.stub(process, 'emitWarning')
+    try {
+      for (let round = 0; round < 2; round++) {
+        await run(kv.defineCollection('warned', older))
+        await run(issues.put('1', {}, { context, merge: { '/*': 'lww', '/b': 'max' } }))
+        await run(issues.count('mine', { lt: 1 }))
+        assert.match((await run(issues.query('mine', { lt: 'b' }))).warning!, /has a type/)
+      }
+    } finally {
+      warn.restore()
+    }
+    const codes = ['DEFINITION', 'HIDDEN_RULE', 'RANGE_TYPES', 'RANGE_TYPES']
+    assert.deepEqual(
+      warn.args.map(([, options]) => options),
+      codes.map((code) => ({ code: `RINGKV_${code}` })),
+    )
+    await run(kv.defineCollection('warned', { ...older, replaceMerge: true }))
+    assert.deepEqual((await run(kv.getCollection('warned'))).merge, older.merge)
+  })
+
   it('refuses arguments of the wrong shape in the SDK', async () => {
     const kv = await start({ nodes: 1 })
     for (const bad of [
@@ -69,6 +106,8 @@ describe('defining a collection', () => {
       { ...DEFINITION, indexes: { a: '/a' } },
       { ...DEFINITION, indexes: { a: ['/\ud800'] } },
       { ...DEFINITION, merge: ['counter'] },
+      { ...DEFINITION, indexes: { a: [{ path: '/a', type: 'date' }] } },
+      { ...DEFINITION, indexes: { a: [{ path: '/a', typ: 'time' }] } },
       { ...DEFINITION, wait: 'yes' },
     ]) {
       const call = kv.defineCollection('issues', bad as never)

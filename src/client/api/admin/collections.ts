@@ -24,6 +24,7 @@ import type { ClientCore } from '../client-core.ts'
 import { decodeRules, encodeRules } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { KeyspaceOptions, MergeRules } from '../options/options.ts'
+import { relayWarning } from '../warn-once.ts'
 
 /** An indexed field with a type. A range on it selects only values of that type. */
 export interface TypedField<Path = string, Type = FieldType> {
@@ -45,6 +46,12 @@ export interface DefineCollectionOptions extends KeyspaceOptions {
    * Default: the stored rules stay.
    */
   readonly merge?: MergeRules
+  /**
+   * A `merge` that the collection has had before is taken for that of an older release of the
+   * application, and removes or changes no stored rule. This applies it nevertheless.
+   * Default: false.
+   */
+  readonly replaceMerge?: boolean
   /**
    * Indexes by name, at most 16. Each has 1 to 4 fields, as JSON Pointers. One field may contain
    * `*`, which indexes every element. Stored indexes that are not listed stay. Default: none.
@@ -94,6 +101,7 @@ const DEFINE_KEYS = new KnownKeys<DefineCollectionOptions>('the definition of a 
   ...CALL,
   prefix: 1,
   merge: 1,
+  replaceMerge: 1,
   indexes: 1,
   wait: 1,
 })
@@ -112,12 +120,13 @@ export async function defineCollection(
   if (typeof wait !== 'boolean') throw invalid('wait must be true or false')
   const target = { keyspace: core.keyspaceOf(options), name: checkName('a collection', name) }
   return withAdmin(core, options, async (call) => {
-    const { collection, mapVersion } = await call('DefineCollection', {
+    const { collection, mapVersion, warnings } = await call('DefineCollection', {
       ...target,
       ...definition,
     }).catch((error: unknown) => {
       throw explainRefusal(error, definition.indexes)
     })
+    for (const warning of warnings) relayWarning('RINGKV_DEFINITION', warning)
     const names = wait ? definition.indexes.map((index) => index.name!) : []
     let info = collectionInfo(collection!)
     while (!names.every((index) => isBuilt(info, index))) {
@@ -211,12 +220,14 @@ function encodeDefinition(options: DefineCollectionOptions) {
     throw invalid('a collection needs a key prefix, such as { prefix: "issue:" }')
   }
   DEFINE_KEYS.require(options)
-  const { prefix, merge, indexes = {} } = options
+  const { prefix, merge, indexes = {}, replaceMerge = false } = options
+  if (typeof replaceMerge !== 'boolean') throw invalid('replaceMerge must be true or false')
   if (!isDocument(indexes)) {
     throw invalid('indexes must be an object of fields by name, such as { byState: ["/state"] }')
   }
   return {
     prefix: keyBytes(toKeyBound(prefix, 'the prefix')),
+    replaceMerge,
     merge: merge === undefined ? null : { rules: encodeRules(merge, 'a collection') },
     indexes: Object.entries<unknown>(indexes).map(([name, fields]) =>
       encodeIndex(checkIndex(name, fields)),

@@ -96,20 +96,20 @@ type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
 }
 
 /**
- * The options of a query or count, with bounds that fit the types of the index's fields. The second
- * member is for an index without types. A conditional type would not resolve in generic code.
+ * The options of a query or count, with bounds that fit the types of the index's fields. They are
+ * looked up by the number of fields, because a conditional type would not resolve in a wrapper that
+ * is generic in the indexes.
  */
-type WithFilterOf<Options, T, Fields extends readonly unknown[]> =
-  | (Omit<Options, 'keyspace' | keyof QueryFilter> & FilterOf<T, Fields>)
-  | (WithEqualsOf<Options, T, Fields> & {
-      readonly [
-        Name in keyof Fields as Name extends `${number}`
-          ? Fields[Name] extends string
-            ? never
-            : keyof QueryFilter
-          : never
-      ]?: undefined
-    })
+type WithFilterOf<Options, T, Fields extends readonly unknown[]> = (Record<
+  number,
+  WithEqualsOf<Options, T, Fields>
+> &
+  Record<
+    1 | 2 | 3 | 4,
+    Fields extends readonly string[]
+      ? WithEqualsOf<Options, T, Fields>
+      : Omit<Options, 'keyspace' | keyof QueryFilter> & FilterOf<T, Fields>
+  >)[Fields['length']]
 
 /** The fields of indexes, by name. */
 type AnyIndexes = Readonly<Record<string, readonly unknown[]>>

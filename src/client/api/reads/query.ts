@@ -8,6 +8,7 @@ import type { KeyInput } from '../../wire/keys.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { KeyspaceOptions } from '../options/options.ts'
+import { relayWarning } from '../warn-once.ts'
 import { getMany } from '../writes/batch.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { QueryIteration } from './query-iteration.ts'
@@ -23,7 +24,8 @@ export type IndexValue = JsonData | object
 /**
  * Selects documents by the fields of an index: equality on the leading fields, and then either a
  * range or a string prefix on the next. Values sort as null, false, true, numbers, strings, and
- * then arrays and objects. A missing field is null.
+ * then arrays and objects. A missing field is null. If the field has a type, a range selects only
+ * values of that type, and takes only such bounds.
  */
 export interface QueryFilter {
   /** The values of the first fields. A field with `*` must have one. Default: none. */
@@ -77,6 +79,11 @@ export interface QueryPage<V = KeyedEntry['value']> {
   readonly cursor: string | undefined
   /** The timestamp at which the rows were read, in microseconds since 1970. */
   readonly readAt: number
+  /**
+   * Set if a range with one bound has selected values of another type. It is also emitted once, as
+   * the process warning `RINGKV_RANGE_TYPES`.
+   */
+  readonly warning?: string
 }
 
 /** Options of `count` with an index. */
@@ -166,25 +173,34 @@ export function count(
     { kind: 'read', request: { count: request } },
     core.deadline(options),
     options.signal,
-    (response) => response.count?.count ?? 0,
+    (response) => {
+      relayWarning('RINGKV_RANGE_TYPES', response.count?.warning)
+      return response.count?.count ?? 0
+    },
   )
 }
 
-function readPage(
+async function readPage(
   core: ClientCore,
   request: QueryRequest,
   options: QueryOptions & { readonly limit: number },
 ): Promise<QueryPage> {
-  return fillPage(options.limit, options.cursor, (cursor, limit, take) => {
+  let warning: string | undefined
+  const page = await fillPage(options.limit, options.cursor, (cursor, limit, take) => {
     // A list must show what this client has just written, even if the gateway's clock is behind.
     const floor = core.dispatcher.newestWriteTimestamp
     return core.invoke(
       { kind: 'read', request: { query: { ...request, cursor, limit, floor } } },
       core.deadline(options),
       options.signal,
-      (response) => take(response.query ?? {}),
+      (response) => {
+        if (response.query?.warning) warning = response.query.warning
+        take(response.query ?? {})
+      },
     )
   })
+  relayWarning('RINGKV_RANGE_TYPES', warning)
+  return warning === undefined ? page : { ...page, warning }
 }
 
 function queryRequest(core: ClientCore, name: IndexName, options: QueryOptions): QueryRequest {

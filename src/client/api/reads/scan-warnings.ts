@@ -4,16 +4,9 @@
  */
 import type { PartitionRule } from '../../../base/token.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
+import { warnOnce } from '../warn-once.ts'
 import { partitionProblem, type Bounds } from './partition-bounds.ts'
 import type { ScanRequest, ScanResponse } from './scan-request.ts'
-
-const warned = new Set<string>()
-
-function warnOnce(code: string, message: string): void {
-  if (warned.has(code)) return
-  warned.add(code)
-  process.emitWarning(message, { code })
-}
 
 /** Call with the first response of a scan that has a limit. */
 export function warnOfRingPaging(request: ScanRequest, response: ScanResponse): void {

@@ -7,7 +7,7 @@ const PATH = join(import.meta.dirname, 'program.mts')
 
 /** A line that ends with `// error` must not compile, and every other line must. */
 const PROGRAM = `
-import type { Collection, RingKvClient, WatchEvent, WatchOptions } from '../../../../src/client/index.ts'
+import type { Collection, IndexesOf, RingKvClient, TypedIndexesOf, WatchEvent, WatchOptions } from '../../../../src/client/index.ts'
 declare const kv: RingKvClient
 interface Comment { id: string; text: string; replies: Comment[] }
 interface Issue {
@@ -92,6 +92,63 @@ for await (const event of kv.watch({ initial: true })) if (event.type !== 'progr
 const watch = kv.watch.bind(kv)
 export const wrapped: RingKvClient['watch'] = (given) => kv.watch(given)
 for await (const event of watch()) event satisfies WatchEvent
+
+// Fields with types.
+interface Offer {
+  state: 'open' | 'closed'
+  zip: string
+  price: number
+  endsAt?: string
+}
+
+const typed = {
+  byEnd: ['/state', { path: '/endsAt', type: 'time' }],
+  byZip: [
+    { path: '/zip', type: 'string' },
+    { path: '/price', type: 'number' },
+  ],
+  plain: ['/price'],
+} as const satisfies TypedIndexesOf<Offer>
+
+export async function bounds(kv: RingKvClient): Promise<void> {
+  const offers = await kv.defineCollection<Offer, typeof typed>('o', { prefix: 'o:', indexes: typed })
+  await offers.query('byEnd', { equals: ['open'], gte: '2026-03-01', lt: new Date(), limit: 1 })
+  await offers.query('byEnd', { equals: ['open', null] })
+  await offers.query('byEnd', { equals: ['open', new Date()] })
+  await offers.query('byZip', { startsWith: '10' })
+  await offers.count('byZip', { equals: ['10115'], gt: 1n })
+  await offers.count('plain', { gt: 'anything' })
+  await offers.query('byEnd', { equals: ['open'], lt: 5 }) // error
+  await offers.query('byEnd', { equals: ['open'], gt: null }) // error
+  await offers.query('byEnd', { equals: ['open'], startsWith: '2026' }) // error
+  await offers.count('byZip', { gte: 10115 }) // error
+  await offers.count('byZip', { equals: ['10115'], gte: '5' }) // error
+  await offers.count('byZip', { equals: [10115] }) // error
+
+  const inferred = await kv.defineCollection('o', {
+    prefix: 'o:',
+    indexes: { n: [{ path: '/n', type: 'number' }] },
+  })
+  await inferred.query('n', { equals: [1] })
+  await inferred.query('n', { lt: '5' }) // error
+
+  await kv.defineCollection<Offer>('o', { prefix: 'o:', indexes: typed })
+  const misfit = { at: [{ path: '/price', type: 'time' }] } as const
+  await kv.defineCollection<Offer>('o', { prefix: 'o:', indexes: misfit }) // error
+}
+
+/** Wrappers that compile with release 0.10.0. */
+export async function wrappers<T extends object, Indexes extends IndexesOf<T>>(
+  kv: RingKvClient,
+  given: Indexes,
+  index: keyof Indexes & string,
+): Promise<[Collection<T>, Collection<T, Indexes>, Collection<Offer, IndexesOf<Offer>>]> {
+  const loose = await kv.defineCollection<T>('o', { prefix: 'o:', indexes: given })
+  await loose.query('any', { gte: 1, limit: 1 })
+  const exact = await kv.collection<T, Indexes>('o')
+  await exact.query(index, { gte: 1, limit: 1 })
+  return [loose, exact, await kv.defineCollection<Offer>('o', { prefix: 'o:' })]
+}
 `
 
 describe('the types of a collection', () => {
