@@ -1,8 +1,10 @@
 /** The routes that define, read and drop collections. The Admin service executes them. */
 import type { z } from 'zod'
+import { indexesOf } from '../../config/collection-definition.ts'
+import { decodeIndexInfo, encodeIndex } from '../../net/wire/index-definitions.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { jsonOfKey, keyOfJson } from './notation.ts'
-import { JSON_TYPE, jsonReply } from './replies.ts'
+import { JSON_TYPE, jsonReply, warningsOf } from './replies.ts'
 import { definitionBody, plainQuery } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
 import { envelopeOf, KEYSPACE_PATH, type Route } from './route.ts'
@@ -43,16 +45,18 @@ const defineRoute: Route = {
   body: { [JSON_TYPE]: definitionBody, '': definitionBody },
   response: { [JSON_TYPE]: responses.collection },
   handle: async (request) => {
-    const { prefix, merge, indexes = {} } = await envelopeOf(definitionBody, request, false)
+    const definition = await envelopeOf(definitionBody, request, false)
+    const { prefix, merge, replaceMerge = false } = definition
     const rules = merge && Object.entries(merge).map(([path, rule]) => ({ path, rule }))
-    const { collection } = await request.exchange.administer('DefineCollection', {
+    const { collection, warnings } = await request.exchange.administer('DefineCollection', {
       keyspace: request.keyspace,
       name: request.collection,
       prefix: prefix === undefined ? null : keyOfJson(prefix),
       merge: rules ? { rules } : null,
-      indexes: Object.entries(indexes).map(([name, fields]) => ({ name, fields })),
+      indexes: indexesOf(definition).map(encodeIndex),
+      replaceMerge,
     })
-    return jsonReply(collectionOf(collection!))
+    return jsonReply({ ...collectionOf(collection!), ...warningsOf(warnings) })
   },
 }
 
@@ -83,9 +87,13 @@ const dropIndexRoute: Route = {
 export const COLLECTION_ROUTES = [listRoute, showRoute, defineRoute, dropRoute, dropIndexRoute]
 
 function collectionOf(info: wire.CollectionInfo.$Properties): z.infer<typeof responses.collection> {
-  const indexes = info.indexes!.map(
-    ({ name, fields, progress }) => [name!, { fields: fields!, progress: progress! }] as const,
-  )
+  const indexes = info.indexes!.map((index) => {
+    const { name, fields, types } = decodeIndexInfo(index)
+    return [
+      name,
+      { fields: fields.slice(), ...(types && { types: [...types] }), progress: index.progress! },
+    ] as const
+  })
   return {
     name: info.name!,
     prefix: jsonOfKey(info.prefix),

@@ -5,6 +5,7 @@ import { invalid, type RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { jsonOfValue } from './notation.ts'
 import { badRequest, JSON_TYPE } from './replies.ts'
+import { withoutMark } from './target.ts'
 
 export const TEXT_TYPE = 'text/plain'
 export const BYTES_TYPE = 'application/octet-stream'
@@ -50,7 +51,7 @@ export function valueOfBody(type: string, body: Buffer): wire.Value.$Properties 
     throw invalid(`the body is not UTF-8 text: to store bytes, send "Content-Type: ${BYTES_TYPE}"`)
   }
   const text = body.toString()
-  if (type === JSON_TYPE) return { json: text }
+  if (type === JSON_TYPE) return { json: withoutMark(text) }
   if (type === TEXT_TYPE || !LOOKS_LIKE_JSON.test(text)) return { string: text }
   throw unsupported('the body could be a document or a string', [JSON_TYPE, TEXT_TYPE])
 }

@@ -140,11 +140,14 @@ function parametersOf(route: Route, path: string): object[] {
   })
   const hasKeyInPath = path.endsWith(KEY_PATH)
   // The output has the types that the texts stand for.
-  const { properties = {} } = z.toJSONSchema(route.query, { ...CONVERSION, io: 'output' })
+  const { properties = {}, required: names = [] } = z.toJSONSchema(route.query, {
+    ...CONVERSION,
+    io: 'output',
+  })
   const query = Object.entries(properties as Record<string, Schema>)
     .filter(([name]) => name !== 'key' || !hasKeyInPath)
     .map(([name, { description, ...schema }]) => {
-      const required = name === 'key' && route.path.endsWith(KEY_PATH)
+      const required = names.includes(name) || (name === 'key' && route.path.endsWith(KEY_PATH))
       return { name, in: 'query', required, description, schema }
     })
   return [

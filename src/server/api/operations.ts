@@ -2,6 +2,7 @@
 import type { z } from 'zod'
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
+import { specificFirst } from '../../base/rule-order.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { OPERATIONS, RELATIONS } from '../../net/wire/operation-table.ts'
 import { patchField } from '../../net/wire/patch-codec.ts'
@@ -9,6 +10,7 @@ import { encodePolicy } from '../../net/wire/policy-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { bytesOfBase64, type NotationReader } from '../../versions/json/notation.ts'
 import { PATCH_ENVELOPE } from '../../versions/json/patch-steps.ts'
+import { parseRules } from '../../versions/json/rules.ts'
 import { keyOfJson } from './notation.ts'
 import type { condition, Members, operation, transactionBody } from './request-schemas.ts'
 
@@ -38,7 +40,7 @@ export function* fieldsOf(
   if (context !== undefined) fields['context'] = bytesOfBase64(context, 'context')
   if (onConflict) fields['onConflict'] = encodePolicy(onConflict)
   if (value) fields['value'] = yield* reader.value(value.text)
-  if (merge) fields['merge'] = Object.entries(merge).map(([path, rule]) => ({ path, rule }))
+  if (merge) fields['merge'] = rulesOf(merge)
   if (ttlMs) fields['ttlMicros'] = microsOf(ttlMs)
   if (from) fields['back'] = from === 'back'
   if (patch) {
@@ -112,4 +114,12 @@ export function* transactionOf(
     returnContexts: given.contexts === true,
     actor: given.actor ?? '',
   }
+}
+
+/** Many JSON encoders sort the members of an object, which puts `*` first. */
+function rulesOf(merge: Readonly<Record<string, string>>): wire.MergeRule.$Properties[] {
+  const pairs = Object.entries(merge)
+  // Enforces the limits first, because ordering takes quadratic time.
+  parseRules(pairs)
+  return specificFirst(pairs.map(([path, rule]) => ({ path, rule })))
 }

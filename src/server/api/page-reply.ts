@@ -1,10 +1,11 @@
 /** A page of a scan or query over HTTP. */
+import type { FilterReader } from '../../base/filter-reader.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../versions/json/notation.ts'
 import type { Exchange } from './exchange.ts'
 import { jsonText, RawJson } from './json-writer.ts'
 import { opaqueText } from './notation.ts'
-import { jsonReply, type Reply } from './replies.ts'
+import { jsonReply, warningsOf, type Reply } from './replies.ts'
 import { rowOf } from './results.ts'
 
 const PAGE_ROWS_DEFAULT = 100
@@ -24,9 +25,11 @@ export async function pageReply(
   kind: 'scan' | 'query',
   request: wire.ScanRequest.$Properties | wire.QueryRequest.$Properties,
   { limit = PAGE_ROWS_DEFAULT, cursor: start = '' }: PageParameters,
+  filter?: FilterReader,
 ): Promise<Reply> {
   const rows: RawJson[] = []
-  let cursor = bytesOfBase64(start, 'cursor')
+  const warnings = [filter?.warning]
+  let cursor = bytesOfBase64(filter?.cursor ?? start, 'cursor')
   // A range with many deleted keys could otherwise time out at every attempt.
   const lastRequestMs = exchange.leftMs / 2
   for (let total = 0; ;) {
@@ -42,6 +45,7 @@ export async function pageReply(
           bytes += text.length
         }
         cursor = Buffer.from(page.cursor ?? [])
+        if (response.query?.warning) warnings.push(response.query.warning)
         return page.readAt ?? 0
       },
     )
@@ -54,6 +58,12 @@ export async function pageReply(
       exchange.reserve(bytes)
     )
       continue
-    return jsonReply({ rows, cursor: opaqueText(cursor) ?? null, readAt })
+    const next = opaqueText(cursor)
+    return jsonReply({
+      rows,
+      cursor: filter?.nextCursor(next) ?? next ?? null,
+      readAt,
+      ...warningsOf(warnings),
+    })
   }
 }

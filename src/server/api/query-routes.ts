@@ -1,12 +1,15 @@
 /** The routes that read by the index of a collection, and that count. */
 import type { z } from 'zod'
 import { invalid } from '../../base/errors.ts'
+import { FilterReader } from '../../base/filter-reader.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { JsonNode } from '../../versions/json/node.ts'
-import { fromUtf8 } from '../../versions/json/text.ts'
+import { collectionNamed } from '../../placement/state/collections.ts'
+import { JsonReader } from '../../versions/json/reader.ts'
 import { canonicalValue } from '../gateway/codec/query-codec.ts'
+import type { Exchange } from './exchange.ts'
 import { pageReply } from './page-reply.ts'
-import { JSON_TYPE, jsonReply } from './replies.ts'
+import { JSON_TYPE, jsonReply, warningsOf } from './replies.ts'
 import { countQuery, indexQuery } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
 import { KEYSPACE_PATH, type Route } from './route.ts'
@@ -23,10 +26,12 @@ export const queryRoute: Route<z.infer<typeof indexQuery>> = {
   query: indexQuery,
   headers: [],
   response: { [JSON_TYPE]: responses.queryPage },
-  handle: ({ exchange, keyspace, query }) => {
+  handle: async ({ exchange, keyspace, query }) => {
     const { reverse = false, keysOnly = false } = query
-    const request = { keyspace, ...selectionOf(query), reverse, keysOnly }
-    return pageReply(exchange, 'query', request, query)
+    const reader = readerOf(exchange, keyspace, query)
+    const selection = await exchange.sliced(selectionOf(query, reader))
+    const request = { keyspace, ...selection, reverse, keysOnly }
+    return pageReply(exchange, 'query', request, query, reader)
   },
 }
 
@@ -39,29 +44,60 @@ export const countRoute: Route<CountQuery> = {
   query: countQuery,
   headers: [],
   response: { [JSON_TYPE]: responses.counted },
-  handle: ({ exchange, keyspace, query }) => {
+  handle: async ({ exchange, keyspace, query }) => {
     const { prefix, limit = 0 } = query
-    const request = { keyspace, ...selectionOf(query), prefix: bytesOfParameter(prefix), limit }
+    const reader = readerOf(exchange, keyspace, query)
+    const selection = await exchange.sliced(selectionOf(query, reader))
+    const request = { keyspace, ...selection, prefix: bytesOfParameter(prefix), limit }
     return exchange.ask('count', request, ({ count }) =>
-      jsonReply({ count: count!.count ?? 0, readAt: count!.readAt ?? 0 }),
+      jsonReply({
+        count: count!.count ?? 0,
+        readAt: count!.readAt ?? 0,
+        ...warningsOf([reader.warning, count!.warning]),
+      }),
     )
   },
 }
 
-function selectionOf(query: CountQuery): wire.QueryRequest.$Properties {
+function readerOf(
+  { options }: Exchange,
+  keyspace: string,
+  query: CountQuery & { readonly cursor?: string | undefined },
+): FilterReader {
+  const collection = collectionNamed(
+    options.cluster.view.keyspaceNamed(keyspace) ?? {},
+    query.collection ?? '',
+  )
+  const index = collection?.indexes.find(({ name }) => name === query.index)
+  return new FilterReader(index, options.clock.wallMicros() / 1000, query.cursor)
+}
+
+function* selectionOf(
+  query: CountQuery,
+  reader: FilterReader,
+): Sliced<wire.QueryRequest.$Properties> {
   const { collection = '', index = '', minTimestamp = 0, equals, startsWith } = query
   const filter: wire.IndexFilter.$Properties = {}
-  if (equals !== undefined) filter.equals = elementsOf(equals)
+  if (equals !== undefined) filter.equals = yield* elementsOf(equals, reader)
   if (startsWith !== undefined) filter.startsWith = JSON.stringify(startsWith)
   for (const bound of ['gt', 'gte', 'lt', 'lte'] as const) {
-    if (query[bound] !== undefined) filter[bound] = query[bound]
+    const text = query[bound]
+    if (text !== undefined) filter[bound] = reader.bound(filter.equals?.length ?? 0, text) ?? text
   }
   const isFiltered = Object.keys(filter).length > 0
   return { collection, index, filter: isFiltered ? filter : null, floor: minTimestamp }
 }
 
-function elementsOf(equals: string): string[] {
+/** Reads the elements as they were written: for a string field, 1.10 is not 1.1. */
+function* elementsOf(equals: string, reader: FilterReader): Sliced<string[]> {
   if (!equals.trimStart().startsWith('['))
     throw invalid('equals must be a JSON array, such as ["ada","open"]')
-  return new JsonNode(canonicalValue('equals', equals)).elements().map(({ text }) => fromUtf8(text))
+  canonicalValue('equals', equals)
+  const json = new JsonReader(equals.trim())
+  const elements: string[] = []
+  for (let more = json.open(']'); more; more = json.next(']')) {
+    const text = yield* json.raw()
+    elements.push(/^[[{]/.test(text) ? text : (reader.value(elements.length, text) ?? text))
+  }
+  return elements
 }

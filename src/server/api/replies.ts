@@ -105,3 +105,9 @@ export function problemReply(error: RingKvError): Reply {
   if (status === 401) headers['www-authenticate'] = 'Bearer'
   return { status, headers, body: Buffer.from(jsonText(body)) }
 }
+
+/** The member `warnings` of a reply, which is absent if there are none. */
+export function warningsOf(texts: readonly (string | null | undefined)[]): { warnings?: string[] } {
+  const warnings = [...new Set(texts.flatMap((text) => text || []))]
+  return warnings.length === 0 ? {} : { warnings }
+}

@@ -7,6 +7,7 @@ import { invalid } from '../../base/errors.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { truncated } from '../../base/text.ts'
+import { collectionDefinition } from '../../config/collection-definition.ts'
 import { OPERATION_NAMES, OPERATIONS, RELATION_NAMES } from '../../net/wire/operation-table.ts'
 import { SCAN_ROWS_MAX } from '../gateway/codec/read-codec.ts'
 import { timeUnitProblem } from '../../versions/expiry.ts'
@@ -72,7 +73,7 @@ const digits = (schema: z.ZodNumber) =>
 const flag = (description: string) =>
   z
     .preprocess(
-      (text) => (text === 'true' || text === 'false' ? text === 'true' : text),
+      (text) => (/^(true|false)$/i.test(String(text)) ? /^t/i.test(String(text)) : text),
       z.boolean('expected true or false').describe(description),
     )
     .optional()
@@ -133,10 +134,10 @@ const collection = z.string().min(1).describe('The name of a collection.')
 const index = z.string().min(1).describe('The name of one of its indexes.')
 const filterParameters = {
   equals: text('A JSON array with the values of the first fields, such as ["ada","open"].'),
-  gt: text('As JSON: the exclusive lower bound of the next field.'),
-  gte: text('As JSON: the inclusive lower bound of the next field.'),
-  lt: text('As JSON: the exclusive upper bound of the next field.'),
-  lte: text('As JSON: the inclusive upper bound of the next field.'),
+  gt: text('As JSON, or as text if it has a type: the exclusive lower bound of the next field.'),
+  gte: text('As JSON, or as text if it has a type: the inclusive lower bound of the next field.'),
+  lt: text('As JSON, or as text if it has a type: the exclusive upper bound of the next field.'),
+  lte: text('As JSON, or as text if it has a type: the inclusive upper bound of the next field.'),
   startsWith: text('As plain text: a prefix of the next field, which is a string.'),
   minTimestamp: readParameters.minTimestamp,
 }
@@ -192,17 +193,7 @@ const merge = z
   .describe('For a document: merge rules by JSON Pointer, such as {"/visits": "counter"}.')
   .optional()
 
-export const definitionBody = z.strictObject({
-  prefix: key.optional(),
-  merge: z
-    .record(z.string(), z.string())
-    .describe('Merge rules by JSON Pointer. They replace the stored ones. Default: those stay.')
-    .optional(),
-  indexes: z
-    .record(z.string(), z.array(z.string()))
-    .describe('The fields of each index, as JSON Pointers. Other stored indexes stay.')
-    .optional(),
-})
+export const definitionBody = collectionDefinition.extend({ prefix: key.optional() })
 
 export const mergeBody = z.strictObject({
   context,

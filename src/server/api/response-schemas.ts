@@ -1,5 +1,6 @@
 /** The schemas of response bodies. They type the encoders, and go into the OpenAPI file. */
 import { z } from 'zod'
+import { fieldTypes } from '../../config/collection-definition.ts'
 import { context, key, operationId, policy, rawJson, timestamp, value } from './request-schemas.ts'
 
 const outcome = z.enum(['APPLIED', 'MERGED', 'WON', 'LOST'])
@@ -16,11 +17,17 @@ export const row = z
   })
   .describe('A version of a key. It has no value if the key is deleted, expired or unknown.')
 
+const warnings = z
+  .array(z.string())
+  .describe('What the request probably does not do as meant. Absent if there is nothing.')
+  .optional()
+
 export const written = z.object({
   outcome,
   timestamp,
   value: value.optional(),
   context: context.optional(),
+  warnings,
 })
 
 export const collection = z.object({
@@ -31,9 +38,11 @@ export const collection = z.object({
     z.string(),
     z.object({
       fields: z.array(z.string()),
+      types: fieldTypes,
       progress: z.number().describe('The build on the slowest node that is up; 1 = finished.'),
     }),
   ),
+  warnings,
 })
 
 export const collections = z.object({ collections: z.array(collection) })
@@ -67,9 +76,10 @@ export const queryPage = page.extend({
     .string()
     .nullable()
     .describe('Continues the query at a new timestamp; null at its end.'),
+  warnings,
 })
 
-export const counted = z.object({ count, readAt: timestamp })
+export const counted = z.object({ count, readAt: timestamp, warnings })
 
 export const history = z.object({
   rows: z.array(row).describe('Newest first.'),

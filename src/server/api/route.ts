@@ -8,7 +8,7 @@ import { readEnvelope } from './json-reader.ts'
 import type { Reply } from './replies.ts'
 import { validatedBody } from './request-schemas.ts'
 import type { Responder } from './responder.ts'
-import { utf8Of } from './target.ts'
+import { jsonOfBody } from './target.ts'
 
 export const KEYSPACE_PATH = '/v1/keyspaces/{keyspace}'
 /** At the end of a path: the rest of the URL's path, or else the query parameter of that name. */
@@ -71,7 +71,7 @@ export async function envelopeOf<Schema extends z.ZodObject>(
 ): Promise<z.output<Schema>> {
   const { transactionOperations } = exchange.options.cluster.limits
   const envelope = await exchange.sliced(
-    readEnvelope(utf8Of(body, 'the body'), transactionOperations, hasUserData),
+    readEnvelope(jsonOfBody(body), transactionOperations, hasUserData),
   )
   return exchange.sliced(validatedBody(schema, envelope))
 }

@@ -29,6 +29,15 @@ export function utf8Of(bytes: Buffer, what: string): string {
   throw invalid(`${what} is not UTF-8 text`)
 }
 
+/** Editors on Windows start JSON files with a byte order mark, which RFC 8259 lets us ignore. */
+export function withoutMark(json: string): string {
+  return json.startsWith('\ufeff') ? json.slice(1) : json
+}
+
+export function jsonOfBody(body: Buffer): string {
+  return withoutMark(utf8Of(body, 'the body'))
+}
+
 /** The query parameters of a request target. A `+` is a space. @throws RingKvError */
 export function queryOf(url: string): Record<string, string> {
   if (url.includes('#')) throw invalid('write a "#" in the URL as %23')

@@ -1,5 +1,7 @@
 /** The routes that write one key. */
 import type { z } from 'zod'
+import { collectionOfKey } from '../../base/collections.ts'
+import { looksLikeObject, objectTextWarning } from '../../base/object-text.ts'
 import { hasCode } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
@@ -14,12 +16,12 @@ import { writeHeaderOf } from './operation-header.ts'
 import { fieldsOf, microsOf } from './operations.ts'
 import { preconditionFailed, preconditionOfWrite, type Precondition } from './preconditions.ts'
 import { VALUE_CONTENT } from './read-routes.ts'
-import { detailsOf, JSON_TYPE, jsonReply, type Headers, type Reply } from './replies.ts'
+import { detailsOf, JSON_TYPE, jsonReply, warningsOf, type Headers, type Reply } from './replies.ts'
 import { mergeBody, patchQuery, putQuery, rawJson, writeQuery } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
 import { writtenOf, type Written } from './results.ts'
 import { envelopeOf, KEY_PATH, KEYSPACE_PATH, type ApiRequest, type Route } from './route.ts'
-import { utf8Of } from './target.ts'
+import { jsonOfBody } from './target.ts'
 
 type WriteQuery = z.infer<typeof writeQuery>
 type WriteRequest = ApiRequest<WriteQuery>
@@ -51,7 +53,10 @@ export const putRoute: Route<z.infer<typeof putQuery>> = {
         : valueOfBody(type, body)
     const written = await write(request, 'put', { value, ttlMicros: microsOf(query.ttlMs) })
     // A document is stored in its canonical form, which is not the representation that was sent.
-    return replyOf(written, typeof value.json !== 'string')
+    return replyOf(
+      { ...written, ...warningsOf([textWarning(request, value)]) },
+      typeof value.json !== 'string',
+    )
   },
 }
 
@@ -78,7 +83,7 @@ export const patchRoute: Route<z.infer<typeof patchQuery>> = {
     [MERGE_PATCH_TYPE]: rawJson('A JSON Merge Patch (RFC 7396).'),
   },
   handle: async (request) => {
-    const text = utf8Of(request.body, 'the body')
+    const text = jsonOfBody(request.body)
     const op = request.type === JSON_PATCH_TYPE ? 'patch' : 'mergePatch'
     const patch = patchField({ op, text, ifExists: request.query.ifExists === true })
     return replyOf(withContextOfValue(await write(request, 'patch', patch)))
@@ -107,10 +112,21 @@ export const mergeRoute: Route<WriteQuery> = {
 }
 
 function* valueInNotation({ exchange, body }: WriteRequest): Sliced<wire.Value.$Properties> {
-  const reader = new JsonReader(utf8Of(body, 'the body'))
+  const reader = new JsonReader(jsonOfBody(body))
   const raw = yield* reader.raw()
   reader.end()
   return yield* new NotationReader(exchange.options.cluster.limits).value(raw)
+}
+
+/** `fetch` sends a string as text/plain unless it is told otherwise. */
+function textWarning(
+  { exchange, keyspace, key }: WriteRequest,
+  { string: text }: wire.Value.$Properties,
+): string | undefined {
+  if (!text || !looksLikeObject(text)) return undefined
+  const collections = exchange.options.cluster.view.keyspaceNamed(keyspace)?.collections ?? []
+  const collection = collectionOfKey(collections, keyOfBytes(key))
+  return collection && objectTextWarning(collection.name, `send the object as ${JSON_TYPE}`)
 }
 
 function replyOf(written: Written, hasTag = false): Reply {
