@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import sinon from 'sinon'
 import { exitCodeOf } from '../../src/base/exit.ts'
 import { splitWords } from '../../src/cli/kvctl/keys/shell-words.ts'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
@@ -271,5 +272,60 @@ describe('kvctl with documents', () => {
     await tracker('collection drop issues')
     assert.equal(await tracker('collection list'), 'no collections')
     assert.equal(await tracker('count'), '5')
+  })
+
+  it('defines a collection from a file, and from what it shows', async () => {
+    await kvctl('keyspace create files')
+    const define = (text: string, exit = 0) =>
+      kvctl(`collection define --wait --file ${fileOf('definition', text)}`, exit)
+    const show = (format: string) => kvctl(`collection show c --keyspace files -o ${format}`)
+    await define(
+      '\ufeffname: c\nkeyspace: files\nprefix: {bytes: /w==}\nindexes:\n  at: [/a, {path: /at, type: time}]',
+    )
+    await kvctl(
+      `collection define c --keyspace files --index 'at=/a, time:/at' --merge '/a=key:id,/b,c=max, /d=set'`,
+    )
+    assert.match(await show('table'), /\/a, time:\/at/)
+    assert.deepEqual((await data('collection show c --keyspace files'))['merge'], {
+      '/a': 'key:id',
+      '/b,c': 'max',
+      '/d': 'set',
+    })
+    for (const format of ['json', 'yaml']) {
+      const shown = await show(format)
+      await kvctl('collection drop c --keyspace files')
+      await define(shown)
+      assert.equal(await show(format), shown)
+    }
+    for (const bad of [
+      '',
+      'prefix: a',
+      'name: c\nindex: {}',
+      'name: c\nindexes: {a: /a}',
+      await show('table'),
+    ])
+      await define(bad, 2)
+  })
+
+  it('reads bounds by type, shows the indexed fields, and warns of likely mistakes', async () => {
+    await kvctl(
+      'collection define shops --prefix shop: --index zip=string:/zip,time:/at --index at=/at --wait',
+    )
+    await kvctl(`put shop:1 '{"zip":"10115","at":"2020-03-01T00:30+01:00"}' --json`)
+    assert.match(
+      await kvctl('query shops zip --equals 10115 --lt -1h'),
+      /\/zip +│ \/at .*shop:1 +│ "10115" +│ 2020-03-01T00:30\+01:00 /s,
+    )
+    assert.equal(await kvctl('count shops zip --equals 10115 --gte 2020-03-01'), '0')
+    await kvctl('count shops zip --equals 10115 --gte soon', 2)
+    const write = sinon.stub(process.stderr, 'write')
+    try {
+      for (const key of ['shop:2', 'elsewhere']) await kvctl(`put ${key} '{"zip":"1"}'`)
+      await kvctl('count shops at --gte -1h')
+      await kvctl("collection define shops --index 'late=/at desc'")
+    } finally {
+      write.restore()
+    }
+    assert.match(write.args.join(''), /^.*--json\n.*as text.*\n.*"reverse"\n$/)
   })
 })

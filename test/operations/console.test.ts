@@ -263,7 +263,7 @@ describe('web console', () => {
     await page.getByRole('button', { name: 'Descending' }).click()
     await page.getByRole('button', { name: 'Run' }).click()
     await see('100 shown')
-    assert.match(await rows('Documents').first().innerText(), /^issue:129\s/)
+    assert.match(await rows('Documents').first().innerText(), /^issue:129\s+bug\s+129\s/)
     await assertClean()
     await page.getByRole('button', { name: 'Next' }).click()
     await see('20 shown')

@@ -30,6 +30,8 @@ export interface KeyRow {
   readonly key: string
   readonly value: ShownValue
   readonly timestamp: number
+  /** In a query: the value of each field of the index. */
+  readonly cells?: readonly string[]
 }
 
 export interface KeyList {
@@ -55,6 +57,7 @@ export interface CollectionRow {
 
 export interface IndexRow {
   readonly name: string
+  /** Each with its type, if it has one. */
   readonly fields: readonly string[]
   /** The build on the slowest node that is up; 1 = finished. */
   readonly progress: number
@@ -64,6 +67,7 @@ export interface QueryResult {
   readonly rows: readonly KeyRow[]
   /** Null on the last page. */
   readonly cursor: string | null
+  readonly warning: string | null
 }
 
 /** An entry of a vector clock. The counter is a timestamp. */

@@ -1,8 +1,10 @@
 /** `kvctl collection`: list, show, define, drop and drop-index. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
+import { indexSpec, type FieldType } from '../../../base/collections.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
+import { encodeIndex, explainRefusal } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { CliSession } from '../common/session.ts'
@@ -15,8 +17,10 @@ import {
 } from '../layouts/collection.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { addView } from '../output/view.ts'
+import { printWarning } from '../output/warnings.ts'
 
 interface DefineFlags {
+  readonly file?: string
   readonly prefix?: string
   readonly index?: readonly string[]
   readonly merge?: readonly string[]
@@ -74,12 +78,13 @@ function addShow(collection: KvctlCommand): void {
 
 function addDefine(collection: KvctlCommand): void {
   collection
-    .command('define <name>')
+    .command('define [name]')
     .description('create a collection, or add indexes to it and set its merge rules')
+    .option('--file <path>', 'read the definition from a YAML or JSON file (- for standard input)')
     .option('--prefix <prefix>', 'the key prefix; required for a new collection')
     .option(
       '--index <name=fields>',
-      'an index on up to 4 JSON Pointers, separated by commas (repeatable)',
+      'an index on up to 4 fields, each POINTER or TYPE:POINTER, separated by commas (repeatable)',
       repeated,
     )
     .option(
@@ -92,16 +97,27 @@ function addDefine(collection: KvctlCommand): void {
     .epilog(
       `
 The command is idempotent, and never drops an index. If the collection has another prefix, or an
-index has other fields, it exits with code 4.
+index has other fields or types, it exits with code 4. Give a type to each field that takes a range:
+string, number, boolean or time.
+
+A file has name, prefix, merge and indexes as in the SDK, or is the output of "collection show" with
+-o yaml or -o json. The name and the flags take precedence over it, and --index adds to it.
 
 Examples:
   kvctl collection define issues --prefix issue: --merge /votes=counter --index mine=/assignee,/state
-  kvctl collection define issues --index 'byLabel=/labels/*,/createdAt' --wait`,
+  kvctl collection define issues --index 'byLabel=/labels/*,time:/createdAt' --wait
+  kvctl collection define --file issues.yaml`,
     )
-    .run(async (session, name: string, flags: DefineFlags) => {
-      const { keyspace, output } = session
-      const request = { keyspace, name, ...definitionOf(flags) }
-      const defined = await session.admin().call('DefineCollection', request)
+    .run(async (session, name: string | undefined, flags: DefineFlags) => {
+      const { output } = session
+      const request = await definitionOf(session, name, flags)
+      const defined = await session
+        .admin()
+        .call('DefineCollection', request)
+        .catch((error: unknown) => {
+          throw explainRefusal(error, request.indexes!)
+        })
+      defined.warnings.forEach(printWarning)
       if (defined.unfenced) process.stderr.write(UNFENCED)
       printCollection(output, flags.wait ? await built(session, defined) : defined.collection!)
       if (!defined.changed && output.format === 'table') {
@@ -110,23 +126,46 @@ Examples:
     })
 }
 
-function definitionOf(flags: DefineFlags): wire.DefineCollectionRequest.$Properties {
+async function definitionOf(
+  { keyspace }: CliSession,
+  name: string | undefined,
+  flags: DefineFlags,
+): Promise<wire.DefineCollectionRequest.$Properties> {
   const { prefix, index = [], merge, clearMerge = false } = flags
   if (clearMerge && merge !== undefined)
     throw usageError('specify --merge or --clear-merge, not both')
   const rules = Object.entries(parseMergeRules(merge ?? [])).map(([path, rule]) => ({ path, rule }))
+  // Loaded on demand, because its libraries would slow down the start of every command.
+  const file =
+    flags.file === undefined
+      ? {}
+      : (await import('./definition-file.ts')).readDefinition(flags.file)
+  if (name === undefined && !file.name)
+    throw usageError('specify the name of the collection, as an argument or in --file')
   return {
-    prefix: prefix === undefined ? null : bytesOfName(prefix),
-    merge: clearMerge || merge !== undefined ? { rules } : null,
-    indexes: index.map(parseIndex),
+    keyspace: keyspace || (file.keyspace ?? ''),
+    name: name ?? file.name!,
+    prefix: prefix === undefined ? (file.prefix ?? null) : bytesOfName(prefix),
+    merge: clearMerge || merge !== undefined ? { rules } : (file.merge ?? null),
+    // Unlike an application that starts, an operator returns to earlier rules on purpose.
+    replaceMerge: file.replaceMerge ?? true,
+    indexes: [...(file.indexes ?? []), ...index.map(parseIndex)],
   }
 }
 
-/** Every comma separates, so that a pointer without its slash is refused instead of misread. */
+/**
+ * Every comma separates, so that a pointer without its slash is refused instead of misread. The
+ * type comes first, because anything after the slash can be part of a name. The node checks it.
+ */
 function parseIndex(text: string): wire.IndexDefinition.$Properties {
   const [, name, fields] = /^([^=]*)=(.*)$/s.exec(text) ?? []
-  if (name !== undefined) return { name, fields: fields!.split(',') }
-  throw usageError(`--index takes NAME=FIELDS, such as mine=/assignee,/state, not ${quoted(text)}`)
+  if (name === undefined)
+    throw usageError(
+      `--index takes NAME=FIELDS, such as mine=/assignee,/state, not ${quoted(text)}`,
+    )
+  const parts = fields!.split(',').map((field) => /^\s*(?:(\w+):(?=\/))?(.*)$/s.exec(field)!)
+  const types = parts.map(([, type]) => (type ?? null) as FieldType | null)
+  return encodeIndex(indexSpec({ name, fields: parts.map(([, , path]) => path!), types }))
 }
 
 async function built(
@@ -141,7 +180,7 @@ async function built(
   try {
     while (unfinished().length > 0) {
       await pause(POLL_MS)
-      const request = { keyspace: session.keyspace, name: current.name!, mapVersion }
+      const request = { keyspace: current.keyspace!, name: current.name!, mapVersion }
       current = await session.admin().call('ShowCollection', request)
       if (!ids.every((id) => current.indexes!.some((index) => index.id === id))) {
         throw new CliError(EXIT_NOT_FOUND, 'an index was dropped while the command waited')

@@ -1,20 +1,18 @@
 /** `kvctl query` and `kvctl count`: select the documents of a collection by an index. */
 import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
+import { FilterReader } from '../../../base/filter-reader.ts'
 import type { QueryFilter } from '../../../client/index.ts'
-import { fieldValueOf } from '../../../syntax/field-values.ts'
+import { filterOf, type FilterTexts } from '../../../syntax/field-values.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parseCount } from '../../../syntax/units.ts'
+import type { CliSession } from '../common/session.ts'
 import { printRows } from '../keys/scan-command.ts'
+import { storedCollections } from '../keys/stored-collections.ts'
 import { repeated } from '../keys/write-flags.ts'
+import { printWarning } from '../output/warnings.ts'
 
-interface FilterFlags {
-  readonly equals?: readonly string[]
-  readonly gt?: string
-  readonly gte?: string
-  readonly lt?: string
-  readonly lte?: string
-  readonly startsWith?: string
+interface FilterFlags extends FilterTexts {
   readonly limit?: string
 }
 
@@ -27,9 +25,10 @@ interface CountFlags extends FilterFlags {
   readonly prefix?: string
 }
 
-const BOUNDS = ['gt', 'gte', 'lt', 'lte'] as const
-const VALUES_HELP = `A value is JSON, or else a string: 42 is a number, '"42"' and ada are strings, and null also
-selects a missing field.`
+const FILTER_FLAGS = ['equals', 'gt', 'gte', 'lt', 'lte', 'startsWith'] as const
+const VALUES_HELP = `A value is read by the type of its field. A time is ISO 8601 (in UTC unless it has an offset), now,
+or relative, such as -1h or +7d. Without a type, a value is JSON, or else a string: 42 is a number,
+'"42"' and ada are strings. --equals null also selects a missing field.`
 
 export function addQueryCommand(program: KvctlCommand): void {
   const query = program
@@ -41,17 +40,23 @@ export function addQueryCommand(program: KvctlCommand): void {
     .option('--keys-only', 'do not fetch values')
     .epilog(
       `
-${VALUES_HELP} With -o json, each row is one line that "kvctl load" accepts.
+${VALUES_HELP}
+
+The table has a column for each field of the index.
+With -o json, each row is one line that "kvctl load" accepts.
 
 Examples:
   kvctl query issues mine --equals ada --equals open --reverse --limit 20
-  kvctl query issues byVotes --gte 10 -o json`,
+  kvctl query issues byVotes --gte 10 -o json
+  kvctl query issues byAge --gte 2026-03-01 --lt -1h`,
     )
     .run(async (session, collection: string, index: string, flags: QueryFlags) => {
       const { reverse = false, keysOnly = false } = flags
-      const options = { ...filterOf(flags), ...limitOf(flags), reverse, keysOnly }
+      const options = { ...limitOf(flags), reverse, keysOnly }
       const kv = await session.kv()
-      await printRows(session.output, kv.queryAll(collection, index, options), keysOnly)
+      const { fields, filter } = await selectionOf(session, collection, index, flags)
+      const rows = kv.queryAll(collection, index, { ...filter, ...options })
+      await printRows(session.output, rows, keysOnly, fields)
     })
 }
 
@@ -77,14 +82,15 @@ Examples:
         index: string | undefined,
         flags: CountFlags,
       ) => {
-        const [filter, limit] = [filterOf(flags), limitOf(flags)]
-        const isByIndex = collection !== undefined || Object.keys(filter).length > 0
+        const limit = limitOf(flags)
+        const isByIndex = collection !== undefined || FILTER_FLAGS.some((name) => name in flags)
         if (isByIndex && (index === undefined || flags.prefix !== undefined)) {
           throw usageError('specify either a collection and one of its indexes, or only --prefix')
         }
         const kv = await session.kv()
-        const counted = isByIndex
-          ? await kv.count(collection!, index!, { ...filter, ...limit })
+        const selection = isByIndex && (await selectionOf(session, collection!, index!, flags))
+        const counted = selection
+          ? await kv.count(collection!, index!, { ...selection.filter, ...limit })
           : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...limit })
         if (session.output.structured) session.output.data({ count: counted })
         else session.output.line(String(counted))
@@ -102,16 +108,19 @@ function addFilterFlags(command: KvctlCommand): KvctlCommand {
     .option('--starts-with <text>', 'that field is a string that starts with this text')
 }
 
-function filterOf(flags: FilterFlags): QueryFilter {
-  const { equals, startsWith } = flags
-  const bounds = BOUNDS.flatMap((name) =>
-    flags[name] === undefined ? [] : [[name, fieldValueOf(flags[name])] as const],
-  )
-  return {
-    ...(equals !== undefined && { equals: equals.map(fieldValueOf) }),
-    ...Object.fromEntries(bounds),
-    ...(startsWith !== undefined && { startsWith }),
-  }
+/** The fields of the index, and the filter as their types read it. */
+async function selectionOf(
+  session: CliSession,
+  collection: string,
+  index: string,
+  flags: FilterFlags,
+): Promise<{ readonly fields: readonly string[]; readonly filter: QueryFilter }> {
+  const stored = (await storedCollections(session)).find(({ name }) => name === collection)
+  const spec = stored?.indexes.find(({ name }) => name === index)
+  const reader = new FilterReader(spec, Date.now())
+  const filter = filterOf(flags, reader)
+  if (reader.warning !== undefined) printWarning(reader.warning)
+  return { fields: spec?.fields ?? [], filter }
 }
 
 function limitOf({ limit }: FilterFlags): { readonly limit?: number } {

@@ -8,6 +8,7 @@ import { parseTime } from '../../../syntax/times.ts'
 import { parseDuration } from '../../../syntax/units.ts'
 import { parseValue, type ValueFlags } from '../../../syntax/values.ts'
 import { expiryProblem } from '../../../versions/expiry.ts'
+import { warnOfObjectText } from './stored-collections.ts'
 import { runTraced, TRACE_FLAG, type TraceFlags } from './trace.ts'
 import {
   addOverwriteFlags,
@@ -82,6 +83,7 @@ Examples:
         () => kv.put(key, value, options),
         (result, trace) => printWrite(output, key, result, trace),
       )
+      await warnOfObjectText(session, key, value)
     })
 }
 

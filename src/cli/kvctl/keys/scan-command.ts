@@ -1,8 +1,10 @@
 /** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
 import { Option } from 'commander'
 import type { KvctlCommand } from '../common/command.ts'
+import { printable } from '../../../base/printable.ts'
 import type { KeyedEntry, ScanOptions } from '../../../client/index.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
+import { fieldCell } from '../../../syntax/field-values.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
@@ -89,10 +91,12 @@ export function dumpRow(row: KeyedEntry, keysOnly: boolean): object {
   }
 }
 
+/** @param fields JSON Pointers, each of which gets a column */
 export async function printRows(
   output: Output,
   rows: AsyncIterable<KeyedEntry>,
   keysOnly: boolean,
+  fields: readonly string[] = [],
 ): Promise<void> {
   let batch: KeyedEntry[] = []
   let any = false
@@ -103,17 +107,26 @@ export async function printRows(
     else {
       batch.push(row)
       if (batch.length === TABLE_ROWS) {
-        printTable(output, batch, keysOnly)
+        printTable(output, batch, keysOnly, fields)
         batch = []
       }
     }
   }
   if (!output.structured && output.format !== 'name' && (batch.length > 0 || !any)) {
-    printTable(output, batch, keysOnly)
+    printTable(output, batch, keysOnly, fields)
   }
 }
 
-function printTable(output: Output, rows: readonly KeyedEntry[], keysOnly: boolean): void {
+function printTable(
+  output: Output,
+  rows: readonly KeyedEntry[],
+  keysOnly: boolean,
+  fields: readonly string[],
+): void {
+  const indexed = fields.map((title): Column<KeyedEntry> => ({
+    title: printable(title),
+    text: (row) => fieldCell(row.value, title),
+  }))
   const value: Column<KeyedEntry> = {
     title: 'value',
     text: (row) => valueCell(row.value),
@@ -122,7 +135,7 @@ function printTable(output: Output, rows: readonly KeyedEntry[], keysOnly: boole
     rows,
     columns: [
       { title: 'key', text: (row) => nameOfKey(row.keyBytes) },
-      ...(keysOnly ? [] : [value]),
+      ...(keysOnly ? [] : [...indexed, value]),
       { title: 'written', text: (row) => formatTimestamp(row.timestamp), wide: true },
       { title: 'version', text: (row) => String(row.timestamp), right: true, wide: true },
       { title: 'author', text: (row) => row.author, wide: true },

@@ -3,6 +3,7 @@ import { Option } from 'commander'
 import type { KvctlCommand } from '../common/command.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { MergeRule, MergeRules, OverwriteOptions } from '../../../client/index.ts'
+import { RULE_KINDS } from '../../../versions/json/rules.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'
 import { bytesOfBase64 } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
@@ -57,9 +58,14 @@ export function repeated(value: string, earlier: readonly string[] = []): string
   return [...earlier, value]
 }
 
+/** Between a complete rule and the path of the next. Elsewhere, a comma is part of a name. */
+const RULE_SEPARATOR = new RegExp(
+  `(?<==(?:${RULE_KINDS.join('|')}|key:[^,;=]+))[,;\\s]+(?=(?:/.*)?=)`,
+)
+
 export function parseMergeRules(texts: readonly string[]): MergeRules {
   const rules = new Map<string, MergeRule>()
-  for (const text of texts) {
+  for (const text of texts.flatMap((each) => each.split(RULE_SEPARATOR))) {
     const [, path, rule] = /^(.*?)=(key:.*|\w+)$/s.exec(text) ?? []
     if (path === undefined)
       throw usageError(`--merge takes PATH=RULE, such as /qty=counter, not ${quoted(text)}`)

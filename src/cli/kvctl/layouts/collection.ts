@@ -1,4 +1,6 @@
 /** Output layouts for collections and their indexes. */
+import { fieldLabels } from '../../../base/collections.ts'
+import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { nameOfKey } from '../../../syntax/key-names.ts'
@@ -29,12 +31,13 @@ export const COLLECTIONS: Layout<Collection> = {
 const INDEXES: Layout<Index> = {
   columns: [
     { title: 'index', text: ({ name }) => name! },
-    { title: 'fields', text: ({ fields }) => fields!.join(', ') },
+    { title: 'fields', text: (index) => fieldLabels(decodeIndexInfo(index)).join(', ') },
     { title: 'state', text: stateText },
   ],
-  data: ({ name, fields, progress, building }) => ({
+  data: ({ name, fields, types, progress, building }) => ({
     name,
     fields,
+    ...(types!.length > 0 && { types: types!.map((type) => type || null) }),
     progress,
     building: building!.map((build) => ({ node: build.node, progress: build.progress })),
   }),

@@ -11,6 +11,10 @@ const FLAGS = [
   ['Omit "partitionOf"', 'Omit --partition-of'],
 ] as const
 
+export function printWarning(text: string): void {
+  process.stderr.write(`warning: ${printableLines(text)}\n`)
+}
+
 export function printWarnings(): void {
   // Node.js has no listener if it runs with --no-warnings.
   const [standard] = process.listeners('warning')
@@ -22,6 +26,6 @@ export function printWarnings(): void {
       return
     }
     const text = FLAGS.reduce((all, [option, flag]) => all.replace(option, flag), warning.message)
-    process.stderr.write(`warning: ${printableLines(text)}\n`)
+    printWarning(text)
   })
 }

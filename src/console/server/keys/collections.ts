@@ -1,7 +1,11 @@
 /** The Collections page: the definitions that the user may see, and a page of a query. */
+import { systemClock } from '../../../base/clock.ts'
+import { fieldLabels } from '../../../base/collections.ts'
+import { FilterReader } from '../../../base/filter-reader.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { printable } from '../../../base/printable.ts'
-import { fieldValueOf } from '../../../syntax/field-values.ts'
+import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'
+import { fieldCell, filterOf } from '../../../syntax/field-values.ts'
 import type { CollectionRow, QueryResult } from '../../api/data.ts'
 import { textParameter } from '../http/parameters.ts'
 import type { AdminReader, KeyReader } from '../source.ts'
@@ -18,30 +22,39 @@ export async function readCollections(admin: AdminReader): Promise<CollectionRow
     merge: merge!.map(({ path, rule }) => printable(`${path} ${rule}`)),
     indexes: indexes!.map((index) => ({
       name: index.name!,
-      fields: index.fields!.map(printable),
+      fields: fieldLabels(decodeIndexInfo(index)).map(printable),
       progress: index.progress!,
     })),
   }))
 }
 
 /** The values are typed as for `kvctl query`. `equals0`, `equals1` … are the leading fields. */
-export async function runQuery(kv: KeyReader, query: URLSearchParams): Promise<QueryResult> {
+export async function runQuery(
+  kv: KeyReader,
+  admin: AdminReader,
+  query: URLSearchParams,
+): Promise<QueryResult> {
+  const keyspace = textParameter(query, 'keyspace')
+  const [collection, index] = [textParameter(query, 'collection'), textParameter(query, 'index')]
+  const { collections } = await admin.call('ListCollections', { keyspace, withoutProgress: true })
+  const stored = collections.find(({ name }) => name === collection)
+  const spec = stored?.indexes!.map(decodeIndexInfo).find(({ name }) => name === index)
+  const reader = new FilterReader(spec, systemClock.wallMicros() / 1000, query.get('cursor') ?? '')
   const equals = []
-  for (let at = 0; query.has(`equals${at}`); at++)
-    equals.push(fieldValueOf(query.get(`equals${at}`)!))
-  const bound = (name: string) => (query.has(name) ? fieldValueOf(query.get(name)!) : undefined)
-  const { rows, cursor } = await kv.query(
-    textParameter(query, 'collection'),
-    textParameter(query, 'index'),
-    {
-      keyspace: textParameter(query, 'keyspace'),
-      equals,
-      gte: bound('gte'),
-      lte: bound('lte'),
-      reverse: query.has('reverse'),
-      cursor: query.get('cursor'),
-      limit: PAGE_ROWS,
-    },
-  )
-  return { rows: rows.map(rowOf), cursor: cursor ?? null }
+  for (let at = 0; query.has(`equals${at}`); at++) equals.push(query.get(`equals${at}`)!)
+  const texts = { equals, gte: query.get('gte') ?? undefined, lte: query.get('lte') ?? undefined }
+  const { rows, cursor, warning } = await kv.query(collection, index, {
+    keyspace,
+    ...filterOf(texts, reader),
+    reverse: query.has('reverse'),
+    cursor: reader.cursor,
+    limit: PAGE_ROWS,
+  })
+  const cellsOf = (value: unknown): string[] =>
+    spec?.fields.map((field) => printable(fieldCell(value, field))) ?? []
+  return {
+    rows: rows.map((row) => ({ ...rowOf(row), cells: cellsOf(row.value) })),
+    cursor: reader.nextCursor(cursor),
+    warning: warning ?? reader.warning ?? null,
+  }
 }

@@ -27,7 +27,7 @@ export function dataHandlers(source: Source) {
   return {
     keyspaces: () => keyspaces.get(),
     collections: () => collections.get(),
-    query: async (query) => ({ data: await runQuery(await kv(), query) }),
+    query: async (query) => ({ data: await runQuery(await kv(), admin, query) }),
     keys: async (query) => {
       const request = {
         keyspace: textParameter(query, 'keyspace'),

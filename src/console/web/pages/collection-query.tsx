@@ -5,7 +5,7 @@ import type { CollectionRow, IndexRow } from '../../api/data.ts'
 import { queryOf, useApi } from '../lib/api.ts'
 import { count } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
-import { Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
+import { Badge, Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
 import { Rows } from './key-list.tsx'
 
 type Filter = Readonly<Record<string, string | undefined>>
@@ -44,8 +44,13 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
         </Empty>
       ) : (
         <Loaded reply={reply}>
-          {({ rows, cursor }) => (
+          {({ rows, cursor, warning }) => (
             <>
+              {warning !== null && (
+                <p class="note">
+                  <Badge tone="warning">Warning</Badge> {warning}
+                </p>
+              )}
               {rows.length === 0 ? (
                 <Empty>No document matches.</Empty>
               ) : (
@@ -53,6 +58,7 @@ export function QueryCard({ collection, index, query }: QueryProps): VNode {
                   label="Documents"
                   keyspace={collection.keyspace}
                   prefix={collection.prefix}
+                  fields={index.fields}
                   rows={rows}
                 />
               )}
@@ -131,7 +137,8 @@ function FilterForm(props: {
       />
       <button class="button">Run</button>
       <small class="muted">
-        A value is JSON, or else a string. null also selects a missing field.
+        A time is ISO 8601, now, or like -1h. Without a type, a value is JSON, or else a string.
+        null also selects a missing field.
       </small>
     </form>
   )

@@ -103,20 +103,27 @@ export function Keys(props: KeysProps): VNode {
 
 interface RowsProps extends Partial<KeysProps> {
   readonly label: string
+  /** The headings of the rows' `cells`. */
+  readonly fields?: readonly string[]
   readonly rows: readonly KeyRow[]
 }
 
 export function Rows(props: RowsProps): VNode {
-  const { label, keyspace, prefix, position, selected, rows } = props
+  const { label, keyspace, prefix, position, selected, rows, fields = [] } = props
   return (
-    <Table label={label} headings={['Key', 'Value', '>Written']} class="keys">
-      {rows.map(({ key, value, timestamp }) => (
+    <Table label={label} headings={['Key', ...fields, 'Value', '>Written']} class="keys">
+      {rows.map(({ key, value, timestamp, cells }) => (
         <tr key={key} class={key === selected ? 'selected' : ''}>
           <td class="fill">
             <a href={linkTo('data', { keyspace, prefix, ...position, key })}>
               <code>{key}</code>
             </a>
           </td>
+          {fields.map((_, at) => (
+            <td>
+              <code>{cells?.[at]}</code>
+            </td>
+          ))}
           <td class="fill">
             <Preview value={value} />
           </td>

@@ -1,0 +1,34 @@
+/** Looks up definitions for the commands that read and write keys. */
+import { collectionOfKey, type CollectionSpec } from '../../../base/collections.ts'
+import { hasCode } from '../../../base/errors.ts'
+import { looksLikeObject, objectTextWarning } from '../../../base/object-text.ts'
+import { toKeyBound, type KeyInput } from '../../../client/wire/keys.ts'
+import { decodeCollection } from '../../../net/wire/index-definitions.ts'
+import type { CliSession } from '../common/session.ts'
+import { printWarning } from '../output/warnings.ts'
+
+/** None if the cluster refuses to tell, since the command's own request has the better error. */
+export async function storedCollections(session: CliSession): Promise<CollectionSpec[]> {
+  const request = { keyspace: session.keyspace, withoutProgress: true }
+  try {
+    return (await session.admin().call('ListCollections', request)).collections.map(
+      decodeCollection,
+    )
+  } catch (error) {
+    if (hasCode(error, 'PERMISSION_DENIED', 'UNIMPLEMENTED', 'KEYSPACE_UNKNOWN')) return []
+    throw error
+  }
+}
+
+/** Never fails, because the value has been written. */
+export async function warnOfObjectText(
+  session: CliSession,
+  key: KeyInput,
+  value: unknown,
+): Promise<void> {
+  if (typeof value !== 'string' || !looksLikeObject(value)) return
+  const collections = await storedCollections(session).catch(() => [])
+  const collection = collectionOfKey(collections, toKeyBound(key, 'the key'))
+  if (collection !== undefined)
+    printWarning(objectTextWarning(collection.name, 'put the object with --json'))
+}
