@@ -41,7 +41,7 @@ const carts = await kv.defineCollection<Cart>('carts', {
   prefix: 'cart:',
   merge: { '/items/*': 'counter' },
 })
-const indexes = { byCustomer: ['/customer', '/placedAt'] } as const
+const indexes = { byCustomer: ['/customer', { path: '/placedAt', type: 'number' }] } as const
 const orders = await kv.defineCollection<Order, typeof indexes>('orders', {
   prefix: 'order:',
   indexes,
