@@ -5,8 +5,13 @@ import { resolve } from 'node:path'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { isMiss, submit } from '../../src/cli/kvbench/runner.ts'
-import { isSdkWorkload, type BenchPlan, type Workload } from '../../src/cli/kvbench/plan.ts'
-import { sdkOperation, type Operation } from '../../src/cli/kvbench/sdk-workloads.ts'
+import {
+  isSdkWorkload,
+  type BenchPlan,
+  type Workload,
+  type Operation,
+} from '../../src/cli/kvbench/plan.ts'
+import { sdkOperation } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { TaskSource, type Task } from '../../src/cli/kvbench/workloads.ts'
 import type { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import type { RingKvClient } from '../../src/client/index.ts'

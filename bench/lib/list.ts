@@ -23,6 +23,7 @@ export const BENCHMARKS = {
   publish: 'the tables and plots of the performance page and the README',
   'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',
   queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',
+  rebalance: 'latency before, during and after a fourth node joins under half the peak load',
   retention: 'disk space while history accumulates and is collected',
   scale: 'CPU usage of an idle node among 1,000, extrapolated from unit costs',
   'scale-model': 'throughput per node as a cluster of equally throttled nodes grows',

@@ -1,8 +1,11 @@
 /** kvbench: generates load on a cluster and reports throughput and latency. */
 import { fileURLToPath } from 'node:url'
-import { clusterFactsOf, type ClusterFacts } from './kvbench/cluster-facts.ts'
+import { EventRecorder, pollEvents } from './kvbench/cluster-events.ts'
+import { clusterFactsOf } from './kvbench/cluster-facts.ts'
 import { planOf, workersOf, type Flags } from './kvbench/flags.ts'
 import { IntervalLog } from './kvbench/interval-log.ts'
+import { encodeInterval, type EncodedInterval } from './kvbench/intervals.ts'
+import { summarizeEvents } from './kvbench/periods.ts'
 import type { BenchPlan, Workload } from './kvbench/plan.ts'
 import { buildProgram } from './kvbench/program.ts'
 import {
@@ -46,13 +49,23 @@ async function fill(plan: BenchPlan): Promise<void> {
   }
 }
 
-function inspect({ endpoints, timeoutMs, tls, login }: BenchPlan): Promise<ClusterFacts> {
-  const admin = new AdminClient(endpoints, { timeoutMs, tls, ...login })
-  return clusterFactsOf(admin).finally(() => admin.close())
+/** Runs `work`, and records what the cluster is like and what it does meanwhile. */
+async function observed<Result>(plan: BenchPlan, work: () => Promise<Result>) {
+  const { endpoints, timeoutMs, tls, login } = plan
+  const admin = new AdminClient(endpoints, { timeoutMs, tls, ...login, discover: true })
+  const ended = new AbortController()
+  const cluster = await clusterFactsOf(admin)
+  const status =
+    'unknown' in cluster ? undefined : await admin.call('Status').catch(() => undefined)
+  const recorder = new EventRecorder(status === undefined ? 0 : status.clock / 1000 - Date.now())
+  const polled = pollEvents(admin, recorder, ended.signal).finally(() => admin.close())
+  const result = await work().finally(() => ended.abort())
+  return { ...result, cluster, recorder, problem: await polled }
 }
 
 async function measure(plan: BenchPlan, workers: number, flags: Flags, log?: IntervalLog) {
   const timeline: TimelinePoint[] = []
+  const intervals: EncodedInterval[] = []
   let lines = 0
   const print = (cells: readonly string[]): void => {
     if (lines++ === 0) process.stderr.write(`${timelineLine(TIMELINE_TITLES)}\n`)
@@ -61,11 +74,12 @@ async function measure(plan: BenchPlan, workers: number, flags: Flags, log?: Int
   const results = await runWorkers(plan, workers, fileURLToPath(import.meta.url), (interval) => {
     const point = pointOf(interval, plan.durationMs)
     if (flags.progress ?? process.stderr.isTTY) print(cellsOf(point))
-    if (log === undefined || point.phase === 'warm-up') return
-    log.add(interval)
+    if (point.phase === 'warm-up') return
+    log?.add(interval)
+    intervals.push(encodeInterval(interval))
     timeline.push(point)
   })
-  return { results, timeline }
+  return { results, timeline, intervals }
 }
 
 async function main(): Promise<void> {
@@ -76,15 +90,19 @@ async function main(): Promise<void> {
   // Check the output path before the run, so that a bad path does not lose the results.
   if (flags.out !== undefined) prepareOut(flags.out)
   const reads =
-    ['get', 'mixed', 'scan', 'scan-deleted', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
+    ['get', 'mixed', 'query', 'scan', 'scan-deleted', 'txn'].includes(plan.workload) ||
+    isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
-  const setup = { plan, workers, cluster: await inspect(plan) }
   const log = flags.out === undefined ? undefined : new IntervalLog(`${flags.out}.hlog`)
-  const { results, timeline } = await measure(plan, workers, flags, log)
+  const run = await observed(plan, () => measure(plan, workers, flags, log))
+  const { results, timeline, intervals, cluster, recorder, problem } = run
+  const setup = { plan, workers, cluster }
+  const events = recorder.events(intervals[0]!.dateMs)
   const report = summarize(results)
+  const summary = { ...report.summary, ...summarizeEvents({ events, problem }, intervals) }
   const describe = flags.output === 'json' ? summaryJson : describeSummary
-  process.stdout.write(`${describe(setup, report.summary)}\n`)
-  if (flags.out !== undefined) writeReport(flags.out, setup, { ...report, timeline })
+  process.stdout.write(`${describe(setup, summary)}\n`)
+  if (flags.out !== undefined) writeReport(flags.out, setup, { ...report, summary, timeline })
   log?.check()
   const { firstError } = report
   if (firstError !== undefined) throw new CliError(EXIT_FAILED, `first error: ${firstError}`)

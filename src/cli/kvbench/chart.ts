@@ -22,11 +22,19 @@ export interface Axis {
   readonly label?: (tick: number) => string
 }
 
+/** A shaded range of the x axis. */
+interface Band {
+  readonly from: number
+  readonly to: number
+  readonly label: string
+}
+
 export interface Chart {
   readonly title: string
   readonly x: Axis
   readonly y: Axis
   readonly series: readonly Series[]
+  readonly bands?: readonly Band[]
 }
 
 const [WIDTH, HEIGHT] = [800, 320]
@@ -38,6 +46,8 @@ const COLORS = ['#0072b2', '#e69f00', '#d55e00', '#009e73']
 const FEW_POINTS = 100
 /** Approximate width of a character of the legend, in pixels. */
 const CHARACTER_WIDTH = 7
+/** The first bands each get a row of this many pixels below the chart, with their label. */
+const [LABELED_BANDS_MAX, BAND_ROW_HEIGHT] = [12, 24]
 const STEPS_PER_DECADE = 20
 
 /** Makes text safe as the content or a quoted attribute of an HTML or SVG element. */
@@ -45,7 +55,8 @@ export function escapeMarkup(text: string): string {
   return text.replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
-export function drawChart({ title, x, y, series }: Chart): string {
+export function drawChart({ title, x, y, series, bands = [] }: Chart): string {
+  const height = HEIGHT + Math.min(bands.length, LABELED_BANDS_MAX) * BAND_ROW_HEIGHT
   const all = series.flatMap(({ points }) => points.filter((point) => point !== undefined))
   const [xs, ys] = [all.map((point) => point[0]), all.map((point) => point[1])]
   const across = scaleOf(x, xs, LEFT, RIGHT)
@@ -53,9 +64,12 @@ export function drawChart({ title, x, y, series }: Chart): string {
   const place = (point: Point): Point => [across.place(point[0]), up.place(point[1])]
   const grid = (path: string): string => `<path d="${path}" stroke="#ddd"/>`
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escapeMarkup(title)}" font-family="sans-serif" font-size="13" fill="#222">`,
-    `<rect width="${WIDTH}" height="${HEIGHT}" fill="#fff"/>`,
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" role="img" aria-label="${escapeMarkup(title)}" font-family="sans-serif" font-size="13" fill="#222">`,
+    `<rect width="${WIDTH}" height="${height}" fill="#fff"/>`,
     text(LEFT, 20, title, 'font-weight="bold" font-size="15"'),
+    ...bands.flatMap(({ from, to, label }, row) => {
+      return bandOf({ from: across.place(from), to: across.place(to), label }, row)
+    }),
     ...across.ticks.flatMap(({ at, label }) => [
       grid(`M${at} ${TOP}V${BOTTOM}`),
       text(at, BOTTOM + 18, label, 'text-anchor="middle"'),
@@ -132,6 +146,16 @@ function lineOf(points: readonly (Point | undefined)[], stroke: string, hasDots:
   const dots = hasDots ? points.map((point) => point && `M${point.join(' ')}h0`) : []
   const dotWidth = points.length > FEW_POINTS ? 2.5 : 4
   return `<g ${stroke} fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`
+}
+
+/** @param band in pixels */
+function bandOf({ from, to, label }: Band, row: number): string[] {
+  const span = `x="${from}" width="${Math.max(2, to - from).toFixed(1)}" fill="#cc79a7"`
+  const shade = `<rect ${span} y="${TOP}" height="${BOTTOM - TOP}" opacity="0.2"><title>${escapeMarkup(label)}</title></rect>`
+  if (row >= LABELED_BANDS_MAX) return [shade]
+  const top = HEIGHT + row * BAND_ROW_HEIGHT
+  const left = Math.min(from, WIDTH - label.length * CHARACTER_WIDTH)
+  return [shade, `<rect ${span} y="${top}" height="4"/>`, text(left, top + 17, label, '')]
 }
 
 function legendOf(series: readonly Series[]): string[] {

@@ -13,6 +13,7 @@ import { assert } from '../../base/assert.ts'
 
 /** Latencies are capped at ten minutes. */
 const MICROS_MAX = 600_000_000
+const PERCENTILES = [50, 90, 99, 99.9] as const
 
 export function newHistogram(): Histogram {
   return build({
@@ -55,4 +56,23 @@ export function mergeHistograms(encoded: readonly string[]): Histogram {
   const sum = newHistogram()
   for (const text of encoded) sum.add(decodeFromCompressedBase64(text, 32, false))
   return sum
+}
+
+/** Milliseconds, keyed by `p50`, `p90`, `p99`, `p99.9`, `max` and `mean`. */
+export type LatencyMs = Readonly<Record<string, number>>
+
+export function latencyOf(micros: Histogram): LatencyMs {
+  const latencyMs: Record<string, number> = {}
+  for (const percentile of PERCENTILES) {
+    latencyMs[`p${percentile}`] = micros.getValueAtPercentile(percentile) / 1000
+  }
+  latencyMs['max'] = micros.totalCount === 0 ? 0 : micros.maxValue / 1000
+  latencyMs['mean'] = micros.totalCount === 0 ? 0 : micros.mean / 1000
+  return latencyMs
+}
+
+export function describeLatency(latencyMs: LatencyMs): string {
+  return Object.entries(latencyMs)
+    .map(([name, ms]) => `${name} ${ms.toFixed(2)}`)
+    .join('  ')
 }

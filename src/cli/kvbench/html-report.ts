@@ -8,6 +8,7 @@ import {
   type Chart,
   type Series,
 } from './chart.ts'
+import { describeEvent, type TimelineEvent } from './periods.ts'
 import { cellsOf, condense, LATENCIES, TIMELINE_TITLES, type TimelinePoint } from './timeline.ts'
 
 /** Maximum number of points per line: about one per pixel. */
@@ -34,18 +35,26 @@ export interface HtmlReport {
   /** Operations per second of an open loop; 0 for a closed loop. */
   readonly offeredRate: number
   readonly histogram: Histogram
+  readonly byAccess?: readonly (readonly [name: string, Histogram])[]
+  readonly events?: readonly TimelineEvent[]
   /** The intervals after the warm-up. */
   readonly timeline: readonly TimelinePoint[]
 }
 
 export function htmlReport(report: HtmlReport): string {
   const { summary, json, failure, offeredRate, histogram, timeline } = report
+  const { byAccess = [], events = [] } = report
+  const distributions = [['all', histogram] as const, ...(byAccess.length > 1 ? byAccess : [])]
+  const bands = events.map((event) => {
+    return { from: event.fromSecond, to: event.toSecond, label: describeEvent(event) }
+  })
   const [shape = '', ...results] = escapeMarkup(summary).split('\n')
   const points = condense(timeline, POINTS_MAX)
   const note =
     points.length < timeline.length
       ? ' Each point covers several seconds, and shows their lowest rate, their highest latencies and all their errors.'
       : ''
+  const charts = timelineCharts(points, offeredRate).map((chart) => drawChart({ ...chart, bands }))
   const rows = points.map((point) => rowOf('td', cellsOf(point)))
   return `<!doctype html>
 <html lang="en">
@@ -61,7 +70,7 @@ export function htmlReport(report: HtmlReport): string {
 ${failureNotice(failure)}<pre>${results.join('\n')}</pre>
 <h2>Timeline</h2>
 <p>An operation counts in the second in which it completed, so a stall shows as a drop in throughput followed by a peak in latency.${note}</p>
-${timelineCharts(points, offeredRate).map(drawChart).join('\n')}
+${charts.join('\n')}
 <details>
 <summary>Timeline as a table</summary>
 <table>
@@ -69,7 +78,7 @@ ${[rowOf('th', TIMELINE_TITLES), ...rows].join('\n')}
 </table>
 </details>
 <h2>Distribution</h2>
-${drawChart(percentileChart('Latency by percentile', [['latency', histogram]]))}
+${drawChart(percentileChart('Latency by percentile', distributions))}
 <details>
 <summary>Parameters and results as JSON</summary>
 <pre>${escapeMarkup(json)}</pre>

@@ -4,7 +4,7 @@
  * and a second in which nothing completes has its interval too.
  */
 import type { Histogram } from 'hdr-histogram-js'
-import { newHistogram, recordMicros } from './histogram.ts'
+import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
 import type { BenchPlan } from './plan.ts'
 
 export const INTERVAL_MS = 1000
@@ -19,6 +19,13 @@ export interface Interval {
   readonly latencies: Histogram
   /** Number of operations that failed or were skipped. */
   readonly errors: number
+}
+
+/** An interval in the compact form in which it is sent between processes and kept. */
+export type EncodedInterval = Omit<Interval, 'latencies'> & { readonly latencies: string }
+
+export function encodeInterval(interval: Interval): EncodedInterval {
+  return { ...interval, latencies: encodeHistogram(interval.latencies) }
 }
 
 /** All times are milliseconds from the start of the measured time. */

@@ -18,6 +18,7 @@ export const SDK_WORKLOADS = [
   'scan-deleted',
   'document',
   'patch',
+  'query',
 ] as const
 export type SdkWorkload = (typeof SDK_WORKLOADS)[number]
 export type Workload = (typeof WORKLOADS)[number] | SdkWorkload
@@ -50,7 +51,7 @@ export interface BenchPlan {
   readonly keys: number
   /** Exponent of the zipfian distribution of keys; 0 = uniform. */
   readonly zipf: number
-  /** Fraction of reads in the `mixed` workload. */
+  /** Fraction of reads in the workloads `mixed` and `query`. */
   readonly readFraction: number
   /** Whether `put`, `get` and `incr` use a single key. */
   readonly hot: boolean
@@ -68,6 +69,22 @@ export interface BenchPlan {
   readonly seed: number
 }
 
+/** An operation that writes anything counts as a write. */
+export const ACCESSES = ['reads', 'writes'] as const
+export type Access = (typeof ACCESSES)[number]
+
+/** Runs one operation, and reports to `observer` what the caller cannot see from its outcome. */
+export type Operation = (observer: Observer) => Promise<void>
+
+export interface Observer {
+  /** `writes`, unless the operation changes it. */
+  access?: Access
+  /** A transaction runs its body again. */
+  retried(): void
+  /** A read found nothing. */
+  missed(): void
+}
+
 /** What a worker measured. */
 export interface BenchResult {
   /** Number of operations that succeeded within the measured time. */
@@ -78,6 +95,8 @@ export interface BenchResult {
    * flight at the end, so that a stall shows even if it outlasts the run.
    */
   readonly histogram: string
+  /** The same, for reads and writes apart. */
+  readonly byAccess?: Readonly<Record<Access, string>>
   /** The message of the first error. */
   readonly firstError?: string | undefined
   /** Number of errors by error code. */

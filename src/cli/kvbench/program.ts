@@ -32,6 +32,8 @@ Workloads for contention, lists and queues:
 Workloads for JSON documents of --value-bytes:
   document  a put and a get of one of --keys documents, counted as one operation
   patch     patches of one field of a single document
+  query     queries for 20 documents by an index, and puts that change an indexed field. Loading
+            the documents defines the collection "kvbench"
 
 A closed loop (--in-flight) measures throughput. An open loop (--rate) measures latency at a given
 load, from the scheduled start of each operation (no coordinated omission). TOO_SLOW counts
@@ -43,11 +45,15 @@ An operation that completes after the measured time counts toward latency but no
 "attempts" is the mean per commit, without the warm-up and without retries inside a node. All keys
 start with "bench:" and are not deleted; use a separate --keyspace to remove them easily.
 
+The summary lists the rebalances, drains, repairs and splits of the run, and the nodes that joined
+or went down, with the latency before, during and after them. That needs the permission "observe".
+
 On a terminal, standard error shows the rate, latencies and errors of each second.
---out writes four files, none of which includes the warm-up:
+--out writes these files, none of which includes the warm-up:
   PATH.html  a self-contained report with the timeline and the percentile plot
   PATH.json  the parameters, the cluster's version and size, and the summary, as in -o json
-  PATH.hgrm  the percentile distribution in milliseconds, for HdrHistogram's plotters
+  PATH.hgrm  the percentile distribution in milliseconds, for HdrHistogram's plotters;
+             PATH.reads.hgrm and PATH.writes.hgrm have the reads and the writes apart
   PATH.hlog  an HdrHistogram interval log in nanoseconds, which grows by a line per second
 
 Examples:
@@ -93,7 +99,7 @@ export function buildProgram(): CliCommand {
       'Zipfian exponent of the key distribution (0 = uniform, or 0.99 in YCSB workloads)',
       '0',
     )
-    .option('--read-fraction <share>', 'fraction of reads in the mixed workload', '0.5')
+    .option('--read-fraction <share>', 'fraction of reads in the workloads mixed and query', '0.5')
     .option('--hot', 'use a single key (put, get and incr only)')
     .option(
       '--partitioned',

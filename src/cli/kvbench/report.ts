@@ -5,20 +5,24 @@ import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../../base/exit.ts'
 import { describeCluster, type ClusterFacts } from './cluster-facts.ts'
-import { mergeHistograms } from './histogram.ts'
+import { describeLatency, latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
 import { htmlReport } from './html-report.ts'
-import { isTransactional, type BenchPlan, type BenchResult } from './plan.ts'
+import { describeEvents, type EventSummary } from './periods.ts'
+import { ACCESSES, isTransactional, type Access, type BenchPlan, type BenchResult } from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import type { TimelinePoint } from './timeline.ts'
 
-const PERCENTILES = [50, 90, 99, 99.9] as const
 const HGRM_TICKS = 5
 
-export interface Summary {
+interface AccessSummary {
+  readonly operations: number
+  readonly latencyMs: LatencyMs
+}
+
+export interface Summary extends Partial<EventSummary & Record<Access, AccessSummary>> {
   readonly operations: number
   readonly operationsPerSecond: number
-  /** Latency in milliseconds, keyed by `p50`, `p90`, `p99`, `p99.9`, `max` and `mean`. */
-  readonly latencyMs: Readonly<Record<string, number>>
+  readonly latencyMs: LatencyMs
   readonly errors: Readonly<Record<string, number>>
   readonly retries: number
   /** All attempts divided by the operations that succeeded; 0 if none did. */
@@ -37,6 +41,8 @@ export interface Setup {
 export interface Report {
   readonly summary: Summary
   readonly histogram: Histogram
+  /** The histograms of the reads and of the writes, if there were any. */
+  readonly byAccess: readonly (readonly [Access, Histogram])[]
   /** The message of a worker's first error. */
   readonly firstError: string | undefined
 }
@@ -51,12 +57,13 @@ export function summarize(results: readonly BenchResult[]): Report {
       errors[code] = (errors[code] ?? 0) + count
     }
   }
-  const latencyMs: Record<string, number> = {}
-  for (const percentile of PERCENTILES) {
-    latencyMs[`p${percentile}`] = histogram.getValueAtPercentile(percentile) / 1000
-  }
-  latencyMs['max'] = histogram.totalCount === 0 ? 0 : histogram.maxValue / 1000
-  latencyMs['mean'] = histogram.totalCount === 0 ? 0 : histogram.mean / 1000
+  const byAccess = ACCESSES.map((access) => {
+    const encoded = results.flatMap((result) => result.byAccess?.[access] ?? [])
+    return [access, mergeHistograms(encoded)] as const
+  }).filter(([, { totalCount }]) => totalCount > 0)
+  const accesses: Partial<Record<Access, AccessSummary>> = {}
+  for (const [access, part] of byAccess)
+    accesses[access] = { operations: part.totalCount, latencyMs: latencyOf(part) }
   const retries = results.reduce((sum, result) => sum + result.retries, 0)
   const misses = results.reduce((sum, result) => sum + result.misses, 0)
   const attempts = results.reduce((sum, result) => sum + result.attempts, 0)
@@ -66,12 +73,14 @@ export function summarize(results: readonly BenchResult[]): Report {
     summary: {
       operations,
       operationsPerSecond,
-      latencyMs,
+      latencyMs: latencyOf(histogram),
       errors,
       retries,
       attemptsPerCommit,
       misses,
+      ...accesses,
     },
+    byAccess,
     histogram,
     firstError: results.find(({ firstError }) => firstError !== undefined)?.firstError,
   }
@@ -111,13 +120,15 @@ export function describeSummary({ plan, workers, cluster }: Setup, summary: Summ
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
     `${plan.durationMs / 1000} s`,
   ].join(', ')
-  const latency = ['p50', 'p90', 'p99', 'p99.9', 'max', 'mean']
-    .map((name) => `${name} ${(summary.latencyMs[name] ?? 0).toFixed(2)}`)
-    .join('  ')
+  const latency = describeLatency(summary.latencyMs)
   const rate = Math.round(summary.operationsPerSecond).toLocaleString('en-US')
   const lines = [shape, `  ops/s       ${rate}`]
   // Omit the latency if no operation succeeded, rather than print 0.
   if (summary.latencyMs['max'] !== 0) lines.push(`  latency ms  ${latency}`)
+  if (summary.reads && summary.writes) {
+    lines.push(`    reads     ${describeLatency(summary.reads.latencyMs)}`)
+    lines.push(`    writes    ${describeLatency(summary.writes.latencyMs)}`)
+  }
   if (summary.retries > 0) lines.push(`  retries     ${summary.retries.toLocaleString('en-US')}`)
   if (isTransactional(plan.workload) && summary.attemptsPerCommit > 0) {
     lines.push(`  attempts    ${summary.attemptsPerCommit.toFixed(2)} per commit`)
@@ -129,7 +140,7 @@ export function describeSummary({ plan, workers, cluster }: Setup, summary: Summ
       ? '  errors      none'
       : `  errors      ${errors.map(([code, count]) => `${code} ${count}`).join(', ')}`,
   )
-  lines.push(`  cluster     ${describeCluster(cluster)}`)
+  lines.push(`  cluster     ${describeCluster(cluster)}`, ...describeEvents(summary))
   return lines.join('\n')
 }
 
@@ -163,7 +174,7 @@ export function prepareOut(path: string): void {
   }
 }
 
-/** Writes `<path>.hgrm` for HdrHistogram's plotters, `<path>.json` and `<path>.html`. */
+/** Writes the `.hgrm` files for HdrHistogram's plotters, `<path>.json` and `<path>.html`. */
 export function writeReport(
   path: string,
   setup: Setup,
@@ -172,8 +183,19 @@ export function writeReport(
   const json = summaryJson(setup, report.summary)
   const summary = describeSummary(setup, report.summary)
   const failure = describeFailure(report)
-  const html = htmlReport({ ...report, summary, json, failure, offeredRate: setup.plan.rate })
-  writeFileSync(`${path}.hgrm`, report.histogram.outputPercentileDistribution(HGRM_TICKS, 1000))
+  const { events = [] } = report.summary
+  const html = htmlReport({
+    ...report,
+    events,
+    summary,
+    json,
+    failure,
+    offeredRate: setup.plan.rate,
+  })
+  const hgrm = (micros: Histogram): string => micros.outputPercentileDistribution(HGRM_TICKS, 1000)
+  writeFileSync(`${path}.hgrm`, hgrm(report.histogram))
+  for (const access of ACCESSES) rmSync(`${path}.${access}.hgrm`, { force: true })
+  for (const [access, part] of report.byAccess) writeFileSync(`${path}.${access}.hgrm`, hgrm(part))
   writeFileSync(`${path}.json`, `${json}\n`)
   writeFileSync(`${path}.html`, html)
 }

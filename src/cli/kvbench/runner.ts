@@ -7,7 +7,6 @@
  * To keep overhead low, most workloads are callbacks on the SDK's dispatcher: there are no
  * promises, and one closure per slot rather than per operation.
  */
-import type { Histogram } from 'hdr-histogram-js'
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
@@ -17,10 +16,18 @@ import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import { pauseAfterLossMs } from '../../client/api/transactions/transaction-backoff.ts'
 import { connect } from '../../client/api/connection/connect.ts'
 import type { RingKvClient } from '../../client/index.ts'
-import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
+import { encodeHistogram, mergeHistograms, newHistogram, recordMicros } from './histogram.ts'
 import { IntervalRecorder, type Interval } from './intervals.ts'
-import { isSdkWorkload, type BenchPlan, type BenchResult } from './plan.ts'
-import { fillDeleted, sdkOperation, type Observer, type Operation } from './sdk-workloads.ts'
+import {
+  isSdkWorkload,
+  type Access,
+  type BenchPlan,
+  type BenchResult,
+  type Observer,
+  type Operation,
+} from './plan.ts'
+import { defineQueried, putQueried } from './query-workload.ts'
+import { fillDeleted, sdkOperation } from './sdk-workloads.ts'
 import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts'
 
 /** Open loop: maximum number of operations overdue or in flight. Further ones are skipped. */
@@ -67,7 +74,13 @@ export async function runWorker(plan: BenchPlan, listener: RunListener): Promise
   }
 }
 
-function connectFor({ endpoints, timeoutMs, keyspace, tls, login }: BenchPlan) {
+function connectFor({
+  endpoints,
+  timeoutMs,
+  keyspace,
+  tls,
+  login,
+}: BenchPlan): Promise<RingKvClient> {
   return connect(endpoints, { timeoutMs, keyspace, tls, ...login })
 }
 
@@ -100,18 +113,23 @@ export async function fillKeys(plan: BenchPlan, onePut: () => void): Promise<voi
   }
   const { dispatcher } = client
   const source = new TaskSource(plan, dispatcher, new SeededRandom(plan.seed * 1000), NO_CONTEXT)
+  const put = async (index: number): Promise<void> => {
+    if (plan.workload === 'query') return putQueried(client, plan, index)
+    const error = await new Promise<RingKvError | undefined>((done) => {
+      submit(plan, dispatcher, source.fill(index), done)
+    })
+    if (error !== undefined) throw error
+  }
   let next = 0
   const putOneByOne = async (): Promise<void> => {
     while (next < plan.keys) {
-      const error = await new Promise<RingKvError | undefined>((done) => {
-        submit(plan, dispatcher, source.fill(next++), done)
-      })
-      if (error !== undefined) throw error
+      await put(next++)
       onePut()
     }
   }
   const length = Math.min(FILL_IN_FLIGHT, Math.ceil(FILL_BYTES / plan.valueBytes))
   try {
+    if (plan.workload === 'query') await defineQueried(client)
     await Promise.all(Array.from({ length }, putOneByOne))
   } finally {
     next = plan.keys
@@ -154,7 +172,7 @@ export function isMiss({ get, scan, transact }: WireResponse): boolean {
 class Run {
   private readonly plan: BenchPlan
   private readonly lanes: readonly Lane[]
-  private readonly histogram: Histogram = newHistogram()
+  private readonly latencies = { reads: newHistogram(), writes: newHistogram() }
   private readonly intervals: IntervalRecorder
   private readonly errors: Record<string, number> = {}
   private firstError: string | undefined
@@ -189,10 +207,13 @@ class Run {
     await ended
     clearInterval(timer)
     this.intervals.finish(this.elapsedMs)
+    const reads = encodeHistogram(this.latencies.reads)
+    const writes = encodeHistogram(this.latencies.writes)
     return {
       operations: this.operations,
       measuredMs: this.plan.durationMs,
-      histogram: encodeHistogram(this.histogram),
+      histogram: encodeHistogram(mergeHistograms([reads, writes])),
+      byAccess: { reads, writes },
       errors: this.errors,
       firstError: this.firstError,
       retries: this.retries,
@@ -210,7 +231,7 @@ class Run {
   }
 
   /** Records the completion of an operation that was scheduled for `dueMs`. */
-  record(dueMs: number, error: RingKvError | undefined, attempts: number): void {
+  record(dueMs: number, error: RingKvError | undefined, attempts: number, access: Access): void {
     const nowMs = performance.now()
     const atMs = nowMs - this.recordFromMs
     if (error === undefined) this.intervals.succeeded(atMs, (nowMs - dueMs) * 1000)
@@ -219,7 +240,7 @@ class Run {
     this.attempts += attempts
     if (error === undefined) {
       if (nowMs < this.endMs) this.operations++
-      recordMicros(this.histogram, (nowMs - dueMs) * 1000)
+      recordMicros(this.latencies[access], (nowMs - dueMs) * 1000)
     } else this.countError(error.code, error.message)
   }
 
@@ -291,6 +312,7 @@ class Run {
  * the next. A conflicting transaction is retried as in the SDK: after a backoff, keeping its age.
  */
 class Slot implements Observer {
+  access: Access = 'writes'
   private readonly run: Run
   private lane: Lane
   private readonly pool: Slot[] | undefined
@@ -322,6 +344,7 @@ class Slot implements Observer {
     this.losses = 0
     this.run.started()
     if ('operation' in lane) {
+      this.access = 'writes'
       lane.operation(this).then(
         () => this.ended(undefined),
         (error: unknown) => this.ended(typedError(error)),
@@ -344,6 +367,7 @@ class Slot implements Observer {
 
   private attempt(): void {
     this.attemptMs = performance.now()
+    this.access = this.task!.kind === 'read' ? 'reads' : 'writes'
     this.run.submit(this.lane as TaskLane, this.task!, this.done, this.age, this.losses > 0)
   }
 
@@ -367,7 +391,7 @@ class Slot implements Observer {
   }
 
   private ended(error: RingKvError | undefined): void {
-    this.run.record(this.dueMs, error, this.losses + 1)
+    this.run.record(this.dueMs, error, this.losses + 1, this.access)
     this.release()
   }
 

@@ -9,17 +9,8 @@ import { transactOnce } from '../../client/api/transactions/transact-once.ts'
 import type { RingKvClient, Transaction } from '../../client/index.ts'
 import { patchShared, putAndGet } from './document-workloads.ts'
 import { keyPicker, pairPicker } from './keys.ts'
-import type { BenchPlan, SdkWorkload } from './plan.ts'
-
-/** Runs one operation, and reports to `observer` what the caller cannot see from its outcome. */
-export type Operation = (observer: Observer) => Promise<void>
-
-export interface Observer {
-  /** A transaction runs its body again. */
-  retried(): void
-  /** A read found nothing. */
-  missed(): void
-}
+import type { BenchPlan, Observer, Operation, SdkWorkload } from './plan.ts'
+import { queryOrPut } from './query-workload.ts'
 
 export const LIST_LENGTH_DEFAULT = 1000
 export const WORK_MS_DEFAULT = 100
@@ -45,6 +36,7 @@ const FACTORIES: Readonly<Record<SdkWorkload, Factory>> = {
   'scan-deleted': scanDeleted,
   document: putAndGet,
   patch: patchShared,
+  query: queryOrPut,
 }
 
 /** Writes what only this client uses, such as its list, and returns the workload's operation. */
@@ -180,6 +172,7 @@ export function deletedPartition({ keys }: Pick<BenchPlan, 'keys'>): string {
 function scanDeleted(kv: RingKvClient, plan: BenchPlan): Operation {
   const options = { partitionOf: deletedPartition(plan), limit: 1 }
   return async (observer) => {
+    observer.access = 'reads'
     const rows = kv.scan(options)
     if ((await rows.next()).done === true) observer.missed()
     await rows.return()

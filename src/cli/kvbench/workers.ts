@@ -2,14 +2,14 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { messageOf } from '../../base/message-of.ts'
-import { encodeHistogram, mergeHistograms } from './histogram.ts'
-import { IntervalMerger, type Interval } from './intervals.ts'
+import { mergeHistograms } from './histogram.ts'
+import { encodeInterval, IntervalMerger, type EncodedInterval, type Interval } from './intervals.ts'
 import type { BenchPlan, BenchResult } from './plan.ts'
 import { runWorker, type RunListener } from './runner.ts'
 
 type Report =
   | { readonly ready: true }
-  | { readonly interval: Omit<Interval, 'latencies'> & { readonly latencies: string } }
+  | { readonly interval: EncodedInterval }
   | { readonly result: BenchResult }
   | { readonly error: string }
 
@@ -28,9 +28,7 @@ export function serveAsWorker(): void {
       send({ ready: true })
       await once(process, 'message')
     },
-    interval: (interval) => {
-      send({ interval: { ...interval, latencies: encodeHistogram(interval.latencies) } })
-    },
+    interval: (interval) => send({ interval: encodeInterval(interval) }),
   }
   // Without its parent, a worker would generate load that nothing measures.
   process.once('disconnect', () => process.exit())

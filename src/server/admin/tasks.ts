@@ -33,15 +33,16 @@ export async function cancelTask(
 export async function listEvents(node: Node): Promise<wire.EventInfo.$Properties[]> {
   const { tasks, operators } = await node.membership.placement.work()
   const events = [
-    ...tasks.map(({ task: { id, state, note, by, endedAt, request } }) => {
+    ...tasks.map(({ task: { id, state, note, by, createdAt, endedAt, request } }) => {
       const text = taskText(request)
-      return { at: endedAt, kind: 'task', id, text, state, note: displayNote(note), by }
+      return { at: endedAt, createdAt, kind: 'task', id, text, state, note: displayNote(note), by }
     }),
     ...operators.map((operator) => {
-      const { id, state, note, reason, changedAt } = operator
+      const { id, state, note, reason, createdAt, changedAt } = operator
       const text = operatorText(operator, node.cluster)
       return {
         at: changedAt,
+        createdAt,
         kind: 'operator',
         id,
         text,

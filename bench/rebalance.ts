@@ -1,0 +1,62 @@
+/**
+ * Measures a rebalance as an operator would, with kvbench and kvctl: a fourth node joins three that
+ * serve half their peak rate of gets and puts. It requires that no request fails.
+ */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { describeEvents } from '../src/cli/kvbench/periods.ts'
+import type { Summary } from '../src/cli/kvbench/report.ts'
+import { Child } from '../test/e2e/harness/child.ts'
+import { kvbenchProgram } from '../test/e2e/harness/program.ts'
+import { kvctl, startCluster } from './lib/cluster.ts'
+import { parseFlags } from './lib/flags.ts'
+import { shown } from './lib/report.ts'
+import { checkTargets } from './lib/targets.ts'
+import { conditions } from './publish/settings.ts'
+
+const { keys, seconds, out } = parseFlags('rebalance', {
+  keys: [100_000, 'distinct keys'],
+  seconds: [75, 'duration of the run; the node joins after a quarter of it'],
+  out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
+})
+
+const cluster = await startCluster()
+
+async function kvbench(line: string, ...more: string[]): Promise<Summary> {
+  const words = `mixed --keys ${keys} -o json --endpoints ${cluster.endpoints.join()} ${line}`
+  const child = new Child(kvbenchProgram(), [...words.split(' '), ...more])
+  await child.exit((seconds + 600) * 1000)
+  if (child.stdout === '') throw new Error(child.stderr)
+  return JSON.parse(child.stdout) as Summary
+}
+
+async function addNode(): Promise<void> {
+  await pause(seconds * 250)
+  await cluster.join()
+  await kvctl(cluster, 'rebalance --now')
+}
+
+try {
+  await kvctl(cluster, 'config set balance=0')
+  const rate = Math.round((await kvbench('--warm-up 5s')).operationsPerSecond / 2)
+  const path = out || join(cluster.directory, 'rebalance')
+  const run = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
+  const [summary] = await Promise.all([run, addNode()])
+  console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`))
+  console.log(describeEvents(summary).join('\n'))
+  const plot = /<svg[^>]*"Latency".*?<\/svg>\n/s.exec(readFileSync(`${path}.html`, 'utf8'))!
+  writeFileSync(`${path}.svg`, plot[0])
+  const p99 = (name: string): number =>
+    summary.periods?.find(({ period }) => period === name)?.latencyMs['p99'] ?? NaN
+  const ended = summary.events?.filter(({ kind, end }) => kind === 'rebalance' && end) ?? []
+  checkTargets({
+    requirements: [
+      ['failed requests', Object.values(summary.errors).reduce((a, b) => a + b, 0), '≤', 0],
+      ['rebalances that ended within the run', ended.length, '≥', 1],
+    ],
+    aims: [['p99 during / before', p99('during') / p99('before'), '≤', 2]],
+  })
+} finally {
+  await cluster.destroy()
+}

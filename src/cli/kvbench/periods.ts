@@ -1,0 +1,92 @@
+/** Divides a run into the periods before, during, between and after the cluster's events. */
+import { addTo } from '../../base/maps.ts'
+import type { ClusterEvent, ClusterEvents } from './cluster-events.ts'
+import { describeLatency, latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
+import type { EncodedInterval } from './intervals.ts'
+
+export interface TimelineEvent extends Pick<ClusterEvent, 'kind' | 'text'> {
+  /** ISO 8601. An event that outlasts the run has no end. */
+  readonly start: string
+  readonly end: string | undefined
+  /** The part within the run, in seconds after the warm-up. */
+  readonly fromSecond: number
+  readonly toSecond: number
+}
+
+interface Period {
+  readonly period: 'before' | 'during' | 'between' | 'after'
+  readonly seconds: number
+  readonly operations: number
+  readonly errors: number
+  readonly latencyMs: LatencyMs
+}
+
+export interface EventSummary {
+  readonly events: readonly TimelineEvent[]
+  /** Why events may be missing. */
+  readonly eventsProblem: string | undefined
+  /** Empty without events. */
+  readonly periods: readonly Period[]
+}
+
+/** @param intervals those after the warm-up, at least one */
+export function summarizeEvents(
+  { events: all, problem }: ClusterEvents,
+  intervals: readonly EncodedInterval[],
+): EventSummary {
+  const startMs = intervals[0]!.dateMs
+  const endMs = intervals.at(-1)!.dateMs + intervals.at(-1)!.lengthMs
+  const events = all.filter(({ fromMs }) => fromMs < endMs)
+  const parts = new Map<Period['period'], EncodedInterval[]>()
+  if (events.length > 0) for (const each of intervals) addTo(parts, periodOf(each, events), each)
+  return {
+    events: events.map(({ kind, text, fromMs, toMs }) => ({
+      kind,
+      text,
+      start: new Date(fromMs).toISOString(),
+      end: toMs === Infinity ? undefined : new Date(toMs).toISOString(),
+      fromSecond: Math.round(Math.max(fromMs, startMs) - startMs) / 1000,
+      toSecond: Math.round(Math.min(toMs, endMs) - startMs) / 1000,
+    })),
+    eventsProblem: problem,
+    periods: [...parts].map(([period, part]) => {
+      const histogram = mergeHistograms(part.map(({ latencies }) => latencies))
+      return {
+        period,
+        seconds: part.reduce((sum, { lengthMs }) => sum + lengthMs, 0) / 1000,
+        operations: histogram.totalCount,
+        errors: part.reduce((sum, { errors }) => sum + errors, 0),
+        latencyMs: latencyOf(histogram),
+      }
+    }),
+  }
+}
+
+function periodOf(
+  { dateMs, lengthMs }: EncodedInterval,
+  events: readonly ClusterEvent[],
+): Period['period'] {
+  const begun = events.filter(({ fromMs }) => fromMs < dateMs + lengthMs)
+  if (begun.length === 0) return 'before'
+  if (begun.some(({ toMs }) => toMs >= dateMs)) return 'during'
+  return begun.length < events.length ? 'between' : 'after'
+}
+
+/** For example `14:05:09Z to 14:05:31Z rebalance of 9 replicas`. */
+export function describeEvent({ start, end, text }: TimelineEvent): string {
+  const clock = (date: string): string => `${date.slice(11, 19)}Z`
+  return `${clock(start)} to ${end === undefined ? 'the end' : clock(end)} ${text}`
+}
+
+/** The lines of the summary. */
+export function describeEvents(summary: Partial<EventSummary>): string[] {
+  const { events = [], eventsProblem, periods = [] } = summary
+  return [
+    ...(eventsProblem === undefined ? [] : [`  events      ${eventsProblem}`]),
+    ...events.map((event) => `  event       ${describeEvent(event)}`),
+    ...periods.map(({ period, seconds, operations, errors, latencyMs }) => {
+      const latency = operations === 0 ? 'no operation succeeded' : describeLatency(latencyMs)
+      return `  ${period.padEnd(12)}${latency}  (${Math.round(seconds)} s, ${errors} failed)`
+    }),
+  ]
+}
