@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HistogramLogReader } from 'hdr-histogram-js'
 import { VERSION } from '../../src/base/version.ts'
+import { EventRecorder, pollEvents } from '../../src/cli/kvbench/cluster-events.ts'
 import type { Summary } from '../../src/cli/kvbench/report.ts'
 import { accountKey } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { Child } from './harness/child.ts'
@@ -144,5 +145,45 @@ describe('kvbench against a cluster', () => {
     assert.match(html, /3 nodes, 2 shards with 3 replicas/)
     assert.ok(html.includes('<td>0</td><td>-</td>'), 'the second without operations')
     assert.ok(html.includes(`<td>${latencyMs['max']!.toFixed(2)}</td>`), 'the slowest operation')
+  })
+
+  it('measures the queries and the indexed writes apart', async () => {
+    const out = join(cluster.directory, 'query')
+    const line = `query --keys 150 --in-flight 40 --workers 2 --timeout 50s --out ${out}`
+    const summary = await kvbench(line)
+    assert.deepEqual([summary.errors, summary.misses], [{}, 0])
+    for (const access of ['reads', 'writes'] as const) {
+      const count = /Total count += +(\d+)/.exec(readFileSync(`${out}.${access}.hgrm`, 'utf8'))![1]
+      assert.equal(Number(count), summary[access]!.operations)
+    }
+    assert.equal((await kvbench('query --keys 150 --no-fill --read-fraction 1')).writes, undefined)
+    assert.equal((await kvbench('put')).reads, undefined)
+  })
+
+  it('marks a node that joins, its rebalance and its drain', async () => {
+    const kvctl = async (line: string): Promise<string> => {
+      const { exit, stdout, stderr } = await cluster.kvctl(line.split(' '))
+      assert.equal(exit.code, 0, stderr)
+      return stdout
+    }
+    const { admin } = cluster.node(1)
+    await cluster.waitUntilHealthy()
+    await kvctl('config set balance=0')
+    const recorder = new EventRecorder(0)
+    const sinceMs = Date.now()
+    recorder.recordNodes(await admin.list('nodes'), sinceMs)
+    for (const shard of await cluster.shardIds()) await kvctl(`shard split ${shard}`)
+    await cluster.join()
+    assert.match(await kvctl('rebalance --now --wait'), /task \d+ is done/)
+    assert.match(await kvctl('rebalance --now --wait'), /already balanced/)
+    await kvctl('node drain 4 --wait')
+    await eventually('the node reads as drained', async () => {
+      return (await kvctl('node list')).includes('up, drained')
+    })
+    assert.equal(await pollEvents(admin, recorder, AbortSignal.abort()), undefined)
+    const events = recorder.events(sinceMs).filter(({ kind }) => kind !== 'node-down')
+    const kinds = new Set(events.map(({ kind }) => kind))
+    assert.deepEqual([...kinds], ['node-joined', 'split', 'rebalance', 'drain'])
+    assert.ok(events.every(({ fromMs, toMs }) => fromMs < toMs))
   })
 })

@@ -1,14 +1,21 @@
-/** `kvctl rebalance`: shows a rebalancing plan, or applies exactly the plan that was shown. */
+/** `kvctl rebalance`: shows a rebalancing plan, applies the plan that was shown, or does both. */
+import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
+import type { CliSession } from '../common/session.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
-import { finishPlanned } from '../tasks/planned.ts'
+import { finishPlanned, type Planned } from '../tasks/planned.ts'
+
+/** `--now` applies at most this many plans, if each has changed by the time it arrives. */
+const ATTEMPTS_MAX = 10
+const POLL_MS = 500
 
 interface RebalanceFlags {
   readonly plan?: boolean
   readonly apply?: string
+  readonly now?: boolean
   readonly wait?: boolean
 }
 
@@ -18,29 +25,51 @@ export function addRebalanceCommand(program: KvctlCommand): void {
     .description('distribute replicas evenly over the nodes')
     .option('--plan', 'show the planned moves and the id of the plan')
     .option('--apply <plan>', 'apply the plan with this id')
+    .option('--now', 'make a plan and apply it at once')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .epilog(
       `
 The cluster also rebalances gradually on its own, unless the setting "balance" is 0. Only a plan
 also moves replicas to meet the setting "scatterWidth". If the plan has changed since it was shown,
 nothing moves: the command prints the difference and exits with code ${EXIT_CONFLICT}. Examples:
+  kvctl rebalance --now --wait
   kvctl rebalance --plan
   kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait`,
     )
     .run(async (session, flags: RebalanceFlags) => {
-      const { plan = false, apply = '' } = flags
-      if (plan === (apply !== '')) throw usageError('specify either --plan or --apply PLAN')
-      const response = await session.admin().call('Rebalance', { apply, by: session.caller })
+      const { plan = false, now = false } = flags
+      let { apply = '' } = flags
+      if ([plan, now, apply].filter(Boolean).length !== 1)
+        throw usageError('specify one of --now, --plan and --apply PLAN')
+      const call = () => session.admin().call('Rebalance', { apply, by: session.caller })
+      let response = await call()
+      for (let attempt = 0; now && attempt < ATTEMPTS_MAX; attempt++) {
+        if (response.planned?.task || !(response.changed || response.planned?.plan)) break
+        apply = response.planned?.plan ?? ''
+        response = await call()
+      }
       const planned = response.planned ?? {}
       if (response.changed) {
         printDifference(session.output, response)
-        const now = planned.plan
+        const current = planned.plan
           ? `the current plan is ${planned.plan}`
           : 'no replicas need to move now'
-        throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${now}`)
+        throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${current}`)
       }
+      if (now && flags.wait === true) await waitForOtherMoves(session, planned)
       await finishPlanned(session, planned, flags)
     })
+}
+
+/** A plan counts the moves that are under way as done, so its task does not wait for them. */
+async function waitForOtherMoves(session: CliSession, { moves }: Planned): Promise<void> {
+  const own = new Set(moves?.map(({ shard }) => shard))
+  const running = async (): Promise<number[]> => {
+    const operators = await session.admin().list('operators')
+    return operators.flatMap(({ id, shard, to }) => (to && !own.has(shard) ? id! : []))
+  }
+  const others = await running()
+  while ((await running()).some((id) => others.includes(id))) await pause(POLL_MS)
 }
 
 /** Exported for tests. */

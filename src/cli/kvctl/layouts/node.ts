@@ -41,9 +41,9 @@ export function byId(left: Node, right: Node): number {
 }
 
 /** For example `up` or `down, draining`. */
-export function stateText({ liveness, intent, restsUntil }: Node): string {
+export function stateText({ liveness, intent, restsUntil, replicas }: Node): string {
   if (intent === 'removed') return intent
-  if (intent === 'draining') return `${liveness}, ${intent}`
+  if (intent === 'draining') return `${liveness}, ${replicas ? intent : 'drained'}`
   return restsUntil
     ? `${liveness}, leaders evicted until ${minuteOf(restsUntil)}`
     : (liveness ?? '')

@@ -30,7 +30,10 @@ export function nodeRowsOf(
       host: shortened(host),
       address: shortened(info.address ?? ''),
       labels: Object.entries(labels).map(([name, value]) => shortened(`${name}=${value}`)),
-      state: shortened(info.state || (info.liveness ?? '')),
+      state:
+        info.state === 'draining' && !info.replicas
+          ? 'drained'
+          : shortened(info.state || (info.liveness ?? '')),
       isPlacementLeader: id === map.status.placementLeader,
       version: shortened(info.version ?? ''),
       uptimeSeconds: hasReport ? (info.uptimeSeconds ?? 0) : null,

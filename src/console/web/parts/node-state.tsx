@@ -5,7 +5,12 @@ import { Badge, NodeName, type Tone } from './basics.tsx'
 
 /** A disk or memory that is fuller than this share is shown in red. */
 export const ALARMING_SHARE = 0.9
-const STATE_TONES: Readonly<Record<string, Tone>> = { up: 'good', down: 'bad', draining: 'info' }
+const STATE_TONES: Readonly<Record<string, Tone>> = {
+  up: 'good',
+  down: 'bad',
+  draining: 'info',
+  drained: 'info',
+}
 
 export function NodeState({ state }: { readonly state: string }): VNode {
   return <Badge tone={STATE_TONES[state] ?? 'warning'}>{state}</Badge>
