@@ -353,6 +353,16 @@ const PROCESS = [
     'The memory setting. Above it the node shrinks its caches.',
     ({ node }) => node.memoryLimitBytes,
   ),
+  gauge(
+    'ringkv_memory_pool_used_ratio',
+    'Use of each pool of memory for clients, as a share of its maximum. A pool can be full below 1, while others borrow the common memory or the node is above its limit.',
+    by('pool', ({ node }) => node.poolRatios),
+  ),
+  gauge(
+    'ringkv_load_level',
+    'How busy the node is: 0 idle, 1 serving, 2 strained, 3 overloaded. Background work slows down as it rises.',
+    ({ node }) => node.loadLevel,
+  ),
   counter(
     'ringkv_logger_dropped_lines_total',
     'Log lines that could not be written.',

@@ -35,6 +35,10 @@ export interface NodeMeasures extends ShardMeasures {
   readonly diskTotalBytes: number
   readonly memoryBytes: number
   readonly memoryLimitBytes: number
+  /** By pool, the bytes in use as a share of its maximum. */
+  readonly poolRatios: Readonly<Record<string, number>>
+  /** From 0, idle, to 3, overloaded. */
+  readonly loadLevel: number
   readonly clockOffsetSeconds: number
   readonly peersUnreachable: number
   readonly roundTripSeconds: Readonly<Record<'min' | 'median' | 'max', number>>

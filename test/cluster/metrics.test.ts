@@ -76,6 +76,18 @@ describe('metrics of a cluster', () => {
     assert.equal(metersOf(leader).rejectedConflicts.EXISTS, 1)
   })
 
+  it('show the use of each memory pool and the load level', async () => {
+    await cluster.time.pass(3000)
+    const idle = await gaugesOf(leader)
+    assert.deepEqual([idle.loadLevel, idle.poolRatios['uploads']], [0, 0])
+    const { pools, load } = cluster.node(leader).node
+    pools.feeds.force(pools.feeds.bytesMax / 4)
+    load.recordBacklog(2 ** 30, 1000)
+    const busy = await gaugesOf(leader)
+    assert.deepEqual([busy.loadLevel, busy.poolRatios['feeds']], [3, 0.25])
+    pools.feeds.release(pools.feeds.bytesMax / 4)
+  })
+
   it('show a dead node, the under-replicated shards and the elections on a survivor', async () => {
     const before = await gaugesOf(follower)
     assert.deepEqual([before.nodes.up, before.shardsUnderReplicated], [3, 0])

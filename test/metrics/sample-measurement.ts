@@ -1,6 +1,9 @@
 /** A measurement in which every labeled metric has a series, and every gauge its own value. */
 import type { Measurement } from '../../src/metrics/measures.ts'
 import { Meters } from '../../src/metrics/meters.ts'
+import { createPools } from '../../src/server/intake/pools.ts'
+
+const POOLS = Object.keys(createPools({ memory: 2 ** 29, requestsMax: 2 ** 20 }))
 
 export function sampleMeasurement(): Measurement {
   return {
@@ -31,6 +34,8 @@ export function sampleMeasurement(): Measurement {
       diskTotalBytes: 117,
       memoryBytes: 118,
       memoryLimitBytes: 119,
+      poolRatios: Object.fromEntries(POOLS.map((name) => [name, 0.5])),
+      loadLevel: 144,
       clockOffsetSeconds: 120,
       peersUnreachable: 121,
       backupAgeSeconds: 122,

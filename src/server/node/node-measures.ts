@@ -23,6 +23,8 @@ const PROGRESSING: ReadonlySet<WaitingCode> = new Set([
   'LOCKS_HELD',
 ])
 
+const LOAD_LEVELS = { idle: 0, serving: 1, strained: 2, overloaded: 3 } as const
+
 export interface MeasuredNode {
   readonly peers: Peers
   readonly store: Store
@@ -66,6 +68,10 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     ...buildMeasures(indexBuilds(view, node.maintenance.index)),
     indexRowsWritten: context.keyIndex.fields.writtenRows,
     memoryLimitBytes: config.memory,
+    poolRatios: Object.fromEntries(
+      Object.entries(context.pools).map(([name, pool]) => [name, pool.usedBytes / pool.bytesMax]),
+    ),
+    loadLevel: LOAD_LEVELS[context.load.level],
     ...peerMeasures(context.self, peers),
     ...protectionMeasures(context, peers.time.wallMicros()),
   }
