@@ -71,6 +71,7 @@ export const FEATURES = {
   supersededRules: gated(11, 'merge rules that survive the start of an older application'),
   typedIndexes: gated(11, 'index fields with types, and the corrected order of index rows'),
   readIntervals: gated(11, 'reads in transactions without a Begin request or a log entry'),
+  unloggedQueries: gated(11, 'queries of an unchanged collection without log entries'),
 }
 
 export type Feature = keyof typeof FEATURES

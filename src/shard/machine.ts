@@ -81,6 +81,7 @@ import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
+import type { KeyspaceKeys } from './state/range-changes.ts'
 import { stageRows } from './state/stage-rows.ts'
 import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
@@ -643,6 +644,11 @@ export class ShardMachine {
    */
   planScan(read: ScanRead, at: Timestamp, denseRanges?: DenseRanges): ScanPlanResult {
     return planScan(this.state, read, at, denseRanges)
+  }
+
+  /** See `ShardState.lastChangeIn`. */
+  lastChangeIn(range: KeyspaceKeys): number {
+    return this.state.lastChangeIn(range)
   }
 
   /** Why a scan in key order cannot read this shard yet, or at all. */

@@ -120,6 +120,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/server/gateway/lists/list-wait.test.ts',
   'test/server/gateway/read/ordered-scans.test.ts',
   'test/server/gateway/read/queries.test.ts',
+  'test/server/gateway/read/query-timestamps.test.ts',
   'test/server/gateway/read/scans.test.ts',
   'test/server/gateway/txn/reservations.test.ts',
   'test/server/gateway/watch/watch-many.test.ts',

@@ -587,6 +587,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'outcomes',
     'names',
     'collections',
+    'current',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -595,6 +596,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     0,
     forWorkloads.integer(1, 3),
   )
+  if (options.seed % 11 === 4) workloads.push('current')
   if (options.seed % 7 === 6) workloads.push('backup')
   if (options.seed % 7 === 0 || options.seed % 14 === 6) workloads.push('documents')
   if (options.seed % 14 === 11) workloads.push('patches')

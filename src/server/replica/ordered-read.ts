@@ -29,6 +29,11 @@ interface LocalReplicas {
   replicas(): Iterable<KvReplica>
 }
 
+/** Whether a query at an earlier timestamp has met a change. Asking again would only delay it. */
+function isOutdated({ currentAt }: OrderedRead, { code }: CallRejection): boolean {
+  return currentAt !== undefined && code === 'SNAPSHOT_TOO_OLD'
+}
+
 /** @param routed the replica of the shard to which the read was routed */
 export function serveOrdered(
   local: LocalReplicas,
@@ -39,7 +44,9 @@ export function serveOrdered(
   const scope = currentScope()
   const { environment } = routed
   const { expired } = environment.keyIndex.fields
-  if (read.query !== undefined) expired.keepFor(read.at, environment.monotonic.monotonicMs())
+  // An earlier timestamp can be reused for minutes, and must not hold back deletions.
+  const { currentAt = read.at } = read
+  if (read.query !== undefined) expired.keepFor(currentAt, environment.monotonic.monotonicMs())
   const others = read.shards.flatMap((shard) => local.replica(shard) ?? [])
   const replicas = new Set([routed, ...others])
   const stable: KvReplica[] = []
@@ -111,7 +118,7 @@ export function serveOrdered(
           else respond(page)
           if (complete === undefined || plan!.expired.length === 0) return
           expired
-            .delete(complete.table, plan!.expired, read.at)
+            .delete(complete.table, plan!.expired, currentAt)
             .catch((error: unknown) => readFailed(environment, error))
         }),
       (error: unknown) => readFailed(environment, error),
@@ -129,7 +136,8 @@ export function serveOrdered(
       marks: isRouted ? call.marks : undefined,
       onReadOutcome: (outcome) => {
         if (outcome.kind === 'read') stable.push(replica)
-        else if (isRouted) call.onReadOutcome((rejection = outcome))
+        else if (rejection === undefined && (isRouted || isOutdated(read, outcome)))
+          call.onReadOutcome((rejection = outcome))
         if (--waiting === 0 && rejection === undefined) isolated(readPage)
       },
     })

@@ -18,6 +18,9 @@
  * The rows as of T are then immutable under any leader, so no lease is needed. If T is closed, only
  * step 4 applies. With `minValidUntil`, step 2 waits only for that bound (valid-interval.ts).
  *
+ * A query with `currentAt` performs steps 1 and 3 for that later time, and fails if its collection
+ * has changed since T. It checks the lease instead of raising the bound that far.
+ *
  * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
  * in the read set has changed or is locked, and checks the lease last.
  */
@@ -243,9 +246,11 @@ export class ShardRead {
   private awaitStable(): void {
     const { machine, environment } = this.host.replica
     const { limits } = environment.conditions.settings
+    const { read } = this.call
+    const currentAt = (read.kind === 'ordered' && read.currentAt) || this.at
     // A caller can choose any timestamp, so a read moves the clock by less than a peer may.
-    if (!environment.clock.mergeNear(this.at, limits.clockMaxAheadMicros)) {
-      this.awaitTime(maxSkewMicros(limits))
+    if (!environment.clock.mergeNear(currentAt, limits.clockMaxAheadMicros)) {
+      this.awaitTime(currentAt, maxSkewMicros(limits))
       return
     }
     if (machine.readBound < this.neededBound) {
@@ -254,8 +259,7 @@ export class ShardRead {
     }
     this.isStable = true
     // A confirmation is about the newest versions, whatever its timestamp.
-    const { read } = this.call
-    const upTo = read.kind === 'confirm' ? Infinity : this.at
+    const upTo = read.kind === 'confirm' ? Infinity : currentAt
     this.stepWhenApplied(this.host.lastIndexAffecting(read, upTo))
   }
 
@@ -263,9 +267,8 @@ export class ShardRead {
    * Handles a read timestamp in the future. One that another node may have issued is waited for,
    * and a later one is rejected. A node that only estimates cluster time always waits.
    */
-  private awaitTime(maxWaitMicros: number): void {
+  private awaitTime(at: Timestamp, maxWaitMicros: number): void {
     const { clock, conditions } = this.host.replica.environment
-    const { at } = this
     // Cluster time may just have been advanced to the timestamps in the log.
     const isSoon = clock.isNear(at, maxWaitMicros) || at <= clock.peek() + maxWaitMicros
     if (isSoon || conditions.isTimeGuessed) {
@@ -353,11 +356,15 @@ export class ShardRead {
   /** Responds without rows once this shard can be read. The node reads them (ordered-read.ts). */
   private prepareOrdered(read: OrderedRead): void {
     if (this.rulesOf(read) === undefined) return
-    const obstacle = this.host.replica.machine.orderedScanObstacle(read)
+    const { machine } = this.host.replica
+    const obstacle = machine.orderedScanObstacle(read)
     if (obstacle !== undefined) this.handleNoResult(obstacle)
     else {
       const nothing = { rows: [], isIndexed: false, covered: [], completeTo: undefined }
-      this.respond({ kind: 'read', reply: { kind: 'ordered', readAt: this.at, ...nothing } })
+      const reply = { kind: 'ordered', readAt: this.at, ...nothing } as const
+      // A later leader may have written between the bound and the current time.
+      if ((read.currentAt ?? 0) > machine.readBound) this.respondIfLeader(reply)
+      else this.respond({ kind: 'read', reply })
     }
   }
 

@@ -1,5 +1,6 @@
 /** The router's interface to the replicas on this node. */
 import type { ShardId, Timestamp } from '../../base/ids.ts'
+import type { ShardMachine } from '../../shard/machine.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 
@@ -13,6 +14,8 @@ export interface LocalShards {
    * replica.
    */
   closedUpTo(shard: ShardId): Timestamp
+  /** The applied state of the local replica, if there is one. It may lag. */
+  machineOf(shard: ShardId): Pick<ShardMachine, 'lastChangeIn' | 'lastTimestamp'> | undefined
   /** The leader according to the local replica, if there is one. */
   leaderOf(shard: ShardId): KnownLeader | undefined
   /**

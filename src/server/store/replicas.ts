@@ -5,6 +5,7 @@ import { NONE } from '../../raft/index.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { Survivor } from '../../net/peer/survivor-codec.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
+import type { ShardMachine } from '../../shard/machine.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { NOT_LEADER_RESPONSE, type KvReplica } from '../replica/kv-replica.ts'
@@ -104,6 +105,10 @@ export class Replicas implements LocalShards {
 
   closedUpTo(shard: ShardId): Timestamp {
     return this.shards.get(shard)?.closedUpTo ?? timestamp(0)
+  }
+
+  machineOf(shard: ShardId): ShardMachine | undefined {
+    return this.shards.get(shard)?.machine
   }
 
   leaderOf(shard: ShardId): KnownLeader | undefined {

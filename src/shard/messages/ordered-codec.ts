@@ -2,7 +2,14 @@
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { shardId, TOKEN_END, type Timestamp } from '../../base/ids.ts'
 import type { TokenRange } from '../descriptor.ts'
-import { readKey, readKeyspace, readList, readMember, writeList } from '../rows/field-codecs.ts'
+import {
+  readKey,
+  readKeyspace,
+  readList,
+  readMember,
+  readTimestamp,
+  writeList,
+} from '../rows/field-codecs.ts'
 import type {
   IndexQuery,
   IndexShape,
@@ -26,6 +33,8 @@ const READ_FORMS = [
 const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions', 'has-legacy'] as const
 const TYPES = ['none', 'number', 'string', 'boolean', 'time'] as const
 const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
+const REVERSE = 1
+const HAS_CURRENT_AT = 2
 /** The progress of a build is sent in units of this fraction. */
 const PROGRESS_UNITS = 1000
 
@@ -33,7 +42,9 @@ export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   writer.varint(read.keyspace).latin1(read.start).latin1(read.end)
   const order = read.query?.isLegacy === true ? 'legacy-' : 'query-'
   const form = `${read.query ? order : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
-  writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form)).bool(read.reverse)
+  writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form))
+  writer.u8((read.reverse ? REVERSE : 0) | (read.currentAt === undefined ? 0 : HAS_CURRENT_AT))
+  if (read.currentAt !== undefined) writer.varint(read.currentAt)
   writeTokenRanges(writer, read.ranges)
   writeList(writer, read.shards, (to, shard) => to.varint(shard))
   if (read.query !== undefined) writeQuery(writer, read.query)
@@ -58,11 +69,19 @@ export function readOrderedRead(
     anyReplica,
     ...bounds,
     keysOnly: form.endsWith('keys'),
-    reverse: reader.bool(),
+    ...readFlagged(reader),
     ranges: readTokenRanges(reader),
     shards: readList(reader, (from) => shardId(from.varint())),
     ...(form.includes('-') && { query: readQuery(reader, form.startsWith('legacy')) }),
   }
+}
+
+function readFlagged(reader: ByteReader): Pick<OrderedRead, 'reverse' | 'currentAt'> {
+  const flags = reader.u8()
+  if (flags > (REVERSE | HAS_CURRENT_AT))
+    throw new MalformedBytes('unknown flags of an ordered read')
+  const reverse = (flags & REVERSE) !== 0
+  return flags & HAS_CURRENT_AT ? { reverse, currentAt: readTimestamp(reader) } : { reverse }
 }
 
 function writeQuery(writer: ByteWriter, query: IndexQuery): void {

@@ -103,6 +103,11 @@ export interface OrderedRead {
   readonly anyReplica: boolean
   /** Reads in the order of this index instead. [start, end) is then the collection's prefix. */
   readonly query?: IndexQuery | undefined
+  /**
+   * For a query: the current time, if `at` is earlier. The read gets `SNAPSHOT_TOO_OLD` unless the
+   * collection has not been written since `at`. Needs cluster version 11.
+   */
+  readonly currentAt?: Timestamp | undefined
 }
 
 /** One key of a reservation. */

@@ -131,7 +131,8 @@ export class QueryPlan {
           if (position !== undefined) this.dirtyCandidates.push(placedAt(head, position))
         }
     }
-    if (state.storedUpTo > at) {
+    // With `currentAt`, the collection has no changes above T.
+    if (state.storedUpTo > at && read.currentAt === undefined) {
       const above = (due: Timestamp): Buffer =>
         garbageKey(state.segment, state.shard, keyspace, timestamp(due + 1), 0)
       this.changes.push({ lists: { gte: above(at), lt: above(state.storedUpTo) }, state })

@@ -11,6 +11,7 @@ import {
   type Timestamp,
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
+import { insideRange, type LockKey } from '../../txn/locks.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { plainClock } from '../../versions/version-codec.ts'
@@ -30,6 +31,7 @@ import { PENDING, type HeadEntry } from './head-entry.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import type { MetaRow } from './meta-row.ts'
 import { OutcomeTable } from './outcomes.ts'
+import { RangeChanges, type KeyspaceKeys } from './range-changes.ts'
 import { KeyspaceUsage } from './usage.ts'
 
 export class ShardState {
@@ -81,6 +83,10 @@ export class ShardState {
   collectedBytes = 0
   /** Whether the entry that is being applied may store list versions as deltas. */
   storesDeltas = false
+  /** Like `newestTimestamp`, but entries that write nothing do not advance it. */
+  private lastChange: number
+  /** Undefined until the first query. */
+  private rangeChanges: RangeChanges | undefined = undefined
   /** Called for every new head; undefined while the shard has no watcher. */
   watcher: ((entry: HeadEntry, version: Version) => void) | undefined
 
@@ -121,6 +127,7 @@ export class ShardState {
     this.extraIndexRows = new ExtraIndexRows(this.heads)
     this.fieldRows = new FieldRows(meta.segment, meta.descriptor.incarnation)
     this.storedUpTo = this.newestTimestamp
+    this.lastChange = Math.max(this.newestTimestamp, this.replacedAt)
     this.watcher = undefined
   }
 
@@ -135,6 +142,18 @@ export class ShardState {
   /** No version is above this timestamp. */
   get newestTimestamp(): Timestamp {
     return timestamp(Math.max(this.lastTimestamp, this.maxCommitTimestamp))
+  }
+
+  /**
+   * No version in the range is above the result. It is Infinity while a transaction is prepared to
+   * write there, since that may be committed already.
+   */
+  lastChangeIn(range: KeyspaceKeys): number {
+    this.rangeChanges ??= new RangeChanges()
+    const changedAt = this.rangeChanges.lastIn(range, this.lastChange)
+    const isInside = ({ key }: LockKey): boolean => insideRange(range, key)
+    const lock = this.prepared.locks.exclusiveInside(range.keyspace, isInside, Infinity)
+    return lock === undefined ? changedAt : Infinity
   }
 
   meta(): MetaRow {
@@ -214,6 +233,8 @@ export class ShardState {
     if (version.value !== undefined) {
       usage.valueWritten(keyBytes + entry.valueBytes, version.expiry, gcPoint)
     }
+    if (version.timestamp > this.lastChange) this.lastChange = version.timestamp
+    this.rangeChanges?.written(entry, version.timestamp)
     if (this.watcher !== undefined) this.watcher(entry, version)
   }
 

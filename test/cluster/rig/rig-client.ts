@@ -20,7 +20,7 @@ export interface ClientHost {
 }
 
 /** The node went down before it responded. */
-class ConnectionLost extends Error {
+export class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost'
 }
 

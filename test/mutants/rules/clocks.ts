@@ -29,8 +29,8 @@ export const CLOCKS: MutantGroup = {
       name: 'future-read-advances-clock',
       rule: 'a read never advances the clock by more than clockMaxAheadMs',
       where: 'src/server/replica/shard-read.ts',
-      find: 'mergeNear(this.at, limits.clockMaxAheadMicros)',
-      put: 'mergeNear(this.at, Infinity)',
+      find: 'mergeNear(currentAt, limits.clockMaxAheadMicros)',
+      put: 'mergeNear(currentAt, Infinity)',
       caughtBy: { tests: ['test/server/replica/leader-reads.test.ts'] },
     },
     {

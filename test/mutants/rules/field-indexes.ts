@@ -175,7 +175,7 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'query-misses-changed-keys',
       rule: 'keys whose stored head is above T are candidates of a query',
       where: 'src/shard/reads/query-page.ts',
-      find: 'if (state.storedUpTo > at) {',
+      find: 'if (state.storedUpTo > at && read.currentAt === undefined) {',
       put: 'if (state.storedUpTo < 0) {',
       caughtBy: QUERIES,
     },

@@ -46,7 +46,7 @@ export const QUERIES: MutantGroup = {
       name: 'count-ends-after-a-round',
       rule: 'a count goes on until it has reached its limit or the end',
       where: LOOP,
-      find: 'return count < limit',
+      find: 'return hasMore',
       put: 'return false',
       caughtBy: GATEWAY,
     },

@@ -4,6 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const READS = 'test/server/replica/leader-reads.test.ts'
 const IN_FLIGHT = 'test/server/replica/entry-writes.test.ts'
+const QUERIES = 'test/server/gateway/read/query-timestamps.test.ts'
 const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
 const SUSPEND = 'test/cluster/suspend.test.ts'
 const READ_ONLY = 'test/server/gateway/txn/read-only-transactions.test.ts'
@@ -205,6 +206,65 @@ export const READS_GROUP: MutantGroup = {
       find: 'last = Math.max(last, proposal.index)',
       put: 'last ||= proposal.index',
       caughtBy: { tests: [IN_FLIGHT] },
+    },
+    {
+      name: 'earlier-query-ignores-writes',
+      rule: 'a query reads at an earlier timestamp only if its collection was not written since',
+      where: 'src/shard/state/shard-state.ts',
+      find: '    this.rangeChanges?.written(entry, version.timestamp)\n',
+      put: '',
+      caughtBy: { sim: { workloads: ['current'] }, tests: [QUERIES] },
+    },
+    {
+      name: 'earlier-query-ignores-locks',
+      rule: 'a prepared write counts as a change of its collection',
+      where: 'src/shard/state/shard-state.ts',
+      find: 'lock === undefined ? changedAt : Infinity',
+      put: 'changedAt',
+      caughtBy: { sim: { workloads: ['current'] }, tests: [QUERIES] },
+    },
+    {
+      name: 'earlier-query-ignores-expiry',
+      rule: 'a query at an earlier timestamp returns no row that has expired since',
+      where: 'src/server/gateway/read/ordered-round.ts',
+      find: 'expiry !== 0 && expiry <= at',
+      put: 'expiry < 0',
+      caughtBy: { sim: { workloads: ['current'] }, tests: [QUERIES] },
+    },
+    {
+      name: 'earlier-query-without-lease',
+      rule: 'only a confirmed leader knows that a collection is unchanged above the bound',
+      where: 'src/server/replica/shard-read.ts',
+      find: '(read.currentAt ?? 0) > machine.readBound',
+      put: 'machine.readBound < 0',
+      caughtBy: {
+        sim: { faults: ['isolate'], nodes: 3, shards: 1, workloads: ['current'] },
+        tests: [QUERIES],
+      },
+    },
+    {
+      name: 'earlier-query-ignores-proposals',
+      rule: 'a query at an earlier timestamp waits for proposed writes up to the current time',
+      where: 'src/server/replica/shard-read.ts',
+      find: "(read.kind === 'ordered' && read.currentAt) || this.at",
+      put: 'this.at',
+      caughtBy: { tests: [IN_FLIGHT] },
+    },
+    {
+      name: 'earlier-query-below-floor',
+      rule: "an earlier timestamp is not below the client's writes or the previous page",
+      where: 'src/server/gateway/read/query-timestamps.ts',
+      find: 'Math.max(floor, changedAt,',
+      put: 'Math.max(changedAt,',
+      caughtBy: { tests: [QUERIES] },
+    },
+    {
+      name: 'earlier-query-forgets-old-writes',
+      rule: 'a replica counts the versions that it starts with as changes',
+      where: 'src/shard/state/shard-state.ts',
+      find: 'this.lastChange = Math.max(this.newestTimestamp, this.replacedAt)',
+      put: 'this.lastChange = 0',
+      caughtBy: { tests: [QUERIES] },
     },
     {
       name: 'later-write-below-read',

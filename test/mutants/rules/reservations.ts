@@ -68,7 +68,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       name: 'point-read-skips-earlier-proposals',
       rule: 'a point read skips the wait for writes of its keys only if all of them are above its timestamp',
       where: 'src/server/replica/shard-read.ts',
-      find: '? Infinity : this.at',
+      find: '? Infinity : currentAt',
       put: '? Infinity : 0',
       caughtBy: { tests: ['test/server/replica/entry-writes.test.ts'] },
     },

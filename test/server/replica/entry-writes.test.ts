@@ -40,6 +40,9 @@ const READS: Record<string, (at: Timestamp) => Partial<Read>> = {
   get: (at) => ({ keyspace, keys: [keyOfText('z'), keyOfText('m')], at }),
   scan: (at) => scanOf({ ...rangeOf('l', 'n'), at }),
   'scan in key order': (at) => ({ kind: 'ordered', ...rangeOf('l', 'n'), at }),
+  'query at an earlier timestamp': (currentAt) => {
+    return { kind: 'ordered', ...rangeOf('l', 'n'), at: timestamp(1), currentAt }
+  },
   'confirmation of a key': () => {
     const reads = [{ ...readCheck('m', 0, 1), keyspace }]
     return { kind: 'confirm', at: timestamp(1), reads, ranges: [] }

@@ -67,6 +67,7 @@ describe('the shard router', () => {
       submit: sinon.stub<[typeof SHARD, CommandCall]>(),
       read: sinon.stub<[typeof SHARD, ReadCall]>(),
       closedUpTo: sinon.stub<[typeof SHARD], Timestamp>().returns(timestamp(0)),
+      machineOf: sinon.stub(),
       leaderOf: sinon.stub<[typeof SHARD], KnownLeader | undefined>().returns(undefined),
       suspectLeader: sinon.stub<[typeof SHARD]>(),
     }

@@ -9,6 +9,7 @@ import { Collections } from './collections.ts'
 import { Conflicts } from './conflicts.ts'
 import { Constant } from './constant.ts'
 import { Counters } from './counters.ts'
+import { Current } from './current.ts'
 import { Documents } from './documents.ts'
 import { Fencing } from './fencing.ts'
 import { Fresh } from './fresh.ts'
@@ -63,6 +64,7 @@ export const WORKLOADS = {
   outcomes: (world) => new Outcomes(world),
   names: (world) => new Names(world),
   collections: (world) => new Collections(world),
+  current: (world) => new Current(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

@@ -77,7 +77,10 @@ export interface QueryPage<V = KeyedEntry['value']> {
    * URL-safe, and contains the key and the indexed values of a document unencrypted.
    */
   readonly cursor: string | undefined
-  /** The timestamp at which the rows were read, in microseconds since 1970. */
+  /**
+   * The timestamp at which the rows were read, in microseconds since 1970. It can be minutes old if
+   * the collection has not changed since.
+   */
   readonly readAt: number
   /**
    * Set if a range with one bound has selected values of another type. It is also emitted once, as

@@ -129,9 +129,11 @@ export class OrderedRound {
     const limit = Math.min(Math.ceil((share + 3 * Math.sqrt(share) + 1) * growth), merge.limit)
     const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
     const scan = { keyspace, at, ...rest, limit, maxBytes, keysOnly, reverse, anyReplica }
-    const read = { kind: 'ordered' as const, ...scan, ranges, shards: group.shards }
+    const currentAt = this.reads.prediction?.currentAt
+    const read = { kind: 'ordered' as const, ...scan, currentAt, ranges, shards: group.shards }
     this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.reads.fail(reply)
+      else if (currentAt && hasExpired(reply.rows, currentAt)) this.reads.abandonPrediction()
       else if (reply.isIndexed) {
         merge.add(reply.covered, placedRows(reply), reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
@@ -240,6 +242,11 @@ function indexBuilding(title: string, progress: number | undefined): RingKvError
       : `has built ${Math.floor(progress * 100)}% of ${title}`
   const message = `a node ${state}: retry later; "kvctl status" shows the progress of builds`
   return rejectionError('INDEX_BUILDING', message, { retryAfterMs: BUILDING_RETRY_MS })
+}
+
+/** Expiry is the one change that leaves no version for a leader to find. */
+function hasExpired(rows: readonly ReadRow[], at: number): boolean {
+  return rows.some(({ expiry }) => expiry !== 0 && expiry <= at)
 }
 
 function placedRows({ rows, positions }: OrderedReply): readonly PlacedRow[] {

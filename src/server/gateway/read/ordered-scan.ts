@@ -98,7 +98,10 @@ export function countOrdered(reads: PageReads, limit: number): void {
       count += merge.rows.length
       warning ??= otherTypeWarning(page, merge.rows)
       reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
-      return count < limit
+      // A write could otherwise make a long count start again when it is nearly done.
+      const hasMore = count < limit && merge.completeTo !== undefined
+      if (hasMore && reads.prediction) reads.abandonPrediction()
+      return hasMore
     },
     end: () => reads.respond({ count: { count, readAt: page.at, warning } }),
   })

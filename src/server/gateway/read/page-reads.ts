@@ -18,6 +18,7 @@ import { ROW_OBJECT_BYTES } from '../../calls/row-bytes.ts'
 import { WaitingPool } from '../../intake/pool.ts'
 import type { ResultOf } from '../../routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
+import type { QueryHistory } from './query-timestamps.ts'
 import { PAGE_BYTES, scanError } from './scan-cursors.ts'
 
 /** The size of a row until it is known, in bytes. */
@@ -43,6 +44,8 @@ export class PageReads {
   timeoutAdvice: string | undefined
   /** Set if the page may start again at a later timestamp, which this returns. */
   newTimestamp: (() => Timestamp) | undefined
+  /** Set if the page reads at an earlier timestamp, expecting no change up to `currentAt`. */
+  prediction: { readonly currentAt: Timestamp; readonly history: QueryHistory } | undefined
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
@@ -71,6 +74,7 @@ export class PageReads {
     this.request = request
     this.run = run
     this.newTimestamp = earlier?.newTimestamp
+    this.prediction = earlier?.prediction
     this.deadlineMs = earlier?.deadlineMs ?? context.deadlineOf(request)
     this.lateMs = earlier?.lateMs ?? (this.nowMs + this.deadlineMs) / 2
   }
@@ -152,6 +156,7 @@ export class PageReads {
   respond(response: wire.Response.$Properties): void {
     if (this.isFinished) return
     this.finish()
+    this.prediction?.history.predicted()
     const retentionMicros = this.context.cluster.rules(this.page.keyspace)?.retentionMicros ?? 0
     if (response.scan) response.scan.retentionMs = Math.floor(retentionMicros / 1000)
     this.from.respond(this.request.id, response)
@@ -164,7 +169,17 @@ export class PageReads {
     this.run(new PageReads(this.context, this.from, this.request, page, this.run, this))
   }
 
+  /** Starts a page with a `prediction` again, at the current time. */
+  abandonPrediction(): void {
+    if (this.isFinished) return
+    const at = this.newTimestamp!()
+    this.prediction!.history.mispredicted(at)
+    this.prediction = undefined
+    this.restartAs({ ...this.page, at })
+  }
+
   fail(error: RingKvError): void {
+    if (error.code === 'SNAPSHOT_TOO_OLD' && this.prediction) this.abandonPrediction()
     if (this.isFinished) return
     this.finish()
     const { newTimestamp, timeoutAdvice, page } = this

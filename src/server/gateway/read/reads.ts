@@ -24,15 +24,19 @@ import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { countOrdered, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
+import { QueryTimestamps } from './query-timestamps.ts'
 import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 import { readForTransaction } from './transaction-read.ts'
 
 export class GatewayReads {
   private readonly context: GatewayContext
+  /** Separate, because the predictions for a large count always fail. */
+  private readonly timestamps: Record<'query' | 'count', QueryTimestamps>
 
   constructor(context: GatewayContext) {
     this.context = context
+    this.timestamps = { query: new QueryTimestamps(context), count: new QueryTimestamps(context) }
   }
 
   get(from: Requester, request: wire.Request, body: wire.GetRequest.$Properties): void {
@@ -137,7 +141,10 @@ export class GatewayReads {
     const isLegacy = !hasFeature(context.cluster.view, 'typedIndexes')
     // A cursor that cannot be converted continues in its own format.
     const query = page.query && (inFormat(page.query, isLegacy) ?? page.query)
-    const reads = new PageReads(context, from, request, { ...page, at, query }, run)
+    const current = { ...page, at, query }
+    const earlier = this.timestamps[request.count ? 'count' : 'query'].earlier(current, floor)
+    const reads = new PageReads(context, from, request, { ...current, at: earlier?.at ?? at }, run)
+    reads.prediction = earlier && { currentAt: at, history: earlier.history }
     reads.newTimestamp = () => timestamp(Math.max(context.options.clock.now(), at))
     run(reads)
   }

@@ -1,0 +1,148 @@
+/** Queries of an unchanged collection log nothing, and every kind of change is noticed. */
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import type { Client } from '../../../../src/client/api/client.ts'
+import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
+import { releaseAt } from '../../../cluster/rig/releases.ts'
+import type { RigOptions } from '../../../cluster/rig/rig-cluster.ts'
+import { splitShard } from '../../../cluster/rig/split-shard.ts'
+
+const KEYS = keysFrom('doc:', 12)
+const BY_N = { collection: 'docs', index: 'byN' }
+
+describe('repeated queries', () => {
+  let data: OrderedData
+  let writer: Client
+
+  async function start(options?: Partial<RigOptions>): Promise<void> {
+    data = await OrderedData.started(options)
+    writer = await data.sdk.connect('writer')
+    await data.run(writer.defineCollection('docs', { prefix: 'doc:', indexes: { byN: ['/n'] } }))
+    await putAll(KEYS)
+    await data.cluster.time.pass(3_000)
+    await query()
+  }
+
+  afterEach(() => {
+    sinon.restore()
+    data.cluster.assertHealthy()
+  })
+
+  const putAll = (keys: string[]) =>
+    data.run(
+      writer.transactOnce({ then: keys.map((key) => ({ op: 'put', key, value: { n: 1 } })) }),
+    )
+
+  async function query(node = 1, floor = 0): Promise<{ keys: string[]; readAt: number }> {
+    const response = await data.run(data.cluster.client(node).ask({ query: { ...BY_N, floor } }))
+    const { rows, readAt } = response.query!
+    return { keys: rows!.map(({ key }) => Buffer.from(key!).toString()), readAt: readAt! }
+  }
+
+  const count = async () =>
+    (await data.run(data.cluster.client(1).ask({ count: BY_N }))).count!.count
+
+  async function entriesOf(run: () => Promise<unknown>): Promise<number> {
+    const { cluster } = data
+    const total = (): number =>
+      cluster.shards.reduce((sum, shard) => sum + cluster.leader(shard).replica.raft.lastIndex, 0)
+    const before = total()
+    await run()
+    return total() - before
+  }
+
+  /** As on a node that stores none of the shards, only the leaders can then find a change. */
+  function hideLocalReplicas(): void {
+    for (const { node } of data.cluster.running)
+      sinon.stub(node.requests.router.options.local, 'machineOf')
+  }
+
+  for (const reads of ['lease', 'read-index']) {
+    it(`log nothing on any gateway, also beside puts of other keys, with ${reads}`, async () => {
+      await start({ settings: { reads } })
+      for (const node of [2, 3]) await query(node)
+      await count()
+      for (const [at, pauseMs] of [150, 150, 150, 3_000, 150, 10_000].entries()) {
+        if (at % 2 === 1) await data.run(writer.put(`other:${at}`, 'v'))
+        await data.cluster.time.pass(pauseMs)
+        const entries = await entriesOf(async () => {
+          assert.deepEqual((await query(1 + (at % 3))).keys, KEYS)
+          assert.equal(await count(), KEYS.length)
+        })
+        assert.equal(entries, 0, `query ${at}`)
+      }
+    })
+  }
+
+  it("see another client's changes at once, and then stop logging again", async () => {
+    await start()
+    hideLocalReplicas()
+    const added = keysFrom('doc:t', 8)
+    const changes: Record<string, () => Promise<unknown>> = {
+      put: () => data.run(writer.put('doc:brief', { n: 1 }, { ttlMs: 3_000 })),
+      expiry: () => data.cluster.time.pass(3_000),
+      delete: () => data.run(writer.delete(KEYS[0]!)),
+      transaction: () => putAll(added),
+      'prefix deletion': () => data.run(writer.deletePrefix('doc:t')),
+      'put that a split moves away': async () => {
+        await putAll([added[0]!])
+        const shard = data.cluster.node(1).shardOf(added[0]!)
+        const { range } = data.cluster.leader(shard).replica.descriptor
+        await splitShard(data.cluster, shard, range.start + 1)
+      },
+    }
+    const all = [...KEYS, 'doc:brief', ...added]
+    for (const [name, change] of Object.entries(changes)) {
+      await change()
+      const counting = data.cluster.client(2).ask({ count: BY_N })
+      const { keys, readAt } = await query()
+      assert.equal((await data.run(counting)).count!.count, keys.length, name)
+      for (const options of [{}, { at: readAt }]) {
+        const entries = await data.run(writer.getMany(all, options))
+        assert.deepEqual(
+          keys,
+          all.filter((_, at) => entries[at]),
+          name,
+        )
+      }
+      await data.cluster.time.pass(1_000)
+      assert.equal(await entriesOf(query), 0, name)
+    }
+  })
+
+  it('count more than one round of rows at the current time', async () => {
+    await start()
+    for (const first of [0, 700, 1400]) await putAll(keysFrom('doc:many', 700, first))
+    for (let repeat = 0; repeat < 3; repeat++) {
+      await data.cluster.time.pass(1_000)
+      assert.equal(await count(), KEYS.length + 2100)
+    }
+  })
+
+  it('get no page from a hibernating leader that has been cut off', async () => {
+    await start({ settings: { initialShards: 1 } })
+    const { cluster } = data
+    const { id } = cluster.leader(cluster.shards[0]!).node
+    await query(id)
+    await cluster.time.pass(3_000)
+    cluster.network.isolate(id)
+    const response = await data.run(cluster.client(id).exchange({ query: BY_N, timeoutMs: 500 }))
+    assert(response.error, 'the leader cannot know that the collection is unchanged')
+  })
+
+  it('read at or above the floor, and well within the retention', async () => {
+    await start()
+    await data.cluster.time.pass(1_000)
+    const { timestamp } = await data.run(writer.put('other', 'v'))
+    assert((await query(1, timestamp)).readAt >= timestamp)
+    await data.retain(16_000)
+    await data.cluster.time.pass(1_500)
+    assert((await query()).readAt >= timestamp + 1_500_000)
+  })
+
+  it('read at the current time while a node may run release 0.10.0', async () => {
+    await start({ release: releaseAt(10) })
+    await data.cluster.time.pass(1_000)
+    assert.equal(await entriesOf(query), data.cluster.shards.length)
+  })
+})
