@@ -6,19 +6,33 @@ import assert from 'node:assert/strict'
 import { World } from './commit-model.ts'
 
 const RUNS = 6_000
+const REUSE_RUNS = 2_000
 
-function explore(seed: number): World {
+/** Starts a second use, on some of the shards, of which any may have seen the first one expire. */
+function reuse(world: World): void {
+  const { random, shards } = world
+  const { list, expiry } = world.uses[0]!
+  const share = random.integer(0, 2) / 2
+  for (const shard of shards) if (random.float() < share) shard.clock += expiry
+  const own = list.slice(random.integer(0, list.length - 2))
+  world.startCoordinator(world.reuse(own, random.integer(1, 2)))
+}
+
+function explore(seed: number, isReused = false): World {
   const world = new World(seed, 2 + (seed % 3))
   const { random } = world
-  const coordinator = world.startCoordinator()
+  const coordinator = world.startCoordinator(world.uses[0]!)
   const steps = random.integer(5, 150)
   const stopAt = random.float() < 0.5 ? random.integer(0, steps) : Infinity
+  const reuseAt = isReused ? random.integer(0, steps - 1) : Infinity
   for (let step = 0; step < steps; step++) {
     if (step === stopAt) world.stop(coordinator)
+    if (step === reuseAt) reuse(world)
+    const use = world.uses[random.integer(0, world.uses.length - 1)]!
     const dice = random.float()
-    if (dice < 0.02) world.startRecovery()
-    else if (dice < 0.04) world.startRecovery(world.list, 'keys')
-    else if (dice < 0.05) world.startRecovery(world.list.slice(0, 1), 'keys')
+    if (dice < 0.02) world.startRecovery(use)
+    else if (dice < 0.04) world.startRecovery(use, use.list, 'keys')
+    else if (dice < 0.05) world.startRecovery(use, use.list.slice(0, 1), 'keys')
     else if (dice < 0.06) world.stop(world.runners[random.integer(0, world.runners.length - 1)]!)
     world.step()
   }
@@ -36,7 +50,7 @@ describe('the commit protocol under every fault', () => {
         const world = explore(seed)
         for (const { outcome } of world.runners) if (outcome !== undefined) count(outcome.kind)
         if (world.runners[0]!.outcome === undefined) count('died without an outcome')
-        if (world.shards[0]!.applied.length > 0) count('run committed')
+        if (world.shards[0]!.applied.size > 0) count('run committed')
       } catch (error) {
         throw new Error(`seed ${seed}`, { cause: error })
       }
@@ -46,5 +60,18 @@ describe('the commit protocol under every fault', () => {
       assert.ok((seen.get(kind) ?? 0) > RUNS / 100, `${kind}: ${seen.get(kind) ?? 0}`)
     }
     assert.ok(seen.get('run committed')! > RUNS / 10)
+  })
+
+  it('keeps each use of an id atomic when the id is used again with a later expiry', () => {
+    const seen = new Set<string>()
+    for (let seed = 1; seed <= REUSE_RUNS; seed++) {
+      try {
+        const world = explore(seed, true)
+        seen.add(world.uses.map((use) => world.commitsOf(use).length > 0).join())
+      } catch (error) {
+        throw new Error(`seed ${seed}`, { cause: error })
+      }
+    }
+    assert.equal(seen.size, 4, 'neither use, either one and both have committed')
   })
 })

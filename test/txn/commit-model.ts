@@ -1,23 +1,21 @@
 /**
  * A small deterministic simulation of the commit protocol for one transaction id: model
  * participants, a network that loses, duplicates, delays and reorders messages, and coordinators
- * and recoveries that can crash at any point. All randomness comes from one seed. It continuously
+ * and recoveries that can crash at any point. All randomness comes from one seed. It
  * checks that there is a single decision and that no other outcome is ever reported.
+ *
+ * The client may use the id a second time, with a later expiry, for the same request or another one
+ * and on any shards. Each use must then be atomic by itself.
  */
 import assert from 'node:assert/strict'
 import { shardId, timestamp, token, type OperationId, type Timestamp } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { Coordinator, type CoordinatorActions } from '../../src/txn/coordinator.ts'
 import { Recovery } from '../../src/txn/recovery.ts'
-import type { AbortRecord, Outcome } from '../../src/txn/recovery-actions.ts'
+import type { Outcome } from '../../src/txn/recovery-actions.ts'
 import { TRANSACTION_TIMING, type TransactionTiming } from '../../src/txn/round.ts'
-import {
-  NO_PLAN,
-  type Participant,
-  type ParticipantResponse,
-  type Rejection,
-} from '../../src/txn/types.ts'
-import { sameParticipants } from '../../src/txn/votes.ts'
+import type { Participant, Rejection } from '../../src/txn/types.ts'
+import { BRANCH, ModelShard, type Request, type Response } from './model-shard.ts'
 
 const EXPIRY = timestamp(1_000)
 export const ID: OperationId = { client: 'c'.repeat(32), sequence: 7, expiry: EXPIRY }
@@ -31,149 +29,23 @@ export function rejection(code: Rejection['code'], message = 'said the participa
   return { code, message, conflicts: [] }
 }
 
-/**
- * The branch that the modeled transaction took. It is not the default, so losing it is detected.
- */
-const BRANCH = false
-
-type Request =
-  | { readonly kind: 'prepare'; readonly list: readonly Participant[] }
-  | { readonly kind: 'resolve'; readonly list: readonly Participant[] }
-  | { readonly kind: 'commit'; readonly at: Timestamp }
-  | {
-      readonly kind: 'abort'
-      readonly list: readonly Participant[]
-      readonly rejection: AbortRecord
-    }
-
-/**
- * A result of a request: a response from the log, a bare acknowledgment, or an unlogged rejection.
- */
-type Reply = ParticipantResponse | { readonly kind: 'done' | 'lost' | 'hint' }
-
-type Row =
-  | {
-      readonly kind: 'prepared'
-      readonly vote: Extract<ParticipantResponse, { kind: 'prepared' }>
-    }
-  | { readonly kind: 'committed'; readonly at: Timestamp; readonly list: readonly Participant[] }
-  | { readonly kind: 'rejected'; readonly rejection: Rejection }
-
-/** One shard's replicated state for the id. Each call is an applied log entry. */
-export class ModelShard {
-  row: Row | undefined
-  clock: number
-  /** Times at which a commit took effect here. */
-  readonly applied: Timestamp[] = []
-  /** Whether every participant is known to have applied the commit. */
-  mayForget = false
-  private readonly random: SeededRandom
-
-  constructor(random: SeededRandom) {
-    this.random = random
-    this.clock = random.integer(1, 40)
-  }
-
-  get expired(): boolean {
-    return this.clock > EXPIRY
-  }
-
-  apply(request: Request): Reply {
-    this.clock += this.random.integer(1, 5)
-    switch (request.kind) {
-      case 'prepare':
-        return this.prepare(request.list)
-      case 'resolve':
-        return this.recorded(request.list) ?? this.reject(rejection('RETRY', 'fenced'))
-      case 'commit':
-        return this.commit(request.at)
-      case 'abort':
-        return this.abort(request.list, request.rejection)
-    }
-  }
-
-  /**
-   * Drops what may be dropped: expired abort records and commits that all participants applied, but
-   * never a prepare record.
-   */
-  collect(): void {
-    if (!this.expired || this.row === undefined) return
-    if (this.row.kind === 'rejected' || (this.row.kind === 'committed' && this.mayForget)) {
-      this.row = undefined
-    }
-  }
-
-  private prepare(list: readonly Participant[]): ParticipantResponse {
-    if (this.row !== undefined) return this.recorded(list)!
-    if (this.expired) return { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }
-    if (this.random.float() < 0.1) return this.reject(rejection('CONFLICT'))
-    const prepareTimestamp = timestamp(this.clock)
-    const leastExpiry =
-      this.random.float() < 0.8
-        ? timestamp(0)
-        : timestamp(prepareTimestamp + this.random.integer(1, 60))
-    const response = {
-      kind: 'prepared',
-      prepareTimestamp,
-      leastExpiry,
-      participants: list,
-      succeeded: BRANCH,
-      plan: NO_PLAN,
-      results: [],
-    } as const
-    this.row = { kind: 'prepared', vote: response }
-    return response
-  }
-
-  private commit(at: Timestamp): Reply {
-    assert.notEqual(this.row?.kind, 'rejected', 'ATOM: a commit found an abort record')
-    if (this.row?.kind === 'prepared') {
-      const { prepareTimestamp, leastExpiry } = this.row.vote
-      assert.ok(at >= prepareTimestamp, 'TS: commit below a prepare timestamp')
-      assert.ok(leastExpiry === 0 || at < leastExpiry, 'committed past an expiry that it built on')
-      this.row = { kind: 'committed', at, list: this.row.vote.participants }
-      this.clock = Math.max(this.clock, at)
-      this.applied.push(at)
-    }
-    return this.random.float() < 0.5 ? { kind: 'done' } : (this.recorded([]) ?? { kind: 'done' })
-  }
-
-  private abort(list: readonly Participant[], why: AbortRecord): ParticipantResponse {
-    if (this.row?.kind === 'prepared' && sameParticipants(this.row.vote.participants, list)) {
-      return this.reject({ ...why, conflicts: [] }, true)
-    }
-    return this.recorded(list) ?? this.reject({ ...why, conflicts: [] })
-  }
-
-  /** The response from the outcome table; undefined if an abort record must be written. */
-  private recorded(list: readonly Participant[]): ParticipantResponse | undefined {
-    const { row } = this
-    if (row === undefined) return this.expired ? { kind: 'gone' } : undefined
-    if (row.kind === 'committed') {
-      const { at, list: participants } = row
-      return { kind: 'committed', at, succeeded: BRANCH, participants, outcomes: [] }
-    }
-    if (row.kind === 'rejected') return { kind: 'rejected', rejection: row.rejection }
-    const { participants } = row.vote
-    return list.length === 0 || sameParticipants(list, participants)
-      ? row.vote
-      : { kind: 'other-list', participants }
-  }
-
-  private reject(why: Rejection, dropsRecord = false): ParticipantResponse {
-    assert.ok(
-      this.row === undefined || dropsRecord,
-      'an abort record must not overwrite another record',
-    )
-    this.row = { kind: 'rejected', rejection: why }
-    return { kind: 'rejected', rejection: why }
-  }
+/** One use of the id. */
+interface Use {
+  readonly expiry: Timestamp
+  readonly requestHash: number
+  readonly list: readonly Participant[]
 }
+
+/** A result of a request: a response from the log, a failure, or an unlogged rejection. */
+type Reply = Response | { readonly kind: 'lost' | 'hint' }
 
 /** A coordinator or recovery, with the actions observed from it. */
 export interface Runner {
+  readonly use: Use
   readonly machine: Coordinator | Recovery
   outcome: Outcome | undefined
+  /** When it reported, its use had expired, and a later one may have replaced the records. */
+  mayMeetLaterUse?: boolean
   finished: boolean
   stopped: boolean
 }
@@ -196,7 +68,7 @@ type Message =
 export class World {
   readonly random: SeededRandom
   readonly shards: ModelShard[] = []
-  readonly list: readonly Participant[]
+  readonly uses: Use[]
   readonly runners: Runner[] = []
   nowMs = 0
   /** While true, the network loses and duplicates messages, and leaders reject without logging. */
@@ -206,39 +78,31 @@ export class World {
   constructor(seed: number, size: number) {
     this.random = new SeededRandom(seed)
     for (let index = 0; index < size; index++) this.shards.push(new ModelShard(this.random.fork()))
-    this.list = this.shards.map((_, index) => participant(index))
+    const list = this.shards.map((_, index) => participant(index))
+    this.uses = [{ expiry: EXPIRY, requestHash: 1, list }]
   }
 
-  startCoordinator(): Runner {
-    return this.launch(
-      (actions) =>
-        new Coordinator(
-          {
-            ...this.common(this.random.integer(200, 6_000)),
-            participants: this.list,
-            plan: NO_PLAN,
-            anchor: 'any',
-          },
-          actions,
-          this.nowMs,
-        ),
-    )
+  /** Adds a use of the id that expires after all earlier ones. */
+  reuse(list: readonly Participant[], requestHash: number): Use {
+    const use = { expiry: timestamp(this.uses.at(-1)!.expiry + 2 * EXPIRY), requestHash, list }
+    this.uses.push(use)
+    return use
   }
 
-  startRecovery(participants = this.list, askedBy: 'list' | 'keys' = 'list'): Runner {
-    return this.launch(
-      (actions) =>
-        new Recovery(
-          {
-            ...this.common(this.random.integer(200, 6_000)),
-            participants,
-            lookupBy: askedBy,
-            anchor: 'all',
-          },
-          actions,
-          this.nowMs,
-        ),
-    )
+  startCoordinator(use: Use): Runner {
+    const { list: participants, expiry: plan, requestHash } = use
+    const options = { ...this.common(use), participants, plan, requestHash, anchor: 'any' } as const
+    return this.launch(use, (actions) => new Coordinator(options, actions, this.nowMs))
+  }
+
+  startRecovery(use: Use, participants = use.list, lookupBy: 'list' | 'keys' = 'list'): Runner {
+    const options = { ...this.common(use), participants, lookupBy, anchor: 'all' } as const
+    return this.launch(use, (actions) => new Recovery(options, actions, this.nowMs))
+  }
+
+  /** The commit timestamps of the shards that have applied the use. */
+  commitsOf({ expiry }: Use): Timestamp[] {
+    return this.shards.map(({ applied }) => applied.get(expiry)).filter((at) => at !== undefined)
   }
 
   stop(runner: Runner): void {
@@ -266,9 +130,7 @@ export class World {
     } else {
       const shard = this.shards[random.integer(0, this.shards.length - 1)]!
       if (this.faulty && random.float() < 0.15) shard.clock += random.integer(0, 1_200)
-      shard.collect()
     }
-    this.check()
   }
 
   /** Stops all faults and recovers every remaining record until nothing is left to do. */
@@ -276,64 +138,80 @@ export class World {
     this.faulty = false
     for (let round = 0; round < 20_000; round++) {
       if (this.live.length === 0 && this.quiet) {
-        const holder = this.shards.find((shard) => shard.row?.kind === 'prepared')
-        if (holder?.row?.kind !== 'prepared') return
-        this.startRecovery(holder.row.vote.participants)
+        const rows = this.shards.flatMap(({ row }) => (row?.kind === 'prepared' ? [row] : []))
+        if (rows.length === 0) return
+        const { expiry } = rows[this.random.integer(0, rows.length - 1)]!
+        this.startRecovery(this.uses.find((use) => use.expiry === expiry)!)
+        if (this.uses.length > 1) this.sweepCommits()
       }
       this.step()
     }
     assert.fail('LIVE: records are left, or a machine never ends')
   }
 
-  check(): void {
-    const times = new Set(this.shards.flatMap((shard) => shard.applied))
-    assert.ok(times.size <= 1, 'ATOM: one commit timestamp')
-    for (const shard of this.shards) assert.ok(shard.applied.length <= 1, 'ONCE: applied once')
-    const reported = new Set(this.runners.map(({ outcome }) => outcome?.kind))
-    assert.ok(
-      !(reported.has('committed') && reported.has('aborted')),
-      'reported both committed and aborted',
-    )
-    assert.ok(!(times.size > 0 && reported.has('aborted')), 'reported aborted, but committed')
-    assert.ok(
-      !reported.has('expired') || this.shards.some((shard) => shard.expired),
-      'reported expired before any expiry',
-    )
-  }
-
   /** After healing, checks that every participant applied the reported outcome. */
   checkEnd(): void {
-    this.check()
-    const committed = this.shards.some((shard) => shard.applied.length > 0)
-    for (const shard of this.shards) {
-      assert.equal(shard.applied.length > 0, committed, 'ATOM: all or none')
+    for (const use of this.uses) {
+      const commits = this.commitsOf(use)
+      assert.ok(commits.length === 0 || commits.length === use.list.length, 'ATOM: all or none')
+      assert.ok(new Set(commits).size <= 1, 'ATOM: one commit timestamp')
     }
-    for (const { outcome, finished, stopped } of this.runners) {
+    for (const { use, outcome, finished, stopped, mayMeetLaterUse } of this.runners) {
       assert.ok(stopped || finished, 'every machine ends')
-      if (outcome?.kind === 'committed') {
-        assert.ok(committed, 'reported committed, but no participant applied it')
-        assert.equal(this.shards[0]!.applied[0], outcome.at)
-        assert.equal(outcome.succeeded, BRANCH, 'reported a different branch than was prepared')
-      }
+      if (outcome?.kind === 'aborted' && !mayMeetLaterUse)
+        assert.deepEqual(this.commitsOf(use), [], 'reported aborted, but committed')
+      if (outcome?.kind !== 'committed') continue
+      // The gateway compares the hash to tell its own request from that of another use. A
+      // redelivery has no client and reports none.
+      const isReported = (each: Use): boolean =>
+        each.requestHash === (outcome.requestHash ?? use.requestHash) &&
+        this.commitsOf(each)[0] === outcome.at
+      assert.ok(this.uses.some(isReported), 'reported committed, but no participant applied it')
+      assert.equal(outcome.succeeded, BRANCH, 'reported a different branch than was prepared')
     }
   }
 
-  private common(deadlineInMs: number) {
+  /**
+   * The commit record of one use answers the recovery of another until it has expired and is
+   * forgotten. So time passes, and the shards redeliver the commits that await their `forget`.
+   */
+  private sweepCommits(): void {
+    for (const shard of this.shards) {
+      const { row } = shard
+      shard.clock += EXPIRY / 2
+      if (row?.kind !== 'committed' || row.forgotten || shard.clock <= row.expiry) continue
+      const use = this.uses.find(({ expiry }) => expiry === row.expiry)!
+      const options = { ...this.common(use), participants: use.list, lookupBy: 'list' } as const
+      this.launch(
+        use,
+        (actions) => new Recovery({ ...options, anchor: 'all' }, actions, this.nowMs),
+        (recovery) => recovery.deliver(this.nowMs, { at: row.at, succeeded: BRANCH }),
+      )
+    }
+  }
+
+  private common({ expiry }: Use) {
     return {
-      id: ID,
-      deadlineMs: this.nowMs + deadlineInMs,
+      id: { ...ID, expiry },
+      deadlineMs: this.nowMs + this.random.integer(200, 6_000),
       timing: TIMING,
       random: this.random.fork(),
     }
   }
 
-  private launch(make: (actions: CoordinatorActions) => Coordinator | Recovery): Runner {
+  private launch<Machine extends Coordinator | Recovery>(
+    use: Use,
+    make: (actions: CoordinatorActions) => Machine,
+    start = (machine: Machine): void => machine.start(this.nowMs),
+  ): Runner {
     const send = (ticket: number, shard: number, request: Request): void => {
       this.messages.push({ to: 'shard', runner, ticket, shard, request })
     }
     const indexOf = (to: Participant): number => to.shard - 1
+    const { list, requestHash } = use
     const machine = make({
-      prepare: (ticket, index) => send(ticket, index, { kind: 'prepare', list: this.list }),
+      prepare: (ticket, index) =>
+        send(ticket, indexOf(list[index]!), { kind: 'prepare', list, requestHash }),
       reroute: (ticket) => this.reroute(runner, ticket),
       resolve: (ticket, to, list) => send(ticket, indexOf(to), { kind: 'resolve', list }),
       commit: (ticket, to, at) => send(ticket, indexOf(to), { kind: 'commit', at }),
@@ -342,24 +220,28 @@ export class World {
       decided: (outcome) => {
         assert.equal(runner.outcome, undefined, 'reported an outcome twice')
         runner.outcome = outcome
+        const hasExpired = this.shards.some(({ clock }) => clock > use.expiry)
+        runner.mayMeetLaterUse = hasExpired && use !== this.uses.at(-1)
+        if (outcome.kind === 'expired' && this.uses.length === 1)
+          assert.ok(hasExpired, 'reported expired before any expiry')
       },
       applied: (list) => {
         for (const to of list) {
           const shard = this.shards[indexOf(to)]!
-          assert.equal(shard.applied.length, 1, 'said applied by all, but it is not')
-          shard.mayForget = true
+          assert.ok(shard.applied.size > 0, 'said applied by all, but it is not')
+          send(0, indexOf(to), { kind: 'forget' })
         }
       },
-      contradiction: (message) => assert.fail(message),
+      contradiction: (message) => assert.ok(this.uses.length > 1, message),
       done: () => {
         assert.ok(!runner.finished, 'done twice')
         assert.ok(runner.outcome !== undefined, 'finished without reporting an outcome')
         runner.finished = true
       },
     })
-    const runner: Runner = { machine, outcome: undefined, finished: false, stopped: false }
+    const runner: Runner = { use, machine, outcome: undefined, finished: false, stopped: false }
     this.runners.push(runner)
-    machine.start(this.nowMs)
+    start(machine)
     return runner
   }
 
@@ -370,7 +252,8 @@ export class World {
 
   private deliver(message: Message): void {
     if (message.to === 'shard') {
-      const reply = this.serve(message.shard, message.request)
+      const reply = this.serve(message.shard, message.runner.use, message.request)
+      if (message.request.kind === 'forget') return
       this.messages.push({
         to: 'runner',
         runner: message.runner,
@@ -382,14 +265,20 @@ export class World {
     }
   }
 
-  private serve(index: number, request: Request): Reply {
+  private serve(index: number, { expiry }: Use, request: Request): Reply {
     const { random } = this
     if (this.faulty && random.float() < 0.12) {
       const kinds = ['hint', 'lost', 'stale-epoch', 'locked'] as const
       const kind = kinds[random.integer(0, request.kind === 'prepare' ? 3 : 2)]!
       return kind === 'locked' ? { kind, holder: ID } : { kind }
     }
-    return this.shards[index]!.apply(request)
+    const shard = this.shards[index]!
+    if (request.kind === 'commit' && this.uses.length === 1) {
+      const { row } = shard
+      assert.ok(row?.kind !== 'rejected', 'ATOM: a commit found an abort record')
+      assert.ok(request.at >= (row?.vote.prepareTimestamp ?? 0), 'TS: commit below a prepare')
+    }
+    return shard.apply(expiry, request)
   }
 
   private hand(machine: Coordinator | Recovery, ticket: number, reply: Reply): void {
