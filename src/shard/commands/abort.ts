@@ -4,14 +4,9 @@
  */
 import { ABORT_CODES } from '../../txn/abort-codes.ts'
 import { voteOf } from '../../txn/participant.ts'
-import {
-  fence,
-  outcomeResponse,
-  participantReply,
-  writeAbortRecord,
-} from '../evaluation/replies.ts'
+import { outcomeResponse, participantReply, writeAbortRecord } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { fenceIfReused } from '../evaluation/reused-sequences.ts'
+import { lookUp } from '../evaluation/id-lookup.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import {
@@ -47,18 +42,25 @@ export const abort: CommandDefinition<Abort> = {
 
 function applyAbort(context: EntryContext, command: Abort): CommandReply {
   const { id, participants } = command
-  fenceIfReused(context, id)
-  const prepared = context.state.prepared.find(id)
-  if (prepared !== undefined) {
-    const vote = voteOf(prepared, participants)
-    if (vote.kind === 'other-list') return participantReply(vote)
-    // The abort is that of an earlier use of the id, whose fences do not outlast this transaction.
-    if (prepared.requestHash !== undefined && prepared.id.expiry > id.expiry)
+  const { code, message } = command.abortRecord
+  const found = lookUp(context, id)
+  switch (found.kind) {
+    case 'decided':
+      return participantReply(outcomeResponse(found.outcome))
+    case 'gone':
       return participantReply({ kind: 'gone' })
-    context.release(prepared)
-    return writeAbortRecord(context, id, command.abortRecord.code, command.abortRecord.message)
+    case 'prepared': {
+      const { record: prepared } = found
+      const vote = voteOf(prepared, participants)
+      if (vote.kind === 'other-list') return participantReply(vote)
+      // The abort is that of an earlier use of the id, whose fences do not outlast this one.
+      if (prepared.requestHash !== undefined && prepared.id.expiry > id.expiry)
+        return participantReply({ kind: 'gone' })
+      context.release(prepared)
+      return writeAbortRecord(context, id, code, message)
+    }
+    case 'fenced':
+    case 'new':
+      return writeAbortRecord(context, id, code, message)
   }
-  const found = context.state.outcomes.find(id, context.writeTimestamp)
-  if (found !== undefined) return participantReply(outcomeResponse(found))
-  return fence(context, id, command.abortRecord.code, command.abortRecord.message)
 }

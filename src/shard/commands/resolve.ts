@@ -5,9 +5,14 @@
  */
 import { token } from '../../base/ids.ts'
 import { voteOf } from '../../txn/participant.ts'
-import { fence, outcomeResponse, participantReply, STALE_EPOCH } from '../evaluation/replies.ts'
+import {
+  outcomeResponse,
+  participantReply,
+  STALE_EPOCH,
+  writeAbortRecord,
+} from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { fenceIfReused } from '../evaluation/reused-sequences.ts'
+import { lookUp } from '../evaluation/id-lookup.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -22,6 +27,9 @@ import {
 import type { CommandDefinition } from './definition.ts'
 
 type Resolve = CommandOf<'resolve'>
+
+/** The message is stored in the abort record and must not change (see txn/stored-messages.ts). */
+const NOT_PREPARED = 'the transaction was not prepared here when it was resolved'
 
 export const resolve: CommandDefinition<Resolve> = {
   number: 5,
@@ -42,16 +50,21 @@ export const resolve: CommandDefinition<Resolve> = {
 }
 
 function applyResolve(context: EntryContext, command: Resolve): CommandReply {
-  const { state, writeTimestamp } = context
+  const { state } = context
   const { id, participants, tokens } = command
   for (const each of tokens) {
     if (!rangeContains(state.descriptor.range, each)) return STALE_EPOCH
   }
-  fenceIfReused(context, id)
-  const prepared = state.prepared.find(id)
-  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
-  const found = state.outcomes.find(id, writeTimestamp)
-  if (found !== undefined) return participantReply(outcomeResponse(found))
-  // The message is stored in the abort record and must not change (see txn/stored-messages.ts).
-  return fence(context, id, 'RETRY', 'the transaction was not prepared here when it was resolved')
+  const found = lookUp(context, id)
+  switch (found.kind) {
+    case 'decided':
+      return participantReply(outcomeResponse(found.outcome))
+    case 'gone':
+      return participantReply({ kind: 'gone' })
+    case 'prepared':
+      return participantReply(voteOf(found.record, participants))
+    case 'fenced':
+    case 'new':
+      return writeAbortRecord(context, id, 'RETRY', NOT_PREPARED)
+  }
 }

@@ -2,11 +2,9 @@
  * Deduplication at apply: builds replies and records outcomes under operation ids, so that a write
  * takes effect exactly once however often it is retried.
  *
- * A command with an operation id goes through these checks in order: is its outcome recorded, has
- * the client acknowledged it, has the id expired, is it fenced (reused-sequences.ts). Only then is
- * it evaluated. A command that is blocked by a lock or uses a key of another shard has no effect,
- * records nothing and does not count as a vote. Any other rejection writes an abort record in the
- * same entry, which makes it final.
+ * A command is evaluated only if its id is new (id-lookup.ts). A command that is blocked by a lock
+ * or uses a key of another shard has no effect, records nothing and does not count as a vote. Any
+ * other rejection writes an abort record in the same entry, which makes it final.
  *
  * An abort record contains the rejection's message, so every message that reaches `reject` or
  * `writeAbortRecord` is replicated state and must not change (see txn/stored-messages.ts).
@@ -24,7 +22,7 @@ import type { WriteOutcome } from '../../versions/version.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { Outcome } from '../state/outcome-rows.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
-import { abortIfFenced, fenceIfReused } from './reused-sequences.ts'
+import { lookUp, type GoneCode } from './id-lookup.ts'
 
 export const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 export const DONE: CommandReply = { kind: 'done' }
@@ -32,24 +30,6 @@ export const DONE: CommandReply = { kind: 'done' }
  * The outcome list of nearly every transaction. Outcome records share this array to save memory.
  */
 export const APPLIED_ONCE: readonly WriteOutcome[] = ['APPLIED']
-
-/**
- * Fences an id that has no record by writing an abort record, so that a delayed prepare is
- * rejected. An id that has expired or was acknowledged needs none, because its prepare is rejected
- * anyway.
- */
-export function fence(
-  context: EntryContext,
-  id: OperationId,
-  code: Rejection['code'],
-  message: string,
-): CommandReply {
-  const { state, writeTimestamp } = context
-  if (writeTimestamp > id.expiry || state.outcomes.isAcknowledged(id, writeTimestamp)) {
-    return participantReply({ kind: 'gone' })
-  }
-  return writeAbortRecord(context, id, code, message)
-}
 
 /** Writes an abort record, which no later command can change. */
 export function writeAbortRecord(
@@ -63,29 +43,22 @@ export function writeAbortRecord(
   return participantReply(outcomeResponse(outcome))
 }
 
-/**
- * The reply to a command whose id is recorded, acknowledged or expired. Undefined means that the
- * command must be evaluated.
- */
+/** The reply to a command whose id is not new. Undefined means that it must be evaluated. */
 export function knownReply(context: EntryContext, id: OperationId): CommandReply | undefined {
-  const known = replyFromRecords(context, id)
-  if (known !== undefined) {
-    fenceIfReused(context, id)
-    return known
+  const found = lookUp(context, id)
+  switch (found.kind) {
+    case 'new':
+      return undefined
+    case 'decided':
+      return recordedReply(id, found.outcome)
+    case 'prepared':
+      return participantReply(voteOf(found.record, found.record.participants))
+    case 'gone':
+      return { kind: 'rejected', rejection: goneRejection(found.code), recorded: true }
+    case 'fenced':
+      record(context, { id, lowWater: 0 }, found.outcome)
+      return recordedReply(id, found.outcome)
   }
-  const fenced = abortIfFenced(context, id)
-  return fenced && recordedReply(id, fenced)
-}
-
-function replyFromRecords(context: EntryContext, id: OperationId): CommandReply | undefined {
-  const { state, writeTimestamp } = context
-  const found = state.outcomes.find(id, writeTimestamp)
-  if (found !== undefined) return recordedReply(id, found)
-  const prepared = state.prepared.find(id)
-  if (prepared !== undefined) return participantReply(voteOf(prepared, prepared.participants))
-  const lost = unavailableOutcomeCode(context, id)
-  if (lost === undefined) return undefined
-  return { kind: 'rejected', rejection: unavailableOutcomeRejection(lost), recorded: true }
 }
 
 function recordedReply(id: OperationId, outcome: Outcome): CommandReply {
@@ -106,27 +79,23 @@ export function knownVote(
   id: OperationId,
   participants: readonly Participant[],
 ): CommandReply | undefined {
-  const { state, writeTimestamp } = context
-  fenceIfReused(context, id)
-  const found = state.outcomes.find(id, writeTimestamp)
-  if (found !== undefined) return participantReply(outcomeResponse(found))
-  const prepared = state.prepared.find(id)
-  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
-  const code = unavailableOutcomeCode(context, id)
-  if (code !== undefined) return participantReply({ kind: 'no-vote', code })
-  const fenced = abortIfFenced(context, id)
-  return fenced && participantReply(outcomeResponse(fenced))
+  const found = lookUp(context, id)
+  switch (found.kind) {
+    case 'new':
+      return undefined
+    case 'decided':
+      return participantReply(outcomeResponse(found.outcome))
+    case 'prepared':
+      return participantReply(voteOf(found.record, participants))
+    case 'gone':
+      return participantReply({ kind: 'no-vote', code: found.code })
+    case 'fenced':
+      record(context, { id, lowWater: 0 }, found.outcome)
+      return participantReply(outcomeResponse(found.outcome))
+  }
 }
 
-function unavailableOutcomeCode(
-  { state, writeTimestamp }: EntryContext,
-  id: OperationId,
-): 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED' | undefined {
-  if (state.outcomes.isAcknowledged(id, writeTimestamp)) return 'ALREADY_ANSWERED'
-  return writeTimestamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined
-}
-
-function unavailableOutcomeRejection(code: 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED'): Rejection {
+function goneRejection(code: GoneCode): Rejection {
   return makeRejection(
     code,
     code === 'ALREADY_ANSWERED'

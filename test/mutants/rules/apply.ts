@@ -58,27 +58,17 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'expiry-not-checked',
       rule: 'a command whose id has expired is not evaluated',
-      where: 'src/shard/evaluation/replies.ts',
-      find: "return writeTimestamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined",
-      put: 'return undefined',
+      where: 'src/shard/evaluation/id-lookup.ts',
+      find: 'writeTimestamp > id.expiry) return EXPIRED',
+      put: 'false) return EXPIRED',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'mark-and-expiry-checked-before-outcome',
       rule: 'the recorded outcome is checked before the low-water mark and the expiry',
-      where: 'src/shard/evaluation/replies.ts',
-      find: `  const found = state.outcomes.find(id, writeTimestamp)
-  if (found !== undefined) return participantReply(outcomeResponse(found))
-  const prepared = state.prepared.find(id)
-  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
-  const code = unavailableOutcomeCode(context, id)
-  if (code !== undefined) return participantReply({ kind: 'no-vote', code })`,
-      put: `  const code = unavailableOutcomeCode(context, id)
-  if (code !== undefined) return participantReply({ kind: 'no-vote', code })
-  const found = state.outcomes.find(id, writeTimestamp)
-  if (found !== undefined) return participantReply(outcomeResponse(found))
-  const prepared = state.prepared.find(id)
-  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))`,
+      where: 'src/shard/evaluation/id-lookup.ts',
+      find: '  const record = prepared.find(id)',
+      put: '  if (outcomes.isAcknowledged(id, writeTimestamp)) return ACKNOWLEDGED\n  if (writeTimestamp > id.expiry) return EXPIRED\n  const record = prepared.find(id)',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
@@ -93,20 +83,16 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'vote-evaluated-again',
       rule: 'a repeated prepare returns the recorded vote without being evaluated again',
       where: 'src/shard/evaluation/replies.ts',
-      find: `  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
-  const code = unavailableOutcomeCode(context, id)`,
-      put: `  if (prepared !== undefined) context.release(prepared)
-  const code = unavailableOutcomeCode(context, id)`,
+      find: 'return participantReply(voteOf(found.record, participants))',
+      put: 'return void context.release(found.record)',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'rejected-vote-evaluated-again',
       rule: 'a repeated prepare returns a recorded rejection without being evaluated again',
       where: 'src/shard/evaluation/replies.ts',
-      find: `  if (found !== undefined) return participantReply(outcomeResponse(found))
-  const prepared = state.prepared.find(id)`,
-      put: `  if (found !== undefined && found.kind !== 'rejected') return participantReply(outcomeResponse(found))
-  const prepared = state.prepared.find(id)`,
+      find: "case 'decided':\n      return participantReply(",
+      put: "case 'decided':\n      if (found.outcome.kind === 'rejected') return undefined\n      return participantReply(",
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
@@ -427,9 +413,9 @@ export const TIMESTAMPS: MutantGroup = {
     {
       name: 'shard-time-includes-read-bound',
       rule: 'shard time advances with write timestamps, never with the read-timestamp bound',
-      where: 'src/shard/evaluation/replies.ts',
-      find: 'if (writeTimestamp > id.expiry || state.outcomes.isAcknowledged(id, writeTimestamp)) {',
-      put: 'if (Math.max(writeTimestamp, state.readBound) > id.expiry || state.outcomes.isAcknowledged(id, writeTimestamp)) {',
+      where: 'src/shard/evaluation/id-lookup.ts',
+      find: 'writeTimestamp > id.expiry) return EXPIRED',
+      put: 'Math.max(writeTimestamp, state.readBound) > id.expiry) return EXPIRED',
       caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
     },
     {

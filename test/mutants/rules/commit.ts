@@ -14,20 +14,17 @@ export const COMMIT: MutantGroup = {
     {
       name: 'fence-writes-nothing',
       rule: 'a fence writes an abort record',
-      where: 'src/shard/evaluation/replies.ts',
-      find: '  return writeAbortRecord(context, id, code, message)\n',
-      put: "  return participantReply({ kind: 'rejected', rejection: { code, message, conflicts: [] } })\n",
+      where: 'src/shard/commands/resolve.ts',
+      find: "writeAbortRecord(context, id, 'RETRY', NOT_PREPARED)",
+      put: "participantReply(outcomeResponse({ kind: 'rejected', code: 'RETRY', message: NOT_PREPARED }))",
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
       name: 'abort-writes-nothing',
       rule: 'an Abort that finds a prepare record leaves an abort record',
       where: 'src/shard/commands/abort.ts',
-      find: '    return writeAbortRecord(context, id, command.abortRecord.code, command.abortRecord.message)',
-      put: `    return participantReply({
-      kind: 'rejected',
-      rejection: command.abortRecord,
-    })`,
+      find: '(prepared)\n      return writeAbortRecord(context, id, code, message)',
+      put: "(prepared)\n      return participantReply(outcomeResponse({ kind: 'rejected', code, message }))",
       caughtBy: { tests: ['test/txn/abort-records.test.ts'] },
     },
     {
@@ -207,9 +204,9 @@ export const COMMIT: MutantGroup = {
     {
       name: 'later-use-not-fenced',
       rule: 'a no vote lasts until the expiry of the id that received it',
-      where: 'src/shard/evaluation/reused-sequences.ts',
-      find: 'knownUntil >= id.expiry',
-      put: 'true',
+      where: 'src/shard/evaluation/id-lookup.ts',
+      find: 'knownUntil < id.expiry',
+      put: 'false',
       caughtBy: { tests: ['test/cluster/reused-ids.test.ts'] },
     },
     {
@@ -240,8 +237,8 @@ export const COMMIT: MutantGroup = {
       name: 'write-passes-fence-of-reuse',
       rule: 'the fence of a reused sequence number also rejects writes on one shard',
       where: 'src/shard/evaluation/replies.ts',
-      find: '  const fenced = abortIfFenced(context, id)\n  return fenced && recordedReply(id, fenced)',
-      put: '  return undefined',
+      find: 'record(context, { id, lowWater: 0 }, found.outcome)\n      return recordedReply(id, found.outcome)',
+      put: 'return undefined',
       caughtBy: { tests: ['test/shard/reused-sequences.test.ts'] },
     },
     {
