@@ -46,7 +46,7 @@ export async function putsAndGets(
 
 /** The sum of a counter over all nodes, and over the labels that match a regular expression. */
 export async function totalOf(
-  { metricsPorts }: Cluster,
+  { metricsPorts }: Pick<Cluster, 'metricsPorts'>,
   name: string,
   labels = '.*',
 ): Promise<number> {
@@ -59,6 +59,6 @@ export async function totalOf(
 }
 
 /** Elections won so far, without the transfers of leadership that balance the load. */
-export function electionsOf(cluster: Cluster): Promise<number> {
+export function electionsOf(cluster: Pick<Cluster, 'metricsPorts'>): Promise<number> {
   return totalOf(cluster, 'ringkv_elections_total', 'cause="(?!transfer).*"')
 }

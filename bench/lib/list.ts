@@ -19,6 +19,8 @@ export const BENCHMARKS = {
   mixed: 'memory and elections under large puts, scans, watches and slow readers at once',
   'node-cost': 'CPU time per operation in a simulated cluster, without disk or network',
   overload: 'useful throughput when several times the peak rate is offered',
+  participants:
+    'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
   price: 'CPU time per command, log entry and wake-up, fitted over several shard counts',
   publish: 'the tables and plots of the performance page and the README',

@@ -72,6 +72,7 @@ export const FEATURES = {
   typedIndexes: gated(11, 'index fields with types, and the corrected order of index rows'),
   readIntervals: gated(11, 'reads in transactions without a Begin request or a log entry'),
   unloggedQueries: gated(11, 'queries of an unchanged collection without log entries'),
+  manyParticipants: gated(11, 'transactions on up to 1,024 shards by default'),
 }
 
 export type Feature = keyof typeof FEATURES

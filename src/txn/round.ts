@@ -39,6 +39,29 @@ export const TRANSACTION_TIMING: TransactionTiming = {
   giveUpAfterMs: 30_000,
 }
 
+/** The number of participants for which the default timeouts are ample. */
+const USUAL_PARTICIPANTS = 64
+const MS_PER_PARTICIPANT = 4
+
+/**
+ * The milliseconds that every timeout of a transaction gains for its number of participants. A few
+ * nodes may have to log an entry for each of them, and requests that are resent or fenced meanwhile
+ * would only add to that work.
+ */
+export function extraTimeMs(participants: number): number {
+  return Math.max(0, participants - USUAL_PARTICIPANTS) * MS_PER_PARTICIPANT
+}
+
+export function timingFor(participants: number): TransactionTiming {
+  const extraMs = extraTimeMs(participants)
+  if (extraMs === 0) return TRANSACTION_TIMING
+  return {
+    ...TRANSACTION_TIMING,
+    voteTimeoutMs: TRANSACTION_TIMING.voteTimeoutMs + extraMs,
+    responseTimeoutMs: TRANSACTION_TIMING.responseTimeoutMs + extraMs,
+  }
+}
+
 /** Cap on the backoff exponent. Further doublings change nothing and would eventually overflow. */
 const DOUBLINGS_MAX = 20
 

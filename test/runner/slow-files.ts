@@ -55,6 +55,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/long-transfers.test.ts',
   'test/cluster/lost-log.test.ts',
   'test/cluster/maintenance.test.ts',
+  'test/cluster/many-participants.test.ts',
   'test/cluster/metrics.test.ts',
   'test/cluster/name-fences.test.ts',
   'test/cluster/node-health.test.ts',

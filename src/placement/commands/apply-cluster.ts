@@ -10,7 +10,7 @@ import { initialVotersOf, initialGroup } from '../state/initial-group.ts'
 import { mayHoldReplicas, profileOf, type NodeRecord } from '../state/nodes.ts'
 import type { initialPlacement } from '../balance/initial-placement.ts'
 import {
-  DEFAULT_SETTINGS,
+  defaultSettingsAt,
   featureOfSetting,
   lifetimeProblem,
   settingsProblem,
@@ -31,7 +31,10 @@ export function bootstrap(state: PlacementState, command: Command<'bootstrap'>):
   }
   const problem = settingsProblem(command.settings)
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
-  const settings: Settings = { ...DEFAULT_SETTINGS, ...command.settings }
+  const settings: Settings = {
+    ...defaultSettingsAt(state.view.clusterVersion.number),
+    ...command.settings,
+  }
   const spec = {
     ...DEFAULT_KEYSPACE_SPEC,
     retentionMs: Math.max(DEFAULT_KEYSPACE_SPEC.retentionMs, settings.transactionLifetimeMs),

@@ -19,6 +19,7 @@ import { isKnownTo } from './feature-gates.ts'
 import { ALWAYS_BOUND } from './id-binding.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
+import { upgradedSettings } from '../state/settings.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 
 type SetVersion = Extract<PlacementCommand, { kind: 'set-cluster-version' }>
@@ -110,7 +111,8 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
     held: command.held,
     ...(bindsAll ? { idBinding: ALWAYS_BOUND } : {}),
   }
-  return { reply: { kind: 'done' }, changes: { clusterVersion } }
+  const settings = upgradedSettings(view.settings, number, to)
+  return { reply: { kind: 'done' }, changes: { clusterVersion, ...(settings && { settings }) } }
 }
 
 /**

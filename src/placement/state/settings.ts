@@ -4,7 +4,7 @@
  * configuration. A change is validated and applied as a whole.
  */
 import { describeValue } from '../../base/describe-value.ts'
-import { type Feature } from '../../base/features.ts'
+import { FEATURES, type Feature } from '../../base/features.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -75,7 +75,7 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   clockActors: 64,
   transactionOperations: 1024,
   transactionBytes: 8 * 1024 * 1024,
-  transactionParticipants: 64,
+  transactionParticipants: 1024,
   transactionLifetimeMs: 60_000,
   clockMaxAheadMs: 500,
   clockShiftMs: 0,
@@ -87,6 +87,31 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   loadSplitReplicas: 40,
   scatterWidth: 6,
 })
+
+const FORMER_DEFAULTS: Settings = Object.freeze({
+  ...DEFAULT_SETTINGS,
+  transactionParticipants: 64,
+})
+
+/** The defaults at a cluster version. They are replicated state, so older ones never change. */
+export function defaultSettingsAt(version: number): Settings {
+  return version < FEATURES.manyParticipants.since ? FORMER_DEFAULTS : DEFAULT_SETTINGS
+}
+
+/**
+ * The settings after the cluster version has risen; undefined if they stay. A setting that has its
+ * former default gets the new one.
+ */
+export function upgradedSettings(
+  settings: Settings,
+  from: number,
+  to: number,
+): Settings | undefined {
+  const before = defaultSettingsAt(from).transactionParticipants
+  const after = defaultSettingsAt(to).transactionParticipants
+  if (before === after || settings.transactionParticipants !== before) return undefined
+  return { ...settings, transactionParticipants: after }
+}
 
 /** The supported minimum and maximum of each setting. */
 const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest: number]>> = {

@@ -6,7 +6,7 @@ import { invalid, RingKvError } from '../../base/errors.ts'
 import { requireFeature } from '../../base/features.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
-  DEFAULT_SETTINGS,
+  defaultSettingsAt,
   lifetimeProblem,
   settingBounds,
   settingsProblem,
@@ -21,9 +21,10 @@ import type { Node } from '../node/node.ts'
 const PROPAGATION_TIMEOUT_MS = 1000
 
 export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
-  const { settings } = node.cluster.view
+  const { settings, clusterVersion } = node.cluster.view
+  const defaults = defaultSettingsAt(clusterVersion.number)
   return settingBounds().map(([name, [least, greatest]]) => {
-    return { name, value: settings[name], initial: DEFAULT_SETTINGS[name], least, greatest }
+    return { name, value: settings[name], initial: defaults[name], least, greatest }
   })
 }
 

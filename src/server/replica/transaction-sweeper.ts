@@ -5,6 +5,7 @@
  */
 import { timestamp } from '../../base/ids.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
+import { extraTimeMs } from '../../txn/round.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 import type { ReplicaContext } from './replica-context.ts'
 
@@ -15,6 +16,7 @@ import type { ReplicaContext } from './replica-context.ts'
  */
 const OVERDUE_MS = 2_500
 const OVERDUE_INTERVAL_MS = 500
+const TURN_GROWTH = 8
 /**
  * Interval between retries for prepare records inherited from a shard that lost its quorum, in
  * milliseconds. They normally need an administrator's decision, but another participant may have
@@ -61,17 +63,34 @@ export class TransactionSweeper {
    */
   private findOverdue(nowMs: number): void {
     const { machine, environment } = this.replica
-    const before = environment.clock.peek() - OVERDUE_MS * 1000
+    const now = environment.clock.peek()
     const includesInherited = nowMs >= this.nextInheritedMs
     if (includesInherited) this.nextInheritedMs = nowMs + INHERITED_INTERVAL_MS
     for (const record of machine.preparedRecords()) {
       if (record.inherited === true && !includesInherited) continue
       const firstSeenMs = this.firstSeenMs.get(record)
       if (firstSeenMs === undefined) this.firstSeenMs.set(record, nowMs)
-      const isSeenTooLong = firstSeenMs !== undefined && nowMs - firstSeenMs >= OVERDUE_MS
+      const overdueMs = OVERDUE_MS + this.delayMs(record)
+      const before = now - overdueMs * 1000
+      const isSeenTooLong = firstSeenMs !== undefined && nowMs - firstSeenMs >= overdueMs
       if (isSeenTooLong || record.prepareTimestamp < before)
         environment.emit({ kind: 'overdue', record })
     }
+  }
+
+  /**
+   * A recovery sends the whole list to every participant, so the leaders of many participants must
+   * not all start one. They take turns by their position in the list: first one, then eight times
+   * as many each turn, in case the earlier ones have no record or no leader.
+   */
+  private delayMs({ participants }: PrepareRecord): number {
+    const extraMs = extraTimeMs(participants.length)
+    if (extraMs === 0) return 0
+    const { range } = this.replica.machine.descriptor
+    const position = participants.findIndex(({ token }) => rangeContains(range, token))
+    let turn = 0
+    while (TURN_GROWTH ** turn <= position) turn++
+    return extraMs + turn * Math.max(OVERDUE_INTERVAL_MS, extraMs / 2)
   }
 
   private findUnforgotten(): void {

@@ -10,14 +10,13 @@ import { lookUp } from '../evaluation/id-lookup.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import {
-  readList,
   readMember,
   readOperationId,
-  readParticipant,
   writeList,
   writeOperationId,
   writeParticipant,
 } from '../rows/field-codecs.ts'
+import { readParticipants } from '../rows/participant-lists.ts'
 import type { CommandDefinition } from './definition.ts'
 
 type Abort = CommandOf<'abort'>
@@ -33,7 +32,7 @@ export const abort: CommandDefinition<Abort> = {
   decode: (reader) => ({
     kind: 'abort',
     id: readOperationId(reader),
-    participants: readList(reader, readParticipant),
+    participants: readParticipants(reader),
     abortRecord: { code: readMember(reader, ABORT_CODES, 'refusal'), message: reader.utf8() },
   }),
   visit: () => undefined,

@@ -17,7 +17,6 @@ import {
   readBranch,
   readList,
   readOperationId,
-  readParticipant,
   readRangeCheck,
   readReadCheck,
   readTimestamp,
@@ -27,6 +26,7 @@ import {
   writeRangeCheck,
   writeReadCheck,
 } from '../rows/field-codecs.ts'
+import { readParticipants } from '../rows/participant-lists.ts'
 import type { CommandDefinition } from './definition.ts'
 import { readWriteOperation, writeOperation } from '../evaluation/operations.ts'
 
@@ -58,7 +58,7 @@ export const prepare: CommandDefinition<Prepare> = {
       author,
       age,
       ...branch,
-      participants: readList(reader, readParticipant),
+      participants: readParticipants(reader),
       reads: readList(reader, readReadCheck),
       ranges: readList(reader, readRangeCheck),
       writes: readList(reader, readWriteOperation),

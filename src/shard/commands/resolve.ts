@@ -19,11 +19,11 @@ import type { CommandReply } from '../messages/request.ts'
 import {
   readList,
   readOperationId,
-  readParticipant,
   writeList,
   writeOperationId,
   writeParticipant,
 } from '../rows/field-codecs.ts'
+import { readParticipants } from '../rows/participant-lists.ts'
 import type { CommandDefinition } from './definition.ts'
 
 type Resolve = CommandOf<'resolve'>
@@ -42,7 +42,7 @@ export const resolve: CommandDefinition<Resolve> = {
   decode: (reader) => ({
     kind: 'resolve',
     id: readOperationId(reader),
-    participants: readList(reader, readParticipant),
+    participants: readParticipants(reader),
     tokens: readList(reader, (from) => token(from.u32be())),
   }),
   visit: () => undefined,

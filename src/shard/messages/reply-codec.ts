@@ -20,7 +20,6 @@ import {
   readMember,
   readOperationId,
   readOptionalValue,
-  readParticipant,
   readTimestamp,
   readWriteResult,
   writeBranch,
@@ -30,6 +29,7 @@ import {
   writeParticipant,
   writeWriteResult,
 } from '../rows/field-codecs.ts'
+import { readParticipants } from '../rows/participant-lists.ts'
 import { readValue } from '../../versions/value-codec.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { readExportPosition, writeExportPosition } from './export-codec.ts'
@@ -348,7 +348,7 @@ function readResponse(reader: ByteReader): ParticipantResponse {
       const prepareTimestamp = readTimestamp(reader)
       const leastExpiry = readTimestamp(reader)
       const branch = readBranch(reader)
-      const participants = readList(reader, readParticipant)
+      const participants = readParticipants(reader)
       const results = readList(reader, readWriteResult)
       const vote = {
         kind,
@@ -363,13 +363,13 @@ function readResponse(reader: ByteReader): ParticipantResponse {
     case 'committed': {
       const at = readTimestamp(reader)
       const branch = readFinalBranch(reader)
-      const participants = readList(reader, readParticipant)
+      const participants = readParticipants(reader)
       return { kind, at, ...branch, participants, outcomes: readList(reader, readOutcome) }
     }
     case 'rejected':
       return { kind, rejection: readRejection(reader) }
     case 'other-list':
-      return { kind, participants: readList(reader, readParticipant) }
+      return { kind, participants: readParticipants(reader) }
     case 'no-vote':
       return { kind, code: readMember(reader, NO_VOTE_CODES, 'no-vote') }
     case 'locked':

@@ -18,7 +18,6 @@ import {
   readMember,
   readOperationId,
   readOptionalValue,
-  readParticipant,
   readRangeCheck,
   readReadCheck,
   readTimestamp,
@@ -30,6 +29,7 @@ import {
   writeRangeCheck,
   writeReadCheck,
 } from './field-codecs.ts'
+import { readParticipants } from './participant-lists.ts'
 import { readDetectedConflict, writeDetectedConflict } from './conflict-codec.ts'
 
 const rowWriter = new ByteWriter(4096)
@@ -88,7 +88,7 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   const prepareTimestamp = readTimestamp(reader)
   const leastExpiry = readTimestamp(reader)
   const branch = readBranch(reader)
-  const participants = readList(reader, readParticipant)
+  const participants = readParticipants(reader)
   const reads = readList(reader, readReadCheck)
   const ranges = readList(reader, readRangeCheck)
   const intents = readList(reader, (from) => readIntent(from, incarnation))

@@ -12,12 +12,12 @@ import {
   readFinalBranch,
   readList,
   readMember,
-  readParticipant,
   readTimestamp,
   writeBranch,
   writeList,
   writeParticipant,
 } from '../rows/field-codecs.ts'
+import { readParticipants } from '../rows/participant-lists.ts'
 
 /** The recorded outcome of an operation id. */
 export type Outcome =
@@ -127,7 +127,7 @@ function readOutcome(reader: ByteReader): Pick<OutcomeView, 'outcome' | 'forgott
   const forgotten = kind === 'committed' && reader.bool()
   const outcomes = readList(reader, (from) => readMember(from, OUTCOMES, 'write outcome'))
   if (kind === 'applied') return { outcome: { kind, at, ...branch, outcomes }, forgotten }
-  const participants = readList(reader, readParticipant)
+  const participants = readParticipants(reader)
   return { outcome: { kind, at, ...branch, outcomes, participants }, forgotten }
 }
 

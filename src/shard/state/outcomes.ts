@@ -35,6 +35,7 @@ import type { WriteBatch } from '../../storage/write-batch.ts'
 import type { Row } from '../../storage/engine.ts'
 import { rangeContains, type TokenRange } from '../descriptor.ts'
 import { decodeMarkKey, decodeOutcomeKey, markKey, outcomeKey } from '../rows/keys.ts'
+import { UNSHARED_PARTICIPANTS_MAX } from '../rows/participant-lists.ts'
 import {
   decodeMark,
   decodeOutcomes,
@@ -556,7 +557,11 @@ function outcomeBytes(outcome: Outcome): number {
     case 'applied':
       return RECORD_BYTES
     case 'committed':
-      return RECORD_BYTES + PARTICIPANT_BYTES * outcome.participants.length
+      // The replicas of a node share a longer list, so each counts only a part of it.
+      return (
+        RECORD_BYTES +
+        PARTICIPANT_BYTES * Math.min(outcome.participants.length, UNSHARED_PARTICIPANTS_MAX)
+      )
     case 'rejected':
       return RECORD_BYTES + outcome.message.length
   }

@@ -20,6 +20,9 @@ function rejected(reply: PlacementReply, error: ErrorCode, words: RegExp): void 
   assert.match(reply.message, words)
 }
 
+/** A cluster is bootstrapped at version 1. */
+const FIRST_DEFAULTS = { ...DEFAULT_SETTINGS, transactionParticipants: 64 }
+
 describe('bootstrap', () => {
   it('creates the cluster with its members, settings and the default keyspace', () => {
     const machine = machineAfter([{ ...bootstrapCommand, settings: { keyBytes: 100 } }])
@@ -34,7 +37,7 @@ describe('bootstrap', () => {
       machine.view.nodes().map(({ id, liveness, identity }) => [id, liveness, identity]),
       [1, 2, 3].map((id) => [id, 'up', '']),
     )
-    assert.deepEqual(machine.view.settings, { ...DEFAULT_SETTINGS, keyBytes: 100 })
+    assert.deepEqual(machine.view.settings, { ...FIRST_DEFAULTS, keyBytes: 100 })
     const keyspace = machine.view.keyspace(DEFAULT_KEYSPACE)
     assert.equal(keyspace?.name, 'default')
     assert.equal(keyspace.createdAt, 1_000)
@@ -165,10 +168,10 @@ describe('settings', () => {
       'INVALID_ARGUMENT',
       /valueBytes must be an integer from 1 to \d+, not -1/,
     )
-    assert.deepEqual(machine.view.settings, DEFAULT_SETTINGS)
+    assert.deepEqual(machine.view.settings, FIRST_DEFAULTS)
     const right = { keyBytes: 10, valueBytes: 20 }
     assert.equal(send(machine, { kind: 'set-settings', changes: right }).kind, 'done')
-    assert.deepEqual(machine.view.settings, { ...DEFAULT_SETTINGS, ...right })
+    assert.deepEqual(machine.view.settings, { ...FIRST_DEFAULTS, ...right })
   })
 
   it('that do not exist are rejected by name', () => {

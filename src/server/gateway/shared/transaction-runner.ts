@@ -23,7 +23,7 @@ import {
   type RecoveryActions,
   type AnchorParticipant,
 } from '../../../txn/recovery.ts'
-import { TRANSACTION_TIMING } from '../../../txn/round.ts'
+import { extraTimeMs, timingFor } from '../../../txn/round.ts'
 import type {
   Participant,
   Plan,
@@ -140,7 +140,7 @@ export class TransactionRunner {
   ): void {
     const { clock, random } = this.options
     const now = clock.monotonicMs()
-    const execution = new ProtocolExecution(this, id, prepares)
+    const execution = new ProtocolExecution(this, id, participants, prepares)
     execution.mapVersion = mapVersion
     this.committing++
     execution.onFinished = () => this.committing--
@@ -153,7 +153,7 @@ export class TransactionRunner {
         anchor,
         requestHash,
         deadlineMs,
-        timing: TRANSACTION_TIMING,
+        timing: timingFor(participants.length),
         random,
       },
       execution,
@@ -181,7 +181,7 @@ export class TransactionRunner {
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ): void {
-    const execution = new ProtocolExecution(this, id, [])
+    const execution = new ProtocolExecution(this, id, participants, [])
     execution.onDecided = (outcome) => {
       this.deadlines.remove(execution)
       done(outcome)
@@ -227,7 +227,7 @@ export class TransactionRunner {
     if (inFlight.has(key) || inFlight.size >= limit) return
     inFlight.add(key)
     const now = this.options.clock.monotonicMs()
-    const execution = new ProtocolExecution(this, id, [])
+    const execution = new ProtocolExecution(this, id, participants, [])
     execution.onFinished = () => inFlight.delete(key)
     const recovery = this.recoveryOf(execution, participants, 'list', now + RECOVERY_TIMEOUT_MS)
     this.begin(execution, recovery, () => start(recovery, now))
@@ -248,7 +248,7 @@ export class TransactionRunner {
         lookupBy,
         deadlineMs,
         anchor: 'all',
-        timing: TRANSACTION_TIMING,
+        timing: timingFor(participants.length),
         random,
       },
       execution,
@@ -331,15 +331,22 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   private readonly runner: TransactionRunner
   readonly id: OperationId
   private readonly prepares: readonly ParticipantPrepare[]
+  private readonly stepTimeoutMs: number
   private readonly scope = currentScope()
   private isAbandoned = false
   private inEvent = false
   private readonly queued: (() => void)[] = []
 
-  constructor(runner: TransactionRunner, id: OperationId, prepares: readonly ParticipantPrepare[]) {
+  constructor(
+    runner: TransactionRunner,
+    id: OperationId,
+    participants: readonly Participant[],
+    prepares: readonly ParticipantPrepare[],
+  ) {
     this.runner = runner
     this.id = id
     this.prepares = prepares
+    this.stepTimeoutMs = STEP_TIMEOUT_MS + extraTimeMs(participants.length)
   }
 
   /** Runs one event of the state machine, followed by any events that were queued during it. */
@@ -439,7 +446,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   }
 
   private send(ticket: number, participant: Participant, command: Command): void {
-    const deadlineMs = this.now + STEP_TIMEOUT_MS
+    const deadlineMs = this.now + this.stepTimeoutMs
     const done = (result: CommandReply | RingKvError): void =>
       this.event(() => this.onResult(ticket, result))
     const { mapVersion } = this

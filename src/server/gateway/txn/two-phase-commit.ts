@@ -3,10 +3,9 @@
  * hands them to the coordinator and converts its outcome to the client's response.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import type { Timestamp } from '../../../base/ids.ts'
-import { factsOf, type Participant, type Plan, type RequestFacts } from '../../../txn/types.ts'
+import { factsOf, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
-import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
+import { isSingleShard } from '../shared/shard-fragments.ts'
 import { errorOfOutcome, gatherWriteResults, isWrite, resultsOf } from './transaction-results.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { MultiShardPlan } from './transaction-plan.ts'
@@ -24,7 +23,7 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   if (fragments.length > max) {
     throw new RingKvError(
       'TXN_TOO_LARGE',
-      `${fragments.length} shards in one transaction, more than the limit of ${max}`,
+      `${fragments.length} shards in one transaction, more than the limit of ${max} (the setting transactionParticipants)`,
     )
   }
   context.options.meters.transactionStarted(fragments.length)
@@ -33,15 +32,36 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   const { requestHash } = writeIdentity
   const wroteNothing = request.transaction.compares.length > 0 && !plan.operations.some(isWrite)
   const facts = factsOf(wroteNothing ? { requestHash, wroteNothing } : writeIdentity)
+  const { id, mapVersion, lowWater, author } = writeIdentity
+  const { succeeded } = plan
+  const digest = planOf(writeIdentity, plan)
+  const prepares = fragments.map(
+    ({ participant, tokens, reads, ranges, writes }): ParticipantPrepare => ({
+      participant,
+      prepare: {
+        kind: 'prepare',
+        id,
+        lowWater,
+        author,
+        age,
+        succeeded,
+        plan: digest,
+        participants,
+        reads,
+        ranges,
+        writes,
+        ...facts,
+      },
+      isSingleShard: () => isSingleShard(context.shards, tokens),
+    }),
+  )
   const planned: PlannedTransaction = {
-    id: writeIdentity.id,
-    mapVersion: writeIdentity.mapVersion,
+    id,
+    mapVersion,
     participants,
-    plan: planOf(writeIdentity, plan),
+    plan: digest,
     anchor,
-    prepares: fragments.map((fragment) =>
-      prepareOf(call, plan, fragment, participants, age, facts),
-    ),
+    prepares,
   }
   context.options.transactions.commit(planned, call.deadlineMs, (result) =>
     respond(call, plan, result),
@@ -57,36 +77,6 @@ function planOf(
   { digest }: MultiShardPlan,
 ): Plan {
   return requestHash === undefined ? digest : digest + id.expiry
-}
-
-function prepareOf(
-  { context, writeIdentity }: TransactionCall,
-  plan: MultiShardPlan,
-  fragment: ShardFragment,
-  participants: readonly Participant[],
-  age: Timestamp,
-  facts: RequestFacts,
-): ParticipantPrepare {
-  const { id, lowWater, author } = writeIdentity
-  const { participant, tokens, reads, ranges, writes } = fragment
-  return {
-    participant,
-    prepare: {
-      kind: 'prepare',
-      id,
-      lowWater,
-      author,
-      age,
-      succeeded: plan.succeeded,
-      plan: planOf(writeIdentity, plan),
-      participants,
-      reads,
-      ranges,
-      writes,
-      ...facts,
-    },
-    isSingleShard: () => isSingleShard(context.shards, tokens),
-  }
 }
 
 function respond(
