@@ -58,17 +58,29 @@ const REQUEST_CHECKS: RequestChecks = {
   },
 }
 
-/** @throws RingKvError PERMISSION_DENIED */
+/**
+ * Returns `provisional` if the handler may still deny the call. Ordinary users can make such calls,
+ * so they count as changes only once the handler has accepted them.
+ * @throws RingKvError PERMISSION_DENIED
+ */
 export function checkAdminCall(
   name: AdminMethod,
   authorizer: Authorizer,
   request: unknown,
   view: ClusterView,
-): void {
+): 'allowed' | 'provisional' {
   const { permission } = ADMIN_CALLS[name]
-  if (permission === 'none' || permission === 'login') return
+  if (permission === 'none' || permission === 'login') return 'allowed'
   if (permission !== 'by-request') authorizer.cluster(permission)
   else (REQUEST_CHECKS[name as keyof RequestChecks] as Check<unknown>)(authorizer, request, view)
+  return isProvisional(name, authorizer, request) ? 'provisional' : 'allowed'
+}
+
+function isProvisional(name: AdminMethod, authorizer: Authorizer, request: unknown): boolean {
+  if (name === 'SetPassword') return !authorizer.permissions.allows('security')
+  if (name !== 'DefineCollection') return false
+  const { keyspace } = request as AdminRequest<typeof name>
+  return !authorizer.administers(keyspace || DEFAULT_KEYSPACE_NAME)
 }
 
 function checkCollection(

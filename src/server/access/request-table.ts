@@ -190,7 +190,10 @@ function checkQuery(
     names.keyspace(keyspace || DEFAULT_KEYSPACE_NAME) ?? {},
     collection ?? '',
   )
-  if (known !== undefined) authorizer.range('read', { keyspace, prefix: keyBytes(known.prefix) })
+  if (known === undefined) return
+  // The second denial quotes the prefix, which is only for those who may see the definition.
+  authorizer.collection(keyspace || DEFAULT_KEYSPACE_NAME, known)
+  authorizer.range('read', { keyspace, prefix: keyBytes(known.prefix) })
 }
 
 /** The caller's own operation may have read some of its keys and written others. */

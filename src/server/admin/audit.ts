@@ -81,6 +81,12 @@ const DENIED_SUBJECTS_MAX = 1_000
 /** Subjects are truncated to this length, because unauthenticated callers choose them. */
 const SUBJECT_CHARS_MAX = 100
 
+/**
+ * Arguments are logged before a handler has checked their limits. Longer ones are truncated like
+ * any text, and logged in full only if the change may have taken effect.
+ */
+const UNCHECKED_TARGET_CHARS_MAX = 32_768
+
 type Denial = Omit<AuditEntry, 'outcome' | 'leftOut'>
 
 interface Denials {
@@ -118,14 +124,20 @@ export class Audit {
    * @throws RingKvError `PERMISSION_DENIED` if auditing is required and the entry cannot be written
    */
   begin(entry: Omit<AuditEntry, 'outcome'>): (outcome: string) => void {
-    if (!this.write({ ...entry, outcome: 'begun' }) && this.options.required) {
+    const text = printableJson(JSON.stringify(redacted(entry.target) ?? null))
+    const isLong = text.length > UNCHECKED_TARGET_CHARS_MAX
+    const target = isLong ? { truncated: text } : entry.target
+    if (!this.write({ ...entry, target, outcome: 'begun' }) && this.options.required) {
       throw new RingKvError(
         'PERMISSION_DENIED',
         "this node cannot write its audit log, and accepts no changes without it; see the node's log",
       )
     }
-    // The first entry already has the arguments.
-    return (outcome) => void this.write({ ...entry, target: undefined, outcome })
+    return (outcome) => {
+      // The first entry already has the arguments, unless they are long.
+      const isOwed = isLong && (outcome === 'ok' || outcome === 'OUTCOME_UNKNOWN')
+      this.write({ ...entry, target: isOwed ? entry.target : undefined, outcome })
+    }
   }
 
   /** Logs a denied request, rate-limited so that a persistent caller cannot fill the disk. */

@@ -18,6 +18,7 @@ import type { Node } from '../node/node.ts'
 import { PROPAGATION_TIMEOUT_MS } from './backups.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
 import { definitionWarnings } from './definition-warnings.ts'
+import { acceptChange } from './guard.ts'
 import { fenceKeyspaces } from './name-changes.ts'
 import { proposeWithRetry } from './propose.ts'
 
@@ -54,6 +55,7 @@ export class Collections {
     }
     requireSupport(node, definition)
     const mayAlter = authorizerOf(node, request)?.administers(name) ?? true
+    if (mayAlter) acceptChange(request)
     const { keyspace, existed } = mayAlter
       ? await this.propose(name, definition, timeoutMs * WAIT_SHARE)
       : await this.confirm(name, definition, request)

@@ -29,6 +29,7 @@ interface Caller {
   readonly identity: Identity
   /** The caller's address, without its port. */
   readonly host: string
+  readonly beginAudit: () => void
 }
 
 /** The caller of each request, for handlers that need it. */
@@ -42,6 +43,15 @@ export function callerOf(request: object): Identity | undefined {
 /** The request's source address, without the port; undefined in an insecure cluster. */
 export function hostOf(request: object): string | undefined {
   return CALLERS.get(request)?.host
+}
+
+/**
+ * Logs the start of a change whose caller was allowed only provisionally (admin-permissions.ts).
+ * Until then, a failure of the call is a denial, and a success has changed nothing.
+ * @throws RingKvError PERMISSION_DENIED if auditing is required and fails
+ */
+export function acceptChange(request: object): void {
+  CALLERS.get(request)?.beginAudit()
 }
 
 export function guarded(
@@ -60,22 +70,24 @@ export function guarded(
       const { name: kind, message } = problem
       callback({ ...statusOfError(encodeError(problem)), name: kind, message })
     }
-    const problem = access.isSecure
-      ? authorizationError(node, name, identity, call.request)
-      : undefined
-    if (problem !== undefined) {
-      const { code, message: reason } = problem
+    const deny = (code: ErrorCode, reason: string): void =>
       access.denials.notify({ user, address: call.getPeer(), action: name, code, reason })
-      reject(problem)
+    const verdict = access.isSecure ? authorize(node, name, identity, call.request) : 'allowed'
+    if (verdict instanceof RingKvError) {
+      deny(verdict.code, verdict.message)
+      reject(verdict)
       return
     }
-    if (identity !== undefined) attachCaller(call, identity)
     let logOutcome: ReturnType<Audit['begin']> | undefined
     const isAudited = sampler?.isDue(user, call.request) ?? mode === 'always'
     const isDecoded = !(call.request instanceof UndecodableRequest)
-    if (isAudited && isDecoded) {
+    const beginAudit = (): void => {
+      logOutcome ??= audit?.begin(auditEntryOf(call, user, audit))
+    }
+    if (identity !== undefined) attachCaller(call, identity, beginAudit)
+    if (isAudited && isDecoded && verdict === 'allowed') {
       try {
-        logOutcome = audit?.begin(auditEntryOf(call, user, audit))
+        beginAudit()
         sampler?.markRecorded(user, call.request)
       } catch (error) {
         reject(asRingKvError(error))
@@ -83,14 +95,16 @@ export function guarded(
       }
     }
     handler(call, (failure, ...response) => {
-      logOutcome?.(codeOf(failure))
-      if (isDecoded && name === 'Login') auditLogin(call, codeOf(failure))
-      if (isDecoded && name === 'TakeInvitation') auditInvitation(call, codeOf(failure))
+      const code = codeOf(failure)
+      if (logOutcome !== undefined) logOutcome(code)
+      else if (verdict === 'provisional' && code !== 'ok') deny(code, failure?.details ?? code)
+      if (isDecoded && name === 'Login') auditLogin(call, code)
+      if (isDecoded && name === 'TakeInvitation') auditInvitation(call, code)
       callback(failure, ...response)
     })
   }
 
-  /** The HTTP API has authenticated its callers already (local-call.ts). */
+  /** The HTTP API and request-checks.ts have authenticated their callers already. */
   function identityOf(call: Call & { readonly identity?: Identity }): Identity | undefined {
     return call.identity ?? access.identify(credentialsOf(call))
   }
@@ -115,23 +129,22 @@ export function guarded(
   }
 }
 
-function authorizationError(
+function authorize(
   node: Node,
   name: AdminMethod,
   identity: Identity | undefined,
   request: unknown,
-): RingKvError | undefined {
+): RingKvError | ReturnType<typeof checkAdminCall> {
   const { cluster } = node
   const { access } = node.requests
   // The handler reports the decoding error.
-  if (request instanceof UndecodableRequest) return undefined
-  if (ADMIN_CALLS[name].permission === 'none') return undefined
+  if (request instanceof UndecodableRequest) return 'allowed'
+  if (ADMIN_CALLS[name].permission === 'none') return 'allowed'
   if (!access.isReady) {
     return new RingKvError('NO_QUORUM', 'this node is starting and has not loaded the users yet')
   }
   try {
-    checkAdminCall(name, access.authorizerFor(identity), request, cluster.view)
-    return undefined
+    return checkAdminCall(name, access.authorizerFor(identity), request, cluster.view)
   } catch (error) {
     if (error instanceof RingKvError) return error
     throw error
@@ -142,9 +155,9 @@ function authorizationError(
  * Records the caller, and overwrites `by` so that the event history names the authenticated user
  * instead of a claimed one.
  */
-function attachCaller(call: Call, identity: Identity): void {
+function attachCaller(call: Call, identity: Identity, beginAudit: () => void): void {
   const request = call.request as object
-  CALLERS.set(request, { identity, host: call.getPeer().replace(/:\d+$/, '') })
+  CALLERS.set(request, { identity, beginAudit, host: call.getPeer().replace(/:\d+$/, '') })
   if ('by' in request) request.by = identity.user
 }
 

@@ -20,7 +20,7 @@ import {
 } from '../../placement/state/access.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
-import { callerOf } from './guard.ts'
+import { acceptChange, callerOf } from './guard.ts'
 
 type UserInfo = wire.UserInfo.$Properties
 type RoleInfo = wire.RoleInfo.$Properties
@@ -92,6 +92,7 @@ export async function setPassword(
       ? {}
       : { was: await node.requests.access.verifiedHashOf(name, oldPassword, from) }
   const hashed = await node.requests.access.hashOf(password)
+  acceptChange(request)
   await change(node, request, { kind: 'set-password', name, password: hashed, ...verified })
   return userNamed(node, name)
 }
