@@ -45,7 +45,10 @@ const BEARER = 'Bearer '
 const BEARER_TOKEN = /^bearer +(.*)/i
 
 /** An unfinished call of any kind. */
-export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
+export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'> & {
+  /** Set once the caller has been authenticated. */
+  identity?: Identity
+}
 
 export function credentialsOf(call: Call): CallerCredentials {
   const [authorization = ''] = call.metadata.get(AUTHORIZATION)

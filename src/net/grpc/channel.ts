@@ -13,9 +13,8 @@ import { nameOfServer } from './tls.ts'
 /** Largest response message that a node or client accepts, in bytes. Frames are much smaller. */
 const RESPONSE_MESSAGE_BYTES_MAX = 64 << 20
 /**
- * Largest request, in bytes. Decoding can allocate many times the encoded size (a list of empty
- * strings takes two bytes per element), so this bounds the cost of one unauthenticated request. A
- * larger request is rejected without affecting others.
+ * Largest request, in bytes; request-bounds.ts limits its elements. A larger request is rejected
+ * without affecting others.
  */
 export const REQUEST_BYTES_MAX = 16 << 20
 /**

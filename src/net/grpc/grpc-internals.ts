@@ -14,7 +14,7 @@ import {
 import type { NetConnectOpts, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import type { ChannelCredentials, Client, Server } from '@grpc/grpc-js'
+import type { ChannelCredentials, Client, Server, Metadata, ServerInterceptor } from '@grpc/grpc-js'
 import { assert } from '../../base/assert.ts'
 
 /** The HTTP/2 servers of a listening gRPC server. */
@@ -90,6 +90,29 @@ export function progressOf(stream: ServerHttp2Stream | undefined): number {
 /** @param call as passed to its handler */
 export function streamOf(call: object): ServerHttp2Stream | undefined {
   return (call as { readonly call?: ServerCall }).call?.stream
+}
+
+interface ReceivingCall {
+  readonly metadata: Metadata
+  readonly incomingEncoding: string
+  /** After the call is constructed, this limits only the result of decompression. */
+  maxReceiveMessageSize: number
+}
+
+/**
+ * grpc-js decompresses a message before a handler can refuse it, to a thousand times its size. This
+ * interceptor limits the result to `bytesMax`, except for the calls that `isExempt` accepts.
+ */
+export function limitDecompression(
+  bytesMax: number,
+  isExempt: (call: { readonly metadata: Metadata }) => boolean,
+): ServerInterceptor {
+  return ((_method: unknown, call: ReceivingCall) => {
+    if (call.incomingEncoding === 'identity') return call
+    const asInHandler = { call, metadata: call.metadata }
+    if (!isExempt(asInHandler)) call.maxReceiveMessageSize = bytesMax
+    return call
+  }) as unknown as ServerInterceptor
 }
 
 export function isSecure(credentials: ChannelCredentials): boolean {

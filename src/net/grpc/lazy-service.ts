@@ -10,6 +10,8 @@ import type {
   UntypedHandleCall,
   UntypedServiceImplementation,
 } from '@grpc/grpc-js'
+import { ANONYMOUS_REQUEST_BYTES_MAX } from '../wire/request-bounds.ts'
+import { tooLarge } from '../wire/request-check.ts'
 
 /** Whether requests and responses are streams. */
 export interface CallShape {
@@ -46,7 +48,11 @@ export function addLazyService(
       path: `/${name}/${method}`,
       ...shape,
       requestSerialize: (request) => real().requestSerialize(request),
-      requestDeserialize: (bytes) => real().requestDeserialize(bytes),
+      requestDeserialize: (bytes) => {
+        // The standard services need no credentials.
+        if (bytes.length <= ANONYMOUS_REQUEST_BYTES_MAX) return real().requestDeserialize(bytes)
+        throw tooLarge(bytes.length, ANONYMOUS_REQUEST_BYTES_MAX)
+      },
       responseSerialize: (response) => real().responseSerialize(response),
       responseDeserialize: (bytes) => real().responseDeserialize(bytes),
     }

@@ -15,6 +15,7 @@ import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { rejectMisdirected, type Identity } from './peer-identity.ts'
 import { wire } from '../wire/protobuf.ts'
+import { boundsProblem } from '../wire/request-bounds.ts'
 import type { ForwardResponse, NodeHandlers } from './transport.ts'
 
 const FRAME_BYTES = 1 << 18
@@ -70,6 +71,8 @@ export class ForwardServer {
     if (this.ended) return
     let frame: wire.ForwardFrame
     try {
+      const problem = boundsProblem('ForwardFrame', bytes)
+      if (problem !== undefined) throw problem
       frame = wire.ForwardFrame.decode(bytes)
     } catch (error) {
       const reason = messageOf(error)

@@ -11,6 +11,7 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js'
 import type { EventEmitter } from 'node:events'
+import { withoutDecoding } from '../grpc/checked-service.ts'
 import { ADMIN_SERVICE, INTERNAL_SERVICE, KV_SERVICE, RAFT_SERVICE } from '../grpc/services.ts'
 import type { wire } from '../wire/protobuf.ts'
 
@@ -22,9 +23,9 @@ const MESSAGE_BYTES_MAX = 1 << 20
 export function joinListener(): Server {
   const server = new Server({ 'grpc.max_receive_message_length': MESSAGE_BYTES_MAX })
   for (const service of [KV_SERVICE, ADMIN_SERVICE, RAFT_SERVICE]) {
-    server.addService(service, unavailable(service))
+    server.addService(withoutDecoding(service), unavailable(service))
   }
-  server.addService(INTERNAL_SERVICE, {
+  server.addService(withoutDecoding(INTERNAL_SERVICE), {
     ...unavailable(INTERNAL_SERVICE),
     Meet: (_call: unknown, respond: sendUnaryData<wire.MeetResponse.$Properties>) => {
       respond(null, {})

@@ -14,7 +14,7 @@ import { nodeId, type NodeId } from '../../base/ids.ts'
 import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
 import { decodeContacts, decodeJoin, encodeJoinResponse } from './join-codec.ts'
-import { forPeersOnly, type PeerChecks } from './peer-identity.ts'
+import { addPeerService, type PeerChecks } from './peer-identity.ts'
 import { PEER_RPCS, type PeerRpc } from './peer-calls.ts'
 import type { wire } from '../wire/protobuf.ts'
 import type { ListenCall } from './raft-streams.ts'
@@ -77,8 +77,8 @@ export function addNodeServices(
       contacts: handlers.exchangeContacts(decodeContacts(contacts)),
     })),
   }
-  server.addService(RAFT_SERVICE, forPeersOnly(raft, options))
-  server.addService(INTERNAL_SERVICE, forPeersOnly(internal, options))
+  addPeerService(server, RAFT_SERVICE, raft, options)
+  addPeerService(server, INTERNAL_SERVICE, internal, options)
 }
 
 /**

@@ -4,14 +4,24 @@
  * message, and a node that took over another node's address must not respond in its name. In a
  * secure cluster these services also require a node certificate (mTLS).
  */
-import { status, type sendUnaryData, type ServerUnaryCall, type StatusObject } from '@grpc/grpc-js'
+import {
+  status,
+  type sendUnaryData,
+  type Server,
+  type ServerUnaryCall,
+  type ServiceDefinition,
+  type StatusObject,
+} from '@grpc/grpc-js'
 import type { NodeId } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
 import { isNodeCertificate, peerNameOf } from '../../security/subject.ts'
+import { addCheckedService, type EncodedCall } from '../grpc/checked-service.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { REVOKED, type Revocations } from '../grpc/revocations.ts'
 import type { Handlers } from '../grpc/services.ts'
 import { verifiedPeerOf } from '../grpc/verified-peer.ts'
+import { encodeError, statusOfError } from '../wire/error-codec.ts'
+import { boundsProblem } from '../wire/request-bounds.ts'
 import type { Clock } from '../../base/clock.ts'
 
 export interface Identity {
@@ -66,28 +76,36 @@ type Call = ServerUnaryCall<Introduction | undefined, unknown>
 type Handler = (call: Call, callback?: sendUnaryData<unknown>) => void
 
 /** Runs a handler only for a node of this cluster, and for a call that is meant for this node. */
-export function forPeersOnly<Service>(
+export function addPeerService<Service extends ServiceDefinition>(
+  server: Server,
+  service: Service,
   handlers: Handlers<Service>,
   checks: PeerChecks,
-): Handlers<Service> {
+): void {
   const guarded = Object.entries(handlers).map(([name, handler]) => {
     const guard: Handler = (call, callback) => {
       // A joining node may not know the cluster id yet. `Forward` has it in its first frame.
       const caller = name === 'Join' ? undefined : call.request
-      const rejection =
-        (checks.secure ? rejectNonNode(call, checks) : undefined) ??
-        (caller && rejectMisdirected(checks, caller, call.getPeer(), checks.log))
+      const rejection = caller && rejectMisdirected(checks, caller, call.getPeer(), checks.log)
       if (rejection === undefined) (handler as Handler)(call, callback)
       else if (callback === undefined) call.emit('error', rejection)
       else callback(rejection)
     }
-    return [name, guard]
+    return [name, guard] as const
   })
-  return Object.fromEntries(guarded) as Handlers<Service>
+  addCheckedService(server, service, Object.fromEntries(guarded), (call, { requestType }) => {
+    const rejection = checks.secure ? rejectNonNode(call, checks) : undefined
+    if (rejection !== undefined || call.request === undefined) return rejection
+    const problem = boundsProblem(requestType, call.request)
+    return problem && statusOfError(encodeError(problem))
+  })
 }
 
 /** A closed connection no longer has a certificate, so its pending calls are rejected too. */
-function rejectNonNode(call: Call, { revocations, log, clock }: PeerChecks): Rejection | undefined {
+function rejectNonNode(
+  call: EncodedCall,
+  { revocations, log, clock }: PeerChecks,
+): Rejection | undefined {
   const { certificate, id } = verifiedPeerOf(call) ?? {}
   const peer = call.getPeer()
   if (revocations.covers(id)) {

@@ -7,13 +7,15 @@ import { isUtf8 } from 'node:buffer'
 import { messageOf } from '../../base/message-of.ts'
 import { ENUMS, MESSAGES, REQUESTS } from '../../gen/schema.js'
 import { invalid, RingKvError } from '../../base/errors.ts'
-import { wireReader, type WireReader } from './protobuf.ts'
+import { readUint64, wireReader, type wire, type WireReader } from './protobuf.ts'
 
 const VARINT = 0
 const LENGTH_DELIMITED = 2
 const UINT64_MAX = BigInt(Number.MAX_SAFE_INTEGER)
 const SINT64_BITS = 64n
 const VARINT_BYTES_MAX = 10
+/** The fields among which `summaryOf` looks. A request has only a few. */
+const SUMMARY_FIELDS_MAX = 1024
 
 type Fields = Readonly<Record<string, unknown>>
 /** Returns the problem, prefixed with the field path; undefined = valid. */
@@ -70,6 +72,26 @@ export function tooLarge(size: number, bytesMax: number): RingKvError {
 export function undecodable(type: string, bytes: Uint8Array, error: unknown): RingKvError {
   const reason = messageOf(error)
   return invalid(scalarProblem(type, bytes) ?? `the request cannot be decoded: ${reason}`)
+}
+
+/** The id (0 = none) and kind of a session's request, which may otherwise be malformed. */
+export function summaryOf(request: Uint8Array): { id: number; body: wire.Request['body'] } {
+  const reader = wireReader(request)
+  let id = 0
+  let body: wire.Request['body']
+  try {
+    for (let left = SUMMARY_FIELDS_MAX; left > 0 && reader.pos < reader.len; left--) {
+      const tag = reader.tag()
+      const [, , property, kind] =
+        MESSAGES['Request']!.find(([number]) => number === tag >>> 3) ?? []
+      if (kind?.startsWith('message ')) body = property as typeof body
+      if (id === 0 && property === 'id' && (tag & 7) === VARINT) id = readUint64(reader)
+      else reader.skipType(tag & 7, 0, tag >>> 3)
+    }
+  } catch {
+    // What was read before the damage still counts.
+  }
+  return { id, body }
 }
 
 /** The first enum field with a number that this version does not know. */

@@ -115,6 +115,22 @@ export class AccessControl {
     return authorizer
   }
 
+  /**
+   * Why the caller is not a valid user; undefined if it is one. Until the node knows the users, a
+   * trusted certificate is enough.
+   */
+  authenticationProblem(identity: Identity | undefined): RingKvError | undefined {
+    if (!this.isSecure) return undefined
+    if (!this.isReady) return identity?.problem
+    try {
+      this.authorizerFor(identity)
+      return undefined
+    } catch (error) {
+      if (error instanceof RingKvError) return error
+      throw error
+    }
+  }
+
   /** @throws RingKvError UNAUTHENTICATED, PERMISSION_DENIED */
   checkRequest(from: Requester, request: wire.Request): void {
     const { body } = request

@@ -7,7 +7,7 @@ import { Metadata, type sendUnaryData, type ServerWritableStream } from '@grpc/g
 import { RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import { responseMarginMs } from '../../base/response-margin.ts'
-import { credentialsOf, type Identity } from '../../net/grpc/caller.ts'
+import type { Identity } from '../../net/grpc/caller.ts'
 import { cutOff, progressOf, streamOf } from '../../net/grpc/grpc-internals.ts'
 import { EncodedResponse, type Handlers, type KV_SERVICE } from '../../net/grpc/services.ts'
 import type { RequestHandler, SessionHandler } from '../../net/session/request-handler.ts'
@@ -24,7 +24,10 @@ import type { Ticket, TicketOwner } from './ticket.ts'
 export type RequestBody = NonNullable<wire.Request['body']>
 type ResponseBody = Exclude<NonNullable<wire.Response['body']>, 'error'>
 /** A unary call has the members that are used without a check for a stream. */
-type GrpcCall = ServerWritableStream<object, EncodedResponse>
+type GrpcCall = ServerWritableStream<object, EncodedResponse> & {
+  /** Set by request-checks.ts in a secure cluster. */
+  readonly identity?: Identity
+}
 
 /** Every call carries one request, so its id is constant. */
 const ONLY_ID = 1
@@ -115,12 +118,12 @@ class Call implements TicketOwner, Evictable {
 
   constructor(
     handler: RequestHandler,
-    { intake, identify }: KvServiceOptions,
+    { intake }: KvServiceOptions,
     bodies: Bodies,
     call: GrpcCall,
     callback: sendUnaryData<unknown> | undefined,
   ) {
-    this.identity = identify?.(credentialsOf(call))
+    this.identity = call.identity
     this.handler = handler
     this.intake = intake
     this.bodies = bodies

@@ -18,7 +18,6 @@ import { responseMarginMs } from '../../base/response-margin.ts'
 import type { Timer } from '../../base/clock.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
 import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../net/wire/response-size.ts'
 import { asRingKvError, encodeError, statusOfError } from '../../net/wire/error-codec.ts'
 import { cutOff, progressOf, streamOf } from '../../net/grpc/grpc-internals.ts'
@@ -26,8 +25,9 @@ import { useDirectServerFrames } from '../../net/grpc/direct-frames.ts'
 import { FrameQueue, MessageTooLarge } from '../../net/grpc/frame-queue.ts'
 import { credentialsOf, type Identify, type Identity } from '../../net/grpc/caller.ts'
 import { decodeClientId } from '../../net/wire/operation-id-codec.ts'
-import { readUint64, wire, wireReader, type WireReader } from '../../net/wire/protobuf.ts'
-import { tooLarge, undecodable, unknownEnumInBody } from '../../net/wire/request-check.ts'
+import { wire, wireReader, type WireReader } from '../../net/wire/protobuf.ts'
+import { UNCOUNTED_REQUEST_BYTES } from '../../net/wire/request-bounds.ts'
+import { summaryOf, undecodable, unknownEnumInBody } from '../../net/wire/request-check.ts'
 import { actorOf } from '../../net/wire/request-context.ts'
 import { noSlot, type Connections } from './connections.ts'
 import { tooManyOpen, type Intake } from './intake.ts'
@@ -55,6 +55,16 @@ export interface KvServiceOptions {
   readonly clockReading: () => number
   /** Authenticates a caller. Undefined = the cluster is insecure. */
   readonly identify?: Identify | undefined
+  readonly checks: SessionChecks
+}
+
+/** What a request passes before it is decoded (request-checks.ts). */
+interface SessionChecks {
+  callerProblem(
+    identity: Identity | undefined,
+    describe: () => { readonly address: string; readonly action: string },
+  ): RingKvError | undefined
+  sizeProblem(type: string, bytes: Uint8Array): RingKvError | undefined
 }
 
 /** A frame is closed once it reaches this many bytes. */
@@ -77,10 +87,8 @@ const SERVER_FRAME_CLOCK = 2
 const SERVER_FRAME_ROUTES = 3
 const SERVER_FRAME_LEAVING = 4
 const SERVER_FRAME_CUT_OFF = 5
-const REQUEST_ID = 1
 /** The response id for a request whose own id is missing, unreadable or in use. */
 const NO_ID = 0
-const VARINT = 0
 const LENGTH_DELIMITED = 2
 
 type Call = ServerDuplexStream<Buffer, Buffer>
@@ -108,6 +116,8 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private readonly open = new HighChurnMap<number, Ticket>()
   private openBytes = 0
   private hasHello = false
+  /** Once set, only large requests are checked here. The gateway authorizes all of them. */
+  private hasPassedChecks = false
   private draining = false
   /** True while further requests wait for the next turn. */
   private isYielding = false
@@ -311,9 +321,9 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     if (end > reader.len) throw new RangeError('a request extends beyond its frame')
     const frameEnd = reader.len
     this.intake.bytes.received += size
-    if (size > REQUEST_BYTES_MAX) {
+    const isCheckDue = !this.hasPassedChecks || size > UNCOUNTED_REQUEST_BYTES
+    if (isCheckDue && !this.check(reader.buf.subarray(start, end))) {
       reader.pos = end
-      this.malformed(reader.buf.subarray(start, end), tooLarge(size, REQUEST_BYTES_MAX))
       return
     }
     let request: wire.Request
@@ -327,6 +337,19 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
       return
     }
     this.accept(request, size)
+  }
+
+  /** Returns whether the request may be decoded, and otherwise rejects it. */
+  private check(bytes: Uint8Array): boolean {
+    const { checks } = this.options
+    const describe = () => ({
+      address: this.peer,
+      action: `kv.${summaryOf(bytes).body ?? 'unknown'}`,
+    })
+    const problem =
+      checks.callerProblem(this.identity, describe) ?? checks.sizeProblem('Request', bytes)
+    if (problem !== undefined) this.malformed(bytes, problem, summaryOf(bytes).body)
+    return (this.hasPassedChecks = problem === undefined)
   }
 
   private accept(request: wire.Request, size: number): void {
@@ -362,14 +385,14 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     )
   }
 
-  /** Rejects a request that cannot be decoded. Its id may still be readable. */
-  private malformed(bytes: Uint8Array, problem: RingKvError): void {
-    const id = idOf(bytes)
+  /** Rejects a request that was not decoded. Its id may still be readable. */
+  private malformed(bytes: Uint8Array, problem: RingKvError, body?: wire.Request['body']): void {
+    const { id } = summaryOf(bytes)
     const known = id !== NO_ID && !this.open.has(id)
     if (!known) {
       this.intake.options.log({ kind: 'malformed-frame', peer: this.peer, reason: problem.message })
     }
-    this.reject(known ? id : NO_ID, problem)
+    this.reject(known ? id : NO_ID, problem, body)
   }
 
   private reject(id: number, error: RingKvError, body?: wire.Request['body']): void {
@@ -447,21 +470,6 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     this.intake.pools.responses.hold(this, 0)
     if (this.hasHello) this.handler.closed(this)
   }
-}
-
-/** Extracts the id of a request that may otherwise be malformed; 0 if it has none. */
-function idOf(request: Uint8Array): number {
-  try {
-    const reader = wireReader(request)
-    while (reader.pos < reader.len) {
-      const tag = reader.tag()
-      if (tag === ((REQUEST_ID << 3) | VARINT)) return readUint64(reader)
-      reader.skipType(tag & 7, 0, tag >>> 3)
-    }
-  } catch {
-    // The request has no readable id.
-  }
-  return 0
 }
 
 function noHello(): RingKvError {

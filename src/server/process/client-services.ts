@@ -2,6 +2,7 @@
 import type { Server } from '@grpc/grpc-js'
 import { hostOfAddress } from '../../base/address.ts'
 import { everyInBackground, systemClock, systemScheduler } from '../../base/clock.ts'
+import { addCheckedService } from '../../net/grpc/checked-service.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
 import type { LocalAdmin } from '../../net/session/local-admin.ts'
@@ -15,6 +16,7 @@ import { Connections } from '../intake/connections.ts'
 import { GrpcStreams } from '../intake/grpc-streams.ts'
 import { Intake } from '../intake/intake.ts'
 import { kvService } from '../intake/kv-service.ts'
+import { RequestChecks } from '../intake/request-checks.ts'
 import type { Node } from '../node/node.ts'
 import type { FileDescriptors } from './descriptor-shortage.ts'
 import type { TransportSecurity } from './transport-security.ts'
@@ -64,9 +66,11 @@ export class ClientServices {
       slowReaderMs: config.slowReaderTimeout,
     }
     const identify = access.isSecure ? access.identify : undefined
-    server.addService(KV_SERVICE, kvService(gateway, { ...this.shared, identify, limits }))
+    const checks = new RequestChecks(access, node.cluster, this.intake)
+    const kv = kvService(gateway, { ...this.shared, identify, checks, limits })
+    addCheckedService(server, KV_SERVICE, kv, checks.kv)
     const admin = adminService(node, { ...TIME, audit })
-    server.addService(ADMIN_SERVICE, admin)
+    addCheckedService(server, ADMIN_SERVICE, admin, checks.admin)
     this.admin = localAdmin(admin)
   }
 

@@ -10,6 +10,7 @@ import {
   setLogVerbosity,
   type Server,
   type ServerCredentials,
+  type ServerInterceptor,
   type ServerOptions,
 } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
@@ -39,6 +40,7 @@ import { openRocksEngine } from '../../storage/rocks-engine.ts'
 import { joinCluster } from '../membership/join.ts'
 import type { NodeEnvironment } from '../context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
+import { decompressionCheck } from '../intake/request-checks.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { cpuProfile } from './cpu-profile.ts'
@@ -242,13 +244,14 @@ async function createAndStartNode(
     if (auditLog !== undefined) auditNetEvent(auditLog.audit, event)
     logNetEvent(log, event)
   }
-  const server = new IsolatingServer(serverOptionsOf(config), netLog)
+  const decompression = decompressionCheck(() => node.requests.access)
+  const server = new IsolatingServer(serverOptionsOf(config, decompression), netLog)
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
     log('error', 'cannot store the list of revoked certificates', { reason: messageOf(error) })
   })
   const resources = new ResourceMonitor(config.data)
   await resources.measure()
-  const node = new Node(config, {
+  const node: Node = new Node(config, {
     ...systemEnvironment(config, bootId, { server, security }, netLog),
     engine: directory.engine,
     raftLog: directory.raftLog,
@@ -345,11 +348,14 @@ async function createAndStartNode(
   }
 }
 
-function serverOptionsOf({ connectionMaxStreams, clusterId }: NodeConfig): ServerOptions {
+function serverOptionsOf(
+  { connectionMaxStreams, clusterId }: NodeConfig,
+  decompression: ServerInterceptor,
+): ServerOptions {
   return {
     ...SERVER_OPTIONS,
     'grpc.max_concurrent_streams': connectionMaxStreams,
-    interceptors: [clusterIdInterceptor(clusterId)],
+    interceptors: [decompression, clusterIdInterceptor(clusterId)],
   }
 }
 

@@ -150,6 +150,7 @@ const READ: readonly Target[] = [
 
 /** The other methods get only the common validation, because their handlers need a node. */
 const UNREAD = Object.keys(REQUESTS)
+  .filter((path) => /\.(Kv|Admin)\//.test(path))
   .filter((path) => !READ.some(({ name }) => name === path))
   .map((path) => request(path, [], (message) => message))
 

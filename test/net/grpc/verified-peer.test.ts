@@ -10,7 +10,7 @@ import { dial } from '../../../src/net/grpc/channel.ts'
 import { streamOf } from '../../../src/net/grpc/grpc-internals.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
-import { forPeersOnly } from '../../../src/net/peer/peer-identity.ts'
+import { addPeerService } from '../../../src/net/peer/peer-identity.ts'
 import { createAuthority, issue, type Pair } from '../../../src/security/authority.ts'
 import { DAY_MS } from '../../security/support.ts'
 
@@ -48,19 +48,18 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
     }
     const service = { Join: methodOf('Join') }
     server.addService({ User: methodOf('User') }, { User: whoAmI })
-    server.addService(
+    addPeerService(
+      server,
       service,
-      forPeersOnly<typeof service>(
-        { Join: whoAmI },
-        {
-          clusterId: 'test',
-          node: 1,
-          secure: true,
-          revocations,
-          log: () => undefined,
-          clock: systemClock,
-        },
-      ),
+      { Join: whoAmI },
+      {
+        clusterId: 'test',
+        node: 1,
+        secure: true,
+        revocations,
+        log: () => undefined,
+        clock: systemClock,
+      },
     )
     const own = { ca: trusted.certificate, ...(await issue(trusted, NODE, lifetime)) }
     address = await new Promise<string>((resolve, reject) => {

@@ -3,6 +3,10 @@ import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { partsOf } from '../../../src/config/memory.ts'
 import { Meters } from '../../../src/metrics/meters.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
+import { ClusterView } from '../../../src/placement/map/cluster-view.ts'
+import { AccessControl } from '../../../src/server/access/access-control.ts'
+import type { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
+import { RequestChecks } from '../../../src/server/intake/request-checks.ts'
 import { Connections, type ConnectionOptions } from '../../../src/server/intake/connections.ts'
 import { Intake, type IntakeOptions } from '../../../src/server/intake/intake.ts'
 import { createPools, type Pools } from '../../../src/server/intake/pools.ts'
@@ -53,5 +57,20 @@ export function serviceOptions(
   overrides: Partial<KvServiceOptions> = {},
 ): KvServiceOptions {
   const connections = testConnections()
-  return { intake, connections, limits: SESSION_LIMITS, clockReading: () => 1, ...overrides }
+  const cluster = { view: new ClusterView() } as ClusterState
+  const access = new AccessControl({
+    cluster,
+    clusterId: 'test',
+    nowMs: Date.now,
+    changed: () => undefined,
+  })
+  const checks = new RequestChecks(access, cluster, intake)
+  return {
+    intake,
+    connections,
+    checks,
+    limits: SESSION_LIMITS,
+    clockReading: () => 1,
+    ...overrides,
+  }
 }
