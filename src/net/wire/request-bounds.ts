@@ -1,7 +1,7 @@
 /**
  * Bounds what decoding a request allocates. Two bytes on the wire can become a large object,
- * so the fields of a large request are counted before it is decoded. The bounds are above every valid
- * request; the handlers enforce the exact limits.
+ * so the fields of a large request are counted before it is decoded. The bounds are above every
+ * valid request; the handlers enforce the exact limits.
  */
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { messageOf } from '../../base/message-of.ts'

@@ -202,6 +202,14 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: ['test/shard/reused-sequences.test.ts'] },
     },
     {
+      name: 'default-raised-in-old-entries',
+      rule: 'the default limit on participants rises only with the cluster version',
+      where: 'src/placement/state/settings.ts',
+      find: 'version < FEATURES.manyParticipants.since',
+      put: 'version < 0',
+      caughtBy: { tests: ['test/placement/commands/apply-cluster.test.ts'] },
+    },
+    {
       name: 'later-use-not-fenced',
       rule: 'a no vote lasts until the expiry of the id that received it',
       where: 'src/shard/evaluation/id-lookup.ts',

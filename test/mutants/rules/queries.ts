@@ -14,8 +14,8 @@ export const QUERIES: MutantGroup = {
       name: 'query-without-whole-prefix',
       rule: "a query needs the read permission on the collection's whole prefix",
       where: 'src/server/access/request-table.ts',
-      find: "if (known !== undefined) authorizer.range('read', {",
-      put: "if (known === null) authorizer.range('read', {",
+      find: "known)\n  authorizer.range('read', {",
+      put: "known)\n  if (known === null) authorizer.range('read', {",
       caughtBy: PERMISSIONS,
     },
     {

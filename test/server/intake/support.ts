@@ -57,7 +57,7 @@ export function serviceOptions(
   overrides: Partial<KvServiceOptions> = {},
 ): KvServiceOptions {
   const connections = testConnections()
-  const cluster = { view: new ClusterView() } as ClusterState
+  const cluster = { view: new ClusterView() } as unknown as ClusterState
   const access = new AccessControl({
     cluster,
     clusterId: 'test',
