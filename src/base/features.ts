@@ -69,6 +69,8 @@ export const FEATURES = {
   patchIfExists: applied(10, 'patches that require an existing value'),
   collections: gated(10, 'collections: stored merge rules, indexes and queries'),
   supersededRules: gated(11, 'merge rules that survive the start of an older application'),
+  // An older node would report the alarm as a difference between replicas.
+  pausedIndexAlarms: gated(11, 'alarms for paused index builds'),
   typedIndexes: gated(11, 'index fields with types, and the corrected order of index rows'),
   readIntervals: gated(11, 'reads in transactions without a Begin request or a log entry'),
   unloggedQueries: gated(11, 'queries of an unchanged collection without log entries'),

@@ -83,6 +83,11 @@ const REPORTED: Readonly<Record<string, Explanation>> = {
     'Scans may have missed keys. They are correct now, but slow until the index is rebuilt.',
     'Wait for the rebuild, and check the disk of that node for errors.',
   ],
+  'index-paused': [
+    'warning',
+    'The node cannot serve queries of the index, and leaves its shards to leaders that can.',
+    'Free space on its disk, or drop an index that is not needed.',
+  ],
   stopping: [
     'warning',
     'Its shards will have one replica fewer.',

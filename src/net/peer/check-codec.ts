@@ -107,6 +107,7 @@ export interface ReplicaAlarm {
  * `open-files`: the node is short of file descriptors. `unreachable`: it cannot be dialed.
  * `catching-up`: some of its voters need a snapshot. `key-index`: it rebuilds its damaged key
  * index. `building-index`: it builds that index for the first time, which is not a problem.
+ * `index-paused`: it lacks the disk space to build an index of a collection.
  */
 const ALARM_KINDS = [
   'certificate',
@@ -117,6 +118,7 @@ const ALARM_KINDS = [
   'catching-up',
   'key-index',
   'building-index',
+  'index-paused',
 ] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 

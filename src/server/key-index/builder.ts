@@ -17,8 +17,6 @@ import type { BuildProgress, LocalIndex } from './local-index.ts'
 const PAGE = { limit: 1000, maxBytes: 1 << 20 }
 /** A batch takes no more heads once it has this many rows or bytes. */
 const BATCH = { rows: 2000, bytes: 2 << 20 }
-/** Interval between checks of a disk that is short of space, in milliseconds. */
-const DISK_POLL_MS = 1000
 
 export interface BuilderOptions {
   /** It joins large values. */
@@ -27,8 +25,7 @@ export interface BuilderOptions {
   readonly earlierWrites: () => Promise<void>
   /** Whether further rows would bring the disk close to its reserve. */
   readonly isDiskShort: () => boolean
-  /** This and `pace` reject when the node stops. */
-  readonly pause: (delayMs: number) => Promise<void>
+  /** Rejects when the node stops. */
   readonly pace: (heads: number) => Promise<void>
   readonly log: NodeLog
 }
@@ -37,9 +34,17 @@ export class IndexBuilder {
   private readonly options: BuilderOptions
   /** The indexes whose last page had no large values. */
   private readonly withSmallRows = new WeakSet<LocalIndex>()
+  /** The indexes whose builds have found the disk short of space. */
+  private readonly paused = new WeakSet<LocalIndex>()
 
   constructor(options: BuilderOptions) {
     this.options = options
+  }
+
+  /** Whether the index is incomplete, and its build is not waiting for disk space. */
+  canAdvance(index: LocalIndex): boolean {
+    if (index.build === undefined) return false
+    return !(index.isBuildPrepared && this.paused.has(index) && this.options.isDiskShort())
   }
 
   /**
@@ -69,7 +74,7 @@ export class IndexBuilder {
   }
 
   private async walkPage(group: readonly LocalIndex[]): Promise<void> {
-    const { engine, isDiskShort, pause, pace } = this.options
+    const { engine, isDiskShort, pace } = this.options
     const first = group[0]!
     const range = {
       ...tableBounds('heads'),
@@ -80,7 +85,10 @@ export class IndexBuilder {
         group.some((index) => index.readsValues && index.lists(decodeHeadKey(key))),
     }
     const heads = await engine.iterate(range)
-    if (heads.length > 0 && isDiskShort()) return pause(DISK_POLL_MS)
+    if (heads.length > 0 && isDiskShort()) {
+      for (const index of group) this.paused.add(index)
+      return
+    }
     const batch = new WriteBatch()
     let taken = 0
     while (taken < heads.length && batch.size < BATCH.rows && batch.byteSize < BATCH.bytes) {

@@ -6,7 +6,6 @@
 import { hasCode, RingKvError } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { PLACEMENT_SHARD, type KeyspaceId } from '../../base/ids.ts'
-import { sleep } from '../../base/sleep.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { Keyspace } from '../../placement/state/keyspaces.ts'
 import type { KeyBounds } from '../../shard/rows/keys.ts'
@@ -54,13 +53,12 @@ export class IndexWorker {
     this.context = context
     this.store = store
     this.driver = driver
-    const { engine, keyIndex, cluster, scheduler, pacer, log } = context
+    const { engine, keyIndex, cluster, pacer, log } = context
     this.builder = new IndexBuilder({
       engine,
       log,
       earlierWrites: () => keyIndex.earlierWrites(),
       isDiskShort: () => this.isDiskShort(),
-      pause: (ms) => this.unlessClosed(sleep(scheduler, ms)),
       pace: (heads) => this.unlessClosed(pacer.pace('indexBuild', heads)),
     })
     this.legacy = new LegacyIndexes(context)
@@ -86,7 +84,7 @@ export class IndexWorker {
     job.then(
       () => {
         this.isRunning = false
-        if (this.isIncomplete()) this.tick()
+        if (this.canBuild()) this.tick()
       },
       (error: unknown) => {
         if (!hasCode(error, 'SHUTTING_DOWN')) this.context.fatal(error)
@@ -153,11 +151,11 @@ export class IndexWorker {
 
   private nextJob(): Promise<void> | undefined {
     const { keyIndex, clock } = this.context
-    if (this.isIncomplete()) return this.complete()
-    const isThorough = this.isThoroughWanted && clock.monotonicMs() >= this.restUntilMs
-    if (isThorough || keyIndex.staleMarks > this.sweptMarks) return this.sweep(isThorough)
+    if (this.canBuild()) return this.complete()
     const dropped = keyIndex.fields.uncompacted.shift()
     if (dropped !== undefined) return this.compactDropped(dropped)
+    const isThorough = this.isThoroughWanted && clock.monotonicMs() >= this.restUntilMs
+    if (isThorough || keyIndex.staleMarks > this.sweptMarks) return this.sweep(isThorough)
     const sparse = keyIndex.all().find((index) => {
       const { deletedRows } = index.table
       if (deletedRows < DELETED_ROWS_MIN) return false
@@ -186,15 +184,16 @@ export class IndexWorker {
     return Promise.all(reads).then(() => snapshot.close())
   }
 
-  private isIncomplete(): boolean {
+  /** A paused build does not count: the other jobs free the space that it waits for. */
+  private canBuild(): boolean {
     const { keyIndex } = this.context
-    return keyIndex.fields.hasChanges || keyIndex.all().some(({ build }) => build !== undefined)
+    return keyIndex.fields.hasChanges || keyIndex.all().some((it) => this.builder.canAdvance(it))
   }
 
-  /** Resolves when the node has exactly the defined indexes, and all are built. */
+  /** Resolves when the node has exactly the defined indexes, and all are built or paused. */
   private async complete(): Promise<void> {
     const { keyIndex } = this.context
-    while (this.isIncomplete()) {
+    while (this.canBuild()) {
       const { fields } = keyIndex
       await this.unlessClosed(
         fields.hasChanges ? fields.applyChanges() : this.builder.step(keyIndex.all()),

@@ -14,12 +14,13 @@ import type { KvReplica } from '../replica/kv-replica.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import { Compactions } from './compactions.ts'
 import { GcWorker } from './gc-worker.ts'
+import { IndexLag } from './index-lag.ts'
 import { IndexWorker, type IndexedStore } from './index-worker.ts'
 import { KeyspacePurge } from './keyspace-purge.ts'
 import { ShardSizes } from './shard-sizes.ts'
 
 export interface MaintenanceDependencies {
-  readonly peers: Pick<Peers, 'clock' | 'time'>
+  readonly peers: Pick<Peers, 'clock' | 'time' | 'isReachable'>
   readonly driver: Pick<RaftDriver, 'markDirty'>
   readonly store: IndexedStore
   readonly router: Pick<ShardRouter, 'leaderOf'>
@@ -32,6 +33,7 @@ export class Maintenance {
   readonly digests: RangeDigests
   readonly checks: ReplicaChecks
   readonly index: IndexWorker
+  readonly indexLag: IndexLag
   private readonly store: MaintenanceDependencies['store']
   private readonly compactions: Compactions
   private readonly purge: KeyspacePurge
@@ -54,6 +56,8 @@ export class Maintenance {
     this.compactions = new Compactions({ ...context, replicas })
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
     this.index = new IndexWorker(context, store, driver)
+    const isDiskShort = (): boolean => this.index.isDiskShort()
+    this.indexLag = new IndexLag({ ...context, store, peers, isDiskShort })
     this.digests = new RangeDigests({
       ...context,
       indexVerifier: (keyspace) => this.index.verifier(keyspace),

@@ -109,7 +109,12 @@ export class ComposedNode implements Subsystems {
       peerUnreachable: (peer) => this.requests.router.peerLost(peer),
     })
     const driver = createRaftDriver(context, peers, () => this.store)
-    const fitness = new LeaderFitness(context, peers, driver)
+    const fitness = new LeaderFitness(
+      context,
+      peers,
+      driver,
+      () => this.maintenance.indexLag.isLagging,
+    )
     const conditions = new SubsystemConditions(context, {
       peers,
       fitness,

@@ -1,8 +1,8 @@
 /**
  * Decides which nodes should lead shards, and evicts this node's leaders when it should not: while
- * its disk is full or stalled, its clock is skewed, an administrator has asked for the eviction, or
- * it is shutting down. Peers learn the reason from this node's health flags, and then do not
- * transfer leaderships to it.
+ * its disk is full or stalled, its clock is skewed, an administrator has asked for the eviction, it
+ * lacks an index that its peers have, or it is shutting down. Peers learn that from this node's
+ * health flags, and then do not transfer leaderships to it.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { isEvictingLeaders } from '../../placement/state/nodes.ts'
@@ -20,13 +20,15 @@ export class LeaderFitness {
   private readonly peers: Peers
   private readonly driver: RaftDriver
   private readonly eviction: LeaderEviction
+  private readonly lacksIndex: () => boolean
   private stopping = false
 
-  constructor(context: NodeContext, peers: Peers, driver: RaftDriver) {
+  constructor(context: NodeContext, peers: Peers, driver: RaftDriver, lacksIndex: () => boolean) {
     const { self, config } = context
     this.context = context
     this.peers = peers
     this.driver = driver
+    this.lacksIndex = lacksIndex
     this.diskSpace = new DiskSpace(config.diskReserve)
     this.eviction = new LeaderEviction({ driver, self, mayLead: (node) => this.mayLead(node) })
   }
@@ -47,7 +49,8 @@ export class LeaderFitness {
     this.diskSpace.update(this.context.resources().diskFreeBytes)
     const { isShort } = this.diskSpace
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
-    const resting = isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
+    const resting =
+      this.lacksIndex() || isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
     this.driver.setHealth({ stopping: this.stopping, diskFull: isShort, resting })
     if (!isHealthy(heartbeats.localHealth) || time.isSkewed) this.evictLeaders()
   }

@@ -139,6 +139,7 @@ export class Node extends ComposedNode {
   private poll(): void {
     this.ticksToPoll = Math.round(POLL_MS / this.config.raftTick)
     this.peers.time.update()
+    this.maintenance.indexLag.update()
     this.fitness.update()
     this.store.trimCaches()
   }

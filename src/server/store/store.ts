@@ -73,7 +73,7 @@ export class Store extends Replicas implements ReplicaOwner {
   readonly snapshots: SnapshotSender
   readonly reconciler: MapReconciler
   private readonly options: ReplicaLifecycleOptions & PlacementLifecycleOptions
-  private readonly keyIndex: KeyIndex
+  readonly keyIndex: KeyIndex
   private readonly caches: HeadCacheBudget
   private readonly logTruncator: LogTruncator
   private readonly transferLog: TransferLog
