@@ -96,7 +96,12 @@ async function memberOf(node: NodeId): Promise<Member> {
       else reject(error)
     })
   })
-  const outbox = new HeartbeatOutbox(transport, `boot-${node}`, () => 1)
+  const outbox = new HeartbeatOutbox({
+    transport,
+    bootId: `boot-${node}`,
+    recoveryEpoch: () => 1,
+    mapVersion: () => 1,
+  })
   return { transport, outbox, address: `127.0.0.1:${port}`, watchers }
 }
 

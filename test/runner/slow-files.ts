@@ -50,6 +50,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/host-drain.test.ts',
   'test/cluster/incidents.test.ts',
   'test/cluster/joining.test.ts',
+  'test/cluster/lagging-nodes.test.ts',
   'test/cluster/leaders.test.ts',
   'test/cluster/list-deltas.test.ts',
   'test/cluster/long-transfers.test.ts',

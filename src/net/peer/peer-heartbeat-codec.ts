@@ -29,12 +29,14 @@ export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Pr
     announcements,
     clock,
     recoveryEpoch,
+    mapVersion,
     pause,
     close,
   } = heartbeat
   return {
     bootId,
     era: recoveryEpoch,
+    mapVersion,
     pause,
     close,
     ...healthFlags,
@@ -55,6 +57,7 @@ export function decodePeerHeartbeat(heartbeat: wire.RaftBeat.$Properties): PeerH
     announcements: decodeAnnouncements(heartbeat.news),
     clock: fromWire(heartbeat).clock ?? undefined,
     recoveryEpoch: heartbeat.era ?? 0,
+    mapVersion: heartbeat.mapVersion ?? 0,
     pause: heartbeat.pause ?? 0,
     close: heartbeat.close ?? false,
   }

@@ -69,7 +69,7 @@ export interface HealthFlags {
   readonly diskFull: boolean
   /** Writes to its Raft log's disk are stalled. */
   readonly diskStalled: boolean
-  /** An administrator has temporarily evicted leaders from it. */
+  /** An administrator has evicted its leaders for a while, or it lacks an index of its peers. */
   readonly resting: boolean
 }
 
@@ -129,6 +129,8 @@ export interface PeerHeartbeat {
   readonly close: boolean
   /** The placement group's recovery epoch, as far as the sender knows. */
   readonly recoveryEpoch: number
+  /** The version of the sender's cluster map; 0 = not reported. */
+  readonly mapVersion: number
 }
 
 /**

@@ -31,6 +31,8 @@ export class ClusterState implements RequestContext {
   lastRestoredAt = 0
   /** The newest `rulesVersion` of any keyspace. */
   rulesVersion = 0
+  /** The map is old while its version is below this one, which a peer has reported. */
+  newestPeerVersion = 0
   private readonly release: Release
   private byName = new Map<string, KeyspaceRef>()
   /** The versions at which this node saw keyspaces lose their names. */
@@ -50,6 +52,8 @@ export class ClusterState implements RequestContext {
    * should then request the changes since `view.version`.
    */
   apply(delta: MapDelta): boolean {
+    // The local placement replica may be catching up with a map that came from another node.
+    if (delta.version < this.view.version) return true
     const former = this.startsRecoveryEpoch(delta) ? [...this.view.shards.descriptors()] : []
     this.formerReplicas.observe(this.view, delta)
     if (!this.view.apply(delta)) return false

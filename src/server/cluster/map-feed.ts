@@ -105,7 +105,7 @@ export class MapFeed {
   private onUpdate(source: NodeId, update: MapUpdate, cancelled: AbortSignal): void {
     if (cancelled.aborted) return
     const { cluster, isMember, onLeaderHints } = this.options
-    if (update.delta.length > 0) cluster.apply(decodeDelta(update.delta))
+    applyUpdate(cluster, update)
     if (update.leaders.length > 0) onLeaderHints(update.leaders)
     if (cluster.view.version === 0 || isMember(source)) return
     // The source has left the placement group. Its map names the current members.
@@ -113,6 +113,12 @@ export class MapFeed {
     this.following = new AbortController()
     this.retryWatch(this.following.signal)
   }
+}
+
+/** Returns whether the update has advanced the map. */
+export function applyUpdate(cluster: ClusterState, update: MapUpdate): boolean {
+  if (update.delta.length === 0 || update.version <= cluster.view.version) return false
+  return cluster.apply(decodeDelta(update.delta))
 }
 
 /**

@@ -45,6 +45,8 @@ const READY_POLL_MS = 25
  * the default timeout.
  */
 const TIMEOUT_MS_MIN = 0.5
+const MAP_MAY_BE_OLD =
+  "this node's cluster map may be old, and lacks the keyspace or index: try another node"
 
 type RequestBody = NonNullable<wire.Request['body']>
 
@@ -222,27 +224,49 @@ export class Gateway implements SessionHandler {
 
   /**
    * The keyspace or index may just have been created through another node, so the request waits
-   * briefly for the update.
+   * briefly for the update, and then for any newer map that a peer has reported. Only a node that
+   * has no reason to doubt its map says that the name is unknown.
    */
   private awaitMap(from: Requester, request: wire.Request, missing: NotInMap): void {
-    const { cluster, router, options } = this.context
+    const { cluster, options } = this.context
     const deadlineMs = this.context.deadlineOf(request)
+    const remainingMs = (): number => Math.max(0, deadlineMs - options.monotonic.monotonicMs())
+    const isFound = (): boolean => missing.isIn(cluster)
+    this.whenMap(isFound, Math.min(missing.waitMs ?? MAP_PROPAGATION_MS, remainingMs()), () => {
+      const { newestPeerVersion } = cluster
+      const isDecided = (): boolean =>
+        isFound() || (cluster.view.version >= newestPeerVersion && !this.isCutOff)
+      // The other half of the time is for another node.
+      this.whenMap(isDecided, Math.min(MAP_PROPAGATION_MS, remainingMs() / 2), () => {
+        this.deductWait(request, deadlineMs)
+        try {
+          if (isDecided()) this.dispatch(from, request)
+          else this.reject(from, request, new RingKvError('NO_QUORUM', MAP_MAY_BE_OLD))
+        } catch (error) {
+          // The keyspace may have arrived ahead of its index.
+          if (error instanceof NotInMap && isFound()) this.awaitMap(from, request, error)
+          else this.reject(from, request, error)
+        }
+      })
+    })
+  }
+
+  /** Calls `run` once `condition` holds for the cluster map, or after `withinMs`. */
+  private whenMap(condition: () => boolean, withinMs: number, run: () => void): void {
+    if (condition()) {
+      run()
+      return
+    }
+    const { cluster, router } = this.context
     const resume = bindToScope(() => {
       stop()
       timer.cancel()
-      this.deductWait(request, deadlineMs)
-      try {
-        this.dispatch(from, request)
-      } catch (error) {
-        this.reject(from, request, error)
-      }
+      run()
     })
     const stop = cluster.onChange(() => {
-      if (missing.isIn(cluster)) resume()
+      if (condition()) resume()
     })
-    const remainingMs = deadlineMs - options.monotonic.monotonicMs()
-    const waitMs = Math.min(missing.waitMs ?? MAP_PROPAGATION_MS, remainingMs)
-    const timer = router.options.scheduler.after(waitMs, resume)
+    const timer = router.options.scheduler.after(withinMs, resume)
   }
 
   /** Whether this node has the shard map, cluster time and the access control state. */

@@ -9,6 +9,7 @@ import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { StatusReportResponse } from '../../net/peer/transport.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
+import { PeerMapFeed } from '../cluster/peer-map-feed.ts'
 import { PlacementSearch } from '../cluster/placement-search.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { buildNotices } from '../maintenance/index-builds.ts'
@@ -53,6 +54,7 @@ export class ClusterMembership {
   private readonly initialMembers: readonly NodeId[]
   private readonly publisher: MapPublisher
   private readonly feed: MapFeed
+  private readonly peerFeed: PeerMapFeed
   private readonly versionGuard: VersionGuard
   private readonly bootstrapper: Bootstrapper
 
@@ -67,7 +69,11 @@ export class ClusterMembership {
       ...context,
       ...dependencies,
       publisher: this.publisher,
-      hinted: (hints) => this.applyLeaderHints(hints),
+      // Hints from another node are not passed on, because two nodes may watch each other.
+      hinted: (hints) => {
+        this.applyLeaderHints(hints)
+        this.publisher.publishLeaderHints(hints)
+      },
       lastLeader: () => this.statusReporter.confirmedLeader,
     })
     this.placement = new PlacementClient({
@@ -95,6 +101,11 @@ export class ClusterMembership {
     })
     this.mapFreshness = this.createMapFreshness()
     this.feed = this.createMapFeed()
+    this.peerFeed = new PeerMapFeed({
+      ...context,
+      peers,
+      isMember: (node) => this.placementNodes.includes(node),
+    })
     this.registration = this.createRegistration()
     this.statusReporter = this.createStatusReporter()
     this.bootstrapper = this.createBootstrapper()
@@ -132,6 +143,12 @@ export class ClusterMembership {
     this.mapFreshness.tick()
   }
 
+  /** Call with the map version in each peer heartbeat. */
+  observePeerMap(peer: NodeId, version: number): void {
+    if (this.dependencies.store.isRestored && !this.mustBootstrap)
+      this.peerFeed.observe(peer, version)
+  }
+
   everySecond(): void {
     this.placementService.tick()
     if (!this.mustBootstrap) this.feed.tick()
@@ -156,6 +173,7 @@ export class ClusterMembership {
     this.bootstrapper.close()
     this.placement.close()
     this.feed.close()
+    this.peerFeed.close()
   }
 
   /** An initial member that has already been in the placement group must not bootstrap again. */
@@ -172,7 +190,6 @@ export class ClusterMembership {
   private applyLeaderHints(hints: readonly LeaderHint[]): void {
     const { router } = this.dependencies
     for (const { shard, leader, term } of hints) router.leaderFound(shard, leader, term)
-    this.publisher.publishLeaderHints(hints)
   }
 
   private placementResponded(response: StatusReportResponse, ageMs: number): void {

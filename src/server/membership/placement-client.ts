@@ -21,6 +21,8 @@ import type { Store } from '../store/store.ts'
 
 /** How long a request waits for the placement group to elect a leader. */
 const LEADER_WAIT_MS = 2_000
+/** After this long without a reachable leader, the link is suspected, and other members relay. */
+const RELAY_AFTER_MS = 1_000
 const RETRY_MS = 50
 /** Timeout for fetching the node and shard reports from the placement leader. */
 const REPORTS_TIMEOUT_MS = 1_000
@@ -38,6 +40,7 @@ export interface PlacementClientOptions extends NodeContext {
 export class PlacementClient {
   private readonly options: PlacementClientOptions
   private closed = false
+  private relays = 0
 
   constructor(options: PlacementClientOptions) {
     this.options = options
@@ -60,7 +63,9 @@ export class PlacementClient {
    *   and no response arrived
    */
   propose(command: PlacementCommand): Promise<PlacementReply> {
-    return this.retryUntilLeader(() => this.tryOnce(command))
+    const { clock } = this.options
+    const relayFromMs = clock.monotonicMs() + RELAY_AFTER_MS
+    return this.retryUntilLeader(() => this.tryOnce(command, clock.monotonicMs() >= relayFromMs))
   }
 
   /**
@@ -94,22 +99,37 @@ export class PlacementClient {
   }
 
   /** Returns undefined if the command was certainly not logged, because no leader was reached. */
-  private async tryOnce(command: PlacementCommand): Promise<PlacementReply | undefined> {
-    const { self, members, store, transport, peers } = this.options
+  private async tryOnce(
+    command: PlacementCommand,
+    mayRelay: boolean,
+  ): Promise<PlacementReply | undefined> {
+    const { store, transport } = this.options
     const { placement } = store
     if (placement?.serving === true) {
       const reply = await placement.propose(command)
       if (reply !== undefined) return reply
     }
-    const leader = this.leader ?? members()[0]
-    // Sending to an unreachable leader would leave the outcome unknown, so wait for the next one.
-    if (leader === self || leader === undefined || !peers.isReachable(leader)) return undefined
+    const { leader } = this
+    const target = this.targetOf(leader, mayRelay)
+    if (target === undefined) return undefined
     const response = await transport
-      .call(leader, 'proposePlacement', encodeCommand(command))
+      .call(target, 'proposePlacement', encodeCommand(command))
       .catch((error: unknown) => {
-        throw error instanceof RejectedByPeer ? noLeader() : noResponse(leader)
+        throw error instanceof RejectedByPeer ? noLeader() : noResponse(leader ?? target)
       })
     return response.notLeader ? undefined : decodeReply(response.reply)
+  }
+
+  /** Sending to an unreachable node would leave the outcome unknown, so none is chosen. */
+  private targetOf(leader: NodeId | undefined, mayRelay: boolean): NodeId | undefined {
+    const { self, members, peers } = this.options
+    const isUsable = (node: NodeId): boolean => node !== self && peers.isReachable(node)
+    if (leader !== undefined && isUsable(leader)) return leader
+    if (mayRelay) {
+      const usable = members().filter(isUsable)
+      return usable[this.relays++ % usable.length]
+    }
+    return leader === undefined ? members().slice(0, 1).find(isUsable) : undefined
   }
 
   /** Resolves when a change of the cluster map makes `condition` true, or after `withinMs`. */

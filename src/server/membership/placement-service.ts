@@ -33,7 +33,7 @@ import type { Store } from '../store/store.ts'
 const SPLIT_TIMEOUT_MS = 4_000
 
 export interface PlacementServiceOptions extends NodeContext {
-  readonly peers: Pick<Peers, 'clock' | 'time' | 'suspends' | 'isLive'>
+  readonly peers: Pick<Peers, 'clock' | 'time' | 'suspends' | 'isLive' | 'isReachable'>
   readonly store: Store
   readonly router: ShardRouter
   readonly publisher: MapPublisher
@@ -168,9 +168,19 @@ export class PlacementService {
     }
   }
 
+  /**
+   * A follower relays the command, for a sender that cannot reach the leader. Each hop leads
+   * to a later term, so there is no loop.
+   */
   async propose(command: Uint8Array): Promise<PlacementResponse> {
-    const { store, self } = this.options
+    const { store, self, peers, transport } = this.options
     const { placement } = store
+    const leader = placement?.leaderNode ?? self
+    if (leader !== self && peers.isLive(leader) && peers.isReachable(leader)) {
+      return transport.call(leader, 'proposePlacement', command).catch(() => {
+        throw new RingKvError('OUTCOME_UNKNOWN', `node ${leader} did not respond`)
+      })
+    }
     const reply =
       placement?.serving === true ? await this.decodeAndPropose(placement, command) : undefined
     if (reply !== undefined) return { reply: encodeReply(reply), notLeader: false, leader: self }

@@ -33,6 +33,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     peerHeartbeat: (from, heartbeat) => {
       node.peers.heartbeats.receive(from, heartbeat)
       node.store.observeRecoveryEpoch(heartbeat.recoveryEpoch)
+      node.membership.observePeerMap(from, heartbeat.mapVersion)
       node.fitness.healthFlagsReceived()
     },
     storedHeads: (message) => node.store.replica(message.shard)?.receiveStoredHeads(message),

@@ -56,42 +56,44 @@ interface PendingHeartbeat {
   announcements: LeaderAnnouncements | undefined
   clock: ClockSample | undefined
   readonly recoveryEpoch: number
+  readonly mapVersion: number
   pause: number
   close: boolean
+}
+
+export interface HeartbeatOutboxOptions {
+  readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
+  readonly bootId: string
+  /** The recovery epoch of the placement group, as this node knows it. */
+  readonly recoveryEpoch: () => number
+  /** The version of this node's cluster map. */
+  readonly mapVersion: () => number
 }
 
 export class HeartbeatOutbox {
   /** This node's health flags, sent with every heartbeat. */
   healthFlags: HealthFlags = HEALTHY
-  private readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
-  private readonly bootId: string
-  private readonly recoveryEpoch: () => number
+  private readonly options: HeartbeatOutboxOptions
   private readonly pending = new Map<NodeId, PendingHeartbeat>()
 
-  /** @param recoveryEpoch returns the recovery epoch of the placement group */
-  constructor(
-    transport: Pick<Transport, 'sendPeerHeartbeat'>,
-    bootId: string,
-    recoveryEpoch: () => number,
-  ) {
-    this.transport = transport
-    this.bootId = bootId
-    this.recoveryEpoch = recoveryEpoch
+  constructor(options: HeartbeatOutboxOptions) {
+    this.options = options
   }
 
   /** The pending heartbeat for this peer. The next `flush` sends it, even if nothing is added. */
   to(peer: NodeId): PendingHeartbeat {
     let heartbeat = this.pending.get(peer)
     if (heartbeat === undefined) {
-      const { bootId, healthFlags } = this
+      const { bootId, recoveryEpoch, mapVersion } = this.options
       heartbeat = {
         bootId,
-        healthFlags,
+        healthFlags: this.healthFlags,
         heartbeats: new Columns(),
         heartbeatResponses: new Columns(),
         announcements: undefined,
         clock: undefined,
-        recoveryEpoch: this.recoveryEpoch(),
+        recoveryEpoch: recoveryEpoch(),
+        mapVersion: mapVersion(),
         pause: 0,
         close: false,
       }
@@ -102,7 +104,8 @@ export class HeartbeatOutbox {
 
   flush(): void {
     if (this.pending.size === 0) return
-    for (const [peer, heartbeat] of this.pending) this.transport.sendPeerHeartbeat(peer, heartbeat)
+    for (const [peer, heartbeat] of this.pending)
+      this.options.transport.sendPeerHeartbeat(peer, heartbeat)
     this.pending.clear()
   }
 }

@@ -5,6 +5,7 @@
  * - the boot id and the arrival itself feed the failure detector;
  * - the clock sample feeds clock synchronization;
  * - the health flags say whether the sender should lead shards;
+ * - the map version tells the receiver that its cluster map is old;
  * - leader announcements update the routing table;
  * - the coalesced Raft heartbeats go to the `RaftPayload`.
  *
@@ -14,7 +15,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { PeerHeartbeat, HealthFlags } from '../../net/peer/transport.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import type { ClusterClock } from './cluster-clock.ts'
-import { HeartbeatOutbox } from './heartbeat-outbox.ts'
+import { HeartbeatOutbox, type HeartbeatOutboxOptions } from './heartbeat-outbox.ts'
 import type { LeaderAnnouncer } from './leader-announcer.ts'
 import { HeartbeatSchedule } from './heartbeat-schedule.ts'
 import { FailureDetector } from './failure-detector.ts'
@@ -39,10 +40,7 @@ export interface RaftPayload {
   receive(from: NodeId, heartbeat: PeerHeartbeat, hasRestarted: boolean): void
 }
 
-export interface PeerHeartbeatsOptions extends Pick<
-  NodeContext,
-  'transport' | 'ticker' | 'bootId'
-> {
+export interface PeerHeartbeatsOptions extends HeartbeatOutboxOptions, Pick<NodeContext, 'ticker'> {
   readonly peers: ReadonlySet<NodeId>
   /** Ticks per heartbeat interval. */
   readonly heartbeatTicks: number
@@ -50,8 +48,6 @@ export interface PeerHeartbeatsOptions extends Pick<
   readonly electionTicks: number
   readonly clockSync: Pick<ClusterClock, 'sampleFor' | 'receiveSample'>
   readonly announcements: LeaderAnnouncer
-  /** The recovery epoch of the placement group, as this node knows it. */
-  readonly recoveryEpoch: () => number
 }
 
 export class PeerHeartbeats {
@@ -69,7 +65,7 @@ export class PeerHeartbeats {
     this.options = options
     this.ticksToInterval = options.heartbeatTicks
     this.failureDetector = new FailureDetector(options.electionTicks)
-    this.outbox = new HeartbeatOutbox(options.transport, options.bootId, options.recoveryEpoch)
+    this.outbox = new HeartbeatOutbox(options)
   }
 
   /** Registers the Raft layer. Must be called before the first tick or message. */
@@ -98,8 +94,13 @@ export class PeerHeartbeats {
 
   /** Changes this node's health flags, and sends them to all peers at once. */
   setLocalHealth(flags: HealthFlags): void {
-    this.outbox.flush()
     this.outbox.healthFlags = flags
+    this.broadcast()
+  }
+
+  /** Sends this node's current health flags and map version to all peers. */
+  broadcast(): void {
+    this.outbox.flush()
     for (const peer of this.options.peers) this.outbox.to(peer)
     this.outbox.flush()
   }

@@ -96,6 +96,7 @@ export class Peers {
       clockSync: time,
       announcements: this.announcements,
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
+      mapVersion: () => cluster.view.version,
     })
     context.load.onTick((lateMs) => {
       this.heartbeats.missTicks(Math.floor(lateMs / config.raftTick))
@@ -182,6 +183,10 @@ export class Peers {
     })
     addressBook.learn({ placement: [], nodes })
     for (const { id, intent } of delta.nodes) if (intent === 'removed') this.remove(id)
+    // A node that misses the change must not tell clients that a new keyspace or index is unknown.
+    const { self, cluster } = this.context
+    if (!delta.full && delta.keyspaces.length > 0 && cluster.view.placementNodes.includes(self))
+      this.heartbeats.broadcast()
   }
 
   stop(): void {

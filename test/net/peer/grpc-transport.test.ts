@@ -521,6 +521,7 @@ describe('grpc transport', () => {
         heardOf: 'another boot',
       },
       recoveryEpoch: 3,
+      mapVersion: 7,
       pause: 2,
       close: true,
       clock: {
@@ -541,6 +542,7 @@ describe('grpc transport', () => {
       announcements: undefined,
       clock: undefined,
       recoveryEpoch: 0,
+      mapVersion: 0,
       pause: 0,
       close: false,
     }

@@ -135,6 +135,7 @@ describe('peer heartbeats on the wire', () => {
       heartbeatResponses: COLUMNS,
       announcements: undefined,
       recoveryEpoch: 2,
+      mapVersion: 7,
       pause: 3,
       close: true,
       clock: {
@@ -148,7 +149,7 @@ describe('peer heartbeats on the wire', () => {
     } as unknown as PeerHeartbeat
     const bytes = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(heartbeat))
     assert.deepEqual(structuredClone(decodePeerHeartbeat(wire.RaftBeat.decode(bytes))), heartbeat)
-    const quiet = { recoveryEpoch: 0, pause: 0, close: false }
+    const quiet = { recoveryEpoch: 0, mapVersion: 0, pause: 0, close: false }
     const plain = { ...heartbeat, clock: undefined, healthFlags: HEALTHY, ...quiet }
     const { length } = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(plain))
     assert.ok(length < 80, `${length} bytes for four heartbeats`)

@@ -13,11 +13,14 @@ describe('the sender of a Raft stream', () => {
       call as unknown as ListenCall,
       options as unknown as RaftStreamOptions,
     )
-    const outbox = new HeartbeatOutbox(
-      { sendPeerHeartbeat: (_to, heartbeat) => void sender.sendPeerHeartbeat(heartbeat) },
-      'a',
-      () => 0,
-    )
+    const outbox = new HeartbeatOutbox({
+      transport: {
+        sendPeerHeartbeat: (_to, heartbeat) => void sender.sendPeerHeartbeat(heartbeat),
+      },
+      bootId: 'a',
+      recoveryEpoch: () => 0,
+      mapVersion: () => 0,
+    })
     outbox.to(nodeId(2))
     outbox.flush()
     assert.equal(call.write.callCount, 2, 'the frame with the boot id, and the heartbeat')

@@ -212,6 +212,7 @@ export class DriverRig {
         },
         announcements: new LeaderAnnouncer({ bootId: 'boot', onAnnouncement: () => undefined }),
         recoveryEpoch: () => 0,
+        mapVersion: () => 0,
       }),
       electionTicks: 10,
       hibernateAfterIntervals: 0,

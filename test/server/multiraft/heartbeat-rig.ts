@@ -116,6 +116,7 @@ export class HeartbeatNode {
       },
       announcements: this.announcer,
       recoveryEpoch: () => 0,
+      mapVersion: () => 0,
     })
     this.peerHeartbeats = peerHeartbeats
     this.hibernation = new Hibernation<HeartbeatGroup>({

@@ -53,6 +53,7 @@ const peerHeartbeat = (bootId: string, parts: Partial<PeerHeartbeat>): PeerHeart
   heartbeatResponses: NOTHING,
   announcements: undefined,
   recoveryEpoch: 0,
+  mapVersion: 0,
   pause: 0,
   close: false,
   ...parts,

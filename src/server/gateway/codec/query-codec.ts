@@ -49,8 +49,8 @@ const QUERY_ROWS_DEFAULT = 100
 /** The rows that a count reads in one round. It reserves memory for that many. */
 const COUNT_ROWS = 2000
 /**
- * How long a query waits for an unknown index, in milliseconds. It can be short, because a
- * definition returns only after it has asked every node for the progress of the build.
+ * How long a query waits for an unknown index, in milliseconds. It can be short, because the
+ * members of the placement group announce a definition to every node at once.
  */
 const NEW_INDEX_WAIT_MS = 100
 
