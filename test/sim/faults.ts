@@ -40,6 +40,11 @@ type FaultAction =
   | { readonly kind: 'one-way'; readonly victim: Victim; readonly sends: boolean }
   /** A partial partition: two nodes cannot reach each other, but all others reach both. */
   | { readonly kind: 'partial'; readonly links: readonly Link[] }
+  /**
+   * One link stays down until the end of the run: from the victim, by default the placement leader,
+   * to one of the other nodes.
+   */
+  | { readonly kind: 'link-down'; readonly victim: Victim | undefined; readonly other: number }
   | { readonly kind: 'flap'; readonly victim: Victim; readonly periodMs: number }
   /** Links are cut one by one, then restored in a different order. */
   | { readonly kind: 'swizzle'; readonly cut: readonly Link[]; readonly mend: readonly Link[] }
@@ -108,6 +113,8 @@ type FaultAction =
       readonly downMs: number
     }
   | { readonly kind: 'disk-full'; readonly victim: Victim; readonly freeBytes: number }
+  /** The node crashes, and returns with room for writes but not for index builds, until the end. */
+  | { readonly kind: 'disk-low'; readonly victim: Victim; readonly downMs: number }
   /** Bit rot: one byte in an old part of the log changes, which the node reads when it restarts. */
   | {
       readonly kind: 'bit-rot'
@@ -202,6 +209,8 @@ export const FAULT_KINDS = [
   'host-down',
   'replicas',
   'lose-reservations',
+  'link-down',
+  'disk-low',
 ] as const satisfies readonly FaultKind[]
 
 /** Relative probability of each kind. */
@@ -242,6 +251,8 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   'host-down': 1.5,
   replicas: 3,
   'lose-reservations': 3,
+  'link-down': 2,
+  'disk-low': 1,
 }
 
 interface PlanOptions {
@@ -278,8 +289,12 @@ export function makePlan(random: SeededRandom, options: PlanOptions): Fault[] {
     const needsPeace = kind === 'blackout' || kind === 'depose'
     const isInTheWay = needsPeace && atMs < scenarioEndsMs
     if (needsPeace && !isInTheWay) scenarioEndsMs = atMs + SCENARIO_MS
-    if (!isInTheWay && (!losesDisk || lostDisks++ === 0)) {
-      const forMs = Math.min(30_000, 50 + exponential(random, random.float() < 0.3 ? 6_000 : 900))
+    const isLasting = kind === 'link-down' || kind === 'disk-low'
+    const isRepeated = isLasting && faults.some((fault) => fault.kind === kind)
+    if (!isInTheWay && !isRepeated && (!losesDisk || lostDisks++ === 0)) {
+      const forMs = isLasting
+        ? 2 * durationMs
+        : Math.min(30_000, 50 + exponential(random, random.float() < 0.3 ? 6_000 : 900))
       const action = makeAction(random.fork(), kind, { ...options, focus })
       if ('victim' in action) focus = action.victim
       else if ('victims' in action) [focus] = action.victims
@@ -315,6 +330,10 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
     case 'flap':
     case 'swizzle':
       return networkFault(random, kind, options)
+    case 'link-down':
+      return { kind, victim: perhapsVictim(random, options), other: random.integer(0, 1023) }
+    case 'disk-low':
+      return { kind, victim: victim(random, options), downMs: downMs(random) }
     case 'disk-slow':
       return { kind, victim: victim(random, options), meanMs: rounded(5 + exponential(random, 60)) }
     case 'disk-stall':

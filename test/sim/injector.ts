@@ -72,6 +72,8 @@ const REPLACE_TIMEOUT_MS = 20_000
 /** Minimum outage of a host, and the times at which its nodes are declared down. */
 const HOST_DOWN_MS = 8_000
 const DECLARE_DOWN_MS = [1_000, 3_000]
+/** A reserve, in bytes, of which a quarter holds any snapshot. */
+const LOW_DISK_RESERVE = 2 ** 28
 const LOG_DIRECTORY = '/data/raft'
 
 interface SupervisedNode {
@@ -141,6 +143,10 @@ export class Injector {
       case 'swizzle':
         this.cutSomething(fault)
         break
+      case 'link-down':
+        this.cutOneLink(fault)
+        break
+      case 'disk-low':
       case 'disk-slow':
       case 'disk-stall':
       case 'disk-error':
@@ -371,6 +377,14 @@ export class Injector {
     }
   }
 
+  private cutOneLink({ victim, other, forMs }: Extract<Fault, { kind: 'link-down' }>): void {
+    const chosen = victim ? this.supervisedOf(victim).node : this.leaderOf(PLACEMENT_SHARD)
+    const { id } = chosen ?? this.nodes[0]!.node
+    const others = this.nodes.map(({ node }) => node.id).filter((each) => each !== id)
+    if (others.length > 0)
+      this.cutFor(linksBetween(new Set([id]), [others[other % others.length]!]), forMs)
+  }
+
   private isolate(
     victims: readonly Victim[],
     clientsAt: 'everywhere' | 'outside' | 'split',
@@ -427,6 +441,12 @@ export class Injector {
         explained.add('log-write-failed').add('data-directory-unusable')
         node.leaveFree(fault.freeBytes)
         this.later(fault.forMs, () => (node.capacityBytes = Infinity))
+        break
+      case 'disk-low':
+        node.config = { ...node.config, diskReserve: LOW_DISK_RESERVE }
+        node.reportedFreeBytesMax = 1.25 * LOW_DISK_RESERVE
+        this.kill(supervised, fault.downMs, 1)
+        this.later(fault.forMs, () => (node.reportedFreeBytesMax = Infinity))
         break
       case 'bit-rot':
         for (const kind of DISK_ERRORS) explained.add(kind)

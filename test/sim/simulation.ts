@@ -24,6 +24,7 @@ import { RELEASE } from '../../src/base/release.ts'
 import { withLargeFrom } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
+import { TOLERATED_FAULTS, toleratedFromMs } from './availability.ts'
 import type { ClientProcess } from './client-process.ts'
 import { hostLabels } from './failure-domains.ts'
 import { choose, shuffled, FAULT_KINDS, makePlan, type Fault, type FaultKind } from './faults.ts'
@@ -139,6 +140,7 @@ class Simulation implements World {
   readonly trace: Trace
   readonly random: SeededRandom
   active = true
+  servesFromMs = 0
   private readonly options: SimulationOptions
   private readonly setup: Setup
   private readonly clients: ClientFactory
@@ -241,6 +243,7 @@ class Simulation implements World {
     const { cluster, setup } = this
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
+    this.servesFromMs = setup.clockEdges ? Infinity : cluster.time.nowMs
     if (setup.clockEdges) {
       for (const { id, time, node } of cluster.all) {
         time.wallOffsetMicros = [0, 1, -1][id % 3]! * node.cluster.limits.clockMaxAheadMicros
@@ -249,7 +252,9 @@ class Simulation implements World {
     const injector = this.makeInjector()
     for (const fault of setup.plan) {
       cluster.time.after(fault.atMs, () => {
-        if (this.active) injector.inject(fault)
+        if (!this.active) return
+        this.servesFromMs = Math.max(this.servesFromMs, toleratedFromMs(fault, cluster.time.nowMs))
+        injector.inject(fault)
       })
     }
     let running = this.workloads.length
@@ -556,8 +561,11 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   }
   const drawsFaults = options.kinds === undefined && options.plan === undefined
   const clockEdges = options.clockEdges ?? (drawsFaults && options.seed % 5 === 0)
+  const isFree = drawsFaults && !clockEdges && options.workloads === undefined
+  const checksAvailability = isFree && [4, 9].includes(options.seed % 14)
   const kinds =
     options.kinds ??
+    (checksAvailability ? TOLERATED_FAULTS : undefined) ??
     FAULT_KINDS.filter(
       (kind) => forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind)),
     )
@@ -567,7 +575,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       nodes,
       durationMs: 0.9 * durationMs,
       kinds,
-      everyMs: choose(forPlan, [300, 1_000, 3_000]),
+      everyMs: checksAvailability ? 600 : choose(forPlan, [300, 1_000, 3_000]),
       // Lease reads rely on monotonic clocks within the drift margin; ReadIndex rounds rely on no
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
@@ -588,6 +596,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'names',
     'collections',
     'current',
+    'available',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -608,6 +617,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 14 === 1) workloads.push('outcomes')
   if (options.seed % 14 === 8) workloads.push('names')
   if (options.seed % 14 === 10 || options.seed % 14 === 13) workloads.push('collections')
+  if (checksAvailability) workloads.push('available')
   // `bulk` makes followers need snapshots.
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])

@@ -28,6 +28,8 @@ export interface World {
   readonly pace: number
   /** Whether the clocks are at both edges of the tolerance, and never beyond it. */
   readonly clockEdges?: boolean
+  /** The time from which the faults so far leave every shard a connected majority. */
+  readonly servesFromMs?: number
   /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */
   newClient(): Promise<Client>
   /** Like `newClient`, for a client process that faults may crash. */

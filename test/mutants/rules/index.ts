@@ -19,6 +19,7 @@ import { FIELD_INDEXES } from './field-indexes.ts'
 import { KEY_INDEX } from './key-index.ts'
 import { HTTP_API } from './http-api.ts'
 import { KEYSPACES } from './keyspaces.ts'
+import { LAGGING_NODES } from './lagging-nodes.ts'
 import { LARGE_SHARDS } from './large-shards.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LIST_DELTAS_GROUP } from './list-deltas.ts'
@@ -81,6 +82,7 @@ export const GROUPS: readonly MutantGroup[] = [
   MEMBERS,
   LOST_SHARDS,
   MEMBERSHIP,
+  LAGGING_NODES,
   PLACEMENT,
   FAILURE_DOMAINS,
   ROLLING_GROUP,

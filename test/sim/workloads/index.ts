@@ -1,6 +1,7 @@
 /** All workloads by name. Options of the run can select a subset. */
 import type { World } from '../world.ts'
 import { Aging } from './aging.ts'
+import { Available } from './available.ts'
 import { Backup } from './backup.ts'
 import { Bank } from './bank.ts'
 import { Brief } from './brief.ts'
@@ -65,6 +66,7 @@ export const WORKLOADS = {
   names: (world) => new Names(world),
   collections: (world) => new Collections(world),
   current: (world) => new Current(world),
+  available: (world) => new Available(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

@@ -1,0 +1,70 @@
+/** Nodes that lack the newest cluster map, or an index. */
+import type { MutantGroup } from '../mutant.ts'
+
+const tests = ['test/cluster/lagging-nodes.test.ts']
+const FENCES = ['test/cluster/name-fences.test.ts']
+const RUN = { nodes: 3, shards: 4, seconds: 25, workloads: ['available'] }
+const LINK_DOWN = { ...RUN, faults: ['link-down'] }
+const DISK_LOW = { ...RUN, faults: ['disk-low'] }
+
+export const LAGGING_NODES: MutantGroup = {
+  title: 'Lagging nodes',
+  mutants: [
+    {
+      name: 'ordered-read-unfenced',
+      rule: 'scans in key order, queries and counts are checked against the name fences',
+      where: 'src/server/replica/ordered-read.ts',
+      find: 'mapVersion: call.mapVersion,',
+      put: 'mapVersion: undefined,',
+      caughtBy: { sim: { ...LINK_DOWN, seconds: 10 }, tests: FENCES },
+    },
+    {
+      name: 'late-read-takes-new-map',
+      rule: 'a read carries the map version by which its request was decoded',
+      where: 'src/server/routing/retry-loop.ts',
+      find: ' ?? this.scope?.mapVersion',
+      put: '',
+      caughtBy: { tests: FENCES },
+    },
+    {
+      name: 'map-only-from-placement',
+      rule: 'a node whose map stands still gets it from a peer that is ahead',
+      where: 'src/server/cluster/peer-map-feed.ts',
+      find: 'if (this.wait === undefined) this.awaitProgress(1)',
+      put: '',
+      caughtBy: { sim: LINK_DOWN, tests },
+    },
+    {
+      name: 'old-map-denies-index',
+      rule: 'a node that knows of a newer map does not say that an index is unknown',
+      where: 'src/server/gateway/gateway.ts',
+      find: 'cluster.view.version >= newestPeerVersion && ',
+      put: 'newestPeerVersion >= 0 && ',
+      caughtBy: { tests },
+    },
+    {
+      name: 'placement-command-not-relayed',
+      rule: 'another member relays a command to a placement leader that the node cannot reach',
+      where: 'src/server/membership/placement-client.ts',
+      find: 'if (mayRelay) {',
+      put: 'if (mayRelay && this.closed) {',
+      caughtBy: { sim: LINK_DOWN, tests },
+    },
+    {
+      name: 'leader-lacks-index',
+      rule: 'a node that lacks an index of its peers leads no shard',
+      where: 'src/server/node/leader-fitness.ts',
+      find: 'this.lacksIndex() ||',
+      put: '',
+      caughtBy: { sim: DISK_LOW, tests },
+    },
+    {
+      name: 'paused-build-blocks-worker',
+      rule: 'dropped indexes are compacted while a build waits for disk space',
+      where: 'src/server/maintenance/index-worker.ts',
+      find: 'if (this.canBuild()) return this.complete()',
+      put: 'if (this.canBuild() || keyIndex.all().some(({ build }) => build)) return this.complete()',
+      caughtBy: { sim: DISK_LOW, tests },
+    },
+  ],
+}
