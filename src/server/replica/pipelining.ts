@@ -12,7 +12,7 @@ const PIPELINED_ENTRIES = 4
 /** A link is slow from this round trip on, in microseconds. */
 const SLOW_LINK_MICROS = 5_000
 /** A node is short of processor time if its event loop is idle for less than this share. */
-const IDLE_SHARE_MIN = 0.5
+const IDLE_SHARE_MIN = 0.3
 const SAMPLES = 8
 
 export class Pipelining {

@@ -22,7 +22,7 @@ describe('a leader', () => {
   const cases: [string, number[][], number, number][] = [
     ['on a slow link', [[FAR, FAR]], 0.9, 4],
     ['once a link has stayed slow', [[NEAR], ...Array<number[]>(8).fill([FAR])], 0.9, 4],
-    ['while it is short of processor time', [[FAR, FAR]], 0.3, 1],
+    ['while it is short of processor time', [[FAR, FAR]], 0.2, 1],
     ['if a near follower completes the quorum', [[FAR, NEAR]], 0.9, 1],
     ['if busy peers delay most samples', [[FAR], [NEAR], [FAR], [FAR]], 0.9, 1],
     ['without peers', [[]], 0.9, 1],
