@@ -37,20 +37,23 @@ export class EtcdCluster {
   /** The client address of the member that was elected at the last start. */
   leader = ''
   readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-etcd-'))
-  private readonly members: readonly { name: string; client: string; peer: string }[]
+  private readonly members: readonly Record<'name' | 'client' | 'peer' | 'advertised', string>[]
   private processes: readonly ChildProcess[] = []
 
-  private constructor(ports: readonly number[]) {
+  private constructor(ports: readonly number[], advertised: readonly number[]) {
     this.members = [0, 1, 2].map((at) => ({
       name: `m${at}`,
       client: `127.0.0.1:${ports[at]!}`,
       peer: `http://127.0.0.1:${ports[at + 3]!}`,
+      advertised: `http://127.0.0.1:${advertised[at]!}`,
     }))
     process.once('exit', this.remove)
   }
 
-  static async start(): Promise<EtcdCluster> {
-    const cluster = new EtcdCluster(await freePorts(6))
+  /** @param proxy returns the port through which the other members reach a member's port */
+  static async start(proxy = (port: number) => Promise.resolve(port)): Promise<EtcdCluster> {
+    const ports = await freePorts(6)
+    const cluster = new EtcdCluster(ports, await Promise.all(ports.slice(3).map(proxy)))
     await cluster.startMembers().catch(async (error: unknown) => {
       await cluster.destroy()
       throw error
@@ -86,7 +89,7 @@ export class EtcdCluster {
 
   private async startMembers(): Promise<void> {
     const { members } = this
-    this.processes = members.map(({ name, client, peer }) => {
+    this.processes = members.map(({ name, client, peer, advertised }) => {
       const flags = {
         name,
         'data-dir': join(this.directory, name),
@@ -94,8 +97,8 @@ export class EtcdCluster {
         'listen-client-urls': `http://${client}`,
         'advertise-client-urls': `http://${client}`,
         'listen-peer-urls': peer,
-        'initial-advertise-peer-urls': peer,
-        'initial-cluster': members.map((member) => `${member.name}=${member.peer}`).join(','),
+        'initial-advertise-peer-urls': advertised,
+        'initial-cluster': members.map((member) => `${member.name}=${member.advertised}`).join(','),
         'quota-backend-bytes': QUOTA_BYTES,
       }
       const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)

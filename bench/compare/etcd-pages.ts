@@ -46,7 +46,7 @@ export async function startEtcdPages(
   }
 }
 
-function call(method: GrpcUnary, request: Uint8Array): Promise<Buffer> {
+export function call(method: GrpcUnary, request: Uint8Array): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     method.call(request, (message) => {
       if (message === undefined) reject(new Error('etcd rejected the request'))

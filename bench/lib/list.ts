@@ -28,6 +28,7 @@ export const BENCHMARKS = {
   queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',
   rebalance: 'latency before, during and after a fourth node joins under half the peak load',
   retention: 'disk space while history accumulates and is collected',
+  'round-trips': 'latency in network round trips beside etcd, over links with a long delay',
   scale: 'CPU usage of an idle node among 1,000, extrapolated from unit costs',
   'scale-model': 'throughput per node as a cluster of equally throttled nodes grows',
   scans: 'engine rows and time of scans by prefix, and the cost of the key index',
@@ -35,5 +36,6 @@ export const BENCHMARKS = {
   shards: 'idle cost, restart time and election time with thousands of shards',
   soak: 'whether memory levels off under a long, steady load',
   start: 'startup time of the SDK and kvctl',
+  transfers: 'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
   trouble: 'tail latency during splits, moves and restarts',
 }

@@ -32,11 +32,6 @@ function measuresOf(settings: Settings): Record<string, Measure> {
     'Put, 16 in flight': { workload: 'put', inFlight: 16, ...keys },
     'Put, 256 in flight': { workload: 'put', inFlight: 256, ...keys },
     'Linearizable get, 256 in flight': { workload: 'get', inFlight: 256, ...keys },
-    'Transfer among 10,000 accounts, 64 callers': {
-      workload: 'transfer',
-      keys: 10_000,
-      inFlight: 64,
-    },
     'Read-modify-write of one key, 64 callers': { workload: 'rmw', inFlight: 64 },
   }
 }

@@ -6,7 +6,10 @@ import { drawChart, type Chart } from '../../src/cli/kvbench/chart.ts'
 
 const PAGE_OF_BLOCK = {
   headline: 'README.md',
+  'headline-transfers': 'README.md',
   comparison: 'docs/performance.md',
+  transfers: 'docs/performance.md',
+  'round-trips': 'docs/performance.md',
   ycsb: 'docs/performance.md',
   cost: 'docs/performance.md',
 }

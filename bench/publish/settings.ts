@@ -16,7 +16,7 @@ export interface Settings {
 }
 
 /** The unmeasured start of each run, in milliseconds: the delay of RingKV's engine writes. */
-export function uncountedMs({ warmUp }: Settings): number {
+export function uncountedMs({ warmUp }: Pick<Settings, 'warmUp'>): number {
   return Math.min(2000, warmUp * 1000)
 }
 

@@ -16,7 +16,8 @@ describe('the publish benchmark', () => {
   it('replaces one part of the real page at a time, and keeps everything else', async () => {
     const read = (root: string) => readFileSync(join(root, 'docs/performance.md'), 'utf8')
     const prose = (page: string) => page.replaceAll(/<!-- (cost|ycsb) start[^]*?end -->/g, '')
-    writeFileSync(join(directory, 'README.md'), '<!-- headline start --><!-- headline end -->')
+    const markers = (name: string) => `<!-- ${name} start --><!-- ${name} end -->`
+    writeFileSync(join(directory, 'README.md'), markers('headline') + markers('headline-transfers'))
     const before = read(PROJECT)
     const log = sinon.stub(console, 'log')
     try {

@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly program?: string
   /** Runs each node in its own network namespace, for partitions. See `namespacesAllowed`. */
   readonly namespaces?: boolean
+  /** Returns the loopback port that a node advertises in place of its own. */
+  readonly proxy?: (port: number) => Promise<number>
   /** One certificate shared by all nodes, and one for the client. Default: an insecure cluster. */
   readonly tls?: { readonly node: CredentialFiles; readonly client: CredentialFiles }
 }
@@ -137,6 +139,8 @@ export class Cluster {
   readonly metricsPorts: readonly number[]
   /** As `metricsPorts`, for the `api` option. */
   readonly apiPorts: readonly number[]
+  /** The addresses that the initial members advertise. */
+  readonly advertised: readonly string[]
   private readonly isKept: boolean
   private readonly clients: RingKvClient[] = []
   private readonly network: Namespaces | undefined
@@ -149,6 +153,7 @@ export class Cluster {
     metricsPorts: readonly number[],
     apiPorts: readonly number[],
     options: ClusterOptions,
+    proxyPorts: readonly number[] | undefined,
   ) {
     this.isKept = options.directory !== undefined
     this.clusterId = `e2e-${this.isKept ? 'kept' : randomBytes(4).toString('hex')}`
@@ -162,7 +167,8 @@ export class Cluster {
     const addresses = ports.map((port, index) => {
       return `${this.network?.addressOf(index + 1) ?? '127.0.0.1'}:${port}`
     })
-    const members = addresses.map((address, index) => `${index + 1}=${address}`).join(',')
+    this.advertised = proxyPorts?.map((port) => `127.0.0.1:${port}`) ?? addresses
+    const members = this.advertised.map((address, index) => `${index + 1}=${address}`).join(',')
     const common = [
       ...['--cluster-id', this.clusterId, '--members', members],
       ...['--initial-shards', String(this.shards)],
@@ -173,6 +179,7 @@ export class Cluster {
     this.nodes = addresses.map((address, index) => {
       const http = metricsPorts[index]
       const own = ['--node-id', String(index + 1)]
+      if (proxyPorts !== undefined) own.push('--advertise', this.advertised[index]!)
       if (http !== undefined) own.push('--http', `127.0.0.1:${http}`)
       if (index < apiPorts.length) own.push('--api', `127.0.0.1:${apiPorts[index]!}`)
       const flags = [...own, ...common]
@@ -185,7 +192,9 @@ export class Cluster {
     const count = options.nodes ?? 3
     const ports = await freePorts(options.metrics === true ? 2 * count : count)
     const apiPorts = await freePorts(options.api === true ? count : 0)
-    const cluster = new Cluster(ports.slice(0, count), ports.slice(count), apiPorts, options)
+    const own = ports.slice(0, count)
+    const proxyPorts = options.proxy && (await Promise.all(own.map(options.proxy)))
+    const cluster = new Cluster(own, ports.slice(count), apiPorts, options, proxyPorts)
     for (const node of cluster.nodes) node.program = options.program
     try {
       for (const node of cluster.nodes) node.start()
