@@ -3,6 +3,7 @@
  * participants. Three nodes hold every shard. A fourth is the gateway, and is finally killed during
  * a commit. It has no replicas, so that its death is no reason for an election.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { Client, credentials } from '@grpc/grpc-js'
 import { keyOfText, keyspaceId, TOKEN_END } from '../src/base/ids.ts'
 import { tokenOf } from '../src/base/token.ts'
@@ -21,6 +22,8 @@ const { shards, rounds, memory } = parseFlags('participants', {
   memory: [512, 'the setting `memory` of each node, in MiB'],
 })
 const WAIT_MAX_MS = 120_000
+/** Long enough for the gateway's last messages to be applied, and too short for a sweep. */
+const IN_FLIGHT_MS = 2000
 const DEFAULT_KEYSPACE = keyspaceId(1)
 
 /** The initial shards have equal ranges. */
@@ -81,12 +84,18 @@ try {
 
   const gatewayMib = peakMib(gateway.process!.pid)
   const interrupted = incrementAll(kv).catch(() => undefined)
-  await eventually('a shard has prepared', async () => (await prepared()) > 0, WAIT_MAX_MS, 1)
+  // The prepares are sent by then, and the last vote has not arrived.
+  await pause(Math.min(...seconds) * 500)
   await gateway.kill()
   await interrupted
   kv.close()
-  const abandoned = await prepared()
-  console.log(`recovery of ${abandoned} prepare records: ${shown(await secondsOf(unlocked))} s`)
+  let abandoned = 0
+  const recoverySeconds = await secondsOf(async () => {
+    await pause(IN_FLIGHT_MS)
+    abandoned = await prepared()
+    await unlocked()
+  })
+  console.log(`from the kill until no locks are held: ${shown(recoverySeconds)} s`)
 
   const entries = await Promise.all(keys.map((key) => reader.get(key)))
   checkTargets({
