@@ -7,6 +7,7 @@ import { AssertionError } from '../../base/assert.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { Transport } from '../../net/peer/transport.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
+import type { OpenCounts } from '../../shard/reads/known-positions.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitBacklog } from '../calls/commit-backlog.ts'
 import type { Pools } from '../intake/pools.ts'
@@ -54,6 +55,7 @@ export interface ReplicaEnvironment {
   readonly watched: WatchedShards
   readonly pools: Pools
   readonly exportSearches: ExportSearches
+  readonly openCounts: OpenCounts
   readonly receivedHeads: ReceivedHeadsBudget
   readonly commitBacklog: CommitBacklog
   readonly hotKeys: HotKeys

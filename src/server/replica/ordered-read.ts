@@ -76,7 +76,8 @@ export function serveOrdered(
       call.onReadOutcome(snapshotTooOld(read.at, expired.deletedUpTo))
       return
     }
-    const plan = query && new QueryPlan(read, query, complete)
+    const known = complete && environment.openCounts.take(read)
+    const plan = query && new QueryPlan(read, query, complete, known)
     const shards = stable.flatMap((replica) => {
       const isOpen = !replica.isClosed && !replica.raft.isRetired
       return (isOpen && replica.machine.freezeForOrderedScan(read, plan)) || []
@@ -114,6 +115,7 @@ export function serveOrdered(
     readInSnapshot(reads, call, bytes, environment).then(
       (page) =>
         isolated(() => {
+          if (known && page?.completeTo !== undefined) environment.openCounts.keep(read, known)
           if (call.isAbandoned === true) call.onReadOutcome(abandoned())
           else respond(page)
           if (complete === undefined || plan!.expired.length === 0) return

@@ -42,6 +42,7 @@ import type { NodeConditions } from '../replica/node-conditions.ts'
 import { HotKeys } from '../replica/hot-keys.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
+import { OpenCounts } from '../../shard/reads/known-positions.ts'
 import { ExportSearches } from '../replica/export-searches.ts'
 import { ReceivedHeadsBudget } from '../replica/received-heads.ts'
 import { WatchedShards } from '../replica/watched-shards.ts'
@@ -137,6 +138,7 @@ export class Store extends Replicas implements ReplicaOwner {
       snapshots: this.snapshots,
       watched: this.watched,
       exportSearches: new ExportSearches(),
+      openCounts: new OpenCounts(),
       receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: this.commitBacklog,
       hotKeys: this.hotKeys,

@@ -18,6 +18,7 @@ import { rangeAfter, reachedEnd, type Row, type ScanRange } from '../../storage/
 import { timestampOf } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
+import type { TokenRange } from '../descriptor.ts'
 import { positionOf, QueryFilter, successorOf } from '../indexes/index-query.ts'
 import { bucketOf, OVERFLOW } from '../indexes/overflow-rows.ts'
 import type { FieldIndexWriter } from '../rows/index-writer.ts'
@@ -33,7 +34,9 @@ import {
 import { decodeHeadKey, garbageKey, partitionBounds, type KeyBounds } from '../rows/keys.ts'
 import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
 import type { ShardState } from '../state/shard-state.ts'
+import { resolvedOf } from './changes.ts'
 import { FirstMatches } from './first-matches.ts'
+import type { KnownPositions } from './known-positions.ts'
 import {
   freezeShard,
   indexPage,
@@ -83,6 +86,9 @@ function rowsStartingWith(table: IndexTable, keyspace: KeyspaceId, bytes: string
 interface Changes {
   readonly lists: KeyBounds
   readonly state: ShardState
+  readonly ranges: readonly TokenRange[]
+  /** Not `storedUpTo`: an open transaction may still commit below that. */
+  readonly resolved: Timestamp
 }
 
 /** Call `add` for each shard, and take the engine snapshot, all in one event-loop turn. */
@@ -104,9 +110,17 @@ export class QueryPlan {
   /** The first matches among the keys whose positions the index does not give. */
   private readonly placed: FirstMatches
   private placedBytes = 0
+  /** For a count: the keys that its rounds have placed. */
+  private readonly remembered: KnownPositions | undefined
 
   /** @param index undefined if it is not complete */
-  constructor(read: OrderedRead, query: IndexQuery, index: QueriedIndex | undefined) {
+  constructor(
+    read: OrderedRead,
+    query: IndexQuery,
+    index: QueriedIndex | undefined,
+    remembered?: KnownPositions,
+  ) {
+    this.remembered = remembered
     this.read = read
     this.prefix = query.prefix
     this.filter = new QueryFilter(query, read.reverse)
@@ -135,7 +149,11 @@ export class QueryPlan {
     if (state.storedUpTo > at && read.currentAt === undefined) {
       const above = (due: Timestamp): Buffer =>
         garbageKey(state.segment, state.shard, keyspace, timestamp(due + 1), 0)
-      this.changes.push({ lists: { gte: above(at), lt: above(state.storedUpTo) }, state })
+      const { ranges } = shard
+      const since = timestamp(Math.max(at, this.remembered?.completeUpTo(ranges) ?? 0))
+      const lists = { gte: above(since), lt: above(state.storedUpTo) }
+      if (since < state.storedUpTo)
+        this.changes.push({ lists, state, ranges, resolved: resolvedOf(state) })
     }
     this.shards.push(shard)
     return shard
@@ -144,7 +162,8 @@ export class QueryPlan {
   /** The memory that the plan needs beyond that of a scan, in bytes. */
   get extraBytes(): number {
     const readsMore = this.index?.mayOverflow !== false || this.changes.length > 0
-    return this.dirty.size * DIRTY_HEAD_BYTES + (readsMore ? PLACE_READ.maxBytes : 0)
+    const held = this.dirty.size * DIRTY_HEAD_BYTES + (this.remembered?.bytes ?? 0)
+    return held + (readsMore ? PLACE_READ.maxBytes : 0)
   }
 
   /** For a complete index. */
@@ -154,9 +173,15 @@ export class QueryPlan {
     const owners = new Owners(this.shards)
     const stored = (places: readonly Position[]): Candidate[] =>
       places.flatMap((place) => (dirty.has(place.key) ? [] : (owners.candidate(place) ?? [])))
+    for (const match of this.remembered?.matches ?? []) {
+      const candidate = filter.contains(match.position) && owners.candidate(match)
+      if (candidate) this.placed.add(this.candidateAt(candidate, match.position))
+    }
     yield* this.place(this.unplaced)
-    for (const { lists, state } of this.changes)
+    for (const { lists, state, ranges, resolved } of this.changes) {
       yield* this.placeListed(lists, (rows) => stored(this.changedKeys(state, rows)))
+      this.remembered?.markComplete(ranges, resolved)
+    }
     if (mayOverflow) {
       const overflows = rowsStartingWith(table, read.keyspace, bucketOf(filter.overflowRow))
       const mayMatch = (row: IndexRow): boolean =>
@@ -290,14 +315,15 @@ export class QueryPlan {
     bytesMax = Infinity,
   ): EngineReads<void> {
     const { read, filter } = this
+    const remembered = found === this.placed ? this.remembered : undefined
+    if (remembered !== undefined) candidates = candidates.filter(({ key }) => !remembered.has(key))
     const note = (head: ScanHead, { value }: Version): boolean => {
       const position = filter.positionOf(head.key, value)
       this.placedBytes += valueBytes(value!)
+      remembered?.add(head, position)
       if (position === undefined || !filter.contains(position)) return false
       if (!position.startsWith(head.position ?? '')) return false
-      const { token, key, source } = head
-      const frozen = this.dirty.get(key)
-      found.add(frozen ? placedAt(frozen, position) : { token, key, source, position })
+      found.add(this.candidateAt(head, position))
       return false
     }
     for (const slice of slicesOf(candidates, PLACE_READ.limit)) {
@@ -309,6 +335,13 @@ export class QueryPlan {
         rest = rest.slice(rest.findIndex(({ key }) => key === reader.last!.key) + 1)
       }
     }
+    // The others had no live version at T.
+    for (const candidate of candidates) remembered?.add(candidate, undefined)
+  }
+
+  private candidateAt({ token, key, source }: Candidate, position: Key): Candidate {
+    const frozen = this.dirty.get(key)
+    return frozen ? placedAt(frozen, position) : { token, key, source, position }
   }
 }
 

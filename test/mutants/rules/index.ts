@@ -27,6 +27,7 @@ import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
 import { PLACEMENT } from './placement.ts'
+import { LONG_QUERIES } from './long-queries.ts'
 import { QUERIES } from './queries.ts'
 import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
@@ -72,6 +73,7 @@ export const GROUPS: readonly MutantGroup[] = [
   SCANS,
   KEY_INDEX,
   QUERIES,
+  LONG_QUERIES,
   FIELD_INDEXES,
   BACKUP_NODES,
   WATCHES_GROUP,

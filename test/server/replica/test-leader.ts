@@ -30,6 +30,7 @@ import { HotKeys } from '../../../src/server/replica/hot-keys.ts'
 import { ShardLeader } from '../../../src/server/replica/shard-leader.ts'
 import type { LeaderRaft, ReplicaContext } from '../../../src/server/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../src/server/replica/replica-event.ts'
+import { OpenCounts } from '../../../src/shard/reads/known-positions.ts'
 import { ExportSearches } from '../../../src/server/replica/export-searches.ts'
 import { ReceivedHeadsBudget } from '../../../src/server/replica/received-heads.ts'
 import { WatchedShards } from '../../../src/server/replica/watched-shards.ts'
@@ -187,6 +188,7 @@ export class TestReplicaContext implements ReplicaContext {
       watched: new WatchedShards(pools),
       pools,
       exportSearches: new ExportSearches(),
+      openCounts: new OpenCounts(),
       transport: { sendStoredHeads: () => undefined },
       receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: new CommitBacklog(),
