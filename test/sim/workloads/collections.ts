@@ -9,10 +9,9 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { timestamp } from '../../../src/base/ids.ts'
-import type { SeededRandom } from '../../../src/base/random.ts'
 import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
 import type { Client } from '../../../src/client/api/client.ts'
-import type { JsonData, JsonObject, KeyedEntry } from '../../../src/client/index.ts'
+import type { KeyedEntry } from '../../../src/client/index.ts'
 import { documentText } from '../../../src/client/wire/documents.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'
@@ -30,6 +29,7 @@ import {
 import { exportAll, rigTransport } from '../../cluster/rig/rig-backup.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'
+import { INDEXES, IssueValues, type IndexName } from './issue-values.ts'
 import { retryUntilOk, shown, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const keyspace = 'collections'
@@ -40,30 +40,15 @@ const ISSUES = {
   prefix: 'issue:',
   merge: { '/votes': 'counter', '/rank': 'lww', '/owner': 'lww' },
 }
-const INDEXES = {
-  mine: ['/owner', '/rank'],
-  byLabel: ['/labels/*', '/votes'],
-  byRank: ['/rank'],
-}
+const INDEX_NAMES = Object.keys(INDEXES) as IndexName[]
 /** The index `changing` has one of these at a time. A gateway may still know the other. */
 const CHANGING = [['/votes'], ['/rank', '/owner']]
 const KEYS = Array.from({ length: 30 }, (_, at) => `issue:${String(at).padStart(2, '0')}`)
 /** Next to the collection's prefix, and written like its keys. */
 const NEIGHBORS = ['issue', 'issue;']
-/** Strings that start with this are told apart only beyond the bytes that an index row holds. */
-const LONG = 'é'.repeat(130)
-const OWNERS: readonly JsonData[] = ['ada', 'ada', 'bob', null, `${LONG}a`, `${LONG}b`]
-const LABELS: readonly JsonData[] = ['bug', 'ui', 'docs', 7, null]
-const RANKS: readonly JsonData[] = [
-  ...[null, false, true, -1.5, 0, 1, 2, 2 ** 53 + 2, 2n ** 53n + 1n],
-  ...['', 'a', 'a\0', 'ab', `${LONG}a`, `${LONG}b`, [1], { a: 1 }],
-]
-/** More distinct elements than a document may have rows. */
-const MANY_LABELS = ['bug', ...Array.from({ length: 1000 }, (_, at) => at)]
 const WRITES = ['put', 'put', 'merge', 'patch', 'offline', 'transaction', 'delete'] as const
 const TIMEOUT_MS = 5_000
 
-type IndexName = keyof typeof INDEXES | 'changing'
 type Row = Pick<KeyedEntry, 'key' | 'value' | 'timestamp'>
 
 /** The last row of the previous page, and that page's timestamp. */
@@ -75,6 +60,7 @@ interface Previous {
 export class Collections implements Workload {
   readonly name = 'collections'
   private readonly world: World
+  private readonly values: IssueValues
   private readonly backups: BackupClient
   /** The keyspaces that were restored with the collection. */
   private readonly restored: string[] = []
@@ -82,6 +68,7 @@ export class Collections implements Workload {
 
   constructor(world: World) {
     this.world = world
+    this.values = new IssueValues(world.random.integer(0, 2 ** 30))
     this.backups = new BackupClient([rigTransport(() => choose(world.random, world.cluster.all))])
   }
 
@@ -121,7 +108,7 @@ export class Collections implements Workload {
     const options = { keyspace, timeoutMs: worker.timeoutMs() }
     const writes = {
       put: (kv: Client) => {
-        const value = random.float() < 0.1 ? 'no document' : documentOf(random)
+        const value = random.float() < 0.1 ? 'no document' : this.values.document(random)
         const ttl = random.float() < 0.25 ? { ttlMs: choose(random, [100, 700, 3_000]) } : {}
         return kv.put(key, value, { ...options, ...ttl })
       },
@@ -130,24 +117,24 @@ export class Collections implements Workload {
         await this.world.pause(random.integer(0, 300))
         const edited = {
           ...(typeof value === 'object' ? (value as object) : {}),
-          ...changeOf(random),
+          ...this.values.change(random),
         }
         return kv.put(key, edited, { ...options, context })
       },
-      patch: (kv: Client) => kv.mergePatch(key, changeOf(random), options),
+      patch: (kv: Client) => kv.mergePatch(key, this.values.change(random), options),
       offline: async (kv: Client) => {
         const session = kv.offlineSession({
           wallMicros: () => this.world.cluster.time.nowMs * 1000,
         })
         await session.fetch(kv, [key], options)
-        session.mergePatch(key, changeOf(random), { keyspace })
+        session.mergePatch(key, this.values.change(random), { keyspace })
         await this.world.pause(random.integer(0, 300))
         return session.commit(kv, { timeoutMs: options.timeoutMs })
       },
       transaction: (kv: Client) => {
         const keys = new Set([key, choose(random, KEYS), choose(random, KEYS)])
         const put = (each: string) =>
-          ({ op: 'put', keyspace, key: each, value: documentOf(random) }) as const
+          ({ op: 'put', keyspace, key: each, value: this.values.document(random) }) as const
         return kv.transactOnce({ then: [...keys].map(put) }, { timeoutMs: options.timeoutMs })
       },
       delete: (kv: Client) => kv.delete(key, options),
@@ -173,8 +160,9 @@ export class Collections implements Workload {
   /** Checks the first pages of a query. Returns the timestamp of the last. */
   private async query(worker: Worker, name: string): Promise<number | undefined> {
     const { random } = worker
-    const index = choose(random, ['mine', 'mine', 'byLabel', 'byRank', 'changing'] as const)
-    const query = { ...filterOf(random, index), reverse: random.float() < 0.5 }
+    const index = choose(random, [...INDEX_NAMES, 'changing'] as const)
+    const filter = index === 'changing' ? {} : this.values.filter(random, index)
+    const query = { ...filter, reverse: random.float() < 0.5 }
     const what = `query ${index} of ${name} ${shown(query)}`
     let cursor: string | undefined
     let previous: Previous | undefined
@@ -208,15 +196,18 @@ export class Collections implements Workload {
   /** The SDK's `count` does not return the timestamp. */
   private async count(worker: Worker, name: string): Promise<void> {
     const { random } = worker
-    const index = choose(random, ['mine', 'byLabel', undefined] as const)
-    const equals = index === undefined ? [] : [choose(random, index === 'mine' ? OWNERS : LABELS)]
+    const index = choose(random, [...INDEX_NAMES, undefined])
+    const query = index === undefined ? {} : this.values.filter(random, index)
+    const { equals = [], ...bounds } = query
     const limit = choose(random, [0, 0, 1, 5])
-    const filter = { equals: equals.map((value) => documentText(value, String)) }
+    const jsonOf = (value: unknown): string => documentText(value, String)
+    const texts = Object.entries(bounds).map(([bound, value]) => [bound, jsonOf(value)] as const)
+    const filter = { ...Object.fromEntries(texts), equals: equals.map(jsonOf) }
     const selection = index
       ? { collection: ISSUES.name, index, filter }
       : { prefix: Buffer.from(ISSUES.prefix) }
     const request = { count: { keyspace: name, ...selection, limit } }
-    const what = `count ${index ?? 'keys'} of ${name} ${shown(equals)}`
+    const what = `count ${index ?? 'keys'} of ${name} ${shown(query)}`
     const ended = await worker.ask(what, 2 * TIMEOUT_MS, async () => {
       const { client } = worker
       const deadlineMs = client.core.deadline({ timeoutMs: TIMEOUT_MS })
@@ -230,7 +221,7 @@ export class Collections implements Workload {
     })
     if (ended.type !== 'ok') return
     const { count, readAt, stored } = ended.response
-    const { length } = index ? modelQuery(stored, INDEXES[index], { equals }) : stored
+    const { length } = index ? modelQuery(stored, INDEXES[index], query) : stored
     assert.equal(count, Math.min(length, limit || Infinity), `${what} at ${readAt}`)
   }
 
@@ -242,7 +233,9 @@ export class Collections implements Workload {
         await this.proposeOnce(defineCommand(ISSUES, { changing: choose(random, CHANGING) }))
       },
       rebuild: async () => {
-        await this.proposeOnce(dropCommand(ISSUES, choose(random, [undefined, 'mine', 'byLabel'])))
+        await this.proposeOnce(
+          dropCommand(ISSUES, choose(random, [undefined, 'mine', 'byLabel', 'time'])),
+        )
         await this.world.pause(choose(random, [0, 300]))
         await this.propose(defineCommand(ISSUES, INDEXES))
       },
@@ -337,38 +330,6 @@ async function rowsAt(kv: Client, name: string, at: number): Promise<Row[]> {
     const entry = entries[place]
     return entry ? { key, value: entry.value, timestamp: entry.timestamp } : []
   })
-}
-
-function documentOf(random: SeededRandom): JsonObject {
-  const document = { ...changeOf(random), ...changeOf(random), ...changeOf(random) }
-  return { owner: 'ada', ...document }
-}
-
-/** One field. In a merge patch, null removes it. */
-function changeOf(random: SeededRandom): JsonObject {
-  const labels = [choose(random, LABELS), choose(random, LABELS)].slice(random.integer(0, 2))
-  return choose<JsonObject>(random, [
-    { owner: choose(random, OWNERS) },
-    { rank: choose(random, RANKS) },
-    { rank: choose(random, RANKS) },
-    { votes: random.integer(0, 3) },
-    { labels: random.float() < 0.03 ? MANY_LABELS : labels },
-    { note: random.integer(0, 9) },
-  ])
-}
-
-function filterOf(random: SeededRandom, index: IndexName): ModelQuery {
-  if (index === 'changing') return {}
-  const equals = index === 'byRank' ? [] : [choose(random, index === 'mine' ? OWNERS : LABELS)]
-  const value = (): JsonData => (index === 'byLabel' ? random.integer(0, 3) : choose(random, RANKS))
-  return choose<ModelQuery>(random, [
-    { equals },
-    { equals },
-    { equals: [...equals, value()] },
-    { equals, [choose(random, ['gt', 'gte', 'lt', 'lte'])]: value() },
-    { equals, gte: value(), lt: value() },
-    { equals, startsWith: choose(random, ['', 'a', LONG, `${LONG}b`]) },
-  ])
 }
 
 function textOf({ key, timestamp: version }: Row): string {
