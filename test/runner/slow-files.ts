@@ -64,6 +64,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/offline-session.test.ts',
   'test/cluster/placement-group.test.ts',
   'test/cluster/placement-recovery.test.ts',
+  'test/cluster/query-oracle.test.ts',
   'test/cluster/read-timestamps.test.ts',
   'test/cluster/rebalancing.test.ts',
   'test/cluster/recovery-procedures.test.ts',
