@@ -144,7 +144,7 @@ export class AdminConnections {
     connectTimeoutMs: number,
   ): Promise<AdminResponse<Name>> {
     const endMs = realClock.monotonicMs() + timeoutMs
-    const leftMs = (): number => Math.max(1, endMs - realClock.monotonicMs())
+    const leftMs = (): number => endMs - realClock.monotonicMs()
     const logsIn = realClock.monotonicMs() >= this.reloginAtMs
     if (logsIn) await this.logIn(address, timeoutMs, connectTimeoutMs)
     try {
@@ -229,7 +229,7 @@ export class AdminConnections {
     connectTimeoutMs: number,
   ): Promise<AdminResponse<Name>> {
     if (this.closed) throw new Unreachable(closedError().message)
-    const deadline = realClock.wallMicros() / 1000 + timeoutMs
+    const endMs = realClock.monotonicMs() + timeoutMs
     const link = this.linkTo(address)
     const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminResponse<Name>>
     const call = new AbortController()
@@ -239,6 +239,9 @@ export class AdminConnections {
       if (!(await inTime(realScheduler, Math.min(connectTimeoutMs, timeoutMs), verified)))
         throw new Unreachable(TIMEOUT_REASON)
       if (!this.open.has(link)) throw new Unreachable('the connection was closed')
+      const leftMs = endMs - realClock.monotonicMs()
+      if (leftMs <= 0) throw new Unreachable(TIMEOUT_REASON)
+      const deadline = realClock.wallMicros() / 1000 + leftMs
       const token = this.token ?? this.shared?.login?.token ?? ''
       const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : token)
       return await link.connection
