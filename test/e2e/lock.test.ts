@@ -209,6 +209,21 @@ describe('kvctl lock', () => {
     assert.deepEqual([(await holder.exit()).code, isRunning(job!)], [130, false])
   })
 
+  it('keeps the terminal if the input is redirected, and delivers each SIGINT once', async () => {
+    const wrapper = ON_TERMINAL.wrapper.map((word) => word.replace('@Q}', '@Q} < /dev/null'))
+    const script = `read -r line < /dev/tty; trap 'n=$((n+1)); echo "$line $n"' INT
+      trap 'exit $n' TERM; echo $PPID started; while :; do sleep 0.1; done`
+    const holder = lock('lock:piped', LONG, ['sh', '-c', script], { ...ON_TERMINAL, wrapper })
+    holder.type('signal\n')
+    const [kvctl] = await idsOf(holder)
+    process.kill(kvctl!, 'SIGINT')
+    await holder.waitForOutput('signal 1')
+    holder.type('\x03')
+    await holder.waitForOutput('signal 2')
+    process.kill(kvctl!, 'SIGTERM')
+    assert.equal((await holder.exit()).code, 2)
+  })
+
   it('reports a missing program and an invalid TTL, and holds no lock afterwards', async () => {
     const missing = lock('lock:bad', LONG, ['/no/such/program'])
     const invalid = lock('lock:bad', ['--ttl', '1ms'], ['true'])

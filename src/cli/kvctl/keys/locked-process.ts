@@ -6,6 +6,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { closeSync, openSync } from 'node:fs'
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
@@ -13,6 +14,7 @@ import { CliError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
 import type { HeldLock } from '../../../client/recipes/held-lock.ts'
 import { CommandProcesses } from './command-processes.ts'
+import { GroupSignals } from './group-signals.ts'
 
 /** Milliseconds between SIGTERM and SIGKILL. It is less than the maximum clock skew. */
 const GRACE_MS = 1_000
@@ -47,16 +49,18 @@ export async function runUntilAborted(
 ): Promise<number> {
   const abort = lease.signal
   abort.throwIfAborted()
-  const isInteractive = isatty(0)
+  const isInteractive = isatty(0) || hasTerminal()
   const env = { ...process.env, [TOKEN_VARIABLE]: `${lease.token}` }
   let processes: CommandProcesses | undefined
   const send = (signal: NodeJS.Signals): void => processes?.send(signal)
+  const group = isInteractive ? new GroupSignals() : undefined
   let hasExited = false
   let received: NodeJS.Signals | undefined
   const forward = (signal: NodeJS.Signals): void => {
     received = signal
     const isFromKeyboard = FROM_KEYBOARD.includes(signal)
-    if (!isInteractive || !isFromKeyboard) send(signal)
+    if (group === undefined || !isFromKeyboard) send(signal)
+    else void group.take().then((hasArrived) => (hasArrived ? undefined : send(signal)))
     if (hasExited && isFromKeyboard) processes?.terminateIgnoring(signal)
   }
   let killer: NodeJS.Timeout | undefined
@@ -94,10 +98,21 @@ export async function runUntilAborted(
     throw processes === undefined ? startError(error, program!) : error
   } finally {
     dismissWatchdog?.()
+    group?.close()
     stopSharing()
     clearInterval(killer)
     abort.removeEventListener('abort', stop)
     for (const signal of FORWARDED) process.off(signal, forward)
+  }
+}
+
+/** Programs ask for passwords on the controlling terminal, wherever their input comes from. */
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'))
+    return true
+  } catch {
+    return false
   }
 }
 
