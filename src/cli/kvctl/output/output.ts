@@ -125,6 +125,11 @@ export class Output {
     this.line(this.isTerminal ? printableLines(text) : text)
   }
 
+  /** Prints a name for `-o name`. A pipe gets it verbatim, unless it would pass for two names. */
+  name(text: string): void {
+    this.line(this.isTerminal || /[\n\r\0]/.test(text) ? printable(text) : text)
+  }
+
   /** Prints name-value pairs, one per line, omitting empty values. */
   fields(fields: readonly (readonly [name: string, text: string])[]): void {
     const width = Math.max(...fields.map(([name]) => name.length))
@@ -158,7 +163,7 @@ export class Output {
 
   list<Row>(listing: Listing<Row>): void {
     if (this.structured) this.data(listing.rows.map(listing.data))
-    else if (this.format === 'name') for (const row of listing.rows) this.line(listing.name(row))
+    else if (this.format === 'name') for (const row of listing.rows) this.name(listing.name(row))
     else if (listing.rows.length === 0) this.line(this.paint('dim', listing.empty))
     else this.line(this.table(listing))
   }
@@ -167,7 +172,7 @@ export class Output {
   show<Row, PartRow>(kind: Layout<Row>, row: Row, part: NestedListing<PartRow>): void {
     if (this.structured) {
       this.data({ ...(kind.data(row) as object), [part.field]: part.rows.map(part.data) })
-    } else if (this.format === 'name') this.line(kind.name(row))
+    } else if (this.format === 'name') this.name(kind.name(row))
     else {
       this.fields(kind.columns.map(({ title, text }) => [title, text(row)]))
       this.list(part)

@@ -135,7 +135,7 @@ async function changeJobs(
   }
   const { output } = session
   if (output.structured) output.data({ queue: name, [done]: changed, missing })
-  else if (output.format === 'name') for (const id of changed) output.plain(id)
+  else if (output.format === 'name') for (const id of changed) output.name(id)
   else output.line(`${done} ${changed.length} ${changed.length === 1 ? 'job' : 'jobs'}`)
   if (missing.length === 0) return
   const list = missing.map((id) => quoted(id)).join(', ')
