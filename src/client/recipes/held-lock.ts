@@ -46,6 +46,8 @@ export class HeldLock implements AsyncDisposable {
   /** Why the last renewal failed. */
   private failure: unknown
   private isDeleted = false
+  /** The lease is no longer renewed. */
+  private hasEnded = false
 
   /** @internal */
   constructor(key: LockKey, holder: Holder, confirmed: Confirmation) {
@@ -104,13 +106,9 @@ export class HeldLock implements AsyncDisposable {
     return this.release().catch(ignore)
   }
 
-  /** @internal Aborts the signal and stops the renewals. The lease lasts until `release`. */
+  /** @internal Aborts the signal. The lease is renewed until `release`, while the work ends. */
   stop(): void {
-    this.end('is being released')
-  }
-
-  private get hasEnded(): boolean {
-    return this.controller.signal.aborted
+    this.abort('is being released')
   }
 
   /** Milliseconds until the lease can have ended. */
@@ -156,7 +154,8 @@ export class HeldLock implements AsyncDisposable {
 
   private async renew(): Promise<void> {
     const { key, holder } = this
-    if (this.signal.aborted) return
+    this.checkExpiry()
+    if (this.hasEnded) return
     const sentMs = key.runtime.nowMs()
     const timeoutMs = Math.min(key.ttlMs * RENEW_SHARE, key.runtime.timeoutMs)
     try {
@@ -176,9 +175,14 @@ export class HeldLock implements AsyncDisposable {
 
   private end(what: string): void {
     if (this.hasEnded) return
+    this.hasEnded = true
     this.renewal?.cancel()
     this.expiry?.cancel()
     this.unsubscribe()
+    this.abort(what)
+  }
+
+  private abort(what: string): void {
     this.controller.abort(new LeaseLost(`the lock "${this.key.name}" ${what}`))
   }
 }

@@ -33,7 +33,7 @@ describe('a standing candidate', () => {
     const controller = new AbortController()
     const lead = async ({ signal }: HeldLock) => {
       while (!signal.aborted) await sleep(10)
-      await sleep(500)
+      await sleep(15_000)
       signal.throwIfAborted()
     }
     const running = electionOf(setup.first).run('first', lead, { signal: controller.signal })
@@ -42,7 +42,7 @@ describe('a standing candidate', () => {
     await pass(200)
     controller.abort('shutdown')
     await run(waiting)
-    await pass(200)
+    await pass(14_000)
     assert.equal(await leader(), 'first')
     await run(running)
     assert.deepEqual([await leader(), setup.warnings], [undefined, []])
