@@ -3,6 +3,7 @@
  * job is acknowledged at most once, and never by a worker that has lost it to another.
  */
 import { invalid } from '../../base/errors.ts'
+import { printable } from '../../base/printable.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import { checkTransaction, refuseTransaction, stepOf } from '../api/options/transaction-option.ts'
@@ -16,6 +17,7 @@ import { LeaseLost } from './lease-lost.ts'
 import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
 import type { Candidate, JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
+import { keepReplaced } from './queue-replace.ts'
 
 /** Ten years, in milliseconds. */
 export const DELAY_MS_MAX = 3_650 * 86_400_000
@@ -114,7 +116,7 @@ export class Job<Payload = JsonData> {
     const message = wellFormed(truncated(failureText(error), ERROR_UNITS_MAX))
     const record = await withKeepTime(this.context, this.record)
     await kv.transact(async (tx) => {
-      await this.deleteIn(tx)
+      if ((await this.deleteIn(tx)) === 'replaced') return
       if (options.retry !== false && record.attempts < maxAttempts) {
         await this.producer.addIn(tx, record, { delayMs })
       } else tx.put(keys.deadKey(record.id), { ...record, error: message }, keys.scope)
@@ -129,17 +131,22 @@ export class Job<Payload = JsonData> {
 
   private async ackIn(tx: Transaction): Promise<void> {
     const finishing = await finishingOf(this.context, this.record)
-    await this.deleteIn(tx)
+    if ((await this.deleteIn(tx)) === 'replaced') return
     const { scope } = this.context.keys
     if (finishing?.op === 'delete') tx.delete(finishing.key, scope)
     else if (finishing) tx.put(finishing.key, finishing.value, { ...scope, ttlMs: finishing.ttlMs })
   }
 
-  private async deleteIn(tx: Transaction): Promise<void> {
-    const { scope } = this.context.keys
+  private async deleteIn(tx: Transaction): Promise<'active' | 'replaced'> {
+    const { keys } = this.context
     // The snapshot may be older than the last extension, and a locking read moves it forward.
-    this.checkIsOwn(await tx.get(this.key, { ...scope, forUpdate: true }))
-    tx.delete(this.key, scope)
+    if (this.isOwn(await tx.get(this.key, { ...keys.scope, forUpdate: true }))) {
+      tx.delete(this.key, keys.scope)
+      return 'active'
+    }
+    await this.checkIsReplaced(tx)
+    tx.delete(keys.replacedKey(this.record), keys.scope)
+    return 'replaced'
   }
 
   /** An extension whose response was lost leaves a newer version that is still this delivery. */
@@ -156,16 +163,27 @@ export class Job<Payload = JsonData> {
         return
       }
       const entry = await kv.get(this.key, keys.scope)
-      this.checkIsOwn(entry)
+      if (!this.isOwn(entry)) break
       this.timestamp = entry.timestamp
     }
+    await kv.transact(async (tx) => {
+      await this.checkIsReplaced(tx)
+      if (operation.op === 'put') keepReplaced(this.context, tx, this.record)
+      else tx.delete(keys.replacedKey(this.record), keys.scope)
+    })
   }
 
-  private checkIsOwn(entry: Entry | undefined): asserts entry is Entry {
+  private isOwn(entry: Entry | undefined): entry is Entry {
     const stored = entry?.value as Partial<JobRecord> | undefined
-    if (stored?.id === this.record.id && stored.claim === this.record.claim) return
+    return stored?.id === this.record.id && stored.claim === this.record.claim
+  }
+
+  /** For a delivery that has left its slot. */
+  private async checkIsReplaced(tx: Transaction): Promise<void> {
+    const { keys } = this.context
+    if ((await tx.get(keys.replacedKey(this.record), keys.scope)) !== undefined) return
     throw new LeaseLost(
-      `the job ${this.id} of the queue "${this.context.keys.name}" no longer belongs to this ` +
+      `the job ${printable(this.id)} of the queue "${keys.name}" no longer belongs to this ` +
         'delivery: it was acknowledged or failed, or its visibility timeout has passed',
     )
   }

@@ -15,7 +15,7 @@ import { expectInt, expectString } from '../wire/entries.ts'
 import type { QueueContext } from './queue-keys.ts'
 
 /** How far the floor stays behind the present, in microseconds, so that producers rarely retry. */
-const FLOOR_LAG_MICROS = 100_000
+export const FLOOR_LAG_MICROS = 100_000
 /** The positions advance after this many jobs of one worker, or when they are this old. */
 const ADVANCE_AFTER_JOBS = 32
 const ADVANCE_AFTER_MICROS = 1_000_000

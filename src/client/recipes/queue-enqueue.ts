@@ -1,4 +1,4 @@
-/** `WorkQueue.enqueue`: its options, and the choice between one request and a transaction. */
+/** The calls that add a job: their options, and the choice of one request or a transaction. */
 import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
@@ -8,9 +8,10 @@ import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
 import { checkText } from '../wire/texts.ts'
 import { checkRange, checkStepOptions } from './arguments.ts'
 import { DELAY_MS_MAX } from './job.ts'
-import { checkIdType, inOrder, isTaken } from './queue-ids.ts'
-import type { QueueContext } from './queue-keys.ts'
+import { checkIdType, inOrder, isTaken, takeCancellation } from './queue-ids.ts'
+import type { Candidate, QueueContext } from './queue-keys.ts'
 import type { Producer, Schedule } from './queue-producer.ts'
+import { removeJob } from './queue-replace.ts'
 
 /** It leaves room in a value for a job's other fields, which change after it is enqueued. */
 const PAYLOAD_BYTES_MAX = 512 * 1024
@@ -41,20 +42,26 @@ export interface EnqueueOptions {
   readonly tx?: Transaction | undefined
 }
 
-const ENQUEUE_KEYS = new KnownKeys<EnqueueOptions>('the options of enqueue', {
-  id: 1,
-  keepIdMs: 1,
-  delayMs: 1,
-  dueAt: 1,
-  tx: 1,
-})
+/** Options of `queue.replace`. `keepIdMs` defaults to that of the job that is replaced. */
+export type ReplaceOptions = Omit<EnqueueOptions, 'id'>
+
+interface Enqueued {
+  readonly id: string
+  readonly isAdded: boolean
+  readonly replaced?: Candidate | undefined
+}
+
+const KEYS = { keepIdMs: 1, delayMs: 1, dueAt: 1, tx: 1 }
+export const REPLACE_KEYS = new KnownKeys<ReplaceOptions>('the options of replace', KEYS)
+const ENQUEUE_KEYS = new KnownKeys<EnqueueOptions>('the options of enqueue', { id: 1, ...KEYS })
 
 export async function enqueue(
   context: QueueContext,
   producer: Producer,
   payload: unknown,
   options: EnqueueOptions,
-): Promise<{ id: string; isAdded: boolean }> {
+  call: 'enqueue' | 'tryEnqueue' | 'replace',
+): Promise<Enqueued> {
   checkStepOptions(ENQUEUE_KEYS, options)
   const { id, tx } = options
   const schedule = scheduleOf(options, context.runtime.clusterTime())
@@ -66,14 +73,20 @@ export async function enqueue(
     return { id: await adding, isAdded: true }
   }
   checkId(id)
-  const keepIdMs = checkRange('keepIdMs', options.keepIdMs ?? KEEP_ID_MS_DEFAULT, 0, DELAY_MS_MAX)
-  const addIn = (within: Transaction): Promise<boolean> =>
+  const { keepIdMs: keepMs } = options
+  checkRange('keepIdMs', keepMs ?? 0, 0, DELAY_MS_MAX)
+  const addIn = (within: Transaction): Promise<Enqueued> =>
     inOrder(context, within, id, async () => {
-      if (await isTaken(context, within, id)) return false
-      await producer.addIn(within, { ...job, id, keepIdMs: Math.ceil(keepIdMs) }, schedule)
-      return true
+      // After a `cancel` that came too late, `enqueue` has no way to report that the job is lost.
+      const followsCancel = takeCancellation(context, within, id) && call === 'enqueue'
+      const replaces = call === 'replace' || followsCancel
+      if (!replaces && (await isTaken(context, within, id))) return { id, isAdded: false }
+      const replaced = replaces ? await removeJob(context, within, id) : undefined
+      const keepIdMs = Math.ceil(keepMs ?? replaced?.record.keepIdMs ?? KEEP_ID_MS_DEFAULT)
+      await producer.addIn(within, { ...job, id, keepIdMs }, schedule)
+      return { id, isAdded: true, replaced }
     })
-  return { id, isAdded: await (tx === undefined ? context.kv.transact(addIn) : addIn(tx)) }
+  return tx === undefined ? context.kv.transact(addIn) : addIn(tx)
 }
 
 /** @param now cluster time in microseconds */

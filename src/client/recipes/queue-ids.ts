@@ -3,7 +3,7 @@
  *
  * Such an id has a key of its own, which is written with the job. It holds the due time, and so the
  * ready key. The acknowledgment gives it a TTL, after which the id is free. A generated id has no
- * key, and starts with its job's first due time instead.
+ * key, and starts with its job's first due time instead (queue-generated-ids.ts).
  *
  * Both are only hints. A claim does not update them, and clients of release 0.9 move and finish
  * jobs without knowing of them. A job that is not where its hint says is therefore searched for.
@@ -13,14 +13,9 @@ import { invalid } from '../../base/errors.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { Entry } from '../wire/entries.ts'
 import { orderedKey } from '../wire/ordered-key.ts'
+import { firstDueOf, hasOlderIds, mayHaveMoved } from './queue-generated-ids.ts'
 import { recordOf, type Candidate, type JobRecord, type QueueContext } from './queue-keys.ts'
-import type { Runtime, Scope } from './runtime.ts'
-
-export const GENERATED_ID_LENGTH = 32
-/** The hexadecimal digits of the due time in a generated id. */
-const DUE_DIGITS = 13
-/** Also matches the ids of release 0.9, which are random, and some of the caller's. */
-const GENERATED = /^[0-9a-f]{32}$/
+import type { Scope } from './runtime.ts'
 
 /** The value of an id's key while its job exists. */
 export interface IdRecord {
@@ -34,11 +29,6 @@ type Finishing = Scope & { readonly key: string } & (
     | { readonly op: 'delete' }
     | { readonly op: 'put'; readonly value: string; readonly ttlMs: number }
   )
-
-export function generatedId(due: number, runtime: Runtime): string {
-  const time = due.toString(16).padStart(DUE_DIGITS, '0').slice(-DUE_DIGITS)
-  return time + runtime.uniqueId().slice(0, GENERATED_ID_LENGTH - DUE_DIGITS)
-}
 
 export function checkIdType(id: unknown): string {
   if (typeof id === 'string') return id
@@ -56,12 +46,12 @@ export async function isTaken(
   const hint = hintOf(context, id, entry)
   if (hint === undefined) return entry !== undefined
   const stored = idRecordOf(entry)
-  if (stored === undefined) {
+  if (stored === undefined && !mayHaveMoved(id, runtime)) {
     const jobs = await tx.getMany([hint, keys.deadKey(id)], keys.scope)
     return jobs.some((job) => job !== undefined)
   }
   // A worker of release 0.9 does not record when it acknowledges a job. It was due by then.
-  const { due, keepIdMs } = stored
+  const { due = 0, keepIdMs = 0 } = stored ?? {}
   if (keepIdMs > 0 && runtime.clusterTime() < due + keepIdMs * 1000) return true
   return (await findIn(context, tx, id)) !== undefined
 }
@@ -80,11 +70,21 @@ export async function findJob(context: QueueContext, id: string): Promise<Candid
   for await (const row of kv.scan({ ...keys.range(keys.active), at })) {
     if ((row.value as Partial<JobRecord> | null)?.id === id) return jobAt(row.key, row)
   }
+  const isLikely = rows.length > 0 || mayHaveMoved(id, context.runtime)
+  if (!isLikely && !(await hasOlderIds(context, at))) return undefined
   const suffix = orderedKey('', id)
   for await (const { key } of kv.scan({ ...keys.range(keys.ready), at, keysOnly: true })) {
     if (key.endsWith(suffix)) return read(key)
   }
   return undefined
+}
+
+/** The ids that each transaction has tried to cancel, and has not enqueued since. */
+const CANCELED = new WeakMap<Transaction, Set<string>>()
+
+/** Returns whether `tx` has tried to cancel the id since the last call. */
+export function takeCancellation(context: QueueContext, tx: Transaction, id: string): boolean {
+  return CANCELED.get(tx)?.delete(nameOf(context, id)) === true
 }
 
 /** See `WorkQueue.cancel`. */
@@ -105,6 +105,7 @@ export async function cancelJob(
   }
   if (tx !== undefined) {
     return inOrder(context, tx, id, async () => {
+      CANCELED.set(tx, (CANCELED.get(tx) ?? new Set<string>()).add(nameOf(context, id)))
       const job = await findIn(context, tx, id)
       return isWaiting(job) && remove(tx, job)
     })
@@ -118,7 +119,7 @@ export async function cancelJob(
 
 /** Restores the field that marks an id of the caller's, which a worker of release 0.9 drops. */
 export async function withKeepTime({ kv, keys }: QueueContext, job: JobRecord): Promise<JobRecord> {
-  if (job.keepIdMs !== undefined || GENERATED.test(job.id)) return job
+  if (job.keepIdMs !== undefined || firstDueOf(job.id) !== undefined) return job
   const stored = idRecordOf(await kv.get(keys.idKey(job.id), keys.scope))
   return stored === undefined ? job : { ...job, keepIdMs: stored.keepIdMs }
 }
@@ -139,21 +140,25 @@ const STEPS = new WeakMap<Transaction, Map<string, Promise<unknown>>>()
 
 /** Runs the steps for one id in the order of their calls, so that each sees the earlier writes. */
 export function inOrder<Result>(
-  { keys }: QueueContext,
+  context: QueueContext,
   tx: Transaction,
   id: string,
   step: () => Promise<Result>,
 ): Promise<Result> {
   const steps = STEPS.get(tx) ?? new Map<string, Promise<unknown>>()
   STEPS.set(tx, steps)
-  const name = `${keys.scope.keyspace} ${keys.ids}${id}`
+  const name = nameOf(context, id)
   const result = steps.get(name)?.then(step, step) ?? step()
   steps.set(name, result)
   return result
 }
 
+function nameOf({ keys }: QueueContext, id: string): string {
+  return `${keys.scope.keyspace} ${keys.ids}${id}`
+}
+
 /** Like `findJob`, but with the transaction's own writes. */
-async function findIn(
+export async function findIn(
   context: QueueContext,
   tx: Transaction,
   id: string,
@@ -161,15 +166,19 @@ async function findIn(
   const { keys } = context
   const hint = hintOf(context, id, await tx.get(keys.idKey(id), keys.scope))
   if (hint === undefined) return undefined
-  return jobAt(hint, await tx.get(hint, keys.scope)) ?? findJob(context, id)
+  const waiting = jobAt(hint, await tx.get(hint, keys.scope))
+  if (waiting !== undefined) return waiting
+  const job = await findJob(context, id)
+  const isDeleted = job !== undefined && tx.writesOf(job.key, keys.scope) > 0
+  return isDeleted ? undefined : job
 }
 
 /** The ready key that the job probably has; undefined = there is no job with this id. */
 function hintOf({ keys }: QueueContext, id: string, entry: Entry | undefined): string | undefined {
   const stored = idRecordOf(entry)
   if (stored !== undefined) return keys.readyKey(stored.due, id)
-  if (entry !== undefined || !GENERATED.test(id)) return undefined
-  return keys.readyKey(Number.parseInt(id.slice(0, DUE_DIGITS), 16), id)
+  const due = entry === undefined ? firstDueOf(id) : undefined
+  return due === undefined ? undefined : keys.readyKey(due, id)
 }
 
 /** Undefined = the id is free, or its job was acknowledged. */

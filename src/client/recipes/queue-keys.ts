@@ -121,6 +121,11 @@ export class QueueKeys {
     return this.ids + orderedKey(id)
   }
 
+  /** Stands in for the slot of a delivery whose job was replaced (queue-replace.ts). */
+  replacedKey({ id, claim = '' }: JobRecord): string {
+    return this.all + orderedKey('replaced', id, claim)
+  }
+
   floorMark(floor: number): string {
     return this.floorMarks + orderedKey(floor)
   }

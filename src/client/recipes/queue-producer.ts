@@ -4,13 +4,16 @@
  * A one-shot transaction compares the floor with the job's time. An interactive one has no such
  * comparison, and reading the floor would make it conflict with every advance. The floor is
  * therefore also stored in the name of a key, its _mark_. The transaction scans the marks above the
- * job's time, and so conflicts only with a floor that passes it.
+ * job's due time, and so conflicts only with a floor that passes it. A slow transaction that runs
+ * again puts its keys ahead of the floor. Its jobs are still due at their own time.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import { expectInt } from '../wire/entries.ts'
 import { optional } from './arguments.ts'
-import { GENERATED_ID_LENGTH, generatedId, type IdRecord } from './queue-ids.ts'
+import { FLOOR_LAG_MICROS } from './queue-cursor.ts'
+import { GENERATED_ID_LENGTH, generatedId } from './queue-generated-ids.ts'
+import type { IdRecord } from './queue-ids.ts'
 import type { JobRecord, QueueContext } from './queue-keys.ts'
 
 /** The most by which a repeated write stays ahead of the floor, in microseconds. */
@@ -22,12 +25,21 @@ export type NewJob = Omit<JobRecord, 'id'> & { readonly id?: string }
 /** When a job is due: after a delay, or at a cluster time in microseconds. */
 export type Schedule = { readonly delayMs: number } | { readonly at: number }
 
+/** A scan of the marks. It covers all jobs of its transaction whose keys are not below `from`. */
+interface MarkScan {
+  readonly from: number
+  /** 0 = it is below `from`. */
+  readonly floor: Promise<number>
+}
+
+/** The last attempt of each transaction that has added a job, and when it first did. */
+const ATTEMPTS = new WeakMap<object, { tx: Transaction; sinceMs: number; headStart: number }>()
+
 export class Producer {
   private readonly context: QueueContext
   /** The time of the last job. It increases, which keeps this producer's jobs in order. */
   private last = 0
-  /** The scan of the marks in each transaction. It also covers the transaction's later jobs. */
-  private readonly floors = new WeakMap<Transaction, Promise<number>>()
+  private readonly scans = new WeakMap<Transaction, MarkScan>()
 
   constructor(context: QueueContext) {
     this.context = context
@@ -61,9 +73,11 @@ export class Producer {
 
   async addIn(tx: Transaction, job: NewJob, schedule: Schedule): Promise<string> {
     const { keys } = this.context
-    const floor = this.floors.get(tx) ?? this.floorIn(tx)
-    this.floors.set(tx, floor)
-    const { key, value, due } = this.readyRow(job, this.nextTime(await floor), schedule)
+    const time = this.nextTime(0)
+    const earliest = Math.max(dueOf(schedule, time), time + this.headStartOf(tx))
+    const floor = await this.floorIn(tx, time, earliest)
+    const atLeast = Math.max(earliest, floor > 0 ? this.nextTime(floor) : 0)
+    const { key, value, due } = this.readyRow(job, time, schedule, atLeast)
     const { id, keepIdMs } = value
     tx.put(key, value, keys.scope)
     if (keepIdMs !== undefined)
@@ -71,17 +85,37 @@ export class Producer {
     return id
   }
 
-  /** Returns a time that the floor cannot pass before `tx` commits. */
-  private async floorIn(tx: Transaction): Promise<number> {
+  /** How long the attempt may take from here, in microseconds, judging by the one before it. */
+  private headStartOf(tx: Transaction): number {
+    const last = ATTEMPTS.get(tx.origin)
+    if (last?.tx === tx) return last.headStart
+    const sinceMs = this.context.runtime.nowMs()
+    const took = Math.ceil(1000 * (sinceMs - (last?.sinceMs ?? sinceMs)))
+    const headStart = took < FLOOR_LAG_MICROS ? 0 : took + Math.min(took, HEAD_START_MICROS_MAX)
+    ATTEMPTS.set(tx.origin, { tx, sinceMs, headStart })
+    return headStart
+  }
+
+  /** `tx` commits only if the floor passes neither `due` nor the result. */
+  private floorIn(tx: Transaction, now: number, due: number): Promise<number> {
+    const last = this.scans.get(tx)
+    if (last !== undefined && last.from <= due) return last.floor
+    // The margin keeps the scans few if each job is due before the previous one.
+    const from = due - Math.floor((due - now) / 4)
+    const floor = this.markAbove(tx, from)
+    this.scans.set(tx, { from, floor })
+    return floor
+  }
+
+  private async markAbove(tx: Transaction, time: number): Promise<number> {
     const { keys } = this.context
-    const time = this.nextTime(0)
     const marks = await tx.scan({
       ...keys.scope,
       partitionOf: keys.floorMarks,
       start: keys.floorMark(time),
       end: `${keys.floorMarks}~`,
     })
-    return Math.max(time, ...marks.map(({ key, value }) => Number(expectInt(key, value))))
+    return Math.max(0, ...marks.map(({ key, value }) => Number(expectInt(key, value))))
   }
 
   private nextTime(atLeast: number): number {
@@ -94,10 +128,11 @@ export class Producer {
     job: NewJob,
     time: number,
     schedule: Schedule,
+    atLeast = time,
   ): { key: string; value: JobRecord; due: number } {
     const { keys, runtime } = this.context
-    const wanted = 'at' in schedule ? schedule.at : time + Math.ceil(schedule.delayMs * 1000)
-    const due = Math.max(wanted, time)
+    const wanted = dueOf(schedule, time)
+    const due = Math.max(wanted, atLeast)
     const { id = generatedId(due, runtime), attempts, payload, keepIdMs } = job
     const isDelayed = 'at' in schedule || schedule.delayMs > 0
     // A keyspace over its quota refuses a claim that makes the job larger (queue-claim.ts).
@@ -112,4 +147,8 @@ export class Producer {
     }
     return { key: keys.readyKey(due, id), value, due }
   }
+}
+
+function dueOf(schedule: Schedule, now: number): number {
+  return 'at' in schedule ? schedule.at : now + Math.ceil(schedule.delayMs * 1000)
 }

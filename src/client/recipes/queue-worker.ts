@@ -1,4 +1,5 @@
 /** The loop of `WorkQueue.process`. */
+import { printable, printableLines } from '../../base/printable.ts'
 import { onAbort } from '../api/abort.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../wire/errors.ts'
@@ -145,7 +146,8 @@ function report(onError: Report, error: unknown, job: Job<unknown>): void {
 }
 
 function warn(error: unknown, { id, attempts }: Job<unknown>): void {
-  process.emitWarning(`attempt ${attempts} of the job ${id} failed: ${failureText(error)}`, {
+  const reason = printableLines(failureText(error))
+  process.emitWarning(`attempt ${attempts} of the job ${printable(id)} failed: ${reason}`, {
     code: 'RINGKV_JOB_FAILED',
   })
 }

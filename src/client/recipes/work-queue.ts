@@ -15,7 +15,7 @@ import {
 } from './arguments.ts'
 import type { Job } from './job.ts'
 import { Consumer } from './queue-consumer.ts'
-import { enqueue, type EnqueueOptions } from './queue-enqueue.ts'
+import { enqueue, REPLACE_KEYS, type EnqueueOptions, type ReplaceOptions } from './queue-enqueue.ts'
 import { cancelJob, checkIdType, findJob, withKeepTime } from './queue-ids.ts'
 import { QueueKeys, recordOf, type JobRecord, type QueueContext } from './queue-keys.ts'
 import {
@@ -103,13 +103,14 @@ export class WorkQueue<Payload = JsonData> {
   }
 
   /**
-   * Adds a job, and returns its id. If the option `id` is taken, it adds nothing.
+   * Adds a job, and returns its id. If the option `id` is taken, it adds nothing. After a
+   * `cancel` of that id in the same transaction, it acts like `replace`.
    * @throws `VALUE_TOO_LARGE` if the payload has more than 512 KiB as JSON.
    * @throws `OUTCOME_UNKNOWN` if the job may have been added. With an `id`, repeat the call.
    */
   enqueue(payload: Payload, options: EnqueueOptions = {}): Promise<string> {
     return stepOf(transactionOf(options), async () => {
-      return (await enqueue(this.context, this.producer, payload, options)).id
+      return (await enqueue(this.context, this.producer, payload, options, 'enqueue')).id
     })
   }
 
@@ -120,7 +121,25 @@ export class WorkQueue<Payload = JsonData> {
   ): Promise<boolean> {
     return stepOf(transactionOf(options), async () => {
       checkIdType((options as EnqueueOptions | null | undefined)?.id)
-      return (await enqueue(this.context, this.producer, payload, options)).isAdded
+      return (await enqueue(this.context, this.producer, payload, options, 'tryEnqueue')).isAdded
+    })
+  }
+
+  /**
+   * Adds a job in place of the one with this id, in whatever state that is, and returns that state;
+   * `undefined` if there was none. A worker that has the old job can still acknowledge or fail it,
+   * which neither retries it nor affects the new one.
+   */
+  replace(
+    id: string,
+    payload: Payload,
+    options: ReplaceOptions = {},
+  ): Promise<JobState | undefined> {
+    return stepOf(transactionOf(options), async () => {
+      checkStepOptions(REPLACE_KEYS, options)
+      const all = { ...options, id: checkIdType(id) }
+      const { replaced } = await enqueue(this.context, this.producer, payload, all, 'replace')
+      return replaced && infoOf(this.context, replaced).state
     })
   }
 

@@ -4,6 +4,7 @@
  * Others run `process`, which nothing may end. Unknown outcomes are resolved, disks fill up, and
  * two keyspaces take turns under the queue's name (operator.ts).
  * Some jobs compete for an id, and one client lists the waiting jobs and cancels some.
+ * In a second queue, clients replace and work on one job, which must never exist twice.
  * Every added job is acknowledged or canceled exactly once, or ends as a dead letter [ONCE, DUR].
  * Of the jobs that share an id, at most one is added to each keyspace.
  */
@@ -69,7 +70,13 @@ export class Jobs implements Workload {
       const queue = new WorkQueue<number>(actor.process.client, NAME, options)
       return () => this.cancel(actor, queue)
     })
-    await Promise.all([operator.run(), canceler, ...clients])
+    const replacers = [0, 1].map(() =>
+      repeat(world, 400, (actor) => {
+        const queue = new WorkQueue<number>(actor.process.client, 'replaced', OPTIONS)
+        return () => replaceOrWork(actor, queue)
+      }),
+    )
+    await Promise.all([operator.run(), canceler, ...clients, ...replacers])
   }
 
   async verify(): Promise<void> {
@@ -244,6 +251,18 @@ export class Jobs implements Workload {
     this.deliveries.add(delivery)
     return job
   }
+}
+
+/** No delivery is acknowledged before its job is replaced, so the job must stay. */
+async function replaceOrWork({ random }: Actor, queue: WorkQueue<number>): Promise<void> {
+  const job = await queue.receive()
+  const endsFirst = random.float() < 0.3
+  const fail = () => job?.fail('failed', { delayMs: 0, retry: random.float() < 0.5 })
+  if (endsFirst) await fail()
+  await queue.replace('only', 0, { delayMs: choose(random, [0, 300]) })
+  if (!endsFirst) await choose(random, [fail, () => job?.ack()])()
+  const { waiting, active, dead } = await queue.count()
+  assert.equal(waiting + active + dead, 1, 'a replaced job is lost or doubled')
 }
 
 /** A call that returns false has done nothing. */

@@ -338,6 +338,11 @@ export class Transaction {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('step', step())
   }
 
+  /** @internal The same object for all attempts of one call of `transact`. */
+  get origin(): object {
+    return this.reads.context
+  }
+
   /** @internal The number of buffered writes of a key. */
   writesOf(key: KeyInput, options: KeyspaceOption): number {
     const name = { keyspace: this.core.keyspaceOf(options), key: toKey(key) }

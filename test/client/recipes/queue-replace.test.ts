@@ -1,0 +1,138 @@
+/** Replacing a job, and what a job's id or a slow transaction costs. */
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import sinon from 'sinon'
+import { isLeaseLost, type Job, type WorkQueue } from '../../../src/client/index.ts'
+import { QueueKeys } from '../../../src/client/recipes/queue-keys.ts'
+import { EMPTY, Setup } from './setup.ts'
+
+const KEYS = new QueueKeys('mail', { keyspace: 'default' })
+const LATER = { delayMs: 86_400_000 }
+const digestOf = (text: unknown): string => createHash('md5').update(String(text)).digest('hex')
+
+describe('a work queue', () => {
+  const setup = new Setup()
+  const { run, pass, sleep } = setup
+  let queue: WorkQueue<unknown>
+  const receive = async () => (await run(queue.receive({ waitMs: 5_000 })))!
+
+  beforeEach(() => void (queue = setup.queueOf(setup.first)))
+  afterEach(() => sinon.restore())
+
+  async function assertOnlyNew(id: string): Promise<void> {
+    assert.deepEqual(await run(queue.count()), { ...EMPTY, waiting: 1 })
+    assert.equal((await run(queue.get(id)))?.payload, 'new')
+    assert.equal(await run(queue.cancel(id)), true)
+  }
+
+  it('replaces a job in every state, whatever its id', async () => {
+    const { client } = setup.first
+    const states: [string | undefined, () => Promise<unknown>][] = [
+      ['waiting', () => pass(1)],
+      ['active', receive],
+      ['waiting', async () => run((await receive()).fail('x', LATER))],
+      ['dead', async () => run((await receive()).fail('x', { retry: false }))],
+      [undefined, async () => run((await receive()).ack())],
+    ]
+    for (const [state, reach] of states) {
+      for (const given of ['a', digestOf(1), undefined]) {
+        for (const isOneCall of [true, false]) {
+          const id = await run(queue.enqueue('old', { id: given }))
+          await reach()
+          if (state !== undefined) assert.equal(await run(queue.tryEnqueue('twin', { id })), false)
+          if (isOneCall) assert.equal(await run(queue.replace(id, 'new', LATER)), state)
+          else
+            await run(
+              client.transact((tx) =>
+                Promise.all([queue.cancel(id, { tx }), queue.enqueue('new', { ...LATER, id, tx })]),
+              ),
+            )
+          await assertOnlyNew(id)
+        }
+      }
+    }
+  })
+
+  it('lets the delivery of a replaced job end once, without effect on the new one', async () => {
+    const endings: ((job: Job<unknown>) => Promise<void>)[] = [
+      (job) => job.ack(),
+      (job) => setup.first.client.transact((tx) => job.ack(tx)),
+      (job) => job.fail('x'),
+      (job) => job.fail('x', { retry: false }),
+    ]
+    for (const end of endings) {
+      await run(queue.enqueue('old', { id: 'a' }))
+      const job = await receive()
+      await run(queue.replace('a', 'new', LATER))
+      await run(job.extend())
+      await run(end(job))
+      await assert.rejects(run(end(job)), isLeaseLost)
+      await assertOnlyNew('a')
+    }
+  })
+
+  it('keeps one job if replacements race, or a handler replaces its own', async () => {
+    await run(Promise.all([1, 2, 3].map(() => queue.replace('a', 'old'))))
+    const job = await receive()
+    await run(
+      setup.first.client.transact((tx) =>
+        Promise.all([
+          queue.replace('a', 'next', { tx }),
+          job.ack(tx),
+          queue.replace('a', 'new', { tx }),
+        ]),
+      ),
+    )
+    await assertOnlyNew('a')
+  })
+
+  it('does not replace another job that takes the slot after the search', async () => {
+    const id = await run(queue.enqueue('old'))
+    await receive()
+    const replacing = setup.first.client.transact((tx) => {
+      const get = tx.get.bind(tx)
+      sinon.stub(tx, 'get').callsFake(async (key, options) => {
+        if (String(key).startsWith(KEYS.active))
+          await setup.second.client.mergePatch(key, { id: 'other' })
+        return get(key, options)
+      })
+      return queue.replace(id, 'new', { tx })
+    })
+    assert.equal(await run(replacing), undefined)
+    assert.deepEqual(await run(queue.count()), { ...EMPTY, waiting: 1, active: 1 })
+  })
+
+  it('searches the waiting jobs for a digest only if it has jobs of release 0.9', async () => {
+    const { client } = setup.first
+    const ids = Array.from({ length: 60 }, (_, at) => (at % 2 ? digestOf(at) : undefined))
+    await run(client.transact((tx) => Promise.all(ids.map((id) => queue.enqueue(1, { id, tx })))))
+    const scan = sinon.spy(client, 'scan')
+    for (let at = 100; at < 130; at++) assert.equal(await run(queue.cancel(digestOf(at))), false)
+    assert(!scan.calledWithMatch({ prefix: KEYS.ready }))
+    const id = digestOf('old')
+    await run(client.put(KEYS.readyKey(1, id), { id, attempts: 0, payload: 1 }))
+    assert.equal(await run(queue.cancel(id)), true)
+  })
+
+  it('lets a slow transaction add jobs while workers are busy', async () => {
+    const other = setup.queueOf(setup.second)
+    const handled = setup.handledBy(other)
+    for (let atMs = 0; atMs < 7_500; atMs += 200)
+      void sleep(atMs).then(() => other.enqueue('other'))
+    for (const [delays, expected] of [
+      [[LATER.delayMs], 1],
+      [[LATER.delayMs, 500, 0], 2],
+    ] as const) {
+      let runs = 0
+      const slow = setup.first.client.transact(async (tx) => {
+        runs++
+        for (const delayMs of delays) await queue.enqueue(delayMs, { tx, delayMs })
+        await sleep(2_500)
+      })
+      await run(slow)
+      assert.equal(runs, expected)
+    }
+    await pass(200)
+    assert.deepEqual(handled.filter((payload) => payload !== 'other').sort(), [0, 500])
+  })
+})
