@@ -28,7 +28,8 @@ rmSync('dist', { recursive: true, force: true })
 const declarations = promisify(execFile)(process.execPath, ['scripts/declarations.mjs'])
 await compileFiles()
 mkdirSync('dist/gen', { recursive: true })
-for (const file of readdirSync('src/gen')) copyFileSync(`src/gen/${file}`, `dist/gen/${file}`)
+for (const file of readdirSync('src/gen').filter((name) => !name.endsWith('.d.ts')))
+  copyFileSync(`src/gen/${file}`, `dist/gen/${file}`)
 const BUNDLED = {
   bundle: true,
   platform: 'node',
@@ -84,7 +85,13 @@ await build({
   ...COMMONJS,
   entryPoints: ['src/local-cluster/testing.ts'],
   outfile: 'dist/local-cluster/testing.cjs',
-  external: [...NOT_BUNDLED, ...CLIENT_DEPENDENCIES, '@peculiar/x509', 'reflect-metadata'],
+  external: [
+    ...NOT_BUNDLED,
+    ...CLIENT_DEPENDENCIES,
+    '@grpc/grpc-js',
+    '@peculiar/x509',
+    'reflect-metadata',
+  ],
 })
 
 // The browser part of the web console. It has its own tsconfig.json.
@@ -101,7 +108,6 @@ await build({
 })
 
 await declarations
-copyFileSync('dist/local-cluster/testing.d.ts', 'dist/local-cluster/testing.d.cts')
 
 /** Compiles each source file on its own. The bundles replace some of the results. */
 async function compileFiles() {

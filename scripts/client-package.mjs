@@ -1,7 +1,15 @@
 // `npm run package:client [-- DIRECTORY]`: packs `ringkv-client`, the SDK alone. It is plain
 // JavaScript for any operating system, as ESM and as CommonJS. The declarations come from dist/.
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, posix, relative, resolve } from 'node:path'
 import { build } from 'esbuild'
@@ -12,8 +20,6 @@ const RELATIVE_LINK = /(?<=\]\()(?![a-z]+:|#)[^)]+/g
 const DOC_COMMENT = /^ *\/\*\*[^]*?\*\/\n/gm
 const INDENTATION = /^\s+/gm
 const GUIDE = 'docs/guide/client.md'
-// Most of a bundle is generated protobuf code. Names are kept, for stack traces.
-const COMPACT = { minifySyntax: true, minifyWhitespace: true, lineLimit: 200 }
 const FORMATS = { esm: 'module', cjs: 'commonjs' }
 
 const { version, license, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -25,22 +31,26 @@ const bundled = new Set()
 for (const [format, type] of Object.entries(FORMATS)) {
   const outdir = join(root, format, 'client')
   const options = { format, outdir, splitting: format === 'esm', metafile: true }
-  const { metafile } = await build({ ...CLIENT_BUNDLE, ...COMPACT, ...options })
+  const { metafile } = await build({ ...CLIENT_BUNDLE, ...options })
   for (const input of Object.keys(metafile.inputs)) {
     const [folder] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []
     if (folder !== undefined) bundled.add(folder)
   }
-  for (const file of declarationsFrom('dist/client/index.d.ts')) {
-    cpSync(file, join(root, format, relative('dist', file)))
-  }
-  // The generated declarations are internal, and mostly comments and indentation.
-  const generated = join(root, format, 'gen', 'ringkv.d.ts')
-  writeFileSync(
-    generated,
-    readFileSync(generated, 'utf8').replace(DOC_COMMENT, '').replace(INDENTATION, ''),
-  )
   writeJson(`${format}/package.json`, { type })
 }
+
+for (const file of declarationsFrom('dist/types/client/index.d.ts')) {
+  const path = join(root, 'cjs', relative('dist/types', file))
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, withoutGrpc(readFileSync(file, 'utf8')))
+}
+// The generated declarations are internal, and mostly comments and indentation.
+const generated = join(root, 'cjs', 'gen', 'ringkv.d.ts')
+writeFileSync(
+  generated,
+  readFileSync(generated, 'utf8').replace(DOC_COMMENT, '').replace(INDENTATION, ''),
+)
+writeFileSync(join(root, 'esm/client/index.d.ts'), "export * from '../../cjs/client/index.js'\n")
 
 // The README is the client guide. The manual is packed too, so that the guide's links resolve.
 for (const path of ['LICENSE', 'NOTICE', 'docs', 'examples/shop.ts'])
@@ -55,8 +65,17 @@ writeJson('package.json', {
   license,
   engines,
   main: './cjs/client/index.js',
-  exports: { '.': { import: './esm/client/index.js', require: './cjs/client/index.js' } },
-  dependencies: Object.fromEntries(CLIENT_DEPENDENCIES.map((name) => [name, dependencies[name]])),
+  exports: {
+    '.': {
+      'module-sync': './esm/client/index.js',
+      import: './esm/client/index.js',
+      require: './cjs/client/index.js',
+    },
+  },
+  dependencies: {
+    '@types/node': '>=18',
+    ...Object.fromEntries(CLIENT_DEPENDENCIES.map((name) => [name, dependencies[name]])),
+  },
 })
 const destination = resolve(process.argv[2] ?? '.')
 execFileSync('npm', ['pack', '--silent', '--pack-destination', destination], {
@@ -73,6 +92,15 @@ function declarationsFrom(entry) {
     }
   }
   return files
+}
+
+/** grpc-js is bundled. Only internal declarations name its types, so they can be opaque. */
+function withoutGrpc(declarations) {
+  const opaque = (name) =>
+    `declare class ${name.trim().split(' ').at(-1)}<_A = never, _B = never> {}`
+  return declarations.replace(/^import (?:type )?\{(.*)\} from '@grpc\/grpc-js';$/gm, (_, names) =>
+    names.split(',').map(opaque).join('\n'),
+  )
 }
 
 function licenseOf(folder) {

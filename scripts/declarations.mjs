@@ -1,6 +1,7 @@
 // Writes the type declarations of the package's entry points, and those that they import, to dist/.
+// They are CommonJS, which both module systems can import, so that a class is one type in both.
 // The build runs it. It does not check types; `npm run check` does.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, relative } from 'node:path'
 
@@ -14,7 +15,12 @@ const entries = Object.values(exports)
 
 const { config } = ts.readConfigFile('tsconfig.build.json', ts.sys.readFile)
 const { options } = ts.parseJsonConfigFileContent(config, ts.sys, '.')
-const overrides = { outDir: 'dist', noCheck: true, emitDeclarationOnly: true, types: ['node'] }
+const overrides = {
+  outDir: 'dist/types',
+  noCheck: true,
+  emitDeclarationOnly: true,
+  types: ['node'],
+}
 const host = ts.createCompilerHost(options)
 // Comments are copied without being parsed.
 host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone
@@ -30,4 +36,13 @@ for (const source of sources) {
     }
   })
   if (emitSkipped) throw new Error(ts.formatDiagnostics(diagnostics, host))
+}
+
+cpSync('src/gen', 'dist/types/gen', { recursive: true, filter: (path) => !path.endsWith('.js') })
+writeFileSync('dist/types/package.json', '{ "type": "commonjs" }\n')
+for (const entry of entries) {
+  const name = relative('src', entry).replace(/\.ts$/, '')
+  mkdirSync(dirname(`dist/${name}`), { recursive: true })
+  for (const extension of ['d.ts', 'd.cts'])
+    writeFileSync(`dist/${name}.${extension}`, `export * from '../types/${name}.js'\n`)
 }

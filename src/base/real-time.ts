@@ -7,6 +7,7 @@ import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'
 import { scheduler } from 'node:timers/promises'
 import { schedulerOf, systemClock, type Clock, type Scheduler, type Timers } from './clock.ts'
+import { isFake } from './is-fake-timer.ts'
 
 const { setTimeout, clearTimeout, setImmediate } = timers
 const { nextTick } = process as { nextTick: (run: () => void) => void }
@@ -32,11 +33,6 @@ const PROMISE_TIMERS: Timers = {
     return { cancel: () => canceled.abort() }
   },
   defer: (run) => void scheduler.yield().then(run),
-}
-
-/** The fakes of Sinon, Jest and Vitest have a `clock`. Those of node:test are bound functions. */
-function isFake(timer: { readonly name: string }): boolean {
-  return 'clock' in timer || '_isMockFunction' in timer || timer.name.startsWith('bound ')
 }
 
 const real = [setTimeout, setImmediate].some(isFake) ? PROMISE_TIMERS : NODE_TIMERS

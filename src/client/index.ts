@@ -10,6 +10,7 @@
  */
 import type { Admin } from './api/admin/admin-api.ts'
 import type { connect, connectAdmin } from './api/connection/connect.ts'
+import './shared-classes.ts'
 
 /** The entry point of the SDK. gRPC is slow to load, so it is imported at the first connect. */
 export const RingKv = {
@@ -178,7 +179,7 @@ export {
   type DeadLetter,
   type WorkQueueOptions,
 } from './recipes/work-queue.ts'
-export type { EnqueueOptions } from './recipes/queue-enqueue.ts'
+export type { EnqueueOptions, ReplaceOptions } from './recipes/queue-enqueue.ts'
 export type {
   Backlog,
   JobCounts,

@@ -187,6 +187,23 @@ describe('installing the npm packages', () => {
       assert.match(await run(project, 'node_modules/.bin/kvd', '--version'), /^ringkv /)
     })
 
+    it("recognize each other's errors, and print readable source for an uncaught one", async () => {
+      const program = `const assert = require('node:assert')
+        const copies = ['ringkv', 'ringkv-client', './node_modules/ringkv/dist/client/index.cjs'].map(require)
+        for (const one of copies) for (const other of copies) {
+          const error = new one.RingKvError('OUTCOME_UNKNOWN', 'lost', { id: {}, keys: [] })
+          assert(error instanceof other.RingKvError && other.isOutcomeUnknown(error))
+          assert(!other.isLeaseLost(error) && !(error instanceof class extends other.RingKvError {}))
+          assert(one.json([]) instanceof other.Json)
+        }
+        new copies[1].WorkQueue()`
+      writeFileSync(join(project, 'copies.cjs'), program)
+      await assert.rejects(
+        run(project, process.execPath, 'copies.cjs'),
+        /^ +throw invalid\(message\);$/m,
+      )
+    })
+
     it('run the example shop on a test cluster, and have its types', async () => {
       const source = readFileSync(join(ROOT, 'examples/shop.ts'), 'utf8')
       assert.ok(source.split('\n').length < 300)
@@ -209,7 +226,10 @@ describe('installing the npm packages', () => {
       ])
 
       writeFileSync(join(project, 'shop.mts'), source)
-      writeFileSync(join(project, 'setup.cts'), "export * from 'ringkv/testing'")
+      writeFileSync(
+        join(project, 'setup.cts'),
+        "export * from 'ringkv/testing'; export * from 'ringkv'",
+      )
       const options = ['--noEmit', '--strict', '--module', 'node16', '--skipLibCheck']
       await run(
         project,
@@ -232,6 +252,15 @@ describe('installing the npm packages', () => {
         expect(await kv.getList('key')).toEqual([Uint8Array.of(1)])
         const signal = AbortSignal.abort()
         await expect(kv.get('key', { signal })).rejects.toBe(signal.reason)
+      })
+      test('connects and transfers large values under fake timers', async () => {
+        jest.useFakeTimers()
+        const other = await RingKv.connect(cluster.endpoints)
+        jest.advanceTimersByTime(3_600_000)
+        await other.put('large', 'x'.repeat(500_000))
+        expect(await other.getString('large')).toHaveLength(500_000)
+        expect(await other.listCollections()).toEqual([])
+        await other.close()
       })`
 
       // They have hundreds of dependencies, so they are not among those of the project.
@@ -251,18 +280,18 @@ describe('installing the npm packages', () => {
           writeFileSync(join(project, `${name}.jest.test.js`), source)
         }
         const options = ['--json', '--runInBand', '--no-cache', '--testTimeout=60000']
-        assert.equal(await passedBy('jest', 'jest.test', ...options), 4)
+        assert.equal(await passedBy('jest', 'jest.test', ...options), 6)
       })
 
       it('under Vitest', async () => {
-        const source = example
+        const source = (example + otherRealm)
           .replace(/const (\{.*\}) = require\((.*)\)/g, 'import $1 from $2')
           .replaceAll('jest.', 'vi.')
         const imports =
           "import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'\n"
-        writeFileSync(join(project, 'vitest.test.mjs'), imports + source + otherRealm)
+        writeFileSync(join(project, 'vitest.test.mjs'), imports + source)
         const options = ['--reporter=json', '--testTimeout=60000']
-        assert.equal(await passedBy('vitest', 'run', 'vitest.test', ...options), 2)
+        assert.equal(await passedBy('vitest', 'run', 'vitest.test', ...options), 3)
       })
     })
 
