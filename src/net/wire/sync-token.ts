@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../versions/checksum.ts'
 
-/** The gateway's tokens start with 1 or 2. In base64 this byte is a letter, so it is no time. */
+/** Other watch tokens start with 1 to 3. In base64 this byte is a letter, so it is no time. */
 const VERSION = 0x10
 const CHECKSUM_BYTES = 4
 const RESTART = 'start a new watch without it'

@@ -79,6 +79,8 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
   private readonly scope: SyncScope
   private position: SyncPosition
   private isSynced = false
+  /** The resolved timestamp before the last poll. */
+  private resolvedBefore = 0
   /** Continues the snapshot. Unlike `after`, it also passes deleted keys. */
   private cursor: Uint8Array = NONE
   /** When the snapshot was taken, in cluster time. That of an idle partition has an older `at`. */
@@ -108,6 +110,12 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
     return this.isSynced || position.at === 0
       ? position.changes
       : encodeSyncToken(this.scope, position)
+  }
+
+  /** Resumes within the last batch of changes, given such a token for the changes alone. */
+  tokenWithin(changes: Uint8Array): Uint8Array {
+    if (this.isSynced) return changes
+    return encodeSyncToken(this.scope, { ...this.position, changes, resolved: this.resolvedBefore })
   }
 
   next(): Promise<SyncBatch<Row, Changes>> {
@@ -171,6 +179,7 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
   private async poll(): Promise<SyncBatch<Row, Changes>> {
     const { changes: token, resolved } = this.position
     const response = await this.calls.poll(token, token.length > 0 ? 0 : resolved)
+    this.resolvedBefore = resolved
     const changes = response.changes.filter((change) => this.admit(change))
     this.advance({ changes: response.token, resolved: Math.max(resolved, response.resolved) })
     if (response.resolved > resolved) {

@@ -68,6 +68,22 @@ export const WATCHES_GROUP: MutantGroup = {
       caughtBy: { tests: [SYNCED] },
     },
     {
+      name: 'event-token-passes-next-change',
+      rule: 'the token of an event stays below the changes that follow it',
+      where: 'src/client/api/reads/watch-resume.ts',
+      find: '.at(-1)! - 1',
+      put: '.at(-1)!',
+      caughtBy: { tests: ['test/client/api/reads/watch-resume.test.ts'] },
+    },
+    {
+      name: 'event-token-passes-dropped-backlog',
+      rule: 'a watch fetches again what it has read ahead and dropped',
+      where: 'src/client/api/reads/watch-resume.ts',
+      find: 'upTo(range, keptUpTo)',
+      put: 'range',
+      caughtBy: { tests: ['test/client/api/reads/watch-resume.test.ts'] },
+    },
+    {
       name: 'resolved-above-an-open-prepare',
       rule: 'the resolved timestamp stays below the timestamp of every open prepare',
       where: 'src/shard/reads/changes.ts',

@@ -49,8 +49,8 @@ export function addWatchCommand(program: KvctlCommand): void {
       `
 The versions of a key arrive in the order in which they were written. The watch resumes after a
 broken connection or a node failure, and may then repeat some events. With -o json, each line has a
-resume token: --from TOKEN continues after that line on any node without a gap, but repeats the
-events of the same batch.
+resume token: --from TOKEN continues after that line on any node without a gap, but may repeat
+recent events.
 
 If the history is no longer retained, the watch fails with SNAPSHOT_TOO_OLD; start a new one with
 --initial for the current rows. Expiry produces no event; the put event includes the expiry time.

@@ -24,6 +24,7 @@ import { interruptible, type Interruption } from './interruptible.ts'
 import { checkTimestamp, flagOf } from '../options/options.ts'
 import { boundBytes, checkOrder } from './scan-request.ts'
 import { warnOfPartition } from './scan-warnings.ts'
+import { ResumableWatch, type SizedChange } from './watch-resume.ts'
 
 /**
  * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
@@ -82,7 +83,7 @@ export interface WatchChange<V = KeyedEntry['value']> extends Omit<KeyedEntry, '
   readonly value: V | undefined
   /**
    * A resume token, which may be persisted. A watch started `from` it misses nothing after this
-   * event; the event itself may be delivered again.
+   * event; recent events may be delivered again.
    */
   readonly token: Uint8Array
 }
@@ -130,12 +131,12 @@ export interface WatchSynced {
 /** An event of `watch` with `initial`, distinguished by `type`. */
 export type SyncedWatchEvent<V = KeyedEntry['value']> = WatchEvent<V> | WatchSynced
 
-type Change = Omit<WatchChange, 'token'>
+type Change = SizedChange & { readonly event: Omit<WatchChange, 'token'> }
 type Options = WatchOptions & Partial<SyncedWatchOptions>
 
-/** Where a watch gets its events. `token` resumes after the last batch. */
+/** Where a watch gets its events. */
 interface Source {
-  readonly token: Uint8Array
+  tokenAfter(change: Change): Uint8Array
   next(): Promise<SyncBatch<Change, PollResult>>
 }
 
@@ -169,6 +170,8 @@ const RETRY_MAX_MS = 1_000
  * more. It covers the default settings, because nodes before 0.8.0 report nothing.
  */
 const SKEW_MICROS_MIN = 2_000_000
+/** Estimated memory of a decoded change besides its contents, in bytes. */
+const CHANGE_BYTES = 512
 const NO_BYTES = new Uint8Array(0)
 
 /** See `RingKvClient.watch`. */
@@ -187,7 +190,7 @@ async function* eventsOf(
   const request = watchRequest(core, options)
   const source: Source = flagOf('initial', options.initial)
     ? syncedSource(core, request, interruption)
-    : new Poll(core, request, interruption)
+    : changesSource(core, request, interruption)
   try {
     interruption.follow(options.signal)
     const { dispatcher } = core
@@ -195,7 +198,6 @@ async function* eventsOf(
     /** The latest progress, if it came too soon after the last progress event. */
     let deferred: WatchEvent | undefined
     for (;;) {
-      const before = source.token
       const response = source.next()
       // The next response may take a whole long poll, so deferred progress does not wait for it.
       if (deferred !== undefined && !(await settlesBy(core, response, progressDueMs))) {
@@ -212,7 +214,7 @@ async function* eventsOf(
           continue
         }
         for (const { row, token } of batch.rows) {
-          yield { ...row, token }
+          yield { ...row.event, token }
           interruption.check()
         }
         continue
@@ -220,8 +222,8 @@ async function* eventsOf(
       const { changes, token, resolved, uncovered } = batch
       for (const change of changes) {
         interruption.check()
-        const endsBatch = options.initial === true && change === changes.at(-1)
-        yield { ...change, token: (endsBatch ? token : before).slice() }
+        const endsBatch = change === changes.at(-1)
+        yield { ...change.event, token: endsBatch ? token.slice() : source.tokenAfter(change) }
       }
       interruption.check()
       if (!(options.progress ?? options.progressIntervalMs !== undefined)) continue
@@ -239,17 +241,28 @@ async function* eventsOf(
   }
 }
 
+function changesSource(
+  core: ClientCore,
+  request: Request,
+  interruption: Interruption,
+): ResumableWatch<PollResult> {
+  const poll = new Poll(core, request, interruption)
+  return new ResumableWatch(core.dispatcher, request.keyspace!, request.token, (token) =>
+    poll.next(token),
+  )
+}
+
 function syncedSource(core: ClientCore, request: Request, interruption: Interruption): Source {
   if (request.from !== 0) {
     throw invalid('with initial, a watch starts now: from can only be the token of an event')
   }
   const { dispatcher } = core
-  let poll: Poll | undefined
-  return new SyncedWatch<Change, PollResult>(request, {
+  let changes: ResumableWatch<PollResult> | undefined
+  const synced = new SyncedWatch<Change, PollResult>(request, {
     clusterId: dispatcher.clusterId ?? '',
     now: () => dispatcher.clusterClock.now(),
     poll: (token, from) =>
-      (poll ??= new Poll(core, { ...request, token, from }, interruption)).next(),
+      (changes ??= changesSource(core, { ...request, token, from }, interruption)).next(),
     scan: (page) => {
       const floor = Math.max(page.floor ?? 0, dispatcher.newestWriteTimestamp)
       const scan = { ...page, floor }
@@ -266,6 +279,10 @@ function syncedSource(core: ClientCore, request: Request, interruption: Interrup
       )
     },
   })
+  return {
+    next: () => synced.next(),
+    tokenAfter: (change) => synced.tokenWithin(changes!.tokenAfter(change)),
+  }
 }
 
 /** Repeats `attempt` until it succeeds, an error is permanent, or overload has lasted too long. */
@@ -309,7 +326,7 @@ async function settlesBy(
 
 /** The long-poll loop of one watch. */
 class Poll {
-  token: Uint8Array
+  private token: Uint8Array = NO_BYTES
   private readonly core: ClientCore
   private readonly request: Request
   private readonly interruption: Interruption
@@ -324,7 +341,6 @@ class Poll {
     this.core = core
     this.request = request
     this.interruption = interruption
-    this.token = request.token
     const skew = Math.max(SKEW_MICROS_MIN, dispatcher.routes.maxSkewMicros)
     this.retryFrom = Math.max(0, dispatcher.clusterClock.now() - skew)
     const waits = request.from === 0 && dispatcher.openAddresses().length === 0
@@ -333,7 +349,8 @@ class Poll {
   }
 
   /** Retries until a node responds, or until an error is permanent. */
-  next(): Promise<PollResult> {
+  next(token: Uint8Array): Promise<PollResult> {
+    this.token = token
     const { core } = this
     return retrying(
       core,
@@ -373,7 +390,6 @@ class Poll {
     checkConfirmed(this.request, response)
     const rule = core.dispatcher.routes.ruleOf(this.request.keyspace!)
     if (!this.isEstablished && rule !== undefined) warnOfPartition(this.request, rule, false)
-    this.token = response.token
     this.isEstablished = true
     return response
   }
@@ -494,7 +510,20 @@ function decodePollResult({
 function changeOf(row: WireRow): Change {
   const deleted = row.value === undefined || row.value === null
   const entry = decodeKeyedRow(row)
-  return deleted ? { ...entry, type: 'delete', value: undefined } : { ...entry, type: 'put' }
+  const { keyBytes: key, timestamp } = entry
+  return {
+    keyBytes: key,
+    timestamp,
+    bytes: CHANGE_BYTES + bytesIn(row),
+    event: deleted ? { ...entry, type: 'delete', value: undefined } : { ...entry, type: 'put' },
+  }
+}
+
+/** Estimates the size of a decoded message. */
+function bytesIn(part: unknown): number {
+  if (typeof part === 'string' || types.isUint8Array(part)) return part.length
+  if (typeof part !== 'object' || part === null) return 8
+  return Object.values(part).reduce<number>((sum, each) => sum + bytesIn(each), 0)
 }
 
 /** Whether the same request may succeed later, or on another node. */

@@ -1,9 +1,4 @@
-/**
- * Decodes watch requests, and encodes resume tokens. A resume token records a resolved timestamp
- * for each range of the ring. It refers to ring positions and not to shards, so it stays valid
- * after splits and on every node.
- */
-import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
+/** Decodes watch requests. */
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../../base/token.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
@@ -18,14 +13,8 @@ import {
   optionalKeyOf,
   type RequestContext,
 } from '../../../net/wire/request-context.ts'
-import {
-  joined,
-  MARK_RANGES,
-  withMark,
-  withoutMark,
-  type ResolvedRange,
-  type TokenMark,
-} from './watch-token-mark.ts'
+import { readToken, type ResumeToken } from '../../../net/wire/watch-token.ts'
+import { withoutMark, type ResolvedRange } from '../../../net/wire/watch-token-mark.ts'
 
 export type { ResolvedRange }
 
@@ -48,17 +37,6 @@ export interface Watch {
   readonly from: readonly ResolvedRange[]
 }
 
-interface ResumeToken {
-  /** Undefined in a token of the first version. */
-  readonly keyspace: number | undefined
-  readonly ranges: readonly ResolvedRange[]
-}
-
-/** The first version did not name the keyspace. */
-const TOKEN_VERSION_BARE = 1
-const TOKEN_VERSION = 2
-/** Maximum ranges per token. Beyond it, adjacent ranges are merged, so more events are repeated. */
-export const TOKEN_RANGES_MAX = 256
 /** The shortest progress interval of a watch, in milliseconds. */
 const PROGRESS_INTERVAL_MS_MIN = 1_000
 
@@ -136,38 +114,6 @@ function rangesOf(
   return ranges
 }
 
-/** @param ranges the whole ring in order, or one ring position */
-export function encodeResumeToken(
-  keyspace: KeyspaceId,
-  ranges: readonly ResolvedRange[],
-  mark?: TokenMark,
-): Buffer {
-  const bounded = atMost(TOKEN_RANGES_MAX, ranges)
-  const parts = mark === undefined ? bounded : withMark(withSpaceForMark(bounded), mark)
-  const writer = new ByteWriter(64).u8(TOKEN_VERSION).varint(keyspace)
-  writer.varint(parts[0]?.start ?? 0)
-  writer.varint(parts.length)
-  for (const { end, resolved } of parts) writer.varint(end).varint(resolved)
-  return writer.finish()
-}
-
-function atMost(count: number, ranges: readonly ResolvedRange[]): readonly ResolvedRange[] {
-  if (ranges.length <= count) return ranges
-  const cut = (part: number): number => Math.floor((part * ranges.length) / count)
-  return Array.from({ length: count }, (_, part) => joined(ranges.slice(cut(part), cut(part + 1))))
-}
-
-/** Merges the adjacent ranges whose timestamps are closest, which repeats the fewest events. */
-function withSpaceForMark(ranges: readonly ResolvedRange[]): readonly ResolvedRange[] {
-  const parts = [...ranges]
-  while (parts.length > TOKEN_RANGES_MAX - MARK_RANGES) {
-    const gaps = parts.slice(1).map(({ resolved }, i) => Math.abs(resolved - parts[i]!.resolved))
-    const at = gaps.indexOf(Math.min(...gaps))
-    parts.splice(at, 2, joined(parts.slice(at, at + 2)))
-  }
-  return parts
-}
-
 /** @throws RingKvError INVALID_ARGUMENT, WRONG_CLUSTER */
 function decodeResumeToken(bytes: Uint8Array, cluster?: number): ResumeToken | undefined {
   if (bytes.length === 0) return undefined
@@ -179,31 +125,5 @@ function decodeResumeToken(bytes: Uint8Array, cluster?: number): ResumeToken | u
       'the watch token belongs to another cluster: check the addresses, or watch from now on and scan for the current values',
     )
   }
-  return { keyspace: token.keyspace, ranges }
-}
-
-function readToken(bytes: Uint8Array): ResumeToken {
-  try {
-    const reader = new ByteReader(bytes)
-    const version = reader.u8()
-    if (version !== TOKEN_VERSION && version !== TOKEN_VERSION_BARE) {
-      throw new MalformedBytes(`token version ${version}`)
-    }
-    const keyspace = version === TOKEN_VERSION ? reader.varint() : undefined
-    let start = reader.varint()
-    const count = reader.varint()
-    if (count > TOKEN_RANGES_MAX) throw new MalformedBytes(`${count} ranges`)
-    const ranges: ResolvedRange[] = []
-    for (let i = 0; i < count; i++) {
-      const end = reader.varint()
-      if (end <= start || end > TOKEN_END) throw new MalformedBytes('ranges out of order')
-      ranges.push({ start, end, resolved: timestamp(reader.varint()) })
-      start = end
-    }
-    reader.expectEnd()
-    return { keyspace, ranges }
-  } catch (error) {
-    if (!(error instanceof MalformedBytes)) throw error
-    throw invalid('the token was not issued by a watch')
-  }
+  return { ...token, ranges }
 }

@@ -17,13 +17,8 @@ import { insideRange } from '../../../txn/locks.ts'
 import { rowBytes } from '../../calls/row-bytes.ts'
 import type { Pool } from '../../intake/pool.ts'
 import { ShardPollerSet, type PollerPool } from './shard-poller-set.ts'
-import {
-  isAtOrAfter,
-  laterOf,
-  rangeAt,
-  type SourceListener,
-  type WatchSource,
-} from './watch-source.ts'
+import { isAtOrAfter, laterOf, rangeAt } from '../../../net/wire/watch-positions.ts'
+import type { SourceListener, WatchSource } from './watch-source.ts'
 
 /** Bytes of events that each poller of a feed requests at a time. */
 const POLL_BYTES = 2 ** 18

@@ -1,7 +1,4 @@
-/**
- * The source of a watch's events: either its own shard pollers or a shared feed. This module also
- * has the functions that compare and merge watch positions.
- */
+/** The source of a watch's events: either its own shard pollers or a shared feed. */
 import type { RingKvError } from '../../../base/errors.ts'
 import type { ResolvedRange } from '../codec/watch-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
@@ -43,51 +40,4 @@ export function waitingSource(position: readonly ResolvedRange[]): WatchSource {
     refill: () => undefined,
     close: () => undefined,
   }
-}
-
-/** The range that contains `token`. `ranges` must be sorted and cover it. */
-export function rangeAt<Range extends ResolvedRange>(
-  ranges: readonly Range[],
-  token: number,
-): Range {
-  let low = 0
-  let high = ranges.length - 1
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (ranges[middle]!.end <= token) low = middle + 1
-    else high = middle
-  }
-  return ranges[low]!
-}
-
-/** Whether `a` is at or after `b` everywhere. Both cover the whole ring. */
-export function isAtOrAfter(a: readonly ResolvedRange[], b: readonly ResolvedRange[]): boolean {
-  for (let i = 0, j = 0; i < a.length && j < b.length;) {
-    const left = a[i]!
-    const right = b[j]!
-    if (left.resolved < right.resolved) return false
-    if (left.end <= right.end) i++
-    if (right.end <= left.end) j++
-  }
-  return true
-}
-
-/** The later of two positions in every range. Returns one of them if it can, to share memory. */
-export function laterOf(
-  a: readonly ResolvedRange[],
-  b: readonly ResolvedRange[],
-): readonly ResolvedRange[] {
-  if (a === b || isAtOrAfter(b, a)) return b
-  if (isAtOrAfter(a, b)) return a
-  const ranges: ResolvedRange[] = []
-  for (let i = 0, j = 0; i < a.length && j < b.length;) {
-    const left = a[i]!
-    const right = b[j]!
-    const { resolved } = left.resolved > right.resolved ? left : right
-    const end = Math.min(left.end, right.end)
-    ranges.push({ start: Math.max(left.start, right.start), end, resolved })
-    if (left.end === end) i++
-    if (right.end === end) j++
-  }
-  return ranges
 }

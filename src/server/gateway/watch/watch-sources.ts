@@ -19,7 +19,8 @@ import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
 import { NOTHING_WRITTEN, ShardPollerSet, type PollerPool } from './shard-poller-set.ts'
 import type { ClientWatch } from './client-watch.ts'
-import { isAtOrAfter, laterOf, rangeAt, waitingSource, type WatchSource } from './watch-source.ts'
+import { isAtOrAfter, laterOf, rangeAt } from '../../../net/wire/watch-positions.ts'
+import { waitingSource, type WatchSource } from './watch-source.ts'
 
 export interface SourceLimits {
   /** Range watches start to share feeds when they would have more pollers than this in total. */

@@ -50,8 +50,8 @@ describe('client: watches', () => {
     )
     assert.deepEqual(
       events.map(({ token }) => text(token)),
-      ['t0', 't1', 't2'],
-      'an event may come again from its token',
+      ['t1', 't2', 't3'],
+      'the last event of a response resumes after it',
     )
     const asked = fake.arrivals.map(({ request }) => text(request.watch!.token))
     assert.deepEqual(asked.slice(0, 3), ['t0', 't1', 't2'])

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, timestamp, TOKEN_END } from '../../../../src/base/ids.ts'
+import { encodeResumeToken } from '../../../../src/net/wire/watch-token.ts'
 import {
   decodeWatch,
-  encodeResumeToken,
   type ResolvedRange,
 } from '../../../../src/server/gateway/codec/watch-codec.ts'
 import { TEST_CONTEXT } from '../../../net/support.ts'

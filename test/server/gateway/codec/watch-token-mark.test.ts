@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from '../../../../src/base/bytes.ts'
 import { DEFAULT_KEYSPACE, timestamp, TOKEN_END } from '../../../../src/base/ids.ts'
-import { decodeWatch, encodeResumeToken } from '../../../../src/server/gateway/codec/watch-codec.ts'
+import { encodeResumeToken } from '../../../../src/net/wire/watch-token.ts'
+import { decodeWatch } from '../../../../src/server/gateway/codec/watch-codec.ts'
 import {
   fingerprintOf,
   withMark,
   withoutMark,
   type ResolvedRange,
-} from '../../../../src/server/gateway/codec/watch-token-mark.ts'
+} from '../../../../src/net/wire/watch-token-mark.ts'
 import { TEST_CONTEXT } from '../../../net/support.ts'
 
 const OWN = fingerprintOf('own')

@@ -10,7 +10,7 @@
  * position has them before that position, or after it if there is no space before.
  */
 import { createHash } from 'node:crypto'
-import { timestamp, TOKEN_END, type Timestamp } from '../../../base/ids.ts'
+import { timestamp, TOKEN_END, type Timestamp } from '../../base/ids.ts'
 
 /**
  * A range of the ring, [start, end), and its resolved timestamp; 0 = from the start of the watch.

@@ -1,0 +1,246 @@
+/**
+ * Gives each change of a watch a token that resumes after it. A node's token only resumes after a
+ * whole response, so a consumer that stops earlier in every run would never advance.
+ *
+ * A batch is delivered in timestamp order. Each range of the ring is then resolved up to its next
+ * undelivered change, but never beyond the node's token: above that, changes may still be missing.
+ * Within one timestamp, a key position says how far the range has come.
+ *
+ * A shard sends a backlog in key order, and resolves none of it before the end. A resumed watch
+ * therefore reads its backlog ahead. If that is too large, it keeps the oldest part, and afterwards
+ * streams the rest.
+ */
+import { hasCode } from '../../../base/errors.ts'
+import { keyOfBytes, keyspaceId, timestamp } from '../../../base/ids.ts'
+import { inTime } from '../../../base/sleep.ts'
+import { tokenOf } from '../../../base/token.ts'
+import type { Polled } from '../../../net/wire/synced-watch.ts'
+import { laterOf, rangeAt } from '../../../net/wire/watch-positions.ts'
+import {
+  encodeResumeToken,
+  readToken,
+  splitToken,
+  TOKEN_RANGES_MAX,
+  withKeyPositions,
+  type KeyPosition,
+} from '../../../net/wire/watch-token.ts'
+import { withoutMark, type ResolvedRange } from '../../../net/wire/watch-token-mark.ts'
+import type { Dispatcher } from '../../dispatch/dispatcher.ts'
+
+/** The most estimated bytes of changes that are read ahead. */
+const AHEAD_BYTES_MAX = 16 << 20
+/** Reading ahead ends after this many milliseconds without more of the backlog. */
+const AHEAD_IDLE_MS = 2_000
+
+export interface SizedChange {
+  readonly keyBytes: Uint8Array
+  readonly timestamp: number
+  /** An estimate of its memory. */
+  readonly bytes: number
+}
+
+/** A decoded token of a node. */
+interface Position {
+  readonly ranges: readonly ResolvedRange[]
+  ringPositionOf(change: SizedChange): number
+  encode(ranges: readonly ResolvedRange[]): Uint8Array
+}
+
+export class ResumableWatch<Batch extends Polled<SizedChange>> {
+  private readonly dispatcher: Dispatcher
+  private readonly keyspace: string
+  private readonly poll: (token: Uint8Array) => Promise<Batch>
+  /** The nodes' tokens before and after the current batch. */
+  private before: Uint8Array
+  private after: Uint8Array
+  private keys: readonly KeyPosition[]
+  /** Changes up to this timestamp are read ahead; 0 = none. */
+  private backlogEnd: number
+  /** A poll that reading ahead has stopped waiting for. */
+  private pending: Promise<Batch> | undefined
+  private steps: Iterator<[SizedChange, Uint8Array], void> | undefined
+
+  constructor(
+    dispatcher: Dispatcher,
+    keyspace: string,
+    from: Uint8Array,
+    poll: (token: Uint8Array) => Promise<Batch>,
+  ) {
+    const { token, positions } = splitToken(from)
+    this.dispatcher = dispatcher
+    this.keyspace = keyspace
+    this.poll = poll
+    this.before = this.after = token
+    this.keys = positions
+    this.backlogEnd = from.length > 0 ? dispatcher.clusterClock.now() : 0
+  }
+
+  async next(): Promise<Batch> {
+    this.before = this.after
+    let batch = await (this.pending ?? this.fetch(this.before))
+    this.pending = undefined
+    if (this.lacksBacklog(batch)) batch = await this.readAhead(batch)
+    this.after = batch.token
+    const position =
+      batch.changes.length > 1 || this.keys.length > 0 ? this.decode(batch.token) : undefined
+    const changes = position === undefined ? batch.changes : sorted(batch.changes, position)
+    this.steps = position && tokensOf(changes, position, this.keys)
+    if (position !== undefined) this.keys = stillNeeded(this.keys, position.ranges)
+    return { ...batch, changes, token: withKeyPositions(batch.token, this.keys) }
+  }
+
+  /** For changes of the current batch, in their order. After the last, use the batch's token. */
+  tokenAfter(change: SizedChange): Uint8Array {
+    for (let step = this.steps?.next(); step?.done === false; step = this.steps!.next())
+      if (step.value[0] === change) return step.value[1]
+    return this.before.slice()
+  }
+
+  /** Polls, and drops the changes that the key positions cover. */
+  private async fetch(token: Uint8Array): Promise<Batch> {
+    const batch = await this.poll(token)
+    const position = this.keys.length > 0 ? this.decode(batch.token) : undefined
+    if (position === undefined) return batch
+    const covers = (
+      { start, end, timestamp: at, key }: KeyPosition,
+      change: SizedChange,
+    ): boolean => {
+      if (change.timestamp !== at || Buffer.compare(change.keyBytes, key) > 0) return false
+      const ring = position.ringPositionOf(change)
+      return ring >= start && ring < end
+    }
+    const changes = batch.changes.filter((change) => !this.keys.some((key) => covers(key, change)))
+    return { ...batch, changes }
+  }
+
+  /** Whether the batch has a part of a range's backlog, of which more may follow. */
+  private lacksBacklog({ changes, token }: Batch): boolean {
+    const backlog = changes.filter((change) => change.timestamp <= this.backlogEnd)
+    const position = backlog.length > 0 ? this.decode(token) : undefined
+    return (
+      position !== undefined &&
+      backlog.some((change) => change.timestamp > rangeOf(position, change).resolved)
+    )
+  }
+
+  private async readAhead(first: Batch): Promise<Batch> {
+    const { dispatcher } = this
+    const { ranges: start } = withoutMark(readToken(this.before).ranges)
+    const position = this.decode(first.token)!
+    let batch = first
+    let keptUpTo = Infinity
+    for (let endMs = dispatcher.nowMs() + AHEAD_IDLE_MS; this.lacksBacklog(batch);) {
+      this.pending = this.fetch(batch.token)
+      const more = await inTime(
+        dispatcher.scheduler,
+        Math.max(endMs - dispatcher.nowMs(), 0),
+        this.pending,
+      )
+      if (more === undefined) break
+      this.pending = undefined
+      if (more.changes.some((change) => change.timestamp <= this.backlogEnd))
+        endMs = dispatcher.nowMs() + AHEAD_IDLE_MS
+      const all = [...batch.changes, ...more.changes]
+      keptUpTo = Math.min(keptUpTo, lastThatFits(all))
+      batch = { ...more, changes: all.filter((change) => change.timestamp <= keptUpTo) }
+    }
+    if (keptUpTo === Infinity) return batch
+    // A watch has one open poll, and the next one starts before the changes that were dropped.
+    await this.pending
+    this.pending = undefined
+    this.backlogEnd = 0
+    const kept = withoutMark(readToken(batch.token).ranges).ranges.map((range) =>
+      upTo(range, keptUpTo),
+    )
+    // The watch of a key or partition may have resumed from a token for the whole ring.
+    const isSameKeys = start[0]!.start === kept[0]!.start && start.at(-1)!.end === kept.at(-1)!.end
+    const token = position.encode(isSameKeys ? laterOf(start, kept) : kept)
+    return { ...batch, token, resolved: Math.min(batch.resolved, keptUpTo) }
+  }
+
+  /** Undefined if this client does not know the token's format, or its keyspace's partitions. */
+  private decode(token: Uint8Array): Position | undefined {
+    const { routes } = this.dispatcher
+    const rule = routes.ruleOf(this.keyspace)
+    try {
+      const { keyspace, ranges: marked } = readToken(token)
+      if (rule === undefined || keyspace !== routes.keyspaceIdOf(this.keyspace)) return undefined
+      const id = keyspaceId(keyspace!)
+      const { ranges, cluster } = withoutMark(marked)
+      const mark = cluster === undefined ? undefined : { cluster, nonce: 0 }
+      return {
+        ranges,
+        ringPositionOf: ({ keyBytes }) => tokenOf(id, keyOfBytes(keyBytes), rule),
+        encode: (parts) => new Uint8Array(encodeResumeToken(id, parts, mark)),
+      }
+    } catch (error) {
+      if (hasCode(error, 'INVALID_ARGUMENT')) return undefined
+      throw error
+    }
+  }
+}
+
+/** Yields each of the sorted changes with its token. */
+function* tokensOf(
+  changes: readonly SizedChange[],
+  after: Position,
+  earlier: readonly KeyPosition[],
+): Generator<[SizedChange, Uint8Array], void> {
+  // The timestamps that each range has yet to deliver, with the next one last.
+  const left = new Map(after.ranges.map((range) => [range, [Infinity]]))
+  for (const change of changes.toReversed())
+    left.get(rangeOf(after, change))!.push(change.timestamp)
+  let keys = earlier
+  for (const change of changes) {
+    const { timestamp: at, keyBytes: key } = change
+    const range = rangeOf(after, change)
+    const { start, end, resolved } = range
+    left.get(range)!.pop()
+    const ranges = after.ranges.map((each) => upTo(each, left.get(each)!.at(-1)! - 1))
+    if (at <= resolved) {
+      const others = keys.filter(
+        (old) => old.timestamp !== at || old.start !== start || old.end !== end,
+      )
+      keys = [...others, { start, end, timestamp: at, key: new Uint8Array(key) }]
+    }
+    keys = stillNeeded(keys, ranges)
+    yield [change, withKeyPositions(after.encode(ranges), keys)]
+  }
+}
+
+function stillNeeded(
+  keys: readonly KeyPosition[],
+  ranges: readonly ResolvedRange[],
+): KeyPosition[] {
+  const isNeeded = (key: KeyPosition): boolean =>
+    ranges.some(
+      ({ start, end, resolved }) => start < key.end && end > key.start && resolved < key.timestamp,
+    )
+  return keys.filter(isNeeded).slice(-TOKEN_RANGES_MAX)
+}
+
+/** The timestamp at which the oldest changes fill the limit; `Infinity` = all of them fit. */
+function lastThatFits(changes: readonly SizedChange[]): number {
+  let bytes = 0
+  const byAge = changes.toSorted((a, b) => a.timestamp - b.timestamp)
+  return byAge.find((change) => (bytes += change.bytes) > AHEAD_BYTES_MAX)?.timestamp ?? Infinity
+}
+
+/** One range after the other within a timestamp, so that a token needs one key position. */
+function sorted(changes: readonly SizedChange[], position: Position): SizedChange[] {
+  const startOf = (change: SizedChange): number => rangeOf(position, change).start
+  return changes.toSorted(
+    (a, b) =>
+      a.timestamp - b.timestamp ||
+      startOf(a) - startOf(b) ||
+      Buffer.compare(a.keyBytes, b.keyBytes),
+  )
+}
+
+function rangeOf(position: Position, change: SizedChange): ResolvedRange {
+  return rangeAt(position.ranges, position.ringPositionOf(change))
+}
+
+function upTo(range: ResolvedRange, limit: number): ResolvedRange {
+  return range.resolved <= limit ? range : { ...range, resolved: timestamp(limit) }
+}
