@@ -169,7 +169,8 @@ export class Watch implements Workload {
         if (kind === 2 && this.world.active && random.float() < 0.2) {
           await this.world.pause(exponential(random, 400))
         }
-        if (signal.aborted) return
+        const stopsInBatch = kind !== 0 && kind !== 2 && this.world.active && random.float() < 0.03
+        if (signal.aborted || stopsInBatch) return
       }
     } catch (error) {
       if (!signal.aborted) throw error
