@@ -15,7 +15,7 @@ import { dirname, join, posix, relative, resolve } from 'node:path'
 import { build } from 'esbuild'
 import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
 
-const RELATIVE_IMPORT = /(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g
+const RELATIVE_IMPORT = /(?:from |import |import\()['"](\.[^'"]+)\.[jt]s['"]/g
 const RELATIVE_LINK = /(?<=\]\()(?![a-z]+:|#)[^)]+/g
 const DOC_COMMENT = /^ *\/\*\*[^]*?\*\/\n/gm
 const INDENTATION = /^\s+/gm
@@ -97,7 +97,7 @@ function declarationsFrom(entry) {
 /** grpc-js is bundled. Only internal declarations name its types, so they can be opaque. */
 function withoutGrpc(declarations) {
   const opaque = (name) =>
-    `declare class ${name.trim().split(' ').at(-1)}<_A = never, _B = never> {}`
+    `declare class ${name.trim().split(' ').at(-1)}<_A = 0, _B = 0> { [key: string]: unknown }`
   return declarations.replace(/^import (?:type )?\{(.*)\} from '@grpc\/grpc-js';$/gm, (_, names) =>
     names.split(',').map(opaque).join('\n'),
   )

@@ -133,15 +133,7 @@ describe('installing the npm packages', () => {
         void RingKv.connect([]).then((kv) => kv.get(1))`
       const files = ['typed.mts', 'typed.cts']
       for (const file of files) writeFileSync(join(project, file), source)
-      const options = [
-        '--noEmit',
-        '--strict',
-        '--module',
-        'node16',
-        '--skipLibCheck',
-        '--types',
-        'node',
-      ]
+      const options = ['--noEmit', '--strict', '--module', 'node16', '--types', 'node']
       await run(project, join(ROOT, 'node_modules/.bin/tsc'), ...options, ...files)
     })
   })
