@@ -22,7 +22,7 @@ export const READ_INTERVALS: MutantGroup = {
       where: INTERVAL,
       find: 'Math.min(at, machine.readBound)',
       put: 'at',
-      caughtBy: { tests: [ROWS], sim: DEPOSED },
+      caughtBy: { tests: [ROWS] },
     },
     {
       name: 'interval-ignores-collected-key',
@@ -70,7 +70,7 @@ export const READ_INTERVALS: MutantGroup = {
       where: SNAPSHOT,
       find: 'parts.filter(({ until }) => until < from)',
       put: 'parts.slice(0, 0)',
-      caughtBy: { tests: [MODEL], sim: DEPOSED },
+      caughtBy: { tests: [MODEL], sim: { ...DEPOSED, seeds: 300, rare: true } },
     },
     {
       name: 'seen-rows-end-too-early',

@@ -297,7 +297,7 @@ describe('a locking read', () => {
       const { dispatcher } = rig.kv
       const submit = dispatcher.submit.bind(dispatcher)
       dispatcher.submit = (init) => {
-        const isDelayed = isInFlight && init.request.get !== undefined && init.key === first
+        const isDelayed = isInFlight && init.request.batchGet !== undefined && init.key === first
         const done: typeof init.done = (...args) =>
           void rig.sleep(200).then(() => init.done(...args))
         return submit(isDelayed ? { ...init, done } : init)
