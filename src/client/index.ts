@@ -48,6 +48,7 @@ export type {
   Collection,
   CollectionDefinition,
   CollectionEvent,
+  CollectionListOptions,
   CollectionPage,
   CollectionRow,
   CollectionWatchOptions,

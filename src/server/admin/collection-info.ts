@@ -56,7 +56,7 @@ export async function showCollection(
   if (collection === undefined)
     throw new RingKvError('NOT_FOUND', unknownCollection(keyspace, name))
   const one = { ...keyspace, collections: [collection] }
-  return (await describeCollections(node, [one], timeoutMs / 2))[0]!
+  return (await describeCollections(node, [one], timeoutMs / 2, !request.withoutProgress))[0]!
 }
 
 /** Undefined in an insecure cluster. */

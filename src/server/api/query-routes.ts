@@ -7,6 +7,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { collectionNamed } from '../../placement/state/collections.ts'
 import { JsonReader } from '../../versions/json/reader.ts'
 import { canonicalValue } from '../gateway/codec/query-codec.ts'
+import { prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { pageReply } from './page-reply.ts'
 import { JSON_TYPE, jsonReply, warningsOf } from './replies.ts'
@@ -39,16 +40,21 @@ export const countRoute: Route<CountQuery> = {
   method: 'GET',
   path: `${KEYSPACE_PATH}/count`,
   name: 'count',
-  summary: 'Counts the documents that a query selects, or the keys with a prefix.',
+  summary: 'Counts the documents that a query selects, or the keys of a collection or prefix.',
   kind: 'count',
   query: countQuery,
   headers: [],
   response: { [JSON_TYPE]: responses.counted },
-  handle: async ({ exchange, keyspace, query }) => {
+  handle: async (call) => {
+    const { exchange, keyspace, query } = call
     const { prefix, limit = 0 } = query
     const reader = readerOf(exchange, keyspace, query)
     const selection = await exchange.sliced(selectionOf(query, reader))
-    const request = { keyspace, ...selection, prefix: bytesOfParameter(prefix), limit }
+    const keys =
+      query.index === undefined && !selection.filter
+        ? { collection: '', prefix: await prefixOf(call) }
+        : { prefix: bytesOfParameter(prefix) }
+    const request = { keyspace, ...selection, ...keys, limit }
     return exchange.ask('count', request, ({ count }) =>
       jsonReply({
         count: count!.count ?? 0,

@@ -4,6 +4,7 @@ import { invalid } from '../../base/errors.ts'
 import { hasFeature } from '../../base/features.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
+import { prefixOf } from './collection-prefix.ts'
 import { bodyOfValue, BYTES_TYPE, NOTATION_TYPE, TEXT_TYPE } from './media-types.ts'
 import { opaqueText } from './notation.ts'
 import { pageReply } from './page-reply.ts'
@@ -155,7 +156,8 @@ function get({
   )
 }
 
-function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promise<Reply> {
+async function scan(request: ApiRequest<ScanQuery>): Promise<Reply> {
+  const { exchange, keyspace, query } = request
   const { reverse = false, keysOnly = false } = query
   const range = {
     keyspace,
@@ -163,7 +165,7 @@ function scan({ exchange, keyspace, query }: ApiRequest<ScanQuery>): Promise<Rep
     keysOnly,
     keyOrder: true,
     ...readOptionsOf(query),
-    prefix: bytesOfParameter(query.prefix),
+    prefix: await prefixOf(request),
     start: bytesOfParameter(query.start),
     end: bytesOfParameter(query.end),
     after: bytesOfParameter(query.after),

@@ -107,6 +107,7 @@ const readParameters = {
 }
 
 const rangeParameters = {
+  collection: text('In place of a prefix: only the keys of this collection.', 1),
   prefix: text('Only keys with this prefix.'),
   start: text('Only keys from this one on.'),
   end: text('Only keys below this one.'),

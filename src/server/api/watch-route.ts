@@ -7,6 +7,7 @@ import { invalid, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { scannedPageOf, SyncedWatch, type Polled } from '../../net/wire/synced-watch.ts'
 import { bytesOfBase64 } from '../../versions/json/notation.ts'
+import { prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
@@ -77,7 +78,7 @@ function replyTo(error: RingKvError): Reply {
 async function watch(request: ApiRequest<WatchQuery>): Promise<Reply | undefined> {
   const { exchange, responder } = request
   const { scheduler, timeouts } = exchange.options
-  const body = watchRequestOf(request)
+  const body = { ...watchRequestOf(request), prefix: await prefixOf(request) }
   const resumedAt = opaqueText(body.token)
   const next = (request.query.initial === true ? syncedEvents : plainEvents)(exchange, body)
   request.detach()
@@ -155,7 +156,6 @@ function watchRequestOf({ keyspace, query, headers }: ApiRequest<WatchQuery>): W
   return {
     keyspace,
     key: bytesOfParameter(query.key),
-    prefix: bytesOfParameter(query.prefix),
     start: bytesOfParameter(query.start),
     end: bytesOfParameter(query.end),
     partitionOf: bytesOfParameter(query.partitionOf),
@@ -167,9 +167,17 @@ function watchRequestOf({ keyspace, query, headers }: ApiRequest<WatchQuery>): W
 }
 
 /** The gateway would reject a bad selection only after the rows have been sent. */
-function checkInitial({ from, key, prefix, start, end, partitionOf }: WatchQuery): void {
+function checkInitial({
+  from,
+  key,
+  collection,
+  prefix,
+  start,
+  end,
+  partitionOf,
+}: WatchQuery): void {
   if (from !== undefined) throw invalid('with initial, a watch starts now: omit from')
-  if ([key, prefix, start || end].filter(Boolean).length > 1)
+  if ([key, collection ?? prefix, start || end].filter(Boolean).length > 1)
     throw invalid('a watch takes only one of key, prefix, or start and end')
   if (key && partitionOf) throw invalid('a watch takes a key or a partition, not both')
 }

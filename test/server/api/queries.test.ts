@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { defineCommand, isAccepted } from '../../cluster/rig/query-model.ts'
-import { assertProblem, useApi, type ApiRig } from './api-rig.ts'
+import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'
 
 const MINE = 'collection=issues&index=mine'
 const ADA = `${MINE}&equals=${encodeURIComponent('["ádá"]')}`
@@ -39,6 +39,24 @@ describe('queries and counts over HTTP', () => {
     const counts = { [ADA]: 3, [`${ADA}&limit=2`]: 2, 'prefix=issue:': 4, 'prefix=no': 0 }
     for (const [parameters, count] of Object.entries(counts))
       assert.equal((await api.ok(`GET /count?${parameters}`)).json.count, count, parameters)
+  })
+
+  it('list, count and watch a collection by its name alone', async () => {
+    await api.ok('PUT /keys/another', {})
+    assert.equal((await api.ok('GET /count?collection=issues')).json.count, 4)
+    const { rows, cursor } = (await api.ok('GET /scan?collection=issues&limit=3')).json
+    const rest = (await api.ok(`GET /scan?collection=issues&cursor=${cursor}`)).json
+    assert.deepEqual([rows[0].key, rest.rows.length], ['issue:0', 1])
+    const raw = await api.connect()
+    raw.socket.write(`GET ${BASE}/watch?collection=issues&initial=true HTTP/1.0\r\n\r\n`)
+    await api.until(() => raw.received.includes('event: synced'))
+    assert.equal(raw.received.match(/event: put/g)?.length, 4)
+    for (const route of ['scan', 'count', 'watch']) {
+      assertProblem(await api.send(`GET /${route}?collection=no`), 404, 'NOT_FOUND', /issues/)
+      const both = await api.send(`GET /${route}?collection=issues&prefix=a`)
+      assertProblem(both, 400, 'INVALID_ARGUMENT', /own prefix/)
+    }
+    assert.equal((await api.send('GET /count?collection=issues&gt=1')).status, 400)
   })
 
   it('reject bad parameters', async () => {

@@ -8,7 +8,7 @@ import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import type { CliSession } from '../common/session.ts'
 import { printRows } from '../keys/scan-command.ts'
-import { storedCollections } from '../keys/stored-collections.ts'
+import { keysOfCollection, storedCollections } from '../keys/stored-collections.ts'
 import { repeated } from '../keys/write-flags.ts'
 import { printWarning } from '../output/warnings.ts'
 
@@ -42,7 +42,7 @@ export function addQueryCommand(program: KvctlCommand): void {
       `
 ${VALUES_HELP}
 
-The table has a column for each field of the index.
+The table has a column for each field of the index. Without an index, use "kvctl scan --collection".
 With -o json, each row is one line that "kvctl load" accepts.
 
 Examples:
@@ -63,7 +63,7 @@ Examples:
 export function addCountCommand(program: KvctlCommand): void {
   const count = program
     .command('count [collection] [index]')
-    .description('count the documents that a query selects, or the keys with a prefix')
+    .description('count the documents that a query selects, or the keys of a collection or prefix')
     .option('--prefix <prefix>', 'without an index: count only the keys with this prefix')
   addFilterFlags(count)
     .option('--limit <rows>', 'stop counting at this number')
@@ -72,6 +72,7 @@ export function addCountCommand(program: KvctlCommand): void {
 ${VALUES_HELP}
 
 Examples:
+  kvctl count issues
   kvctl count issues mine --equals ada --equals open
   kvctl count --prefix session: --limit 1000`,
     )
@@ -83,15 +84,16 @@ Examples:
         flags: CountFlags,
       ) => {
         const limit = limitOf(flags)
-        const isByIndex = collection !== undefined || FILTER_FLAGS.some((name) => name in flags)
+        const isByIndex = index !== undefined || FILTER_FLAGS.some((name) => name in flags)
         if (isByIndex && (index === undefined || flags.prefix !== undefined)) {
-          throw usageError('specify either a collection and one of its indexes, or only --prefix')
+          throw usageError('a filter needs a collection and one of its indexes, and no --prefix')
         }
         const kv = await session.kv()
         const selection = isByIndex && (await selectionOf(session, collection!, index!, flags))
+        const keys = isByIndex ? {} : await keysOfCollection(session, collection, flags.prefix)
         const counted = selection
           ? await kv.count(collection!, index!, { ...selection.filter, ...limit })
-          : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...limit })
+          : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...keys, ...limit })
         if (session.output.structured) session.output.data({ count: counted })
         else session.output.line(String(counted))
       },

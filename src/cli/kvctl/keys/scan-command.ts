@@ -8,11 +8,13 @@ import { fieldCell } from '../../../syntax/field-values.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
+import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
 import { parseCount } from '../../../syntax/units.ts'
 
 interface ScanFlags extends ReadFlags {
+  readonly collection?: string
   readonly start?: string
   readonly end?: string
   readonly after?: string
@@ -32,6 +34,7 @@ export function addScanCommand(program: KvctlCommand): void {
   program
     .command('scan [prefix]')
     .description('list keys and values, optionally only those with a prefix')
+    .option('--collection <name>', 'list the keys of this collection, in place of a prefix')
     .option('--start <key>', 'first key of the range (inclusive)')
     .option('--end <key>', 'end of the range (exclusive)')
     .addOption(
@@ -62,7 +65,8 @@ Examples:
     .run(async (session, prefix: string | undefined, flags: ScanFlags) => {
       const options = scanOptions(prefix, flags)
       const kv = await session.kv()
-      const rows = kv.scan({ ...options, ...readOptions(kv, flags) })
+      const keys = await keysOfCollection(session, flags.collection, prefix)
+      const rows = kv.scan({ ...options, ...keys, ...readOptions(kv, flags) })
       await printRows(session.output, rows, flags.keysOnly === true)
     })
 }

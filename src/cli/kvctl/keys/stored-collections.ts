@@ -1,6 +1,8 @@
 /** Looks up definitions for the commands that read and write keys. */
 import { collectionOfKey, type CollectionSpec } from '../../../base/collections.ts'
 import { hasCode } from '../../../base/errors.ts'
+import { usageError } from '../../../base/exit.ts'
+import { keyBytes } from '../../../base/ids.ts'
 import { looksLikeObject, objectTextWarning } from '../../../base/object-text.ts'
 import { toKeyBound, type KeyInput } from '../../../client/wire/keys.ts'
 import { decodeCollection } from '../../../net/wire/index-definitions.ts'
@@ -18,6 +20,24 @@ export async function storedCollections(session: CliSession): Promise<Collection
     if (hasCode(error, 'PERMISSION_DENIED', 'UNIMPLEMENTED', 'KEYSPACE_UNKNOWN')) return []
     throw error
   }
+}
+
+/** @throws RingKvError NOT_FOUND */
+export async function storedCollection(session: CliSession, name: string): Promise<CollectionSpec> {
+  const request = { keyspace: session.keyspace, name, withoutProgress: true }
+  return decodeCollection(await session.admin().call('ShowCollection', request))
+}
+
+/** The option that selects the keys of a collection, if one is named in place of `other`. */
+export async function keysOfCollection(
+  session: CliSession,
+  name: string | undefined,
+  other?: string,
+): Promise<{ readonly prefix?: Uint8Array }> {
+  if (name === undefined) return {}
+  if (other !== undefined)
+    throw usageError('a collection has its own prefix: specify no prefix or key with it')
+  return { prefix: keyBytes((await storedCollection(session, name)).prefix) }
 }
 
 /** Never fails, because the value has been written. */

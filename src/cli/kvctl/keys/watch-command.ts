@@ -11,11 +11,13 @@ import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
+import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
 import { parseCount, parseDuration } from '../../../syntax/units.ts'
 
 interface WatchFlags {
+  readonly collection?: string
   readonly prefix?: string
   readonly partitionOf?: string
   readonly progressInterval?: string
@@ -30,6 +32,7 @@ export function addWatchCommand(program: KvctlCommand): void {
     .command('watch [key]')
     .description('stream changes to a key, a prefix, a partition or the whole keyspace')
     .option('--prefix <prefix>', 'watch all keys with this prefix')
+    .option('--collection <name>', 'watch all keys of this collection')
     .option('--partition-of <key>', 'watch only the partition of this key')
     .option('--initial', 'first print the current rows, and then a line that says "synced"')
     .option(
@@ -65,8 +68,13 @@ Examples:
       const limit = flags.limit === undefined ? Infinity : parseCount(flags.limit, '--limit')
       const kv = await session.kv()
       const options = watchOptions(key, flags, kv.dispatcher.clusterClock.now())
+      const keys = await keysOfCollection(session, flags.collection, key ?? flags.prefix)
       let printed = 0
-      for await (const event of kv.watch({ ...options, initial: flags.initial === true })) {
+      for await (const event of kv.watch({
+        ...options,
+        ...keys,
+        initial: flags.initial === true,
+      })) {
         printEvent(session.output, event)
         if ('key' in event && ++printed >= limit) return
       }

@@ -4,6 +4,7 @@ import type { AnyValueInput } from '../../wire/values.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import type { OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
 import type { CountOptions, CountPrefixOptions, QueryOptions, QueryPage } from '../reads/query.ts'
+import type { ScanPageOptions, ScanPageResult } from '../reads/scan-page.ts'
 import type { SyncedWatchEvent, SyncedWatchOptions } from '../reads/watch.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
 
@@ -24,6 +25,7 @@ export interface DocumentClient {
 
 export interface CollectionClient extends DocumentClient {
   query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
+  scanPage<V>(options: ScanPageOptions): Promise<ScanPageResult<V>>
   count(options: CountPrefixOptions): Promise<number>
   count(collection: string, index: string, options: CountOptions): Promise<number>
   watch<V>(options: SyncedWatchOptions): AsyncGenerator<SyncedWatchEvent<V>, void, undefined>

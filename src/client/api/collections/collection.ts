@@ -60,6 +60,18 @@ export interface CollectionPage<T> extends QueryPage<T> {
   readonly rows: CollectionRow<T>[]
 }
 
+/** Options of `Collection.list`. */
+export interface CollectionListOptions extends CallOptions {
+  /** Maximum number of rows, at most 10,000. Default: 100. */
+  readonly limit?: number
+  /** Descending order. Default: false. */
+  readonly reverse?: boolean
+  /** The `cursor` of the previous page. Repeat its `reverse`. Default: the first page. */
+  readonly cursor?: string | null | undefined
+  /** Continue after this id, in the current data. Default: from the start. */
+  readonly after?: string | undefined
+}
+
 /** Options of `Collection.watch`. */
 export interface CollectionWatchOptions extends Pick<
   WatchOptions,
@@ -120,6 +132,14 @@ const WATCH_KEYS = new KnownKeys<CollectionWatchOptions>("the options of a colle
   from: 1,
   progress: 1,
   progressIntervalMs: 1,
+  signal: 1,
+})
+const LIST_KEYS = new KnownKeys<CollectionListOptions>("the options of a collection's list", {
+  limit: 1,
+  reverse: 1,
+  cursor: 1,
+  after: 1,
+  timeoutMs: 1,
   signal: 1,
 })
 const COUNT_KEYS = new KnownKeys<CallOptions & Pick<CountOptions, 'limit'>>(
@@ -259,6 +279,21 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     options: WithFilterOf<QueryOptions, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
     const page = await this.kv.query<T>(this.name, index, this.own(options))
+    return { ...page, rows: page.rows.map((row) => this.withId(row)) }
+  }
+
+  /**
+   * Returns one page of all keys of the collection, in the order of their ids. As in `scanPage`,
+   * its cursor continues the same snapshot, within the keyspace's retention.
+   */
+  async list(options: CollectionListOptions = {}): Promise<CollectionPage<T>> {
+    const { after, ...own } = this.own(options)
+    LIST_KEYS.require(options)
+    const range = {
+      prefix: this.prefixBytes,
+      ...(after !== undefined && { after: this.key(after) }),
+    }
+    const page = await this.kv.scanPage<T>({ ...own, ...range })
     return { ...page, rows: page.rows.map((row) => this.withId(row)) }
   }
 

@@ -39,6 +39,16 @@ describe('the handle of a collection', () => {
   })
   afterEach(() => cluster.assertHealthy())
 
+  it('lists its documents without an index', async () => {
+    for (const id of ['b', '{ada}:1', 'a']) await run(issues.put(id, { votes: 0 }))
+    await run(kv.put('outside', {}, { keyspace }))
+    const ids = async (options = {}) => (await run(issues.list(options))).rows.map(({ id }) => id)
+    const { cursor } = await run(issues.list({ limit: 1 }))
+    assert.deepEqual(await ids({ cursor }), ['b', '{ada}:1'])
+    assert.deepEqual(await ids({ after: 'b', reverse: true }), ['a'])
+    assert.equal(await codeOf(ids({ equals: ['a'] })), 'INVALID_ARGUMENT')
+  })
+
   it('finds by id and by index what merges, patches, updates and transactions wrote', async () => {
     const { context } = await run(issues.read('a'))
     await run(issues.put('a', { votes: 1 }, { context }))
