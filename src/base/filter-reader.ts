@@ -78,7 +78,7 @@ export class FilterReader {
 }
 
 /** Keeps the digits, since a 64-bit integer has more of them than a double. */
-function numberText(text: string): string | undefined {
+export function numberText(text: string): string | undefined {
   const [, sign = '', whole, fraction, exponent = ''] = DECIMAL.exec(text) ?? []
   if (whole === undefined) return undefined
   return `${sign}${whole.replace(/^0+/, '') || '0'}${fraction ? `.${fraction}` : ''}${exponent}`

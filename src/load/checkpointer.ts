@@ -99,6 +99,7 @@ export function targetOf(
     ...((format === 'map' || format === 'etcd') && { format }),
     wholeRow,
     document,
+    prefix: flags.target?.prefix,
   })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`

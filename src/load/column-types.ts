@@ -5,7 +5,7 @@
  */
 import { describeTyped } from '../base/describe-value.ts'
 import { parseDocument, plainValue } from '../syntax/values.ts'
-import { isIgnored, type RowOptions } from './row.ts'
+import type { RowOptions } from './row.ts'
 
 /** By the first character of the JSON. `null` fits every column. */
 const TYPES: Readonly<Record<string, string>> = {
@@ -31,7 +31,7 @@ export class ColumnTypes {
     const { options, firstTypes } = this
     for (const [name, padded] of members) {
       const text = padded.trim()
-      if (text === 'null' || isIgnored(name, options)) continue
+      if (text === 'null') continue
       const warn = (problem: string): void =>
         options.warn?.(`the column ${describeTyped(name)} has ${problem}; ${ADVICE}`)
       const type = TYPES[text[0]!] ?? 'numbers'

@@ -6,7 +6,7 @@ import { quoted } from '../base/printable.ts'
 import { usageError } from '../base/exit.ts'
 import { withoutPaddedQuotes } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX } from './record.ts'
-import { fieldNamed, warnUnused, type Field, type RowOptions } from './row.ts'
+import { fieldNamed, keyColumnsOf, warnUnused, type Field, type RowOptions } from './row.ts'
 
 export interface CsvLayout {
   readonly delimiter: string
@@ -57,8 +57,10 @@ export function layoutByHeader(
     for (const delimiter of delimiters.filter((each) => text.includes(each))) {
       const header = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
       const names = header.map((cell) => Buffer.from(cell, 'latin1').toString())
-      const fields = names.map((name) => fieldNamed(name, options))
-      if (!fields.includes('key') || !(options.wholeRow ?? fields.includes('value'))) continue
+      const fields = keyColumnsOf(options)
+        .map((keyColumn) => names.map((name) => fieldNamed(name, { ...options, keyColumn })))
+        .find((candidate) => candidate.includes('key'))
+      if (fields === undefined || !(options.wholeRow ?? fields.includes('value'))) continue
       checkHeader(line, names, fields, options)
       const isPadded = cellsOf(text, delimiter, false).some((cell) => /^ | $/.test(cell))
       const named = fields.slice(0, names.findLastIndex((name) => name.trim() !== '') + 1)

@@ -2,7 +2,7 @@
 import { finished } from 'node:stream/promises'
 import { CsvError, parse } from 'csv-parse'
 import { usageError } from '../base/exit.ts'
-import { checkJson } from '../syntax/exact-json.ts'
+import { isJson } from '../syntax/exact-json.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseValue, type ValueFlags } from '../syntax/values.ts'
@@ -11,6 +11,7 @@ import { parserOptions, type CsvLayout } from './csv-header.ts'
 import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import {
+  isIgnored,
   rowOf,
   warnOfFraction,
   wholeRowOf,
@@ -193,18 +194,22 @@ function loadRowOf(
     texts[field] = textAt(column, `the ${field}`)
   }
   if (options.wholeRow === true) {
+    const undeclared: [string, string][] = []
     const members = header.flatMap((cell, column): [string, string][] => {
       const name = textOfBytes(
         Buffer.from(cell, 'latin1'),
         'the header',
         'save the file as UTF-8',
       ).trim()
-      return name === ''
-        ? []
-        : [[name, jsonOfCell(textAt(column, `column ${column + 1}`), options)]]
+      if (name === '' || isIgnored(name, options)) return []
+      const text = textAt(column, `column ${column + 1}`)
+      const declared = options.target?.cell(name, column + 1, text)
+      if (declared !== undefined) return [[name, declared]]
+      undeclared.push([name, options.json === true && isJson(text) ? text : JSON.stringify(text)])
+      return undeclared.slice(-1)
     })
     const row = wholeRowOf(members, options, bytesMax, texts.key)
-    types?.check(members)
+    types?.check(undeclared)
     return row
   }
   const text = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
@@ -212,16 +217,6 @@ function loadRowOf(
   const value = parseValue(text, options)
   if (options.json === true) warnOfFraction(text.trim(), value, options)
   return rowOf(texts.key!, value, (field) => texts[field] ?? '', options)
-}
-
-/** A cell is a string, unless `--json` is given and it is valid JSON. */
-function jsonOfCell(text: string, { json }: CsvOptions): string {
-  try {
-    if (json === true) checkJson(text)
-    return json === true ? text : JSON.stringify(text)
-  } catch {
-    return JSON.stringify(text)
-  }
 }
 
 function neededColumns(fields: CsvLayout['fields'], { wholeRow }: CsvOptions): number {

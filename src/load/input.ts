@@ -8,7 +8,7 @@ import { csvRecords, type CsvOptions } from './csv-records.ts'
 import { collectionRecords, detectCollection } from './json-collections.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
 import type { InputRecord } from './record.ts'
-import type { RowOptions } from './row.ts'
+import { keyColumnsOf, type RowOptions } from './row.ts'
 import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
 
 export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul', 'etcd', 'map'] as const
@@ -112,7 +112,7 @@ function checkOptions(options: InputOptions): void {
   const isSingleValue = (valueColumn ?? int ?? bytes) !== undefined || format === 'consul'
   if (wholeRow === true && (isSingleValue || header === false)) {
     throw usageError(
-      '--whole-row cannot be combined with --value-column, --int, --bytes, --no-header or --format consul',
+      `${options.target ? '--collection' : '--whole-row'} cannot be combined with --value-column, --int, --bytes, --no-header or --format consul`,
     )
   }
 }
@@ -130,16 +130,17 @@ function wholeLinesOf(head: string): string {
   return text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r', HEAD_BYTES - 2)) + 1)
 }
 
-function noHeader(
-  head: string,
-  { keyColumn = 'key', valueColumn = 'value', wholeRow }: RowOptions,
-): Error {
+function noHeader(head: string, options: RowOptions): Error {
+  const { keyColumn = 'key', valueColumn = 'value', wholeRow, target } = options
   const columns =
     wholeRow === true
-      ? `column ${quoted(keyColumn)}`
+      ? `column ${keyColumnsOf(options).map(quoted).join(' or ')}`
       : `columns ${quoted(keyColumn)} and ${quoted(valueColumn)}`
+  const advice = target
+    ? 'name the column of the id with --key-column'
+    : 'name its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document'
   const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
   return usageError(
-    `the input is neither JSON objects nor CSV with the ${columns}; it begins with ${quoted(describeValue(first))}\nname its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document`,
+    `the input is neither JSON objects nor CSV with the ${columns}; it begins with ${quoted(describeValue(first))}\n${advice}`,
   )
 }

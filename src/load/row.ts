@@ -14,6 +14,8 @@ import { membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseDocument, valueOfJson } from '../syntax/values.ts'
 import { consulValue } from './consul.ts'
+import { plainJson } from './extended-json.ts'
+import { ID_FIELDS, objectText, type TargetCollection } from './target-collection.ts'
 
 export interface LoadRow {
   readonly key: KeyInput
@@ -34,6 +36,8 @@ export interface RowOptions {
   readonly ignoreColumn?: readonly string[] | undefined
   /** Whether the value is the whole row, as a document. */
   readonly wholeRow?: boolean | undefined
+  /** With `wholeRow`: the key field holds the id of a document of this collection. */
+  readonly target?: TargetCollection | undefined
   /** Whether every value is a document, even a string, an integer or an array of those. */
   readonly document?: boolean
   /** Receives the same text for every row that a warning applies to. */
@@ -97,7 +101,7 @@ export function rowOfJson(text: string, options: RowOptions, bytesMax?: number):
   // A row may also be too large by the number of its fields.
   if (options.wholeRow === true && options.ignoreColumn === undefined)
     checkValueSize(text, bytesMax)
-  const all = membersOfJson(text)
+  const all = membersOfJson(options.target ? plainJson(text, options.warn) : text)
   if (options.wholeRow === true) return wholeRowOf(all, options, bytesMax)
   const members = new Map(all)
   const fields: Fields = {}
@@ -147,32 +151,52 @@ export function warnOfFraction(text: string, value: AnyValue, { warn }: RowOptio
 /**
  * Stores all fields as one document, including the key. None of them sets a TTL or a keyspace.
  * @param members the name and the JSON text of each field
+ * @param keyCell the key of a CSV row
  */
 export function wholeRowOf(
   members: readonly (readonly [string, string])[],
   options: RowOptions,
   bytesMax: number | undefined,
-  key = keyAmong(members, options),
+  keyCell?: string,
 ): LoadRow {
+  const { target } = options
+  const isCsv = keyCell !== undefined
+  const key = keyCell ?? keyAmong(members, options)
   const stored = members.filter(([name]) => !isIgnored(name, options))
-  const text = stored.map(([name, member]) => `${JSON.stringify(name)}:${member}`).join(',')
+  const text = objectText(target && isCsv ? target.nested(stored) : stored)
   checkValueSize(text, bytesMax)
-  return plainRow(key, parseDocument(`{${text}}`))
+  const row = plainRow(target?.keyOf(key) ?? key, parseDocument(text))
+  target?.check(row.value, isCsv)
+  return row
 }
 
 function keyAmong(members: readonly (readonly [string, string])[], options: RowOptions): KeyInput {
-  const { keyColumn = 'key' } = options
-  const [, text] =
-    members.find(([name]) => name === keyColumn) ??
-    members.find(([name]) => fieldNamed(name, options) === 'key') ??
-    []
-  if (text === undefined) throw missingKey(options)
-  return keyOfJson(text, options)
+  for (const keyColumn of keyColumnsOf(options)) {
+    const [, text] =
+      members.find(([name]) => name === keyColumn) ??
+      members.find(([name]) => normalized(name) === normalized(keyColumn)) ??
+      []
+    if (text === undefined) continue
+    if (
+      options.target &&
+      keyColumn === 'key' &&
+      new Map(members).get('value')?.startsWith('{"json":')
+    )
+      throw usageError('this row is from kvctl and has its whole key: load it without --collection')
+    return keyOfJson(text, { keyColumn })
+  }
+  throw missingKey(options)
 }
 
-function missingKey({ keyColumn }: RowOptions): Error {
-  const advice = keyColumn === undefined ? '; name the field of the key with --key-column' : ''
-  return usageError(`${quoted(keyColumn ?? 'key')} is missing${advice}`)
+/** The names under which the key is looked for, in order of preference. */
+export function keyColumnsOf({ keyColumn, target }: RowOptions): readonly string[] {
+  return keyColumn === undefined && target !== undefined ? ID_FIELDS : [keyColumn ?? 'key']
+}
+
+function missingKey(options: RowOptions): Error {
+  const advice =
+    options.keyColumn === undefined ? '; name the field of the key with --key-column' : ''
+  return usageError(`${keyColumnsOf(options).map(quoted).join(' or ')} is missing${advice}`)
 }
 
 /** A row without an expiry or a keyspace. */

@@ -48,6 +48,15 @@ export function checkJson(text: string): void {
   reader.end()
 }
 
+export function isJson(text: string): boolean {
+  try {
+    checkJson(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
 /** The name and the text of each member, in order. @param text a valid JSON object, trimmed */
 export function membersOfJson(text: string): [name: string, text: string][] {
   const reader = new JsonReader(text)

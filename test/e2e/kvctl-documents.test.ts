@@ -259,7 +259,8 @@ describe('kvctl with documents', () => {
       [`${define} --merge /n=max --clear-merge`, 2],
       [`query issues mine --equals '[1'`, 2],
       ['query issues mien', 3],
-      ['count issues', 2],
+      ['count issues --equals ada', 2],
+      ['scan issue: --collection issues', 2],
       ['count --equals ada', 2],
       ['count issues mine --prefix issue:', 2],
       ['collection drop issue', 3],
@@ -305,6 +306,19 @@ describe('kvctl with documents', () => {
       await show('table'),
     ])
       await define(bad, 2)
+  })
+
+  it('loads a file into a collection, and reads that by its name', async () => {
+    const file = join(cluster.current.directory, 'cities.csv')
+    writeFileSync(file, 'id,lon\n1,-122.4\n2,13.4\n3,-74\n')
+    assert.match(await kvctl(`load ${file} --collection cities`, 3), /cities/)
+    await kvctl('collection define cities --prefix city: --index lon=number:/lon --wait')
+    await kvctl(`load ${file} --collection cities`)
+    await kvctl('put aside 1')
+    assert.equal(await kvctl('query cities lon --lt 0 -o name'), 'city:1\ncity:3')
+    assert.equal(await kvctl('count cities'), '3')
+    assert.equal(await kvctl('scan --collection cities --order key --limit 1 -o name'), 'city:1')
+    assert.match(await kvctl('watch --collection cities --initial --limit 1'), /put +city:1 /)
   })
 
   it('reads bounds by type, shows the indexed fields, and warns of likely mistakes', async () => {

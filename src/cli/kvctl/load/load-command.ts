@@ -12,6 +12,8 @@ import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
 import { Loader, loadFailure } from '../../../load/loader.ts'
+import { TargetCollection } from '../../../load/target-collection.ts'
+import { storedCollection } from '../keys/stored-collections.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
@@ -20,6 +22,7 @@ import { formatSeconds, parseCount } from '../../../syntax/units.ts'
 import { Checkpointer, resolveEarlierWrites, targetOf } from '../../../load/checkpointer.ts'
 
 interface LoadFlags extends InputOptions {
+  readonly collection?: string
   readonly dryRun?: boolean
   readonly inFlight: string
   readonly maxErrors: string
@@ -39,6 +42,7 @@ export function addLoadCommand(program: KvctlCommand): void {
         INPUT_FORMATS,
       ),
     )
+    .option('--collection <name>', 'store each row as a document of this collection')
     .option('--key-column <name>', 'column or JSON field that contains the key (default: key)')
     .option(
       '--value-column <name>',
@@ -70,7 +74,7 @@ export function addLoadCommand(program: KvctlCommand): void {
     )
     .option(
       '--dry-run',
-      'validate the input and show its first rows without contacting the cluster',
+      'validate the input and show its first rows; only --collection contacts the cluster',
     )
     .option('--in-flight <puts>', 'maximum number of concurrent writes', '512')
     .option('--max-errors <lines>', 'number of invalid lines to skip before aborting', '10')
@@ -92,7 +96,12 @@ The input may also be one JSON object that maps keys to values, or the output of
 Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
 To resume an interrupted load of a file, run the same command again.
 
+With --collection, the key is the collection's prefix and the field _id, id or key, or --key-column.
+CSV cells are converted by the types of the indexed fields, and the $oid, $date and $number values
+of mongoexport become plain JSON.
+
 Examples:
+  kvctl load offers.csv --collection offers
   kvctl load users.jsonl
   kvctl load prices.csv --key-column sku --value-column cents --int --dry-run
   kvctl load products.json --key-column id --whole-row
@@ -116,12 +125,18 @@ async function load(
   const stream: Readable = file === undefined ? process.stdin : createReadStream(file)
   let print = (text: string): void => void process.stderr.write(`${text}\n`)
   const warn = distinctWarnings((text) => print(text))
-  const { unit, records } = await openInput(stream.setEncoding('latin1'), { ...flags, file, warn })
+  const { collection } = flags
+  const target =
+    collection === undefined
+      ? undefined
+      : new TargetCollection(await storedCollection(session, collection), warn)
+  const options = { ...flags, file, warn, ...(target && { target, wholeRow: true }) }
+  const { unit, records } = await openInput(stream.setEncoding('latin1'), options)
   const kv = flags.dryRun === true ? undefined : await session.kv()
   const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
   const checkpoint =
     kv && file !== undefined
-      ? new LoadCheckpoint(file, targetOf(session.endpoints, kv, flags), idOf)
+      ? new LoadCheckpoint(file, targetOf(session.endpoints, kv, options), idOf)
       : undefined
   const earlier = checkpoint?.read()
   if (kv && earlier) {
@@ -151,6 +166,7 @@ async function load(
   checkpointer.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
   try {
     await runLoader(loader, checkpointer, stream, records)
+    if (skip === 0 && loader.counts.stored > 0) target?.warnOfUnseenFields()
   } catch (error) {
     checkpointer.ended()
     throw loadFailure(error, { after: `\n${position()}` })

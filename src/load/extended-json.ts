@@ -1,0 +1,55 @@
+/** Turns the ids, dates and numbers of MongoDB's Extended JSON into plain JSON. */
+import { describeValue } from '../base/describe-value.ts'
+import { usageError } from '../base/exit.ts'
+import { numberText } from '../base/filter-reader.ts'
+import { parseInstant } from '../base/instant.ts'
+import { quoted } from '../base/printable.ts'
+import { JsonReader } from '../versions/json/reader.ts'
+
+/** Each takes the content of a wrapper, and returns JSON, or undefined if there is none for it. */
+const WRAPPERS = new Map<string, (text: string) => string | undefined>([
+  ['$oid', (text) => JSON.stringify(text)],
+  ['$date', dateOf],
+  ['$numberInt', numberText],
+  ['$numberLong', numberText],
+  ['$numberDouble', (text) => numberText(text.replace(/\.0$/, ''))],
+  ['$numberDecimal', numberText],
+])
+/** A double keeps every decimal number with up to 15 significant digits. */
+const LONG_DECIMAL = /^[^e]*[1-9](?:\.?\d){14,}\.?[1-9]/i
+
+/** @param text valid JSON. Throws a usage error for a value such as `NaN`. */
+export function plainJson(text: string, warn?: (text: string) => void): string {
+  if (!text.includes('"$')) return text
+  const reader = new JsonReader(text)
+  const read = (path: string): string => {
+    const open = reader.peek()
+    if (open !== '{' && open !== '[') return reader.leaf()
+    const close = open === '{' ? '}' : ']'
+    const parts: string[] = []
+    let [name, value] = ['', '']
+    for (let more = reader.open(close); more; more = reader.next(close)) {
+      name = open === '{' ? reader.name() : String(parts.length)
+      value = read(`${path}/${name}`)
+      parts.push(open === '{' ? `${JSON.stringify(name)}:${value}` : value)
+    }
+    const unwrap = parts.length === 1 && path !== '' ? WRAPPERS.get(name) : undefined
+    if (unwrap === undefined) return `${open}${parts.join(',')}${close}`
+    const plain = unwrap(value.startsWith('"') ? (JSON.parse(value) as string) : value)
+    if (plain === undefined)
+      throw usageError(
+        `${quoted(path)}: a document cannot hold the ${name} ${describeValue(value)}`,
+      )
+    if (name === '$numberDecimal' && LONG_DECIMAL.test(plain.slice(0, 64)))
+      warn?.('a $numberDecimal with more than 15 digits may be rounded to the nearest double')
+    return plain
+  }
+  return read('')
+}
+
+/** As the SDK stores a `Date`. @param text ISO 8601, or milliseconds since 1970 */
+function dateOf(text: string): string | undefined {
+  const instant = /^-?\d{1,16}$/.test(text) ? BigInt(text) * 1_000_000n : parseInstant(text)
+  const date = new Date(instant === undefined ? NaN : Number(instant / 1_000_000n))
+  return isNaN(date.getTime()) ? undefined : JSON.stringify(date)
+}

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict'
+import { keyOfText } from '../../src/base/ids.ts'
+import { TargetCollection } from '../../src/load/target-collection.ts'
+import { read } from './read-input.ts'
+
+const TYPES = {
+  '/zip': 'string',
+  '/price': 'number',
+  '/sold': 'boolean',
+  '/at': 'time',
+  '/place/lon': 'number',
+  '/sizes/*': 'number',
+  '/rank': null,
+} as const
+
+async function load(input: string, options = {}) {
+  const all = new Set<string>()
+  const warn = (text: string): void => void all.add(text)
+  const indexes = Object.entries(TYPES).map(([name, type]) => ({
+    name,
+    fields: [name],
+    types: [type],
+  }))
+  const merge = [{ path: '/views', rule: 'counter' }]
+  const target = new TargetCollection({ name: 'c', prefix: keyOfText('é:'), merge, indexes }, warn)
+  const { rows, errors } = await read(input, { target, wholeRow: true, warn, ...options })
+  const documents = Object.fromEntries(rows.map(({ key, value }) => [String(key), value]))
+  return { documents, errors, target, warnings: () => [...all].join('\n') }
+}
+
+describe('a load into a collection', () => {
+  it('converts CSV cells by the declared types, and leaves the others strings', async () => {
+    const { documents, errors, warnings } = await load(
+      'ID;zip;price;sold;at;views;place.lon;place.name;sizes;a.b\r\n' +
+        '007;02134; -.50;TRUE;2026-03-01 12:00+01;9223372036854775807;-1e2;x;[1,2];5\r\n' +
+        'ü;;;NULL;\\N;+0;;;42;\r\n',
+    )
+    assert.equal(errors + warnings(), '')
+    assert.deepEqual(documents, {
+      'é:007': {
+        ID: '007',
+        zip: '02134',
+        price: -0.5,
+        sold: true,
+        at: '2026-03-01 12:00+01',
+        views: 9223372036854775807n,
+        place: { lon: -100, name: 'x' },
+        sizes: [1, 2],
+        'a.b': '5',
+      },
+      'é:ü': {
+        ID: 'ü',
+        zip: '',
+        price: null,
+        sold: null,
+        at: null,
+        views: 0,
+        place: { lon: null, name: '' },
+        sizes: 42,
+        'a.b': '',
+      },
+    })
+  })
+
+  it('prefers a declared type to --json, and skips an ignored column', async () => {
+    const options = { json: true, keyColumn: 'sku', ignoreColumn: ['price'] }
+    const { documents } = await load('sku,zip,n,price\na,10115,5,free\n', options)
+    assert.deepEqual(documents, { 'é:a': { sku: 'a', zip: '10115', n: 5 } })
+  })
+
+  for (const [name, cells] of Object.entries({
+    price: ['1,5', '$5', 'NaN', '0x10', '1 000', '-'],
+    sold: ['2', 'maybe'],
+    at: ['03/01/2026', '2026-02-30', '1767225600', '-1h'],
+  })) {
+    it(`reports the line and column of a ${name} that does not fit`, async () => {
+      for (const cell of cells) {
+        const { documents, errors } = await load(`id,${name}\n1,\n2,"${cell}"\n3,\n`)
+        assert.deepEqual(Object.keys(documents), ['é:1', 'é:3'])
+        assert.ok(errors.startsWith(`line 3: column 2 ("${name}") is "${cell}"`), errors)
+      }
+    })
+  }
+
+  it('reads the relaxed and the canonical form of mongoexport', async () => {
+    const records = [
+      {
+        _id: { $oid: '65f1' },
+        id: 9,
+        at: { $date: '2026-03-01T12:00:00+0100' },
+        text: '{"$oid":"x"}',
+      },
+      {
+        _id: { $numberInt: '2' },
+        at: { $date: { $numberLong: '-1' } },
+        sizes: [{ $numberLong: '-9007199254740993' }, { $numberDecimal: '1.50E+1' }],
+      },
+      { _id: { $numberDouble: '3.0' }, other: { $oid: 'x', more: { $minKey: 1 } } },
+      { id: 4, place: { lon: { $numberDouble: 'NaN' } } },
+    ]
+    for (const input of [
+      records.map((it) => JSON.stringify(it)).join('\n'),
+      JSON.stringify(records, null, 2),
+    ]) {
+      const { documents, errors } = await load(input)
+      assert.deepEqual(documents, {
+        'é:65f1': { _id: '65f1', id: 9, at: '2026-03-01T11:00:00.000Z', text: '{"$oid":"x"}' },
+        'é:2': { _id: 2, at: '1969-12-31T23:59:59.999Z', sizes: [-9007199254740993n, 15] },
+        'é:3': { _id: 3, other: records[2]!.other },
+      })
+      assert.match(errors, /^line \d+: "\/place\/lon".*NaN/)
+    }
+  })
+
+  it('refuses a record without an id, and a row of a dump', async () => {
+    for (const line of [
+      '{"id":""}',
+      '{"id":null}',
+      '{"name":1}',
+      '{"key":"é:1","value":{"json":{}}}',
+    ]) {
+      const { documents, errors } = await load(line)
+      assert.deepEqual(documents, {})
+      assert.match(errors, /^line 1: /)
+    }
+    await assert.rejects(load('sku,price\na,1\n'), /"id".*--key-column/s)
+  })
+
+  it('warns of what queries would miss', async () => {
+    assert.match((await load('{"id":1,"price":"5"}')).warnings(), /"\/price" are not a number/)
+    assert.match((await load('{"id":"é:1"}')).warnings(), /prefix twice/)
+    assert.match(
+      (await load('{"id":1,"n":{"$numberDecimal":"0.12345678901234567891"}}')).warnings(),
+      /rounded/,
+    )
+    const { target, warnings } = await load('id,Price,rank,zip\n1,5,7,x\n')
+    target.warnOfUnseenFields()
+    assert.match(warnings(), /"\/rank" has no type.*no record .* "\/price"/s)
+    assert.doesNotMatch(warnings(), /zip/)
+  })
+})
