@@ -71,6 +71,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/rebalancing.test.ts',
   'test/cluster/recovery-procedures.test.ts',
   'test/cluster/removals.test.ts',
+  'test/cluster/recent-timestamps.test.ts',
   'test/cluster/replace.test.ts',
   'test/cluster/replica-check-resume.test.ts',
   'test/cluster/replica-check.test.ts',

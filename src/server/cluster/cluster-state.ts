@@ -29,6 +29,8 @@ export class ClusterState implements RequestContext {
   lastCreatedAt = 0
   /** When the newest restored keyspace was published; 0 = there is none. */
   lastRestoredAt = 0
+  /** The shortest retention of any visible keyspace. */
+  leastRetentionMs = Infinity
   /** The newest `rulesVersion` of any keyspace. */
   rulesVersion = 0
   /** The map is old while its version is below this one, which a peer has reported. */
@@ -148,6 +150,7 @@ export class ClusterState implements RequestContext {
     const former = this.byName
     this.byName = new Map()
     this.lastCreatedAt = this.lastRestoredAt = this.rulesVersion = 0
+    this.leastRetentionMs = Infinity
     for (const keyspace of this.view.allKeyspaces()) {
       const { id, name, partition, policy, retentionMs } = keyspace
       const full = fullnessOf(keyspace)
@@ -157,6 +160,7 @@ export class ClusterState implements RequestContext {
       this.byName.set(name, { id, partition, collections: keyspace.collections })
       this.rulesVersion = Math.max(this.rulesVersion, keyspace.rulesVersion ?? 0)
       this.lastCreatedAt = Math.max(this.lastCreatedAt, keyspace.createdAt)
+      this.leastRetentionMs = Math.min(this.leastRetentionMs, retentionMs)
       if (keyspace.restored) this.lastRestoredAt = Math.max(this.lastRestoredAt, keyspace.createdAt)
     }
     this.shardSettings = this.settingsWith(rules)

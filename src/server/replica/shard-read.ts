@@ -52,7 +52,7 @@ import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 import { admitRead, readBytes, readInSnapshot, rowsIn } from './scan-page.ts'
-import { validInterval } from './valid-interval.ts'
+import { hasLiveMajority, validInterval } from './valid-interval.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 
 type GetRead = Extract<Read, { kind: 'get' }>
@@ -239,7 +239,8 @@ export class ShardRead {
 
   private get neededBound(): Timestamp {
     const { read } = this.call
-    return (read.kind === 'get' ? read.minValidUntil : undefined) ?? this.at
+    const requested = read.kind === 'get' ? read.minValidUntil : undefined
+    return requested !== undefined && hasLiveMajority(this.host.replica) ? requested : this.at
   }
 
   /** Continues the read once the rows as of its timestamp can no longer change. */

@@ -7,6 +7,22 @@ import { timestamp } from '../../base/ids.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { KeyspaceRules } from '../../shard/messages/command.ts'
 import { lastChangeOf, type ReadRow, type ValidInterval } from '../../shard/messages/request.ts'
+import type { ReplicaContext } from './replica-context.ts'
+
+/**
+ * Whether the leader may return an interval that ends before the read timestamp. One that is cut
+ * off while it hibernates never steps down, and would serve outdated rows indefinitely.
+ */
+export function hasLiveMajority(replica: ReplicaContext): boolean {
+  const { self, conditions } = replica.environment
+  const { voters } = replica.raft.confState
+  let live = 0
+  for (const voter of voters) {
+    const node = replica.nodeOf(voter)
+    if (node !== undefined && (node === self || conditions.isLive(node))) live++
+  }
+  return live > voters.length / 2
+}
 
 /** The interval is empty if a row has expired, or its keyspace was restored, above the bound. */
 export function validInterval(

@@ -49,6 +49,22 @@ export const READ_INTERVALS: MutantGroup = {
       caughtBy: { tests: [ROWS] },
     },
     {
+      name: 'interval-from-cut-off-leader',
+      rule: 'a leader without a live majority returns no outdated rows',
+      where: INTERVAL,
+      find: 'live > voters.length / 2',
+      put: 'true',
+      caughtBy: { tests: ['test/cluster/recent-timestamps.test.ts'] },
+    },
+    {
+      name: 'snapshot-transaction-after-begin',
+      rule: 'a transaction that is not validated takes its timestamp from a checked clock',
+      where: SNAPSHOT,
+      find: ' && !this.context.isSnapshot',
+      put: '',
+      caughtBy: { tests: ['test/cluster/recent-timestamps.test.ts'] },
+    },
+    {
       name: 'interval-of-one-shard',
       rule: 'the interval of a request holds on all its shards',
       where: 'src/server/gateway/read/read-keys.ts',

@@ -78,7 +78,7 @@ export class Snapshot {
 
   /** Reads that start together share one request to each leader. */
   point({ keyspace, key }: KeyName): Promise<FetchedRow> {
-    if (!this.hasIntervals) return this.pointAfterBegin({ keyspace, key })
+    if (!this.hasIntervals) return this.pointWithoutInterval({ keyspace, key })
     return new Promise((resolve, reject) => {
       if (this.unsent.push({ keyspace, key, resolve, reject }) > 1) return
       afterMicrotasks(() => {
@@ -88,7 +88,7 @@ export class Snapshot {
     })
   }
 
-  /** Reads a page of a scan or a part of a list, which is known to be valid only at `at`. */
+  /** Reads what is known to be valid only at `at`, such as a page of a scan or a part of a list. */
   async range<Result>(
     requestAt: (time: ReadTime) => WireRequest,
     name: KeyName,
@@ -98,10 +98,12 @@ export class Snapshot {
     // Point reads go first, because they choose the timestamp without a log entry.
     if (this.at === 0) await new Promise<void>(afterMicrotasks)
     // Several ranges would otherwise wait for the whole read of the first.
-    if (this.rangeReads > 1 || !this.hasIntervals) await this.begin()
+    const prefersBegin = this.rangeReads > 1 || !this.hasIntervals
+    // Begin trusts a clock that may have missed a suspend, which only validation would reveal.
+    if (prefersBegin && !this.context.isSnapshot) await this.begin()
     return this.inTurn(async () => {
       const reading = this.send(requestAt(this.readTime(true)), name, (response) => {
-        this.at ||= (response.scan ?? response.listRange)?.readAt ?? 0
+        this.at ||= (response.scan ?? response.listRange ?? response.get)?.readAt ?? 0
         return decode(response)
       })
       return (await Promise.all([reading, this.finalize()]))[0]
@@ -227,11 +229,12 @@ export class Snapshot {
     return new RingKvError('RETRY', 'a node has been downgraded')
   }
 
-  private async pointAfterBegin(name: KeyName): Promise<FetchedRow> {
-    await this.begin()
-    await this.finalize()
-    const request = { get: { keyspace: name.keyspace, key: keyBytes(name.key), at: this.at } }
-    return this.send(request, name, ({ get }) => fetchedRow(get ?? {}))
+  private pointWithoutInterval(name: KeyName): Promise<FetchedRow> {
+    return this.range(
+      (time) => ({ get: { keyspace: name.keyspace, key: keyBytes(name.key), ...time } }),
+      name,
+      ({ get }) => fetchedRow(get ?? {}),
+    )
   }
 
   /** Asks any node for a timestamp, unless another read chooses one first. */

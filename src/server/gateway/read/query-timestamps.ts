@@ -9,7 +9,10 @@ import { timestamp, TOKEN_END, type Timestamp } from '../../../base/ids.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 
-/** The greatest age of a timestamp, as a share of the retention. Callers may read at it again. */
+/**
+ * The greatest age of a timestamp, as a share of the shortest retention. Callers may read any
+ * keyspace at it.
+ */
 const RETENTION_SHARE = 1 / 16
 /**
  * How long to use the current time after a wrong prediction, in microseconds. The pause doubles
@@ -78,9 +81,9 @@ export class QueryTimestamps {
   }
 
   private oldestFor({ keyspace, at }: ScanPage): number {
-    const { view, lastRestoredAt } = this.context.cluster
-    const { createdAt = at, retentionMs = 0 } = view.keyspace(keyspace) ?? {}
-    return Math.max(createdAt, lastRestoredAt, at - retentionMs * 1000 * RETENTION_SHARE)
+    const { view, lastRestoredAt, leastRetentionMs } = this.context.cluster
+    const { createdAt = at } = view.keyspace(keyspace) ?? {}
+    return Math.max(createdAt, lastRestoredAt, at - leastRetentionMs * 1000 * RETENTION_SHARE)
   }
 
   /** The collection's last change in any local replica, and the least of their shard times. */
