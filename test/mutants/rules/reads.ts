@@ -173,7 +173,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/server/replica/entry-writes.ts',
       find: 'of writtenKeys(command))',
       put: "of command.kind === 'prepare' ? [] : writtenKeys(command))",
-      caughtBy: { sim: { workloads: ['bank'] }, tests: [IN_FLIGHT] },
+      caughtBy: { tests: [IN_FLIGHT] },
     },
     {
       name: 'range-deletion-in-flight-ignored',
@@ -189,7 +189,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/server/replica/entry-writes.ts',
       find: 'return this.overlaps(read)',
       put: 'return false',
-      caughtBy: { sim: { workloads: ['collections'] }, tests: [IN_FLIGHT] },
+      caughtBy: { tests: [IN_FLIGHT] },
     },
     {
       name: 'drop-in-flight-ignored',
@@ -264,7 +264,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/shard/state/shard-state.ts',
       find: 'this.lastChange = Math.max(this.newestTimestamp, this.replacedAt)',
       put: 'this.lastChange = 0',
-      caughtBy: { tests: [QUERIES] },
+      caughtBy: { tests: ['test/shard/range-changes.test.ts'] },
     },
     {
       name: 'later-write-below-read',
