@@ -1,4 +1,4 @@
-/** Fuzz targets for the responses that nodes send to clients. */
+/** Fuzz targets for the responses that nodes send to clients, and for index definitions. */
 import { decodePartitionRule } from '../../../src/client/dispatch/routes.ts'
 import { decodeConflict, decodeLogged } from '../../../src/client/wire/conflicts.ts'
 import {
@@ -10,6 +10,11 @@ import {
 import { decodeElements, decodeListPart } from '../../../src/client/api/writes/lists.ts'
 import { decodeError } from '../../../src/client/wire/errors.ts'
 import { decodeValue } from '../../../src/client/wire/values.ts'
+import {
+  decodeCollection,
+  decodeIndex,
+  decodeIndexInfo,
+} from '../../../src/net/wire/index-definitions.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { Target } from '../target.ts'
 import { message } from './message.ts'
@@ -29,5 +34,12 @@ export const RESPONSE_TARGETS: readonly Target[] = [
     [decodeListPart, decodeElements],
     decodeListPart,
   ),
+  message(
+    'CollectionInfo',
+    wire.CollectionInfo,
+    [decodeCollection, decodeIndexInfo],
+    decodeCollection,
+  ),
+  message('IndexDefinition', wire.IndexDefinition, [decodeIndex], decodeIndex),
   message('Error', wire.Error, [decodeError], decodeError),
 ]
