@@ -26,12 +26,11 @@ export class LegacyIndexes {
     this.pollAtMs = nowMs + POLL_MS
     if (!keyIndex.fields.hasReplacedLegacy || !hasFeature(cluster.view, 'typedIndexes'))
       this.dropAtMs = Infinity
-    else if (nowMs >= this.dropAtMs) keyIndex.fields.dropLegacy()
-    else if (this.dropAtMs === Infinity) void this.poll()
+    else void this.poll()
   }
 
   private async poll(): Promise<void> {
-    const { self, cluster, transport, clock } = this.context
+    const { self, cluster, transport, clock, keyIndex } = this.context
     const collections = cluster.view.keyspaces().flatMap((each) => each.collections ?? [])
     const ids = collections.flatMap(({ indexes }) => indexes.map(({ id }) => id))
     const others = cluster.view
@@ -44,6 +43,8 @@ export class LegacyIndexes {
       if (reply.status === 'rejected') return false
       return ids.every((_, at) => reply.value.indexes?.progress?.[at] === 1)
     })
-    if (isRebuilt) this.dropAtMs = clock.monotonicMs() + GRACE_MS
+    const nowMs = clock.monotonicMs()
+    this.dropAtMs = isRebuilt ? Math.min(this.dropAtMs, nowMs + GRACE_MS) : Infinity
+    if (nowMs >= this.dropAtMs) keyIndex.fields.dropLegacy()
   }
 }
