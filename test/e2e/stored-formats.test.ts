@@ -19,6 +19,7 @@ import {
   type Ending,
   type Manifest,
 } from '../formats/fixture.ts'
+import { assertPlaces, assertTypedPlaces } from '../formats/places.ts'
 import { Child, killAll } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
@@ -46,7 +47,7 @@ describe('stored data of earlier releases', () => {
     rmSync(directory, { recursive: true })
   })
 
-  function unpack(format: number, ending: Ending): void {
+  function unpack(format: number | string, ending: Ending): void {
     manifest = unpackFixture(format, ending, directory)
     shiftMs = manifest.endedAtMs + MINUTE_MS - Date.now()
   }
@@ -125,9 +126,22 @@ describe('stored data of earlier releases', () => {
         await assertContents(client)
         await assertSavedStateWorks(client)
         if (format >= 10) await assertCollection(client)
+        if (format >= 11) await assertPlaces(client)
+        if (format >= 11) await assertTypedPlaces(client)
         if (ending === 'killed') await assertKeyIndex(client)
       })
     }
+  }
+
+  for (const ending of ENDINGS) {
+    it(`rebuilds the indexes of release 0.10.0 after its nodes were ${ending}`, async () => {
+      unpack('10-places', ending)
+      start()
+      const client = await connect()
+      assert.equal(await client.count('places', 'byHeight', { lt: -100 }), 950)
+      await eventually('the order is right', () => assertPlaces(client).then(() => true))
+      await assertContents(client)
+    })
   }
 
   it('loses nothing of format 1 when the first starts are killed, and can be finalized', async () => {

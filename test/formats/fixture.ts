@@ -35,12 +35,17 @@ export interface Manifest {
   readonly contents: unknown
 }
 
-export function fixtureFile(format: number): string {
+/** @param format a format version, with a suffix if it is not the first fixture of that version */
+export function fixtureFile(format: number | string): string {
   return fileURLToPath(new URL(`fixtures/format-${format}.tar.gz`, import.meta.url))
 }
 
 /** Unpacks one ending as `directory`/node-N. */
-export function unpackFixture(format: number, ending: Ending, directory: string): Manifest {
+export function unpackFixture(
+  format: number | string,
+  ending: Ending,
+  directory: string,
+): Manifest {
   const options = ['--no-same-owner', '--strip-components=1', '-C', directory]
   execFileSync('tar', ['-xzf', fixtureFile(format), ...options, ending])
   return JSON.parse(readFileSync(join(directory, 'manifest.json'), 'utf8')) as Manifest

@@ -1,6 +1,7 @@
 /**
  * `npm run fixture -- FORMAT COMMIT`: builds that commit, has it write the data of contents.ts to a
- * three-node cluster, and packs the data directories as the fixture of that format version.
+ * three-node cluster, and packs the data directories as the fixture of that format version. A
+ * suffix, as in `10-places`, adds a fixture beside the version's first.
  */
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -22,13 +23,15 @@ import {
   type Kvctl,
 } from './contents.ts'
 import { ENDINGS, fixtureFile, nodeFlags, NODES, type Ending, type Manifest } from './fixture.ts'
+import { PLACE_INDEXES, TYPED_PLACE_INDEXES, writePlaces } from './places.ts'
 
 const OLDER_BUILD = fileURLToPath(new URL('../../scripts/older-build.mjs', import.meta.url))
 /** Stored in the directories. Tests take their ports from another range. */
 const ADDRESSES = NODES.map((node) => `127.0.0.1:${14_900 + node}`)
 
-const [, , format = '', revision] = process.argv
-if (!/^[1-9]\d*$/.test(format) || revision === undefined) {
+const [, , name = '', revision] = process.argv
+const format = parseInt(name)
+if (!/^[1-9]\d*(-[a-z]+)?$/.test(name) || revision === undefined) {
   process.stderr.write('usage: npm run fixture -- FORMAT COMMIT\n')
   process.exit(2)
 }
@@ -47,7 +50,7 @@ const kvctl: Kvctl = async (...args) => {
 
 for (const ending of ENDINGS) await makeEnding(ending)
 execFileSync('tar', [
-  ...['-I', 'gzip -9', '-cf', fixtureFile(Number(format)), '--owner=0', '--group=0'],
+  ...['-I', 'gzip -9', '-cf', fixtureFile(name), '--owner=0', '--group=0'],
   ...['--exclude=LOG*', '-C', work, ...ENDINGS],
 ])
 
@@ -71,11 +74,16 @@ async function makeEnding(ending: Ending): Promise<void> {
     await healthy()
   })
   await eventually('a value has expired', async () => (await kv.get('expired')) === undefined)
-  if (Number(format) >= 7) await writeListDeltas(kv)
-  if (Number(format) >= 9) await writeDocuments(kv)
-  if (Number(format) >= 10) await writeOfflineEdits(kv)
-  if (Number(format) >= 10) await writeCollection(kv)
-  if (Number(format) >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
+  if (format >= 7) await writeListDeltas(kv)
+  if (format >= 9) await writeDocuments(kv)
+  if (format >= 10) await writeOfflineEdits(kv)
+  if (format >= 10) await writeCollection(kv)
+  if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
+  if (format >= 10) {
+    await writePlaces(kv)
+    const indexes = { ...PLACE_INDEXES, ...(format >= 11 && TYPED_PLACE_INDEXES) }
+    await kv.defineCollection('places', { prefix: 'place:', indexes, wait: true })
+  }
   const contents = await readContents(kv, kvctl)
   await kv.close()
   for (const node of nodes) node.signal(ending === 'killed' ? 'SIGKILL' : 'SIGTERM')

@@ -6,11 +6,86 @@ const ROWS = { tests: ['test/server/key-index/field-rows.test.ts'] }
 const BUILD = { tests: ['test/server/key-index/field-build.test.ts'] }
 const UPKEEP = { tests: ['test/server/key-index/field-upkeep.test.ts'] }
 const QUERIES = { tests: ['test/server/replica/queries.test.ts'] }
+const TYPED = { tests: ['test/server/gateway/read/typed-queries.test.ts'] }
+const COST = { tests: ['test/server/replica/query-cost.test.ts'] }
+const LEGACY = { tests: ['test/server/key-index/legacy-format.test.ts'] }
 const RUNS = { tests: ['test/storage/deleted-runs.test.ts'] }
 
 export const FIELD_INDEXES: MutantGroup = {
   title: 'Field indexes',
   mutants: [
+    {
+      name: 'negative-numbers-lose-bits',
+      rule: 'negative numbers keep their order',
+      where: 'src/shard/indexes/field-values.ts',
+      find: '~scratch[at]! & 0xff',
+      put: '~scratch[at]! & 0x7f',
+      caughtBy: VALUES,
+    },
+    {
+      name: 'typed-range-crosses-types',
+      rule: 'a range on a typed field selects only that type',
+      where: 'src/shard/indexes/index-query.ts',
+      find: '(lower ?? upper) &&',
+      put: 'lower && upper &&',
+      caughtBy: TYPED,
+    },
+    {
+      name: 'truncated-rows-divided',
+      rule: 'all rows that share their truncated bytes are sorted together',
+      where: 'src/shard/reads/query-page.ts',
+      find: 'isOpen && !found.excludes(last!)',
+      put: 'isOpen && found.excludes(last!)',
+      caughtBy: TYPED,
+    },
+    {
+      name: 'new-ttl-keeps-row',
+      rule: 'a change of the expiry rewrites the rows',
+      where: 'src/shard/state/field-rows.ts',
+      find: 'expiry === stored.expiry && ',
+      put: '',
+      caughtBy: COST,
+    },
+    {
+      name: 'expired-rows-deleted-under-query',
+      rule: 'expired rows stay for a running query',
+      where: 'src/server/key-index/expired-rows.ts',
+      find: ', ...this.oldest.values()',
+      put: '',
+      caughtBy: COST,
+    },
+    {
+      name: 'deleted-expired-rows-forgotten',
+      rule: 'a restarted node refuses a query that needs deleted rows',
+      where: 'src/server/key-index/field-indexes.ts',
+      find: 'await this.expired.load()',
+      put: '',
+      caughtBy: COST,
+    },
+    {
+      name: 'heads-precede-deferred-rows',
+      rule: 'deferred index rows are written before their heads',
+      where: 'src/shard/rows/index-batches.ts',
+      find: "yield* batchesOf(deferred, 'puts')",
+      put: "yield batch; yield* batchesOf(deferred, 'puts')",
+      caughtBy: COST,
+    },
+    {
+      name: 'legacy-cursor-misread',
+      rule: 'a cursor changes its format only if both encode its values alike',
+      where: 'src/shard/indexes/legacy-format.ts',
+      find: ' || !isShared(bytes.slice(0, end))',
+      put: '',
+      caughtBy: LEGACY,
+    },
+    {
+      name: 'legacy-index-dropped-early',
+      rule: 'legacy indexes stay until every node has rebuilt them',
+      where: 'src/server/maintenance/legacy-indexes.ts',
+      find: 'replies.every(',
+      put: 'replies.slice(0, 0).every(',
+      caughtBy: LEGACY,
+    },
     {
       name: 'integers-indexed-as-doubles',
       rule: 'integers and doubles compare exactly',
