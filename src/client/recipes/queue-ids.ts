@@ -13,7 +13,7 @@ import { invalid } from '../../base/errors.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { Entry } from '../wire/entries.ts'
 import { orderedKey } from '../wire/ordered-key.ts'
-import { firstDueOf, hasOlderIds, mayHaveMoved } from './queue-generated-ids.ts'
+import { firstDueOf, mayHaveMoved } from './queue-generated-ids.ts'
 import { recordOf, type Candidate, type JobRecord, type QueueContext } from './queue-keys.ts'
 import type { Scope } from './runtime.ts'
 
@@ -70,8 +70,7 @@ export async function findJob(context: QueueContext, id: string): Promise<Candid
   for await (const row of kv.scan({ ...keys.range(keys.active), at })) {
     if ((row.value as Partial<JobRecord> | null)?.id === id) return jobAt(row.key, row)
   }
-  const isLikely = rows.length > 0 || mayHaveMoved(id, context.runtime)
-  if (!isLikely && !(await hasOlderIds(context, at))) return undefined
+  // Even an id that looks unused: a client of release 0.9 may just have generated it.
   const suffix = orderedKey('', id)
   for await (const { key } of kv.scan({ ...keys.range(keys.ready), at, keysOnly: true })) {
     if (key.endsWith(suffix)) return read(key)

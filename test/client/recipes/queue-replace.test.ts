@@ -102,16 +102,21 @@ describe('a work queue', () => {
     assert.deepEqual(await run(queue.count()), { ...EMPTY, waiting: 1, active: 1 })
   })
 
-  it('searches the waiting jobs for a digest only if it has jobs of release 0.9', async () => {
+  it('adds digests without a search, and finds older jobs in the middle of the queue', async () => {
     const { client } = setup.first
+    const scan = sinon.spy(client, 'scan')
     const ids = Array.from({ length: 60 }, (_, at) => (at % 2 ? digestOf(at) : undefined))
     await run(client.transact((tx) => Promise.all(ids.map((id) => queue.enqueue(1, { id, tx })))))
-    const scan = sinon.spy(client, 'scan')
-    for (let at = 100; at < 130; at++) assert.equal(await run(queue.cancel(digestOf(at))), false)
     assert(!scan.calledWithMatch({ prefix: KEYS.ready }))
-    const id = digestOf('old')
-    await run(client.put(KEYS.readyKey(1, id), { id, attempts: 0, payload: 1 }))
-    assert.equal(await run(queue.cancel(id)), true)
+    const { rows } = await run(client.scanPage(KEYS.range(KEYS.ready)))
+    const middle = KEYS.dueOf(rows[30]!.key)
+    // An id of release 0.9, and one of 0.10 that was first due long ago.
+    for (const id of [digestOf('old'), '1'.padStart(13, '0').padEnd(32, 'a')]) {
+      assert.equal(await run(queue.get(id)), undefined)
+      await run(setup.second.client.put(KEYS.readyKey(middle, id), { id, attempts: 1, payload: 1 }))
+      assert.equal((await run(queue.get(id)))?.state, 'waiting')
+      assert.equal(await run(queue.cancel(id)), true)
+    }
   })
 
   it('lets a slow transaction add jobs while workers are busy', async () => {
