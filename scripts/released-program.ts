@@ -5,6 +5,7 @@
  */
 import type {
   BatchEntry,
+  Collection,
   Compare,
   Entry,
   OfflineSession,
@@ -77,4 +78,17 @@ export const stepWrapper: Pick<Transaction, 'get' | 'getMany' | 'scan' | 'put'> 
   getMany: (keys, options) => tx.getMany(keys, options),
   scan: (options) => tx.scan(options),
   put: (key, value, options) => tx.put(key, value, options),
+}
+
+type Issues = Collection<{ votes: number }>
+declare const issues: Issues
+
+/** Wraps the handle of a collection. */
+export const wrappedIssues: Pick<Issues, 'get' | 'read' | 'put' | 'patch' | 'update' | 'delete'> = {
+  get: (id, options) => issues.get(id, options),
+  read: (id, options) => issues.read(id, options),
+  put: (id, document, options) => issues.put(id, document, options),
+  patch: (id, patch, options) => issues.patch(id, patch, options),
+  update: (id, change, options) => issues.update(id, change, options),
+  delete: (id, options) => issues.delete(id, { ...options, timeoutMs: options?.timeoutMs ?? 1 }),
 }

@@ -93,11 +93,15 @@ export type CollectionEvent<T> =
 /** The options of a call, without the keyspace, which is the collection's. */
 type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
 
-/** The options of a call in a transaction, which has its own timeout, signal and actor. */
-type InTransaction<Options> = Omit<Options, 'keyspace' | 'timeoutMs' | 'signal' | 'actor'> & {
-  /** The call is a step of this transaction. With `undefined`, it runs on its own. */
-  readonly tx: Transaction | undefined
-}
+/**
+ * The options of a call in a transaction, which has its own timeout, signal and actor. They are a
+ * subtype of the call's other options, so that one wrapper can pass on both.
+ */
+type InTransaction<Options, Refused extends string = never> = WithoutKeyspace<Options> &
+  Partial<Record<Refused | 'timeoutMs' | 'signal' | 'actor', never>> & {
+    /** The call is a step of this transaction. With `undefined`, it runs on its own. */
+    readonly tx: Transaction | undefined
+  }
 
 /** The options of a query or count, with `equals` typed by the fields of the index. */
 type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
@@ -188,14 +192,17 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Reads a document, with the context for a later `put`. Returns `undefined` if there is none. */
-  get(id: string, options: InTransaction<TransactionRead>): Promise<Entry<T> | undefined>
+  get(
+    id: string,
+    options: InTransaction<TransactionRead, keyof ReadOptions>,
+  ): Promise<Entry<T> | undefined>
   get(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Entry<T> | undefined>
   get(id: string, options: object = {}): Promise<Entry<T> | undefined> {
     return this.call(options, (client, own) => client.get<T>(this.key(id), own))
   }
 
   /** Like `get`, but also returns a context if there is no document, so creations merge. */
-  read(id: string, options: InTransaction<TransactionRead>): Promise<Reading<T>>
+  read(id: string, options: InTransaction<TransactionRead, keyof ReadOptions>): Promise<Reading<T>>
   read(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Reading<T>>
   read(id: string, options: object = {}): Promise<Reading<T>> {
     return this.call(options, (client, own) => client.read<T>(this.key(id), own))
@@ -206,7 +213,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     id: string,
     document: T,
     options: InTransaction<Omit<PutOptions, 'merge'>> & { readonly merge?: MergeRulesOf<T> },
-  ): Promise<void>
+  ): Promise<unknown>
   put(
     id: string,
     document: T,
@@ -224,8 +231,8 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   patch(
     id: string,
     patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
-    options: InTransaction<Pick<PatchOptions, 'ifExists'>>,
-  ): Promise<void>
+    options: InTransaction<PatchOptions, Exclude<keyof PatchOptions, 'ifExists'>>,
+  ): Promise<unknown>
   patch(
     id: string,
     patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
@@ -264,7 +271,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Deletes a document. Succeeds if there is none. */
-  delete(id: string, options: InTransaction<OverwriteOptions>): Promise<void>
+  delete(id: string, options: InTransaction<OverwriteOptions>): Promise<unknown>
   delete(id: string, options?: WithoutKeyspace<OverwriteOptions>): Promise<WriteResult<T>>
   delete(id: string, options: object = {}): Promise<unknown> {
     return this.call(options, (client, own) => client.delete(this.key(id), own))

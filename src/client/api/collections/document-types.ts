@@ -59,6 +59,7 @@ export type TypedIndexesOf<T> = Readonly<
   Record<string, readonly (FieldOf<T> | TypedFieldOf<T, FieldOf<T>>)[]>
 >
 
+/** A field of `T` with a type that suits its values. */
 type TypedFieldOf<T, Path> = Path extends string
   ? TypedField<Path, ValueAt<T, Path> extends null ? FieldType : TypesFor<ValueAt<T, Path>>>
   : never
@@ -131,21 +132,29 @@ export type EqualsOf<T, Fields extends readonly unknown[]> = Fields extends read
     ? readonly []
     : readonly IndexValue[]
 
+/** What a bound of a range may be, by the type of its field. */
 interface BoundByType {
+  /** Compared by code point. */
   string: string
+  /** Compared numerically. */
   number: number | bigint
+  /** `false` sorts first. */
   boolean: boolean
+  /** A string must be ISO 8601. */
   time: Date | string
 }
 
+/** The options that form a range. */
 type RangeName = Exclude<keyof QueryFilter, 'equals'>
 
+/** The range that a field accepts. */
 type RangeOn<Field> = Field extends TypedField
   ? { readonly [Name in 'gt' | 'gte' | 'lt' | 'lte']?: BoundByType[Field['type']] | undefined } & {
       readonly startsWith?: ('string' extends Field['type'] ? string : never) | undefined
     }
   : Pick<QueryFilter, RangeName>
 
+/** The values that `equals` accepts for a field. */
 type EqualTo<T, Field> = Field extends TypedField
   ? | (ValueAt<T, Field['path']> & (BoundByType[Field['type']] | null))
     | ('time' extends Field['type'] ? BoundByType['time'] : never)
