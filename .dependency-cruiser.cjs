@@ -32,7 +32,7 @@ const TABLE = {
   console: ['base', 'versions', 'net', 'client', 'syntax'],
   syntax: ['base', 'versions', 'client'],
   doctor: ['base', 'net', 'client', 'syntax'],
-  load: ['base', 'client', 'syntax'],
+  load: ['base', 'versions', 'client', 'syntax'],
   revert: ['base', 'versions', 'net', 'client', 'syntax'],
   'local-cluster': ['base', 'config', 'security', 'net', 'client'],
   cli: [

@@ -14,8 +14,8 @@ import { encodeError, statusOfError } from '../../net/wire/error-codec.ts'
 import { ANONYMOUS_REQUEST_BYTES_MAX, boundsProblem } from '../../net/wire/request-bounds.ts'
 import { tooLarge } from '../../net/wire/request-check.ts'
 import { isNodeCertificate } from '../../security/subject.ts'
+import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import type { AccessControl } from '../access/access-control.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Intake } from './intake.ts'
 import { METHODS } from './kv-service.ts'
 
@@ -24,10 +24,10 @@ const ANONYMOUS_DECOMPRESSED_BYTES_MAX = 2 << 20
 
 export class RequestChecks {
   private readonly access: AccessControl
-  private readonly cluster: Pick<ClusterState, 'view'>
+  private readonly cluster: { readonly view: ClusterView }
   private readonly intake: Intake
 
-  constructor(access: AccessControl, cluster: Pick<ClusterState, 'view'>, intake: Intake) {
+  constructor(access: AccessControl, cluster: { readonly view: ClusterView }, intake: Intake) {
     this.access = access
     this.cluster = cluster
     this.intake = intake

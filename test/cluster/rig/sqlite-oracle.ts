@@ -10,7 +10,8 @@ interface Database {
   exec(sql: string, parameters?: Parameter[]): { values: unknown[][] }[]
   close(): void
 }
-const loadSqlite = createRequire(import.meta.url)('sql.js') as () => Promise<{
+const require = createRequire(import.meta.url)
+const loadSqlite = require('sql.js') as () => Promise<{
   Database: new () => Database
 }>
 
