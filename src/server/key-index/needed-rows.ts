@@ -4,7 +4,7 @@
  * extra row that stays is harmless.
  */
 import type { Timestamp } from '../../base/ids.ts'
-import { elementCount } from '../../shard/indexes/overflow-rows.ts'
+import { elementCount } from '../../versions/indexes/overflow-rows.ts'
 import type { IndexRow } from '../../shard/rows/index-rows.ts'
 import type { Row } from '../../storage/engine.ts'
 import { CHECKSUM_START, sumLatin1 } from '../../versions/checksum.ts'

@@ -10,14 +10,8 @@ import {
   readTimestamp,
   writeList,
 } from '../rows/field-codecs.ts'
-import type {
-  IndexQuery,
-  IndexShape,
-  OrderedRead,
-  ReadReply,
-  ReadRow,
-  ValueBound,
-} from './request.ts'
+import type { OrderedRead, ReadReply, ReadRow } from './request.ts'
+import type { IndexQuery, IndexShape, ValueBound } from '../../versions/indexes/types.ts'
 
 type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
 

@@ -2,7 +2,6 @@
  * The reads that a gateway sends to a shard, and the replies to reads and commands. Commands
  * (command.ts) go through the Raft log; reads never do.
  */
-import type { IndexSpec } from '../../base/collections.ts'
 import type { Key, KeyspaceId, OperationId, ShardId, Timestamp } from '../../base/ids.ts'
 import type {
   ParticipantResponse,
@@ -13,6 +12,7 @@ import type {
   WriteResult,
 } from '../../txn/types.ts'
 import type { ReservationMode } from '../../txn/reservations.ts'
+import type { IndexQuery } from '../../versions/indexes/types.ts'
 import type { Value } from '../../versions/value.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -40,44 +40,6 @@ export interface ExportRead {
   /** Exclusive token. The page also ends with the shard. */
   readonly end: number
   readonly maxBytes: number
-}
-
-export interface ValueBound {
-  readonly value: string
-  readonly inclusive: boolean
-}
-
-/** What determines a document's rows and its position in an index. */
-export interface IndexShape {
-  /** JSON Pointers. */
-  readonly fields: readonly string[]
-  readonly types?: IndexSpec['types'] | undefined
-  /** The format of release 0.10.0, which has no types. The other one needs cluster version 11. */
-  readonly isLegacy?: boolean | undefined
-}
-
-/**
- * The part of a collection's index that a query reads. Values are canonical JSON text, in the form
- * of a stored document. Needs cluster version 10.
- *
- * A _position_ is a document's place in that part. The gateway compares positions bytewise, so
- * all nodes must compute the same.
- */
-export interface IndexQuery extends IndexShape {
-  /** The collection's prefix. With the keyspace and the shape, it identifies the index. */
-  readonly prefix: Key
-  /** The values of the leading fields, which include any with `*`. */
-  readonly equals: readonly string[]
-  /** This and the next two apply to the field that follows those of `equals`. */
-  readonly lower?: ValueBound | undefined
-  readonly upper?: ValueBound | undefined
-  /** The text of a JSON string. Excludes `lower` and `upper`. */
-  readonly startsWith?: string | undefined
-  /**
-   * Only positions beyond this one in the direction of the read. It comes from a client's cursor,
-   * so it may be any bytes.
-   */
-  readonly after?: Key | undefined
 }
 
 /**

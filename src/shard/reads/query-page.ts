@@ -19,10 +19,11 @@ import { timestampOf } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TokenRange } from '../descriptor.ts'
-import { positionOf, QueryFilter, successorOf } from '../indexes/index-query.ts'
-import { bucketOf, OVERFLOW } from '../indexes/overflow-rows.ts'
+import { positionOf, QueryFilter, successorOf } from '../../versions/indexes/index-query.ts'
+import { bucketOf, OVERFLOW } from '../../versions/indexes/overflow-rows.ts'
 import type { FieldIndexWriter } from '../rows/index-writer.ts'
-import type { IndexQuery, OrderedRead } from '../messages/request.ts'
+import type { OrderedRead } from '../messages/request.ts'
+import type { IndexQuery } from '../../versions/indexes/types.ts'
 import {
   decodeIndexRow,
   hasExpired,

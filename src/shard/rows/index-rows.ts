@@ -25,8 +25,6 @@ import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import {
   decodeHeadKey,
-  escapeBytes,
-  escapeKey,
   SEGMENT_BYTES,
   SEGMENT_OFFSET,
   successorOfPrefix,
@@ -34,6 +32,7 @@ import {
   type HeadPosition,
   type KeyBounds,
 } from './keys.ts'
+import { escapeBytes, escapeKey } from '../../base/escape-key.ts'
 
 const KEY_TABLE = 0x30
 /** The index's number follows this byte. */

@@ -12,6 +12,7 @@
  *   the shard id.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
+import { escapeKey, KEY_END } from '../../base/escape-key.ts'
 import {
   keyspaceId,
   timestamp,
@@ -419,17 +420,6 @@ function expectTable(bytes: Buffer, table: number): ByteReader {
   if (reader.u8() !== table) throw new MalformedBytes(`not a key of table ${table}`)
   reader.raw(SEGMENT_BYTES)
   return reader
-}
-
-const KEY_END = '\x00\x01'
-
-/** Without the terminator, the result sorts before all escaped keys that start with `key`. */
-export function escapeBytes(key: string): string {
-  return key.includes('\x00') ? key.replaceAll('\x00', '\x00\xff') : key
-}
-
-export function escapeKey(key: string): string {
-  return escapeBytes(key) + KEY_END
 }
 
 export function unescapeKey(escaped: string): Key {

@@ -1,7 +1,7 @@
 /** The indexes of collections on a node, and its part of a query. */
 import type { MutantGroup } from '../mutant.ts'
 
-const VALUES = { tests: ['test/shard/indexes/index-query.test.ts'] }
+const VALUES = { tests: ['test/versions/indexes/index-query.test.ts'] }
 const ROWS = { tests: ['test/server/key-index/field-rows.test.ts'] }
 const BUILD = { tests: ['test/server/key-index/field-build.test.ts'] }
 const UPKEEP = { tests: ['test/server/key-index/field-upkeep.test.ts'] }
@@ -17,7 +17,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'negative-numbers-lose-bits',
       rule: 'negative numbers keep their order',
-      where: 'src/shard/indexes/field-values.ts',
+      where: 'src/versions/indexes/field-values.ts',
       find: '~scratch[at]! & 0xff',
       put: '~scratch[at]! & 0x7f',
       caughtBy: VALUES,
@@ -25,7 +25,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'typed-range-crosses-types',
       rule: 'a range on a typed field selects only that type',
-      where: 'src/shard/indexes/index-query.ts',
+      where: 'src/versions/indexes/index-query.ts',
       find: '(lower ?? upper) &&',
       put: 'lower && upper &&',
       caughtBy: TYPED,
@@ -73,7 +73,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'legacy-cursor-misread',
       rule: 'a cursor changes its format only if both encode its values alike',
-      where: 'src/shard/indexes/legacy-format.ts',
+      where: 'src/versions/indexes/legacy-format.ts',
       find: ' || !isShared(bytes.slice(0, end))',
       put: '',
       caughtBy: LEGACY,
@@ -89,7 +89,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'integers-indexed-as-doubles',
       rule: 'integers and doubles compare exactly',
-      where: 'src/shard/indexes/field-values.ts',
+      where: 'src/versions/indexes/field-values.ts',
       find: 'REMAINDER_BIAS + 2 * remainderOf',
       put: 'REMAINDER_BIAS + 0 * remainderOf',
       caughtBy: VALUES,
@@ -97,7 +97,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'missing-field-not-indexed',
       rule: 'a missing field is null',
-      where: 'src/shard/indexes/document-fields.ts',
+      where: 'src/versions/indexes/document-fields.ts',
       find: 'return step !== WILDCARD && test(MISSING)',
       put: 'return false',
       caughtBy: VALUES,
@@ -105,7 +105,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'truncated-value-matches',
       rule: 'a query matches whole values, not the bytes that a row holds',
-      where: 'src/shard/indexes/index-query.ts',
+      where: 'src/versions/indexes/index-query.ts',
       find: 'return layout.whole(text, at) === equals[at]',
       put: 'return layout.sorted(text, at) === equals[at]',
       caughtBy: VALUES,
@@ -113,7 +113,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'truncated-bound-excludes',
       rule: 'the range of an exclusive bound has the rows that share its first bytes',
-      where: 'src/shard/indexes/index-query.ts',
+      where: 'src/versions/indexes/index-query.ts',
       find: 'inclusive || value.length >= bytesMax',
       put: 'inclusive',
       caughtBy: VALUES,

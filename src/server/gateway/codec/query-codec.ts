@@ -20,8 +20,8 @@ import {
   unknownCollection,
   unknownIndex,
 } from '../../../placement/state/collections.ts'
-import { encodeField, typeAt } from '../../../shard/indexes/field-values.ts'
-import type { IndexQuery, ValueBound } from '../../../shard/messages/request.ts'
+import { encodeField, typeAt } from '../../../versions/indexes/field-values.ts'
+import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { describePointer, pathOf } from '../../../versions/json/text.ts'
 import type { Authorizer } from '../../access/authorizer.ts'

@@ -19,7 +19,8 @@ import {
   type PartitionRule,
 } from '../../../base/token.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import type { IndexQuery, Read, ReadRow } from '../../../shard/messages/request.ts'
+import type { Read, ReadRow } from '../../../shard/messages/request.ts'
+import type { IndexQuery } from '../../../versions/indexes/types.ts'
 import { decodeKeyCursor, KEY_CURSOR_VERSION, type CursorScope } from './key-cursor.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {

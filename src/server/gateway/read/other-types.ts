@@ -2,8 +2,8 @@
  * On a field without a type, a range with one bound also selects the values of all types that sort
  * on its open side. That is rarely meant, so the response says when it has happened.
  */
-import { encodeField, typeAt, type ValueType } from '../../../shard/indexes/field-values.ts'
-import { IndexLayout } from '../../../shard/indexes/index-layout.ts'
+import { encodeField, typeAt, type ValueType } from '../../../versions/indexes/field-values.ts'
+import { IndexLayout } from '../../../versions/indexes/index-layout.ts'
 import { describePointer } from '../../../versions/json/text.ts'
 import type { PlacedRow } from '../../calls/row-bytes.ts'
 import type { ScanPage } from '../codec/read-codec.ts'

@@ -18,7 +18,7 @@ import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.t
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { absentContext } from '../../../versions/context.ts'
-import { inFormat } from '../../../shard/indexes/index-query.ts'
+import { inFormat } from '../../../versions/indexes/index-query.ts'
 import type { Authorizer } from '../../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'

@@ -3,7 +3,7 @@ import { keyOfText } from '../../../../src/base/ids.ts'
 import type { PlacedRow } from '../../../../src/server/calls/row-bytes.ts'
 import type { ScanPage } from '../../../../src/server/gateway/codec/read-codec.ts'
 import { otherTypeWarning } from '../../../../src/server/gateway/read/other-types.ts'
-import { QueryFilter } from '../../../../src/shard/indexes/index-query.ts'
+import { QueryFilter } from '../../../../src/versions/indexes/index-query.ts'
 import type { IndexQuery } from '../../../../src/shard/messages/request.ts'
 
 const key = keyOfText('k')

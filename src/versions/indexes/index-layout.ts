@@ -4,8 +4,8 @@
  * many elements has overflow rows (overflow-rows.ts).
  */
 import type { Key } from '../../base/ids.ts'
-import type { Value } from '../../versions/value.ts'
-import type { IndexShape } from '../messages/request.ts'
+import type { Value } from '../value.ts'
+import type { IndexShape } from './types.ts'
 import { pathsOf, someValueAt, WILDCARD, type FieldPath } from './document-fields.ts'
 import { encodeField, endOfEncoding, sortedBytesOf } from './field-values.ts'
 import { encodeLegacyField, legacyRowsOf } from './legacy-format.ts'

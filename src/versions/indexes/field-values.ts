@@ -8,8 +8,8 @@
  */
 import type { FieldType } from '../../base/collections.ts'
 import { parseInstant } from '../../base/instant.ts'
-import { fromUtf8, integerOf, stringOf } from '../../versions/json/text.ts'
-import { escapeBytes, escapeKey } from '../rows/keys.ts'
+import { fromUtf8, integerOf, stringOf } from '../json/text.ts'
+import { escapeBytes, escapeKey } from '../../base/escape-key.ts'
 import { endOfValue } from './document-fields.ts'
 
 /** Objects, and strings outside a `string` field, sort by this many bytes. */

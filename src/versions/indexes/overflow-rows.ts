@@ -3,7 +3,7 @@
  * only a hash of each element. The hashes are divided into buckets, with one row each. A query
  * reads the rows of one bucket, and only those documents that have the hash of its value.
  */
-import { CHECKSUM_START, checksumOf, sumLatin1 } from '../../versions/checksum.ts'
+import { CHECKSUM_START, checksumOf, sumLatin1 } from '../checksum.ts'
 
 /** The fields of an overflow row start with this, and so sort before all others. */
 export const OVERFLOW = '\x00'

@@ -13,7 +13,7 @@ import {
   QUOTE,
   stringOf,
   toUtf8,
-} from '../../versions/json/text.ts'
+} from '../json/text.ts'
 
 export const WILDCARD = '*'
 const MISSING = 'null'

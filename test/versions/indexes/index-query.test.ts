@@ -1,10 +1,10 @@
 /** The order of field values, the rows of a document, and the matching of queries. */
 import assert from 'node:assert/strict'
 import { keyOfText } from '../../../src/base/ids.ts'
-import { encodeField } from '../../../src/shard/indexes/field-values.ts'
-import { IndexLayout } from '../../../src/shard/indexes/index-layout.ts'
-import { positionOf, QueryFilter } from '../../../src/shard/indexes/index-query.ts'
-import type { IndexQuery } from '../../../src/shard/messages/request.ts'
+import { encodeField } from '../../../src/versions/indexes/field-values.ts'
+import { IndexLayout } from '../../../src/versions/indexes/index-layout.ts'
+import { positionOf, QueryFilter } from '../../../src/versions/indexes/index-query.ts'
+import type { IndexQuery } from '../../../src/versions/indexes/types.ts'
 import { parseJson } from '../../../src/versions/json/canonicalize.ts'
 
 const key = keyOfText('k')

@@ -6,9 +6,9 @@
  * them only names candidates, and the whole values decide.
  */
 import type { Key } from '../../base/ids.ts'
-import type { Value } from '../../versions/value.ts'
-import type { IndexQuery, ValueBound } from '../messages/request.ts'
-import { escapeKey } from '../rows/keys.ts'
+import type { Value } from '../value.ts'
+import type { IndexQuery, ValueBound } from './types.ts'
+import { escapeKey } from '../../base/escape-key.ts'
 import { someValueAt } from './document-fields.ts'
 import {
   ABOVE_VALUES,

@@ -3,7 +3,7 @@
  * stay exactly as that release computes them, including its faults: negative numbers lose bits,
  * arrays sort as text, and `*` takes a single value for null.
  */
-import { escapeKey } from '../rows/keys.ts'
+import { escapeKey } from '../../base/escape-key.ts'
 import { someValueAt, type FieldPath } from './document-fields.ts'
 import {
   encodeField,
