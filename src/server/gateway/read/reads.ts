@@ -142,6 +142,10 @@ export class GatewayReads {
     // A cursor that cannot be converted continues in its own format.
     const query = page.query && (inFormat(page.query, isLegacy) ?? page.query)
     const current = { ...page, at, query }
+    if (request.query?.sameSnapshot === true && page.isResumed) {
+      run(new PageReads(context, from, request, { ...current, at: floor }, run))
+      return
+    }
     const earlier = this.timestamps[request.count ? 'count' : 'query'].earlier(current, floor)
     const reads = new PageReads(context, from, request, { ...current, at: earlier?.at ?? at }, run)
     reads.prediction = earlier && { currentAt: at, history: earlier.history }
