@@ -69,6 +69,7 @@ export type {
   IndexInfo,
   TypedField,
 } from './api/admin/collections.ts'
+export type { WatchQueryOptions, WatchQueryResult } from './api/live/watch-query.ts'
 export type { FieldType } from '../base/collections.ts'
 export type { PartitionRule } from '../base/token.ts'
 export type {

@@ -16,6 +16,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/hints.test.ts',
   'test/cli/views.test.ts',
   'test/client/api/collections/misspellings.test.ts',
+  'test/client/api/live/watch-query.test.ts',
   'test/client/api/transactions/snapshot-consistency.test.ts',
   'test/client/api/transactions/snapshot.test.ts',
   'test/client/api/reads/watch-resume.test.ts',

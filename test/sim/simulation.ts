@@ -596,6 +596,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'names',
     'collections',
     'current',
+    'live',
     'available',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
@@ -606,6 +607,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     forWorkloads.integer(1, 3),
   )
   if (options.seed % 11 === 4) workloads.push('current')
+  if (options.seed % 11 === 9) workloads.push('live')
   if (options.seed % 7 === 6) workloads.push('backup')
   if (options.seed % 7 === 0 || options.seed % 14 === 6) workloads.push('documents')
   if (options.seed % 14 === 11) workloads.push('patches')

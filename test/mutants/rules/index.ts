@@ -23,6 +23,7 @@ import { LAGGING_NODES } from './lagging-nodes.ts'
 import { LARGE_SHARDS } from './large-shards.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LIST_DELTAS_GROUP } from './list-deltas.ts'
+import { LIVE_QUERIES } from './live-queries.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
@@ -73,6 +74,7 @@ export const GROUPS: readonly MutantGroup[] = [
   SCANS,
   KEY_INDEX,
   QUERIES,
+  LIVE_QUERIES,
   LONG_QUERIES,
   FIELD_INDEXES,
   BACKUP_NODES,

@@ -18,6 +18,7 @@ import { Intervals } from './intervals.ts'
 import { Jobs } from './jobs.ts'
 import { Keys } from './keys.ts'
 import { Lists } from './lists.ts'
+import { Live } from './live.ts'
 import { Merges } from './merges.ts'
 import { Names } from './names.ts'
 import { Ordered } from './ordered.ts'
@@ -67,6 +68,7 @@ export const WORKLOADS = {
   collections: (world) => new Collections(world),
   current: (world) => new Current(world),
   available: (world) => new Available(world),
+  live: (world) => new Live(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

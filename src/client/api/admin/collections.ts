@@ -187,7 +187,7 @@ export async function dropIndex(
 }
 
 /** Aborting the signal, or closing the client, ends the call in flight. */
-async function withAdmin<Result>(
+export async function withAdmin<Result>(
   core: ClientCore,
   options: KeyspaceOptions,
   use: (call: Call) => Promise<Result>,
@@ -207,6 +207,13 @@ async function withAdmin<Result>(
     stopOnAbort?.()
     admin.close()
   }
+}
+
+export function redefinedError(name: string): RingKvError {
+  return new RingKvError(
+    'NOT_FOUND',
+    `collection "${name}" has been defined again with another prefix: get a new handle with kv.collection()`,
+  )
 }
 
 function isBuilt({ name, indexes }: CollectionInfo, index: string): boolean {

@@ -1,6 +1,7 @@
 /** The public methods of the client that the handle of a collection calls. */
 import type { Entry } from '../../wire/entries.ts'
 import type { AnyValueInput } from '../../wire/values.ts'
+import type { ClientCore } from '../client-core.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import type { OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
 import type { CountOptions, CountPrefixOptions, QueryOptions, QueryPage } from '../reads/query.ts'
@@ -24,6 +25,8 @@ export interface DocumentClient {
 }
 
 export interface CollectionClient extends DocumentClient {
+  /** @internal */
+  readonly core: ClientCore
   query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
   scanPage<V>(options: ScanPageOptions): Promise<ScanPageResult<V>>
   count(options: CountPrefixOptions): Promise<number>

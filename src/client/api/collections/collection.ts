@@ -1,11 +1,16 @@
 /** The typed handle of a collection. It calls the client, or the transaction that it is given. */
 import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../../base/describe-value.ts'
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyString } from '../../../base/ids.ts'
 import { isDocument, type JsonObject } from '../../wire/documents.ts'
 import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
-import type { CollectionInfo, DefineCollectionOptions } from '../admin/collections.ts'
+import {
+  redefinedError,
+  type CollectionInfo,
+  type DefineCollectionOptions,
+} from '../admin/collections.ts'
+import { watchQuery, type WatchQueryOptions, type WatchQueryResult } from '../live/watch-query.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
@@ -339,6 +344,22 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     return events as AsyncGenerator<CollectionEvent<T>, void, undefined>
   }
 
+  /**
+   * Yields the result of a query, and again whenever it changes. Each result is one snapshot, and a
+   * slow consumer gets the latest. The client receives all changes of the collection, through one
+   * watch that its live queries share. Transient failures are retried indefinitely.
+   * @throws `INVALID_ARGUMENT`, synchronously, for an unknown option or a bad limit.
+   * @throws `NOT_FOUND` if the index or the collection does not exist, or is dropped.
+   */
+  watchQuery<Index extends keyof Indexes & string>(
+    index: Index,
+    options: WithFilterOf<WatchQueryOptions, T, Indexes[Index]> = {},
+  ): AsyncGenerator<WatchQueryResult<CollectionRow<T>>, void, undefined> {
+    const { name, keyspace } = this
+    const target = { name, keyspace, index, prefix: keyOfBytes(this.prefixBytes) }
+    return watchQuery(this.kv.core, target, options, (row) => this.withId(row as KeyedEntry<T>))
+  }
+
   /** Makes a call for one document, in the transaction of `options` if there is one. */
   private call<Result>(
     options: object,
@@ -363,10 +384,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   private withId<Row extends { readonly keyBytes: Uint8Array }>(row: Row): Row & { id: string } {
     const { length } = this.prefixBytes
     if (Buffer.compare(row.keyBytes.subarray(0, length), this.prefixBytes) !== 0) {
-      throw new RingKvError(
-        'NOT_FOUND',
-        `collection "${this.name}" has been defined again with another prefix: get a new handle with kv.collection()`,
-      )
+      throw redefinedError(this.name)
     }
     return { ...row, id: keyString(keyOfBytes(row.keyBytes.subarray(length))) }
   }

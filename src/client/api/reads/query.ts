@@ -1,9 +1,9 @@
 /** Queries and counts by the index of a collection, and counts of a prefix. */
 import { describeTyped } from '../../../base/describe-value.ts'
-import { invalid } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { documentText, type JsonData } from '../../wire/documents.ts'
-import type { KeyedEntry } from '../../wire/entries.ts'
+import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { KeyInput } from '../../wire/keys.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -109,7 +109,8 @@ export interface IndexName {
   readonly index: string
 }
 
-type QueryRequest = wire.QueryRequest.$Properties
+export type QueryRequest = wire.QueryRequest.$Properties
+export type QuerySnapshot = Pick<QueryPage, 'rows' | 'readAt'>
 
 /** See `RingKvClient.query`. */
 export function query(
@@ -117,7 +118,7 @@ export function query(
   name: IndexName,
   options: QueryOptions,
 ): Promise<QueryPage> {
-  const limit = checkPageRows('the limit of a page', options.limit ?? LIMIT_DEFAULT)
+  const limit = pageLimit(options)
   return readPage(core, queryRequest(core, name, options), { ...options, limit })
 }
 
@@ -206,7 +207,45 @@ async function readPage(
   return warning === undefined ? page : { ...page, warning }
 }
 
-function queryRequest(core: ClientCore, name: IndexName, options: QueryOptions): QueryRequest {
+/** Reads up to `request.limit` rows of any size, all at one timestamp of at least `least`. */
+export async function querySnapshot(
+  core: ClientCore,
+  request: QueryRequest,
+  least: number,
+  signal: AbortSignal,
+): Promise<QuerySnapshot> {
+  const floor = Math.max(least, core.dispatcher.newestWriteTimestamp)
+  const rows: KeyedEntry[] = []
+  let [cursor, readAt] = [new Uint8Array(), 0]
+  const take = (page: wire.QueryResponse.$Properties): void => {
+    if ((readAt ||= page.readAt!) !== page.readAt) {
+      const message =
+        'a live query whose result takes several requests requires RingKV 0.11.0 on every node: lower its limit'
+      throw new RingKvError('UNIMPLEMENTED', message)
+    }
+    relayWarning('RINGKV_RANGE_TYPES', page.warning)
+    rows.push(...(page.rows ?? []).map(decodeKeyedRow))
+    cursor = new Uint8Array(page.cursor ?? [])
+  }
+  do {
+    const limit = request.limit! - rows.length
+    const query = { ...request, cursor, limit, floor, sameSnapshot: true }
+    await core.invoke({ kind: 'read', request: { query } }, core.deadline({}), signal, (response) =>
+      take(response.query!),
+    )
+  } while (cursor.length > 0 && rows.length < request.limit!)
+  return { rows, readAt }
+}
+
+export function pageLimit({ limit }: QueryOptions): number {
+  return checkPageRows('the limit of a page', limit ?? LIMIT_DEFAULT)
+}
+
+export function queryRequest(
+  core: ClientCore,
+  name: IndexName,
+  options: QueryOptions,
+): QueryRequest {
   const { keysOnly = false } = options
   if (typeof keysOnly !== 'boolean') throw invalid('keysOnly must be true or false')
   const keyspace = core.keyspaceOf(options)

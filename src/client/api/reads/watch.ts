@@ -527,6 +527,6 @@ function bytesIn(part: unknown): number {
 }
 
 /** Whether the same request may succeed later, or on another node. */
-function isRetryable(error: unknown): error is RingKvError {
+export function isRetryable(error: unknown): error is RingKvError {
   return error instanceof RingKvError && (error.retry !== 'no' || error.code === 'DEADLINE')
 }
