@@ -11,6 +11,7 @@ import { printRows } from '../keys/scan-command.ts'
 import { keysOfCollection, storedCollections } from '../keys/stored-collections.ts'
 import { repeated } from '../keys/write-flags.ts'
 import { printWarning } from '../output/warnings.ts'
+import { printLiveResult } from './live-results.ts'
 
 interface FilterFlags extends FilterTexts {
   readonly limit?: string
@@ -19,6 +20,7 @@ interface FilterFlags extends FilterTexts {
 interface QueryFlags extends FilterFlags {
   readonly reverse?: boolean
   readonly keysOnly?: boolean
+  readonly watch?: boolean
 }
 
 interface CountFlags extends FilterFlags {
@@ -38,6 +40,7 @@ export function addQueryCommand(program: KvctlCommand): void {
     .option('--reverse', 'descending order')
     .option('--limit <rows>', 'maximum number of rows')
     .option('--keys-only', 'do not fetch values')
+    .option('--watch', 'print the result again whenever it changes, until interrupted')
     .epilog(
       `
 ${VALUES_HELP}
@@ -45,8 +48,13 @@ ${VALUES_HELP}
 The table has a column for each field of the index. Without an index, use "kvctl scan --collection".
 With -o json, each row is one line that "kvctl load" accepts.
 
+With --watch, the limit is 100 by default and at most 10,000, and a relative time is fixed at the
+start. With -o json, each result is then one line with its rows, and the keys that were added,
+changed and removed.
+
 Examples:
   kvctl query issues mine --equals ada --equals open --reverse --limit 20
+  kvctl query issues mine --equals ada --limit 20 --watch
   kvctl query issues byVotes --gte 10 -o json
   kvctl query issues byAge --gte 2026-03-01 --lt -1h`,
     )
@@ -55,6 +63,16 @@ Examples:
       const options = { ...limitOf(flags), reverse, keysOnly }
       const kv = await session.kv()
       const { fields, filter } = await selectionOf(session, collection, index, flags)
+      if (flags.watch === true) {
+        const handle = await kv.collection(collection)
+        for await (const result of handle.watchQuery(index, {
+          ...filter,
+          ...limitOf(flags),
+          reverse,
+        }))
+          printLiveResult(session.output, result, keysOnly, fields)
+        return
+      }
       const rows = kv.queryAll(collection, index, { ...filter, ...options })
       await printRows(session.output, rows, keysOnly, fields)
     })

@@ -121,7 +121,7 @@ export async function printRows(
   }
 }
 
-function printTable(
+export function printTable(
   output: Output,
   rows: readonly KeyedEntry[],
   keysOnly: boolean,
