@@ -58,7 +58,7 @@ function childrenOf(value: JsonData, step: string): JsonData[] {
 }
 
 /** JSON, or else a string. Text that starts like a JSON string, array or object must be one. */
-function fieldValueOf(text: string): JsonData {
+export function fieldValueOf(text: string): JsonData {
   return isLikeJson(text) ? rootOf(documentOf(fromUtf8(parseJson(text).value))) : text
 }
 

@@ -45,7 +45,7 @@ export function addQueryCommand(program: KvctlCommand): void {
       `
 ${VALUES_HELP}
 
-The table has a column for each field of the index. Without an index, use "kvctl scan --collection".
+The table has a column for each field of the index. Without an index, use "kvctl scan --collection issues".
 With -o json, each row is one line that "kvctl load" accepts.
 
 With --watch, the limit is 100 by default and at most 10,000, and a relative time is fixed at the
