@@ -4,7 +4,7 @@ import type { PlacedRow } from '../../../../src/server/calls/row-bytes.ts'
 import type { ScanPage } from '../../../../src/server/gateway/codec/read-codec.ts'
 import { otherTypeWarning } from '../../../../src/server/gateway/read/other-types.ts'
 import { QueryFilter } from '../../../../src/versions/indexes/index-query.ts'
-import type { IndexQuery } from '../../../../src/shard/messages/request.ts'
+import type { IndexQuery } from '../../../../src/versions/indexes/types.ts'
 
 const key = keyOfText('k')
 const bound = (value: string) => ({ value, inclusive: false })
