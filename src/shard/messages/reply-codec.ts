@@ -72,6 +72,7 @@ const READ_REPLIES = [
   'export',
   'reserved',
   'ordered',
+  'rows-with-interval',
 ] as const
 
 const writer = new ByteWriter(16384)
@@ -165,7 +166,11 @@ function readCommandReply(reader: ByteReader): CommandReply {
 }
 
 export function encodeReadReply(reply: ReadReply): Buffer {
-  writer.reset().u8(READ_REPLIES.indexOf(reply.kind)).varint(reply.readAt)
+  const valid = reply.kind === 'rows' ? reply.valid : undefined
+  writer
+    .reset()
+    .u8(READ_REPLIES.indexOf(valid ? 'rows-with-interval' : reply.kind))
+    .varint(reply.readAt)
   if (reply.kind === 'confirmed') {
     writer.bool(reply.changed !== undefined)
     if (reply.changed !== undefined) writer.latin1(reply.changed)
@@ -181,8 +186,7 @@ export function encodeReadReply(reply: ReadReply): Buffer {
     return writer.finish()
   }
   writeList(writer, reply.rows, writeRow)
-  if (reply.kind === 'rows' && reply.valid)
-    writer.varint(reply.valid.from).varint(reply.valid.until)
+  if (valid) writer.varint(valid.from).varint(valid.until)
   if (reply.kind === 'reserved') writer.bool(reply.isHeld)
   if (reply.kind === 'changes') writer.varint(reply.sent).varint(reply.end)
   if (reply.kind === 'ordered') writeOrderedReply(writer, reply)
@@ -206,7 +210,7 @@ export function decodeReadReply(bytes: Uint8Array): ReadReply {
 
 function readReadReply(
   reader: ByteReader,
-  kind: ReadReply['kind'],
+  kind: (typeof READ_REPLIES)[number],
   readAt: ReadReply['readAt'],
 ): ReadReply {
   if (kind === 'confirmed') {
@@ -220,14 +224,10 @@ function readReadReply(
     return { kind, records: readList(reader, readConflict), since, readAt }
   }
   const rows = readList(reader, readRow)
-  if (kind === 'rows') {
-    if (reader.done) return { kind, rows, readAt }
-    return {
-      kind,
-      rows,
-      readAt,
-      valid: { from: readTimestamp(reader), until: readTimestamp(reader) },
-    }
+  if (kind === 'rows') return { kind, rows, readAt }
+  if (kind === 'rows-with-interval') {
+    const valid = { from: readTimestamp(reader), until: readTimestamp(reader) }
+    return { kind: 'rows', rows, readAt, valid }
   }
   if (kind === 'reserved') return { kind, rows, readAt, isHeld: reader.bool() }
   if (kind === 'changes') return { kind, rows, readAt, sent: reader.varint(), end: reader.varint() }

@@ -29,6 +29,7 @@ const KINDS = [
   'renew',
   'release',
   'ordered',
+  'get-with-interval',
 ] as const
 
 const HAS_TOKEN = 1
@@ -43,9 +44,12 @@ const writer = new ByteWriter(1024)
 
 export function encodeRead(read: Read): Buffer {
   const anyReplica = read.kind !== 'export' && allowsFollowerRead(read)
+  const hasInterval = read.kind === 'get' && read.minValidUntil !== undefined
   writer
     .reset()
-    .u8(KINDS.indexOf(read.kind) | (anyReplica ? ANY_REPLICA : 0))
+    .u8(
+      KINDS.indexOf(hasInterval ? 'get-with-interval' : read.kind) | (anyReplica ? ANY_REPLICA : 0),
+    )
     .varint(read.at)
   switch (read.kind) {
     case 'get':
@@ -119,9 +123,9 @@ function readRead(reader: ByteReader): Read {
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }
   }
   const keyspace = readKeyspace(reader)
-  if (kind === 'get') {
-    const get = { kind, keyspace, at, keys: readList(reader, readKey), anyReplica }
-    return reader.done ? get : { ...get, minValidUntil: readTimestamp(reader) }
+  if (kind === 'get' || kind === 'get-with-interval') {
+    const get = { kind: 'get' as const, keyspace, at, keys: readList(reader, readKey), anyReplica }
+    return kind === 'get' ? get : { ...get, minValidUntil: readTimestamp(reader) }
   }
   if (kind === 'conflicts') {
     return { kind, keyspace, at, key: readKey(reader), limit: reader.varint() }
@@ -153,13 +157,13 @@ function readRead(reader: ByteReader): Read {
   }
 }
 
-function readKind(reader: ByteReader): [kind: Read['kind'], anyReplica: boolean] {
+function readKind(reader: ByteReader): [kind: (typeof KINDS)[number], anyReplica: boolean] {
   const byte = reader.u8()
   const kind = KINDS[byte & ~ANY_REPLICA]
   const anyReplica = byte >= ANY_REPLICA
   if (
     kind === undefined ||
-    (anyReplica && kind !== 'get' && kind !== 'scan' && kind !== 'ordered')
+    (anyReplica && !kind.startsWith('get') && kind !== 'scan' && kind !== 'ordered')
   ) {
     throw new UnknownKind(`read kind ${byte}`)
   }
