@@ -182,7 +182,9 @@ function keyAmong(members: readonly (readonly [string, string])[], options: RowO
       keyColumn === 'key' &&
       new Map(members).get('value')?.startsWith('{"json":')
     )
-      throw usageError('this row is from kvctl and has its whole key: load it without --collection')
+      throw usageError(
+        'this row is from a dump and has its whole key: load it without --collection',
+      )
     return keyOfJson(text, { keyColumn })
   }
   throw missingKey(options)

@@ -16,7 +16,7 @@ const POINTER_MISTAKES: readonly (readonly [pattern: RegExp, advice: string])[] 
   [/[\s:=]((a|de)sc(ending)?|-1)\s*$|^\/-\w/i, 'for descending order, query with "reverse"'],
   [
     /([:=]\s?|\()(string|number|boolean|time)\)?$/,
-    'declare a type as { path, type }, or in kvctl as TYPE:PATH',
+    'declare a type as { path, type }, or in a flag as TYPE:PATH',
   ],
   [/\[(\*|\d*)\]|[^/]\*|\*[^/]/, 'a wildcard or position is a whole step, as in "/labels/*"'],
   [/[\s,/]$|\/[\s/]/, 'remove the extra space, comma or slash'],
