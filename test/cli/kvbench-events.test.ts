@@ -59,7 +59,17 @@ describe("the cluster's events in kvbench", () => {
   })
 
   it('mark each outage of a node on the charts, from before it was detected', () => {
-    for (const [second, liveness] of ['up', 'up', 'up', 'suspect', 'up', 'up', 'down'].entries()) {
+    for (const [second, liveness] of [
+      'up',
+      'up',
+      'up',
+      'suspect',
+      'up',
+      'up',
+      'down',
+      'up',
+      'down',
+    ].entries()) {
       const removed = { id: 2, liveness: 'down', intent: 'removed' }
       recorder.recordNodes([{ id: 1, liveness }, removed], local(second))
     }
@@ -70,7 +80,7 @@ describe("the cluster's events in kvbench", () => {
     )
     const blank = { summary: '', json: '', failure: [], offeredRate: 0, timeline: [] }
     const html = htmlReport({ ...blank, histogram: newHistogram(), events })
-    assert.match(html, />08:00:04Z to the end node 1 down<\/text>/)
+    assert.match(html, />08:00:04Z to the end node 1 down or unresponsive<\/text>/)
   })
 
   it('add nothing to the summary of an uneventful run', () => {

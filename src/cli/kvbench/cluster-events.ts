@@ -38,6 +38,7 @@ export class EventRecorder {
   private readonly clockAheadMs: number
   private readonly operators = new Map<number, Operator>()
   private readonly nodeEvents: ClusterEvent[] = []
+  /** The latest outage of each node. */
   private readonly outages = new Map<number, { toMs: number }>()
   private last: { readonly atMs: number; readonly nodes: ReadonlySet<number> } | undefined
 
@@ -48,6 +49,7 @@ export class EventRecorder {
 
   recordNodes(nodes: Lists['nodes'], atMs: number): void {
     const { last } = this
+    const fromMs = (last?.atMs ?? atMs) - DETECTION_MS
     for (const node of nodes) {
       const id = node.id!
       const outage = this.outages.get(id)
@@ -55,11 +57,15 @@ export class EventRecorder {
         const text = `node ${id} joined`
         this.nodeEvents.push({ kind: 'node-joined', text, fromMs: last.atMs, toMs: atMs })
       } else if (node.liveness === 'up' || node.intent === 'removed') {
-        if (outage !== undefined) outage.toMs = atMs
-        this.outages.delete(id)
-      } else if (outage === undefined) {
-        const fromMs = (last?.atMs ?? atMs) - DETECTION_MS
-        const down = { kind: 'node-down' as const, text: `node ${id} down`, fromMs, toMs: Infinity }
+        if (outage?.toMs === Infinity) outage.toMs = atMs
+      } else if (outage !== undefined && outage.toMs > fromMs) outage.toMs = Infinity
+      else {
+        const down = {
+          kind: 'node-down' as const,
+          text: `node ${id} down or unresponsive`,
+          fromMs,
+          toMs: Infinity,
+        }
         this.outages.set(id, down)
         this.nodeEvents.push(down)
       }

@@ -17,7 +17,7 @@ const FAILURE_COLOR = '#b00020'
 const REFERENCE_COLOR = '#555'
 
 const STYLE = `
-body { font: 15px/1.4 sans-serif; color: #222; background: #fff; max-width: 56rem; margin: 2rem auto; padding: 0 1rem }
+body { font: 15px/1.4 sans-serif; color: #222; background: #fff; max-width: 62rem; margin: 2rem auto; padding: 0 1rem }
 h1 { font-size: 1.3rem } h2 { font-size: 1.15rem; margin-top: 2rem }
 pre { background: #f4f4f4; padding: 0.8rem; white-space: pre-wrap; overflow-wrap: anywhere }
 .failure { background: #fdecee; border-left: 0.4rem solid ${FAILURE_COLOR}; padding: 0.1rem 1rem; overflow-wrap: anywhere }
