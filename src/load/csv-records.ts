@@ -9,6 +9,7 @@ import { parseValue, type ValueFlags } from '../syntax/values.ts'
 import { ColumnTypes } from './column-types.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
 import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
+import { plainCell } from './extended-json.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import {
   isIgnored,
@@ -179,7 +180,11 @@ function loadRowOf(
   }
   const textAt = (column: number, what: string): string => {
     const cell = cells[column] ?? ''
-    const text = textOfBytes(Buffer.from(cell, 'latin1'), what, 'save the file as UTF-8')
+    const text = textOfBytes(
+      Buffer.from(options.target ? plainCell(cell) : cell, 'latin1'),
+      what,
+      'save the file as UTF-8',
+    )
     return isPadded && raw?.includes(inQuotes(cell)) !== true ? text.trimEnd() : text
   }
   const texts: Fields = {}
@@ -203,7 +208,7 @@ function loadRowOf(
       ).trim()
       if (name === '' || isIgnored(name, options)) return []
       const text = textAt(column, `column ${column + 1}`)
-      const declared = options.target?.cell(name, column + 1, text)
+      const declared = options.target?.cell(name, column + 1, text, delimiter)
       if (declared !== undefined) return [[name, declared]]
       undeclared.push([name, options.json === true && isJson(text) ? text : JSON.stringify(text)])
       return undeclared.slice(-1)

@@ -47,6 +47,11 @@ export function plainJson(text: string, warn?: (text: string) => void): string {
   return read('')
 }
 
+/** In CSV, mongoexport wraps only the ids. */
+export function plainCell(text: string): string {
+  return /^ObjectId\("?([\da-f]{24})"?\)$/.exec(text)?.[1] ?? text
+}
+
 /** As the SDK stores a `Date`. @param text ISO 8601, or milliseconds since 1970 */
 function dateOf(text: string): string | undefined {
   const instant = /^-?\d{1,16}$/.test(text) ? BigInt(text) * 1_000_000n : parseInstant(text)

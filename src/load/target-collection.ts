@@ -25,6 +25,8 @@ export const ID_FIELDS = ['_id', 'id', 'key']
 
 /** How databases export a missing value. */
 const NULL_CELL = /^(?:|null|\\N)$/i
+/** Files with semicolons come from places that write 1234.5 as 1.234,5. */
+const GROUPED_NUMBER = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
 const CELLS = {
   number: { expected: 'a number such as -1234.5', read: numberText },
   boolean: {
@@ -85,16 +87,22 @@ export class TargetCollection {
    * The JSON of a CSV cell; undefined if the definition says nothing of its column.
    * Throws a usage error if the cell does not fit.
    */
-  cell(name: string, column: number, cell: string): string | undefined {
+  cell(name: string, column: number, cell: string, delimiter: string): string | undefined {
     const fields = this.columns.get(name) ?? []
     const text = cell.trim()
     if (fields.some(({ steps }) => steps.length > 0)) {
       if (text === '') return 'null'
       if (/^[[{]/.test(text) && isJson(text)) return text
+      if (/[,;|]/.test(text))
+        this.warn(`each cell of ${quoted(name)} is one value: write several as a JSON array`)
     }
     const type = fields.find((it) => it.type && it.steps.every((step) => step === '*'))?.type
     if (type === undefined) return undefined
     if (type === 'string') return JSON.stringify(cell)
+    if (type === 'number' && delimiter === ';' && GROUPED_NUMBER.test(text))
+      this.warn(
+        `in ${quoted(name)}, a point as in 1.234 is read as a decimal point, not as thousands`,
+      )
     const json = NULL_CELL.test(text) ? 'null' : CELLS[type].read(text)
     if (json !== undefined) return json
     throw usageError(

@@ -112,6 +112,13 @@ describe('a load into a collection', () => {
     }
   })
 
+  it("gives a row of mongoexport's CSV the same id as its JSON", async () => {
+    const _id = '65a'.repeat(8)
+    assert.deepEqual((await load(`_id,price\nObjectId(${_id}),1\n`)).documents, {
+      [`é:${_id}`]: { _id, price: 1 },
+    })
+  })
+
   it('refuses a record without an id, and a row of a dump', async () => {
     for (const line of [
       '{"id":""}',
@@ -127,6 +134,8 @@ describe('a load into a collection', () => {
   })
 
   it('warns of what queries would miss', async () => {
+    assert.match((await load('id;price\n1;1.234\n')).warnings(), /decimal point/)
+    assert.match((await load('id;sizes\n1;2,3\n')).warnings(), /JSON array/)
     assert.match((await load('{"id":1,"price":"5"}')).warnings(), /"\/price" are not a number/)
     assert.match((await load('{"id":"é:1"}')).warnings(), /prefix twice/)
     assert.match(
