@@ -12,7 +12,7 @@ const TIMED_CURSOR = /^(.+)\.(\d{1,15})$/
 export class FilterReader {
   /** The cursor for the gateway. */
   readonly cursor: string
-  /** Set once a time was given for a field without a type. */
+  /** Set once a time was given for a field that compares it as text. */
   warning: string | undefined = undefined
   private readonly index: IndexSpec | undefined
   private readonly nowMs: number
@@ -47,6 +47,12 @@ export class FilterReader {
       this.warning =
         `the field ${quoted(field)} of index "${this.index!.name}" has no type, so the bound is ` +
         'compared as text: to compare instants, define a new index in which it has the type "time"'
+    } else if (
+      this.index?.types?.[position] === 'string' &&
+      this.index.types.includes('time', position) &&
+      (offsetMs(text) !== undefined || /^\d{4}-\d\d-\d\d/.test(text))
+    ) {
+      this.warning = `the bound looks like a time, but applies to the string field ${quoted(field!)}: give that a value with equals`
     }
     return json
   }

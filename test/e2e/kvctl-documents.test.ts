@@ -260,6 +260,7 @@ describe('kvctl with documents', () => {
       [`query issues mine --equals '[1'`, 2],
       ['query issues mien', 3],
       ['count issues --equals ada', 2],
+      ['scan --collection issues --after 5', 2],
       ['scan issue: --collection issues', 2],
       ['count --equals ada', 2],
       ['count issues mine --prefix issue:', 2],
@@ -336,10 +337,11 @@ describe('kvctl with documents', () => {
     try {
       for (const key of ['shop:2', 'elsewhere']) await kvctl(`put ${key} '{"zip":"1"}'`)
       await kvctl('count shops at --gte -1h')
+      await kvctl('count shops zip --gte -1h')
       await kvctl("collection define shops --index 'late=/at desc'")
     } finally {
       write.restore()
     }
-    assert.match(write.args.join(''), /^.*--json\n.*as text.*\n.*"reverse"\n$/)
+    assert.match(write.args.join(''), /^.*--json\n.*as text.*\n.*with equals\n.*"reverse"\n$/)
   })
 })

@@ -1,8 +1,10 @@
 /** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
 import { Option } from 'commander'
 import type { KvctlCommand } from '../common/command.ts'
+import { usageError } from '../../../base/exit.ts'
 import { printable } from '../../../base/printable.ts'
 import type { KeyedEntry, ScanOptions } from '../../../client/index.ts'
+import { toKeyBound } from '../../../client/wire/keys.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'
 import { fieldCell } from '../../../syntax/field-values.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
@@ -66,9 +68,19 @@ Examples:
       const options = scanOptions(prefix, flags)
       const kv = await session.kv()
       const keys = await keysOfCollection(session, flags.collection, prefix)
+      if (keys.prefix !== undefined) checkBounds(options, keys.prefix)
       const rows = kv.scan({ ...options, ...keys, ...readOptions(kv, flags) })
       await printRows(session.output, rows, flags.keysOnly === true)
     })
+}
+
+/** An id in place of a key would select all of the collection or nothing. */
+function checkBounds(options: ScanOptions, prefix: Uint8Array): void {
+  for (const name of ['start', 'end', 'after'] as const) {
+    const bound = toKeyBound(options[name] ?? prefix, name)
+    if (!bound.startsWith(toKeyBound(prefix, 'the prefix')))
+      throw usageError(`--${name} takes a whole key, which starts with ${nameOfKey(prefix)}`)
+  }
 }
 
 function scanOptions(prefix: string | undefined, flags: ScanFlags): ScanOptions {
