@@ -405,7 +405,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Returns one page of a collection's documents in the order of an index, and a cursor for the
-   * next page. Each page is read at a new timestamp, so a document whose indexed field changes
+   * next page. Each page has its own timestamp, so a document whose indexed field changes
    * between pages can appear twice or be skipped. Needs cluster version 10.
    * @throws `NOT_FOUND` if there is no such collection or index.
    * @throws `INVALID_ARGUMENT` if the filter does not fit the index, or the cursor is damaged or
