@@ -18,7 +18,10 @@ const bundledGrpc = {
       return isReplaced ? { path, namespace } : undefined
     })
     build.onLoad({ filter: /./, namespace }, ({ path }) => ({
-      contents: isBuiltin(path) ? `import builtin from '${path}'; module.exports = builtin` : '',
+      // Deno needs the prefix.
+      contents: isBuiltin(path)
+        ? `import builtin from '${path.replace(/^(node:)?/, 'node:')}'; module.exports = builtin`
+        : '',
     }))
   },
 }
