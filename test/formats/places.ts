@@ -32,7 +32,7 @@ export function placeOf(rank: number): Sdk.JsonObject {
     version: [1, rank],
     tags: rank < 10 ? 'single' : ['all'],
     ...(rank < 10 && {
-      name: 'n'.repeat(2000) + rank,
+      name: 'n'.repeat(2000) + String(rank),
       seenAt: new Date((rank + offset) * HOUR_MS).toISOString().replace('Z', `+0${offset}:00`),
     }),
   }

@@ -108,9 +108,11 @@ describe('documents with many elements', () => {
       return write(batch)
     })
     await put('b')
-    for (await rig.written(); held.length > 0; await rig.cluster.time.pass(100)) {
+    await rig.written()
+    while (held.length > 0) {
       assert.equal((await rig.indexErrors(host)).missing.length, 0)
       held.shift()!()
+      await rig.cluster.time.pass(100)
     }
     const largest = Math.max(...writes.args.map(([batch]) => batch.byteSize))
     assert(largest < 6 << 20, `a batch has ${largest} bytes`)

@@ -63,7 +63,7 @@ describe('a field with a type', () => {
     const pick = <Item>(items: Item[]): Item => items[Math.floor(random.float() * items.length)]!
     const values = Array.from({ length: 150 }, (_, at) => {
       const shared = pick([255, 300, 1018, 1019, 1020, 1021, 1022, 1023, 3000, 3000])
-      return pick(['a', 'b']).repeat(shared) + pick(['', '\0', 'z']) + ((at * 37) % 150)
+      return pick(['a', 'b']).repeat(shared) + pick(['', '\0', 'z']) + String((at * 37) % 150)
     })
     const sorted = [...values.keys()].sort((a, b) => (values[a]! < values[b]! ? -1 : 1))
     const { data, find } = await stored(values)
