@@ -17,7 +17,7 @@ import { conditions } from './publish/settings.ts'
 
 const { keys, seconds, out } = parseFlags('rebalance', {
   keys: [100_000, 'distinct keys'],
-  seconds: [75, 'duration of the run; the node joins after a quarter of it'],
+  seconds: [150, 'duration of the run; the node joins after a fifth of it'],
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
 })
 
@@ -32,7 +32,7 @@ async function kvbench(line: string, ...more: string[]): Promise<Summary> {
 }
 
 async function addNode(): Promise<void> {
-  await pause(seconds * 250)
+  await pause(seconds * 200)
   await cluster.join()
   await kvctl(cluster, 'rebalance --now')
 }
