@@ -57,6 +57,17 @@ describe('repeated queries', () => {
       sinon.stub(node.requests.router.options.local, 'machineOf')
   }
 
+  it('leave out a document that expires before its index row is stored', async () => {
+    await start()
+    await data.run(writer.put('doc:brief', { n: 2 }, { ttlMs: 700 }))
+    for (let round = 0; round < 3; round++) {
+      await data.cluster.time.pass(150)
+      assert.deepEqual((await query()).keys, [...KEYS, 'doc:brief'])
+    }
+    await data.cluster.time.pass(300)
+    assert.deepEqual((await query()).keys, KEYS)
+  })
+
   for (const reads of ['lease', 'read-index']) {
     it(`log nothing on any gateway, also beside puts of other keys, with ${reads}`, async () => {
       await start({ settings: { reads } })
