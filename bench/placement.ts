@@ -22,8 +22,8 @@ import { runToCompletion } from '../src/placement/balance/slices.ts'
 import { ClusterView } from '../src/placement/map/cluster-view.ts'
 import { enforcedRule } from '../src/placement/state/enforced-rule.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
-import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
-import { HEALTHY } from '../src/server/peers/peer-health.ts'
+import type { PlacementReplica } from '../src/server/store/placement/placement-replica.ts'
+import { HEALTHY } from '../src/server/common/peers/peer-health.ts'
 import {
   AT,
   HOSTS,

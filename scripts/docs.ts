@@ -4,8 +4,8 @@
  * both modes.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { openApiDocument } from '../src/server/api/openapi.ts'
-import { ROUTES } from '../src/server/api/routes.ts'
+import { openApiDocument } from '../src/server/services/http/openapi.ts'
+import { ROUTES } from '../src/server/services/http/routes.ts'
 import { cliPage } from './docs/cli.ts'
 import { configurationPage } from './docs/configuration.ts'
 import { Declarations } from './docs/declarations.ts'

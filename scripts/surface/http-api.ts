@@ -1,7 +1,7 @@
 /** The routes, parameters, headers, media types, JSON members and statuses of the HTTP API. */
 import { ERROR_TABLE } from '../../src/base/errors.ts'
-import { openApiDocument } from '../../src/server/api/openapi.ts'
-import { ROUTES } from '../../src/server/api/routes.ts'
+import { openApiDocument } from '../../src/server/services/http/openapi.ts'
+import { ROUTES } from '../../src/server/services/http/routes.ts'
 
 interface Schema {
   readonly $ref?: string

@@ -10,10 +10,10 @@ import { clusterIdInterceptor } from '../../src/net/grpc/cluster-id.ts'
 import { http2ServersOf } from '../../src/net/grpc/grpc-internals.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../src/net/grpc/services.ts'
 import type { SessionHandler } from '../../src/net/session/request-handler.ts'
-import { serveSession } from '../../src/server/intake/session-server.ts'
+import { serveSession } from '../../src/server/services/grpc/session-server.ts'
 import { encodeError, statusOfError } from '../../src/net/wire/error-codec.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { serviceOptions, testIntake } from '../server/intake/support.ts'
+import { serviceOptions, testIntake } from '../server/services/intake/support.ts'
 
 export interface GrpcNodeOptions {
   /** Default: a free one. */

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { finalizeVersion } from '../../src/server/admin/cluster-version.ts'
+import { finalizeVersion } from '../../src/server/services/admin/cluster-version.ts'
 import { readToken } from '../../src/security/access-token.ts'
-import type { AccessDenial } from '../../src/server/access/access-denials.ts'
+import type { AccessDenial } from '../../src/server/gateway/access/access-denials.ts'
 import {
   addRole,
   addUser,
@@ -14,7 +14,7 @@ import {
   dropUser,
   login,
   setPassword,
-} from '../../src/server/admin/users.ts'
+} from '../../src/server/services/admin/users.ts'
 import { FIRST } from './rig/releases.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'

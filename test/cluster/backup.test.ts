@@ -8,9 +8,13 @@ import type { Client } from '../../src/client/api/client.ts'
 import { OfflineSession } from '../../src/client/offline/offline-session.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../src/placement/state/keyspaces.ts'
-import { createKeyspace, dropKeyspace, renameKeyspace } from '../../src/server/admin/keyspaces.ts'
-import { checkShard } from '../../src/server/admin/shard-checks.ts'
-import { internalCall, type CommandOutcome } from '../../src/server/calls/calls.ts'
+import {
+  createKeyspace,
+  dropKeyspace,
+  renameKeyspace,
+} from '../../src/server/services/admin/keyspaces.ts'
+import { checkShard } from '../../src/server/services/admin/shard-checks.ts'
+import { internalCall, type CommandOutcome } from '../../src/server/common/calls/calls.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
 import { tableBounds } from '../../src/shard/rows/keys.ts'
 import { blindVersion } from '../../src/versions/evaluate.ts'

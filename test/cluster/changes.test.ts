@@ -8,14 +8,14 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../src/base/ids.ts'
-import type { ReadOutcome } from '../../src/server/calls/calls.ts'
+import type { ReadOutcome } from '../../src/server/common/calls/calls.ts'
 import { GatewayWatches } from '../../src/server/gateway/watch/watches.ts'
 import type { GatewayContext } from '../../src/server/gateway/shared/context.ts'
-import type { KvReplica } from '../../src/server/replica/kv-replica.ts'
+import type { KvReplica } from '../../src/server/store/replica/kv-replica.ts'
 import type { ReadReply } from '../../src/shard/messages/request.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
-import { FixedPool } from '../../src/server/intake/pool.ts'
+import { FixedPool } from '../../src/server/common/memory/pool.ts'
 
 type Changes = Extract<ReadReply, { kind: 'changes' }>
 

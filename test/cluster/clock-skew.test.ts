@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict'
 import { timestamp, type ShardId } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { pastTimestamp } from '../../src/server/admin/backups.ts'
-import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
-import { protectTimestamp } from '../../src/server/admin/protected-timestamps.ts'
+import { pastTimestamp } from '../../src/server/services/admin/backups.ts'
+import { createKeyspace } from '../../src/server/services/admin/keyspaces.ts'
+import { protectTimestamp } from '../../src/server/services/admin/protected-timestamps.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 const SECOND_MICROS = 1_000_000

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { addRole, addUser, login } from '../../src/server/admin/users.ts'
+import { addRole, addUser, login } from '../../src/server/services/admin/users.ts'
 import { releaseAt } from './rig/releases.ts'
 import { RigAdmin } from './rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from './rig/rig-cluster.ts'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
 import { json, OfflineSession } from '../../src/client/index.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { addRole, addUser } from '../../src/server/admin/users.ts'
+import { addRole, addUser } from '../../src/server/services/admin/users.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 

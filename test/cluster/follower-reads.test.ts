@@ -11,7 +11,7 @@ import {
   type Timestamp,
 } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import type { KvReplica } from '../../src/server/replica/kv-replica.ts'
+import type { KvReplica } from '../../src/server/store/replica/kv-replica.ts'
 import { encodeCommand } from '../../src/shard/entries/command-codec.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'

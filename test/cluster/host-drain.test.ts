@@ -7,15 +7,15 @@ import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
 import { addNodeCommands } from '../../src/cli/kvctl/nodes/node-commands.ts'
 import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { adminService } from '../../src/server/admin/admin-service.ts'
+import { adminService } from '../../src/server/services/admin/admin-service.ts'
 import {
   checkRemoval,
   drainNode,
   evictLeaders,
   undrainNode,
-} from '../../src/server/admin/node-tasks.ts'
-import { changeSettings } from '../../src/server/admin/settings.ts'
-import { listTasks } from '../../src/server/admin/tasks.ts'
+} from '../../src/server/services/admin/node-tasks.ts'
+import { changeSettings } from '../../src/server/services/admin/settings.ts'
+import { listTasks } from '../../src/server/services/admin/tasks.ts'
 import { fakeAdmin } from '../client/fake-admin.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { Invitations } from '../../src/server/admin/invitations.ts'
-import { addUser, login } from '../../src/server/admin/users.ts'
-import { listRevoked, revokeCertificates } from '../../src/server/admin/revocation.ts'
+import { Invitations } from '../../src/server/services/admin/invitations.ts'
+import { addUser, login } from '../../src/server/services/admin/users.ts'
+import { listRevoked, revokeCertificates } from '../../src/server/services/admin/revocation.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }

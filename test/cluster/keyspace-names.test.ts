@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { formerHolders } from '../../src/placement/map/name-history.ts'
-import { createKeyspace, dropKeyspace, renameKeyspace } from '../../src/server/admin/keyspaces.ts'
+import {
+  createKeyspace,
+  dropKeyspace,
+  renameKeyspace,
+} from '../../src/server/services/admin/keyspaces.ts'
 import { releaseAt } from './rig/releases.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster, type RigOptions } from './rig/rig-cluster.ts'

@@ -10,7 +10,7 @@ import {
   createKeyspace,
   dropKeyspace,
   showKeyspace,
-} from '../../src/server/admin/keyspaces.ts'
+} from '../../src/server/services/admin/keyspaces.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'

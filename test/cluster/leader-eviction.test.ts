@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { evictLeaders, undrainNode } from '../../src/server/admin/node-tasks.ts'
+import { evictLeaders, undrainNode } from '../../src/server/services/admin/node-tasks.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 const EVICTION_MS = 20_000

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { RELEASE } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { checkRemoval, drainNode } from '../../src/server/admin/node-tasks.ts'
+import { checkRemoval, drainNode } from '../../src/server/services/admin/node-tasks.ts'
 import { releaseAt } from './rig/releases.ts'
 import { RigAdmin } from './rig/rig-admin.ts'
 import { RigCluster } from './rig/rig-cluster.ts'

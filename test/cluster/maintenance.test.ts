@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
 import { nodeId } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { listMaintenance, setMaintenance } from '../../src/server/admin/maintenance.ts'
+import { listMaintenance, setMaintenance } from '../../src/server/services/admin/maintenance.ts'
 import { replicaOn } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 

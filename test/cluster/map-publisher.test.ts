@@ -1,6 +1,6 @@
 import sinon from 'sinon'
-import { ClusterState } from '../../src/server/cluster/cluster-state.ts'
-import { MapPublisher } from '../../src/server/cluster/map-feed.ts'
+import { ClusterState } from '../../src/server/common/cluster/cluster-state.ts'
+import { MapPublisher } from '../../src/server/common/cluster/map-feed.ts'
 
 describe('the map publisher', () => {
   it('drops subscribers that cancel before the first map exists', () => {

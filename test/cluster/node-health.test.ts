@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { NodeId } from '../../src/base/ids.ts'
-import { clusterProblems } from '../../src/server/admin/cluster-problems.ts'
+import { clusterProblems } from '../../src/server/services/admin/cluster-problems.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { createKeyspace, dropKeyspace } from '../../src/server/admin/keyspaces.ts'
-import { proposeWithRetry } from '../../src/server/admin/propose.ts'
+import { createKeyspace, dropKeyspace } from '../../src/server/services/admin/keyspaces.ts'
+import { proposeWithRetry } from '../../src/server/services/admin/propose.ts'
 import type { Verdict } from './rig/rig-network.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'

@@ -1,7 +1,7 @@
 /** Membership changes of the placement group, until no initial member is left. */
 import assert from 'node:assert/strict'
 import { nodeId, PLACEMENT_SHARD, replicaId, type NodeId } from '../../src/base/ids.ts'
-import type { PlacementReplica } from '../../src/server/control/placement-replica.ts'
+import type { PlacementReplica } from '../../src/server/store/placement/placement-replica.ts'
 import type { Operator } from '../../src/placement/state/operator.ts'
 import { isJointMembership, replicaOn, type Descriptor } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'

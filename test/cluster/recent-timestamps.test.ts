@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Transaction } from '../../src/client/index.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
+import { createKeyspace } from '../../src/server/services/admin/keyspaces.ts'
 import { OrderedData } from './rig/ordered-data.ts'
 import { releaseAt } from './rig/releases.ts'
 import { RigCluster } from './rig/rig-cluster.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { drainNode } from '../../src/server/admin/node-tasks.ts'
+import { drainNode } from '../../src/server/services/admin/node-tasks.ts'
 import type { Settings } from '../../src/config/load.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 

@@ -7,7 +7,7 @@ import {
   type CheckProgress,
 } from '../../src/net/peer/check-codec.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { CheckProgressTable } from '../../src/server/check/check-progress.ts'
+import { CheckProgressTable } from '../../src/server/store/check/check-progress.ts'
 import { TABLE } from '../../src/shard/rows/keys.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { RigCluster } from './rig/rig-cluster.ts'

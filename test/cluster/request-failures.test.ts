@@ -7,13 +7,13 @@ import { AssertionError } from '../../src/base/assert.ts'
 import { FatalError } from '../../src/base/errors.ts'
 import type { ShardId } from '../../src/base/ids.ts'
 import { runInScope } from '../../src/base/request-scope.ts'
-import { Ticket, type TicketOwner } from '../../src/server/intake/ticket.ts'
+import { Ticket, type TicketOwner } from '../../src/server/services/intake/ticket.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import { Coordinator } from '../../src/txn/coordinator.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
-import { testIntake } from '../server/intake/support.ts'
+import { testIntake } from '../server/services/intake/support.ts'
 
 const BUG = new AssertionError('a bug in the gateway')
 

@@ -1,7 +1,7 @@
 /** Reservations in a secure cluster. */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { addRole, addUser } from '../../src/server/admin/users.ts'
+import { addRole, addUser } from '../../src/server/services/admin/users.ts'
 import { reservationOwners } from './rig/reservations.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'

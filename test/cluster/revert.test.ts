@@ -14,7 +14,7 @@ import { json } from '../../src/client/index.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { alterKeyspace } from '../../src/server/admin/keyspaces.ts'
+import { alterKeyspace } from '../../src/server/services/admin/keyspaces.ts'
 
 const PREFIX = Buffer.from('p:')
 const text = (key: Uint8Array): string => Buffer.from(key).toString()

@@ -4,10 +4,10 @@ import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, type Key } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { OrderedMerge } from '../../src/server/gateway/read/ordered-merge.ts'
-import { KeyIndex } from '../../src/server/key-index/key-index.ts'
+import { KeyIndex } from '../../src/server/common/indexes/key-index.ts'
 import type { Node } from '../../src/server/node/node.ts'
-import { Ticket } from '../../src/server/intake/ticket.ts'
-import { testIntake } from '../server/intake/support.ts'
+import { Ticket } from '../../src/server/services/intake/ticket.ts'
+import { testIntake } from '../server/services/intake/support.ts'
 import { keysFrom, OrderedData } from './rig/ordered-data.ts'
 
 const KEYS = 3000

@@ -1,8 +1,8 @@
 /** Cluster settings, as administrators read and change them. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
-import { changeSettings, listSettings } from '../../src/server/admin/settings.ts'
-import { createKeyspace } from '../../src/server/admin/keyspaces.ts'
+import { changeSettings, listSettings } from '../../src/server/services/admin/settings.ts'
+import { createKeyspace } from '../../src/server/services/admin/keyspaces.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 describe('the settings of a cluster', () => {

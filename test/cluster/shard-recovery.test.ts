@@ -14,8 +14,8 @@ import {
   type ShardId,
 } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { recoverShard } from '../../src/server/admin/shard-recovery.ts'
-import { decideTransaction, listUndecided } from '../../src/server/admin/undecided.ts'
+import { recoverShard } from '../../src/server/services/admin/shard-recovery.ts'
+import { decideTransaction, listUndecided } from '../../src/server/services/admin/undecided.ts'
 import { decodeCommand } from '../../src/shard/entries/command-codec.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'

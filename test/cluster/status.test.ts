@@ -1,7 +1,7 @@
 /** What `status` and `node list` report about nodes whose liveness is uncertain. */
 import assert from 'node:assert/strict'
 import type { wire } from '../../src/net/wire/protobuf.ts'
-import { adminService } from '../../src/server/admin/admin-service.ts'
+import { adminService } from '../../src/server/services/admin/admin-service.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { KEYSPACES } from '../../src/cli/kvctl/layouts/keyspace.ts'
 import { LOADS, loadsOf } from '../../src/cli/kvctl/layouts/load.ts'

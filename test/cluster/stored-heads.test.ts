@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { StoredHeadsMessage } from '../../src/net/peer/transport.ts'
-import { ReceivedHeadsBudget } from '../../src/server/replica/received-heads.ts'
+import { ReceivedHeadsBudget } from '../../src/server/store/replica/received-heads.ts'
 import { TABLE } from '../../src/shard/rows/keys.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'

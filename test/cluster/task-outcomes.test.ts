@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId } from '../../src/base/ids.ts'
 import type { Task, TaskMove } from '../../src/placement/state/task.ts'
-import { proposeTask } from '../../src/server/admin/propose.ts'
+import { proposeTask } from '../../src/server/services/admin/propose.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 describe('the outcome of a move task', () => {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
 import type { Transaction } from '../../src/client/index.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { createKeyspace, dropKeyspace } from '../../src/server/admin/keyspaces.ts'
+import { createKeyspace, dropKeyspace } from '../../src/server/services/admin/keyspaces.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 

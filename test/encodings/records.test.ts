@@ -11,8 +11,11 @@ import {
   decodeExportCursor,
   encodeCountCursor,
   encodeExportCursor,
-} from '../../src/server/backup/cursors.ts'
-import { decodePlacementRow, encodePlacementRow } from '../../src/server/control/placement-row.ts'
+} from '../../src/server/services/backup/cursors.ts'
+import {
+  decodePlacementRow,
+  encodePlacementRow,
+} from '../../src/server/store/placement/placement-row.ts'
 import { decodeKeyCursor, encodeKeyCursor } from '../../src/server/gateway/codec/key-cursor.ts'
 import { encodeResumeToken } from '../../src/net/wire/watch-token.ts'
 import { decodeWatch } from '../../src/server/gateway/codec/watch-codec.ts'

@@ -2,9 +2,9 @@
 import { EventEmitter } from 'node:events'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../src/base/clock.ts'
-import { serveSession } from '../../src/server/intake/session-server.ts'
+import { serveSession } from '../../src/server/services/grpc/session-server.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
-import { serviceOptions, testIntake } from '../server/intake/support.ts'
+import { serviceOptions, testIntake } from '../server/services/intake/support.ts'
 
 const HELLO = Buffer.from(
   wire.ClientFrame.encode({ hello: { client: Buffer.alloc(16, 7), actor: 'ada' } }).finish(),

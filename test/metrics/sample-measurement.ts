@@ -1,7 +1,7 @@
 /** A measurement in which every labeled metric has a series, and every gauge its own value. */
 import type { Measurement } from '../../src/metrics/measures.ts'
 import { Meters } from '../../src/metrics/meters.ts'
-import { createPools } from '../../src/server/intake/pools.ts'
+import { createPools } from '../../src/server/common/memory/pools.ts'
 
 const POOLS = Object.keys(createPools({ memory: 2 ** 29, requestsMax: 2 ** 20 }))
 

@@ -5,7 +5,7 @@ import { X509CertificateGenerator } from '@peculiar/x509'
 import { RELEASE, releaseOf } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { certificateIdOf, parseSerial, RevokedSet } from '../../src/security/certificate-id.ts'
-import { listRevoked, revokeCertificates } from '../../src/server/admin/revocation.ts'
+import { listRevoked, revokeCertificates } from '../../src/server/services/admin/revocation.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }

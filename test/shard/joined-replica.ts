@@ -1,9 +1,9 @@
 /** A test replica that reads as the server does: from a real engine, through the joined engine. */
 import assert from 'node:assert/strict'
 import { segment, timestamp, type Key } from '../../src/base/ids.ts'
-import { joinedEngine } from '../../src/server/context/joined-engine.ts'
-import { readChangePage } from '../../src/server/replica/changes-page.ts'
-import { ExportSearches } from '../../src/server/replica/export-searches.ts'
+import { joinedEngine } from '../../src/server/store/engine/joined-engine.ts'
+import { readChangePage } from '../../src/server/store/replica/changes-page.ts'
+import { ExportSearches } from '../../src/server/store/replica/export-searches.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import type { Batch } from '../../src/shard/messages/command.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'

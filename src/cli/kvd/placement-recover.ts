@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import type { Source } from '../../config/load.ts'
-import type { SurvivingPlacement } from '../../server/store/placement-recovery.ts'
+import type { SurvivingPlacement } from '../../server/store/lifecycle/placement-recovery.ts'
 import { recoverPlacement } from '../../server/process/placement-recovery.ts'
 import { partialConfig } from './sources.ts'
 

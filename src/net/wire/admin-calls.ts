@@ -17,7 +17,7 @@ export type AdminResponse<Name extends AdminMethod> = (typeof Admin)[Name]['resp
  * A cluster permission, or:
  * - `none`: open to unauthenticated callers. The audit log records the result.
  * - `login`: open to every user.
- * - `by-request`: src/server/access/admin-permissions.ts has a check of the request.
+ * - `by-request`: src/server/gateway/access/admin-permissions.ts has a check of the request.
  */
 type Permission =
   'observe' | 'operate' | 'security' | 'backup' | 'restore' | 'none' | 'login' | 'by-request'

@@ -7,7 +7,7 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { INITIAL_USER, type AccessChange } from '../../placement/state/access.ts'
 import { newTokenKey } from '../../placement/state/token-keys.ts'
 import type { Secrets } from '../../security/secrets.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 /**
  * Key rotation interval. It far exceeds a token's lifetime, so every valid token is signed by one

@@ -8,7 +8,7 @@ import { nodeId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import { scatterBound } from '../../placement/state/scatter-width.ts'
 import type { NodeLog } from '../../base/node-log.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 export interface ClusterBootstrapOptions {
   readonly clock: HybridClock

@@ -10,7 +10,7 @@ import { groupChange, blocksRepair } from '../../placement/scheduler/group-check
 import { emptiedNodes } from '../../placement/scheduler/task-progress.ts'
 import type { Waiting } from '../../placement/scheduler/waiting.ts'
 import { isMoreUrgent, mayCancel } from '../../placement/state/operator.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 /**
  * Operator timeout. The placement state is small, so a slower operator is waiting for a failed

@@ -10,7 +10,7 @@ import { timestamp } from '../../base/ids.ts'
 import { EXPIRY_MICROS_MAX } from '../../base/operation-ids.ts'
 import type { StatusReport } from '../../net/peer/transport.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 /** Added to the longest lifetime of an id, for clock skew and for the propagation of the map. */
 const MARGIN_MICROS = 30_000_000

@@ -21,7 +21,7 @@ import {
 } from '../../placement/state/operator.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isJointMembership, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 import { TransferProgress } from './transfer-progress.ts'
 
 type ReplaceAction = Extract<Operator['action'], { kind: 'replace' }>

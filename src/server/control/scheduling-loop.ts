@@ -23,10 +23,10 @@ import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
-import type { LeaderHint } from '../cluster/leader-table.ts'
-import { isHealthy } from '../peers/peer-health.ts'
+import type { LeaderHint } from '../common/cluster/leader-table.ts'
+import { isHealthy } from '../common/peers/peer-health.ts'
 import { LeaderBalancer, type SendMembershipStep } from './leader-balancer.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 /** Time budget for rebalance planning per tick. Planning blocks the event loop. */
 const PLANNING_MS = 10

@@ -8,7 +8,7 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { Operator, OperatorReport } from '../../placement/state/operator.ts'
 import { operatorSteps } from '../../placement/state/operator.ts'
 import type { Command } from '../../shard/messages/command.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 type SplitCommand = Extract<Command, { kind: 'split' }>
 

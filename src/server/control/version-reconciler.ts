@@ -8,7 +8,7 @@ import {
   versionOutlook,
   type VersionReport,
 } from '../../placement/commands/cluster-version.ts'
-import type { PlacementReplica } from './placement-replica.ts'
+import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
 /**
  * How long the creation of the initial shards waits for initial members that have not reported

@@ -19,7 +19,7 @@ import type {
   SessionRequester,
 } from '../../net/session/request-handler.ts'
 import { WRITES } from './codec/operations.ts'
-import { REQUESTS } from '../access/request-table.ts'
+import { REQUESTS } from './access/request-table.ts'
 import { GatewayContext, MAP_PROPAGATION_MS, type GatewayOptions } from './shared/context.ts'
 import { GatewayConflicts } from './read/conflicts.ts'
 import { readHistory } from './read/history.ts'

@@ -12,7 +12,7 @@ import type { Identity } from '../../net/grpc/caller.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { traceOf, type FinishedRequest } from './request-trace.ts'
-import { REQUESTS } from '../access/request-table.ts'
+import { REQUESTS } from './access/request-table.ts'
 
 export interface RequestObserver {
   readonly self: number

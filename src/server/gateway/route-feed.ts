@@ -9,8 +9,8 @@ import type { ShardId } from '../../base/ids.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { SessionRequester } from '../../net/session/request-handler.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
-import type { ShardRouter } from '../routing/shard-router.ts'
+import type { ClusterState } from '../common/cluster/cluster-state.ts'
+import type { ShardRouter } from '../common/routing/shard-router.ts'
 
 /**
  * How long changes are coalesced before a push, in milliseconds. Elections move many leaders at

@@ -3,9 +3,9 @@ import { STAGES, type Route } from '../../base/request-timing.ts'
 import type { SlowRequest } from '../../metrics/slow-requests.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { ClusterState } from '../common/cluster/cluster-state.ts'
 import { attemptEndMs, timesOf, type FinishedRequest } from './request-trace.ts'
-import { specOf } from '../access/request-table.ts'
+import { specOf } from './access/request-table.ts'
 
 /** Shorter stages are left out, in milliseconds. */
 const STAGE_MS_MIN = 0.05

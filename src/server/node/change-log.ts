@@ -2,10 +2,10 @@
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { NodeIntent } from '../../placement/state/nodes.ts'
 import type { ElectionCause } from '../../raft/index.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { ClusterState } from '../common/cluster/cluster-state.ts'
 import type { NodeLog } from '../../base/node-log.ts'
-import type { Election } from '../multiraft/raft-driver.ts'
-import type { ReplicaEvent } from '../replica/replica-event.ts'
+import type { Election } from '../store/multiraft/raft-driver.ts'
+import type { ReplicaEvent } from '../store/replica/replica-event.ts'
 
 const CAUSES: Record<ElectionCause, string> = {
   timeout: 'the previous leader was lost',

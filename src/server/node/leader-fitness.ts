@@ -6,12 +6,12 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { isEvictingLeaders } from '../../placement/state/nodes.ts'
-import type { NodeContext } from '../context/node-context.ts'
-import { LeaderEviction } from '../multiraft/leader-eviction.ts'
-import type { RaftDriver } from '../multiraft/raft-driver.ts'
-import { isHealthy } from '../peers/peer-health.ts'
-import type { Peers } from '../peers/peers.ts'
-import { DiskSpace } from '../replica/disk-space.ts'
+import type { NodeContext } from '../common/context/node-context.ts'
+import { LeaderEviction } from '../store/multiraft/leader-eviction.ts'
+import type { RaftDriver } from '../store/multiraft/raft-driver.ts'
+import { isHealthy } from '../common/peers/peer-health.ts'
+import type { Peers } from '../common/peers/peers.ts'
+import { DiskSpace } from '../store/replica/disk-space.ts'
 
 export class LeaderFitness {
   /** Free space on this node's data disk. */

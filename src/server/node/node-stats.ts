@@ -8,13 +8,13 @@ import { HISTORY_INTERVAL_MS, MetricsHistory } from '../../metrics/history.ts'
 import type { Measurement, NodeMeasures } from '../../metrics/measures.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
-import type { NodeContext } from '../context/node-context.ts'
+import type { NodeContext } from '../common/context/node-context.ts'
 import {
   leadershipOf,
   liveLeaderOf,
   type Leadership,
   type LeadershipOptions,
-} from '../routing/leadership.ts'
+} from '../common/routing/leadership.ts'
 import { measureNode, type MeasuredNode } from './node-measures.ts'
 import { OverloadLog } from './overload-log.ts'
 import { sumKeyspaces } from './shard-census.ts'

@@ -5,17 +5,17 @@
  */
 import type { Meters } from '../../metrics/meters.ts'
 import { SlowRequests } from '../../metrics/slow-requests.ts'
-import { AccessControl } from '../access/access-control.ts'
-import type { NodeContext } from '../context/node-context.ts'
+import { AccessControl } from '../gateway/access/access-control.ts'
+import type { NodeContext } from '../common/context/node-context.ts'
 import { Gateway } from '../gateway/gateway.ts'
 import type { RequestObserver } from '../gateway/metered-request.ts'
 import { RouteFeed } from '../gateway/route-feed.ts'
 import { slowestPath, subjectOf } from '../gateway/slow-request.ts'
 import { TransactionRunner } from '../gateway/shared/transaction-runner.ts'
-import type { Peers } from '../peers/peers.ts'
-import { ForwardHandler } from '../routing/forward-handler.ts'
-import { ShardRouter } from '../routing/shard-router.ts'
-import type { Store } from '../store/store.ts'
+import type { Peers } from '../common/peers/peers.ts'
+import { ForwardHandler } from '../common/routing/forward-handler.ts'
+import { ShardRouter } from '../common/routing/shard-router.ts'
+import type { Store } from '../store/lifecycle/store.ts'
 
 /**
  * A leader reports the stages of a forwarded request from this share of the slow-request threshold.

@@ -9,7 +9,7 @@ import type { KeyspaceMeasures, ShardMeasures } from '../../metrics/measures.ts'
 import type { ShardMap } from '../../placement/map/shard-map.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isVoting } from '../../shard/descriptor.ts'
-import type { KvReplica } from '../replica/kv-replica.ts'
+import type { KvReplica } from '../store/replica/kv-replica.ts'
 
 export function* countReplicas(
   replicas: Iterable<KvReplica>,

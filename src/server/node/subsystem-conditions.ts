@@ -2,11 +2,11 @@
  * Implements `NodeConditions`, the node-wide state that replicas consult, on top of the subsystems.
  */
 import type { NodeId } from '../../base/ids.ts'
-import type { ShardSettings } from '../cluster/shard-settings.ts'
-import type { NodeContext } from '../context/node-context.ts'
-import type { Peers } from '../peers/peers.ts'
-import type { NodeConditions } from '../replica/node-conditions.ts'
-import type { Pipelining } from '../replica/pipelining.ts'
+import type { ShardSettings } from '../common/cluster/shard-settings.ts'
+import type { NodeContext } from '../common/context/node-context.ts'
+import type { Peers } from '../common/peers/peers.ts'
+import type { NodeConditions } from '../store/replica/node-conditions.ts'
+import type { Pipelining } from '../store/replica/pipelining.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 
 /**

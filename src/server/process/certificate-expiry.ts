@@ -1,7 +1,7 @@
 /** The remaining validity of the certificates in use, for metrics, alarms and the log. */
 import type { Credentials } from '../../security/credentials.ts'
 import { expiresSoon, warningPeriodMs } from '../../security/lifetime.ts'
-import type { ProcessAlarm } from '../context/environment.ts'
+import type { ProcessAlarm } from '../common/context/environment.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

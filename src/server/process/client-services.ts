@@ -7,16 +7,16 @@ import type { NetLog } from '../../net/grpc/net-log.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
 import type { LocalAdmin } from '../../net/session/local-admin.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
-import { adminService } from '../admin/admin-service.ts'
-import type { Audit } from '../admin/audit.ts'
-import { localAdmin } from '../admin/local-call.ts'
-import { FIXED_TIMEOUTS } from '../api/options.ts'
-import type { ApiServer } from '../api/server.ts'
-import { Connections } from '../intake/connections.ts'
-import { GrpcStreams } from '../intake/grpc-streams.ts'
-import { Intake } from '../intake/intake.ts'
-import { kvService } from '../intake/kv-service.ts'
-import { RequestChecks } from '../intake/request-checks.ts'
+import { adminService } from '../services/admin/admin-service.ts'
+import type { Audit } from '../services/admin/audit.ts'
+import { localAdmin } from '../services/admin/local-call.ts'
+import { FIXED_TIMEOUTS } from '../services/http/options.ts'
+import type { ApiServer } from '../services/http/server.ts'
+import { Connections } from '../services/intake/connections.ts'
+import { GrpcStreams } from '../services/grpc/grpc-streams.ts'
+import { Intake } from '../services/intake/intake.ts'
+import { kvService } from '../services/grpc/kv-service.ts'
+import { RequestChecks } from '../services/grpc/request-checks.ts'
 import type { Node } from '../node/node.ts'
 import type { FileDescriptors } from './descriptor-shortage.ts'
 import type { TransportSecurity } from './transport-security.ts'
@@ -92,7 +92,7 @@ export class ClientServices {
     if (config.api === '') return
     const { security, log } = this.options
     // A node without the API does not pay for loading it.
-    const { startApi } = await import('../api/server.ts')
+    const { startApi } = await import('../services/http/server.ts')
     this.api = await startApi(config.api, {
       ...TIME,
       ...this.shared,

@@ -2,7 +2,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { withDescriptorRetry } from '../../storage/descriptor-retry.ts'
 import { errorCodeOf, type FileSystem } from '../../storage/file-system.ts'
-import type { ProcessAlarm } from '../context/environment.ts'
+import type { ProcessAlarm } from '../common/context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import type { OpenFilesPlan } from './open-files.ts'
 

@@ -22,7 +22,7 @@ import {
   replaceSmallFile,
   type FileSystem,
 } from '../../storage/file-system.ts'
-import { StartCancelled } from '../membership/join.ts'
+import { StartCancelled } from '../control/membership/join.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 
 export interface InvitationOptions {

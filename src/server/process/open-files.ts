@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
-import { LOG_ALLOWANCE_FACTOR } from '../context/environment.ts'
+import { LOG_ALLOWANCE_FACTOR } from '../common/context/environment.ts'
 
 /** Numbers of descriptors, except where noted. */
 export interface OpenFilesPlan {

@@ -1,6 +1,6 @@
 /**
  * The entry point of `kvd placement-recover`. It opens the data directory of a stopped node, and
- * runs the recovery in store/placement-recovery.ts.
+ * runs the recovery in lifecycle/placement-recovery.ts.
  */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,10 @@ import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { isDataDirectory } from '../../storage/data-directory.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
-import { recoverPlacementIn, type SurvivingPlacement } from '../store/placement-recovery.ts'
+import {
+  recoverPlacementIn,
+  type SurvivingPlacement,
+} from '../store/lifecycle/placement-recovery.ts'
 import { openDirectory } from './node-process.ts'
 
 /**

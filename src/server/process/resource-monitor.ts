@@ -1,7 +1,7 @@
 /** Measures free disk space, memory and CPU time once a second. */
 import { statfs } from 'node:fs/promises'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
-import type { Resources } from '../context/environment.ts'
+import type { Resources } from '../common/context/environment.ts'
 
 const INTERVAL_MS = 1_000
 

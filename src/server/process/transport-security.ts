@@ -15,8 +15,8 @@ import { readNodeCredentials } from '../../security/credentials.ts'
 import { checkHandshake } from '../../security/handshake.ts'
 import { RenewedCredentials, type RenewalOptions } from '../../security/renewal.ts'
 import type { TlsMaterial } from '../../security/tls-options.ts'
-import type { Audit } from '../admin/audit.ts'
-import type { NodeEnvironment, ProcessAlarm } from '../context/environment.ts'
+import type { Audit } from '../services/admin/audit.ts'
+import type { NodeEnvironment, ProcessAlarm } from '../common/context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import {
   certificateAlarms,

@@ -10,7 +10,7 @@ import {
 import { ADMIN_SERVICE, type Method } from '../../../src/net/grpc/services.ts'
 import type { AdminMethod } from '../../../src/net/wire/admin-calls.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
-import { backupMethods } from '../../../src/server/admin/backup-handlers.ts'
+import { backupMethods } from '../../../src/server/services/admin/backup-handlers.ts'
 import { RowCursor, RowTally, type RowTotals } from '../../../src/versions/row-block.ts'
 import type { RigNode } from './rig-node.ts'
 

@@ -15,14 +15,14 @@ import { RELEASE } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { Config } from '../../../src/config/config.ts'
-import { joinCluster } from '../../../src/server/membership/join.ts'
+import { joinCluster } from '../../../src/server/control/membership/join.ts'
 import {
   recoverPlacementIn,
   type SurvivingPlacement,
-} from '../../../src/server/store/placement-recovery.ts'
+} from '../../../src/server/store/lifecycle/placement-recovery.ts'
 import { Node } from '../../../src/server/node/node.ts'
 import type { Secrets } from '../../../src/security/secrets.ts'
-import { joinedEngine } from '../../../src/server/context/joined-engine.ts'
+import { joinedEngine } from '../../../src/server/store/engine/joined-engine.ts'
 import type { EngineSnapshot, Row } from '../../../src/storage/engine.ts'
 import { stateDigest, VersionsDigest } from '../../shard/digest.ts'
 import { assertPointersMatch } from '../../shard/pointers.ts'

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../../../src/base/bytes.ts'
 import { timestamp, type Key } from '../../../src/base/ids.ts'
-import { checkBlock } from '../../../src/server/backup/check-block.ts'
+import { checkBlock } from '../../../src/server/services/backup/check-block.ts'
 import {
   decodeCountCursor,
   decodeExportCursor,
   encodeCountCursor,
   encodeExportCursor,
-} from '../../../src/server/backup/cursors.ts'
+} from '../../../src/server/services/backup/cursors.ts'
 import { tableBounds } from '../../../src/shard/rows/keys.ts'
 import { versionOfHead } from '../../../src/shard/rows/rows.ts'
 import { KeyspaceUsage } from '../../../src/shard/state/usage.ts'

@@ -5,7 +5,7 @@
 import {
   decodePlacementRow,
   encodePlacementRow,
-} from '../../../src/server/control/placement-row.ts'
+} from '../../../src/server/store/placement/placement-row.ts'
 import {
   decodeCommand,
   decodeReply,

@@ -4,7 +4,7 @@ import { decodePolicy as decodeClientPolicy } from '../../../src/client/api/opti
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { decodeConflictsRead } from '../../../src/net/wire/conflict-codec.ts'
-import { decodeDefinition } from '../../../src/server/admin/collections.ts'
+import { decodeDefinition } from '../../../src/server/services/admin/collections.ts'
 import { decodeDeleteRange } from '../../../src/server/gateway/codec/delete-range-codec.ts'
 import {
   decodeEditTimes,

@@ -1,12 +1,12 @@
 /** Authentication and role-based access control in a secure cluster. */
 import type { MutantGroup } from '../mutant.ts'
 
-const PERMISSIONS = 'test/server/access/permissions.test.ts'
+const PERMISSIONS = 'test/server/gateway/access/permissions.test.ts'
 const CLUSTER = 'test/cluster/access.test.ts'
 const INVITATIONS = 'test/cluster/invitations.test.ts'
 const RULES = 'test/placement/state/access.test.ts'
 const IDS = 'test/cluster/bound-ids.test.ts'
-const LOGINS = 'test/server/access/login-limiter.test.ts'
+const LOGINS = 'test/server/gateway/access/login-limiter.test.ts'
 
 export const ACCESS_GROUP: MutantGroup = {
   title: 'Authentication and RBAC',
@@ -22,7 +22,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'sessions-outlive-permissions',
       rule: "a user's open sessions are closed when the user's permissions change",
-      where: 'src/server/access/access-control.ts',
+      where: 'src/server/gateway/access/access-control.ts',
       find: 'if (changed.size > 0) this.options.changed(changed)',
       put: 'if (changed.size > this.byUser.size) this.options.changed(changed)',
       caughtBy: { tests: [CLUSTER] },
@@ -30,7 +30,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'tokens-outlive-passwords',
       rule: "an access token becomes invalid when its user's password changes",
-      where: 'src/server/access/access-control.ts',
+      where: 'src/server/gateway/access/access-control.ts',
       find: 'return since === permissions.user.since && tokenKeys.some(({ id }) => id === key)',
       put: 'return since <= permissions.user.since && tokenKeys.some(({ id }) => id === key)',
       caughtBy: { tests: [CLUSTER] },
@@ -38,7 +38,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'tokens-outlive-stolen-keys',
       rule: 'access tokens become invalid when a node certificate is revoked',
-      where: 'src/server/access/access-control.ts',
+      where: 'src/server/gateway/access/access-control.ts',
       find: 'return since === permissions.user.since && tokenKeys.some(({ id }) => id === key)',
       put: 'return since === permissions.user.since && (key === undefined || tokenKeys.length < 3)',
       caughtBy: { tests: [INVITATIONS] },
@@ -70,7 +70,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'token-signed-by-unpropagated-key',
       rule: 'access tokens are signed only with a key that all nodes know',
-      where: 'src/server/access/access-control.ts',
+      where: 'src/server/gateway/access/access-control.ts',
       find: 'const propagatedBeforeMs = this.options.nowMs() - KEY_PROPAGATION_MS',
       put: 'const propagatedBeforeMs = this.options.nowMs() + KEY_PROPAGATION_MS',
       caughtBy: { tests: [CLUSTER] },
@@ -86,7 +86,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'operation-ids-shared-by-users',
       rule: 'each user has a separate space of operation ids',
-      where: 'src/server/access/bound-ids.ts',
+      where: 'src/server/gateway/access/bound-ids.ts',
       find: '`${id.client}@${user}`',
       put: '`${id.client}@${user.slice(0, 0)}`',
       caughtBy: { tests: [IDS] },
@@ -110,7 +110,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'ids-bound-before-the-cutoff',
       rule: 'an id that may have been stored unbound is never bound',
-      where: 'src/server/access/bound-ids.ts',
+      where: 'src/server/gateway/access/bound-ids.ts',
       find: 'id.expiry <= binding.cutoff',
       put: '(!binding.final && id.expiry <= binding.cutoff)',
       caughtBy: { tests: [IDS] },
@@ -126,7 +126,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'stale-gateway-guesses-the-cutoff',
       rule: 'a gateway rejects ids beyond a provisional cutoff',
-      where: 'src/server/access/bound-ids.ts',
+      where: 'src/server/gateway/access/bound-ids.ts',
       find: 'if (!binding.final) {',
       put: "if (!binding.final) return id\n  if (user === '') {",
       caughtBy: { tests: [IDS] },
@@ -142,7 +142,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'failed-logins-unlimited',
       rule: 'failed password checks are rate-limited',
-      where: 'src/server/access/passwords.ts',
+      where: 'src/server/gateway/access/passwords.ts',
       find: 'else this.limiter.failed(attempt)',
       put: '',
       caughtBy: { tests: [LOGINS] },
@@ -150,7 +150,7 @@ export const ACCESS_GROUP: MutantGroup = {
     {
       name: 'guessers-lock-out-known-clients',
       rule: 'a user is not locked out at an address from which it has logged in',
-      where: 'src/server/access/passwords.ts',
+      where: 'src/server/gateway/access/passwords.ts',
       find: 'if (isCorrect) this.limiter.succeeded(attempt)',
       put: 'if (isCorrect) return true',
       caughtBy: { tests: [LOGINS] },

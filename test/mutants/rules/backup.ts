@@ -10,7 +10,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'export-ignores-locks',
       rule: 'an export waits for transactions that may commit at or below its timestamp',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'if (isExportLocked(machine, read)) {',
       put: 'if (false) {',
       caughtBy: CLUSTER,
@@ -18,7 +18,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'export-below-the-gc-point',
       rule: 'a snapshot is not exported below the GC point',
-      where: 'src/server/replica/export-page.ts',
+      where: 'src/server/store/replica/export-page.ts',
       find: '(after || liveAt) < gcPoint ?',
       put: 'false ?',
       caughtBy: CLUSTER,
@@ -26,7 +26,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'export-across-a-shard-recovery',
       rule: 'a recovered shard exports nothing from before its recovery',
-      where: 'src/server/replica/export-page.ts',
+      where: 'src/server/store/replica/export-page.ts',
       find: 'if ((after || at) < machine.replacedAt) {',
       put: 'if (false) {',
       caughtBy: CLUSTER,
@@ -34,7 +34,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'purge-ignores-backups',
       rule: 'a dropped keyspace is kept until backups have read it',
-      where: 'src/server/maintenance/keyspace-purge.ts',
+      where: 'src/server/store/maintenance/keyspace-purge.ts',
       find: 'record.readAt < dropped.droppedAt &&',
       put: 'false &&',
       caughtBy: CLUSTER,
@@ -58,7 +58,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'import-ahead-of-the-clock',
       rule: 'a leader assigns timestamps above every imported version',
-      where: 'src/server/replica/proposals.ts',
+      where: 'src/server/store/replica/proposals.ts',
       find: "if ('asOf' in command) this.replica.environment.clock.merge(command.asOf)",
       put: '',
       caughtBy: CLUSTER,
@@ -82,7 +82,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'hidden-keyspace-collected',
       rule: 'a hidden keyspace is not garbage-collected',
-      where: 'src/server/replica/gc-points.ts',
+      where: 'src/server/store/replica/gc-points.ts',
       find: ' || rules.readableFrom === Infinity',
       put: '',
       caughtBy: CLUSTER,
@@ -90,7 +90,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'read-before-publication',
       rule: 'a restored keyspace is not read at a timestamp before its publication',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'if (at === 0 || at >= readableFrom) return undefined',
       put: 'if (at >= 0) return undefined',
       caughtBy: CLUSTER,
@@ -130,10 +130,10 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'restore-chooses-replaced-name',
       rule: 'the restore permission cannot move a keyspace to a name that its holder may read',
-      where: 'src/server/access/admin-permissions.ts',
+      where: 'src/server/gateway/access/admin-permissions.ts',
       find: "checkRename(authorizer, name ?? '', replacedName)",
       put: 'continue',
-      caughtBy: { tests: ['test/server/access/permissions.test.ts'] },
+      caughtBy: { tests: ['test/server/gateway/access/permissions.test.ts'] },
     },
     {
       name: 'watch-spans-restore',

@@ -27,7 +27,7 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'created-keys-listed-too-early',
       rule: 'created keys are listed only once every node can read such lists',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'if (listsChanges === true) ',
       put: 'if (listsChanges !== false) ',
       caughtBy: { tests: [LISTS] },
@@ -51,7 +51,7 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'lost-lists-trusted',
       rule: 'a right-hand shard does not rely on lists that its parent may have deleted',
-      where: 'src/server/maintenance/gc-worker.ts',
+      where: 'src/server/store/maintenance/gc-worker.ts',
       find: '      if (!hasAllLists(source, machine)) machine.garbage.listsLost()\n',
       put: '',
       caughtBy: { tests: [LISTS] },
@@ -99,10 +99,10 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'restarted-search-keeps-keys',
       rule: 'a search that restarts lists its keys again',
-      where: 'src/server/replica/search-memory.ts',
+      where: 'src/server/store/replica/search-memory.ts',
       find: 'kept?.generation === watcher.searchGeneration',
       put: 'kept !== undefined',
-      caughtBy: { tests: ['test/server/replica/search-memory.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/search-memory.test.ts'] },
     },
     {
       name: 'partition-watch-by-token-only',

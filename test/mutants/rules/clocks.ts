@@ -1,7 +1,7 @@
 /** The hybrid logical clock and cluster time: which clock readings a node trusts. */
 import type { MutantGroup } from '../mutant.ts'
 
-const RULES = 'test/server/peers/cluster-clock.test.ts'
+const RULES = 'test/server/common/peers/cluster-clock.test.ts'
 const CLUSTER = 'test/cluster/wrong-clock.test.ts'
 const SKEW = 'test/cluster/clock-skew.test.ts'
 const RECOVERY = 'test/cluster/recovery-procedures.test.ts'
@@ -28,10 +28,10 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'future-read-advances-clock',
       rule: 'a read never advances the clock by more than clockMaxAheadMs',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'mergeNear(currentAt, limits.clockMaxAheadMicros)',
       put: 'mergeNear(currentAt, Infinity)',
-      caughtBy: { tests: ['test/server/replica/leader-reads.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/leader-reads.test.ts'] },
     },
     {
       name: 'write-dated-before-its-keyspace',
@@ -63,7 +63,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'minority-sets-cluster-time',
       rule: 'cluster time requires agreement among a majority of all nodes',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: 'return agreeing.length * 2 > nodes',
       put: 'return agreeing.length * 2 > nodes - nodes',
       caughtBy: { tests: [RULES] },
@@ -71,7 +71,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'own-clock-compared-with-median',
       rule: 'a node uses its own clock only if a majority of all clocks is close to it',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: 'majorityAgrees(samples, nodes, local, localOffset)',
       put: 'majorityAgrees(samples, nodes, median, maxOffset) && Math.abs(local - median) <= localOffset',
       caughtBy: { tests: [RULES] },
@@ -79,7 +79,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'wall-clock-jump-followed',
       rule: 'between clock comparisons, time follows the monotonic clock, so a wall clock jump never reaches a timestamp',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: ': Math.floor(this.monotonicMs() * 1000 + this.base) + this.options.shiftMicros()',
       put: ': this.options.clock.wallMicros() + this.options.shiftMicros()',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -95,7 +95,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'wrong-clock-ignores-majority',
       rule: 'a node whose clock is wrong follows the time of the majority',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: "this.adopt(median, 'agreed')",
       put: "this.adopt(local, 'agreed')",
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -103,7 +103,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'estimate-uses-latest-clock',
       rule: 'without a majority, the earliest clock is used, because timestamps that are too low do no lasting harm',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: 'const least = Math.min(',
       put: 'const least = Math.max(',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -111,7 +111,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'isolated-node-estimates-time',
       rule: 'a node that reaches no other node does not estimate the time',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: 'samples.length > 1 ? 0 : ',
       put: 'samples.length > 0 ? 0 : ',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -119,7 +119,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'lone-survivor-never-knows-the-time',
       rule: 'the only voter of the placement group uses its own clock when it reaches no other node',
-      where: 'src/server/peers/own-clock.ts',
+      where: 'src/server/common/peers/own-clock.ts',
       find: 'return recoveryEpochOf(view.placement) > 0 ? 0 : downAfterMs',
       put: 'return recoveryEpochOf(view.placement) > 0 ? Infinity : downAfterMs',
       caughtBy: { tests: [RECOVERY] },
@@ -127,7 +127,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'one-of-two-trusts-its-clock-at-once',
       rule: 'without a recovery, a lone node uses its own clock only when the other counts as lost',
-      where: 'src/server/peers/own-clock.ts',
+      where: 'src/server/common/peers/own-clock.ts',
       find: '> 0 ? 0 : downAfterMs',
       put: '> 0 ? 0 : 0 * downAfterMs',
       caughtBy: { tests: [RECOVERY] },
@@ -135,7 +135,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'removed-members-vote-on-time',
       rule: 'removed initial members do not count in the clock majority after a restart',
-      where: 'src/server/peers/peers.ts',
+      where: 'src/server/common/peers/peers.ts',
       find: 'node === this.context.self || this.isRemoved(node)',
       put: 'node === this.context.self',
       caughtBy: { tests: [RECOVERY] },
@@ -143,7 +143,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'estimate-jumps-forward',
       rule: 'an estimate never jumps forward, even when the node with the earliest clock is gone',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: 'Math.min(least, this.base ?? Infinity)',
       put: 'Math.min(least, Infinity)',
       caughtBy: { tests: [RULES] },
@@ -151,7 +151,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'estimate-replaces-cluster-time',
       rule: 'when the majority is lost, time continues from the last cluster time',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: 'else if (!this.confirmed) this.guess(samples, peerTimes)',
       put: 'else this.guess(samples, peerTimes)',
       caughtBy: { tests: [RULES] },
@@ -159,7 +159,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'serves-without-the-time',
       rule: 'a leader that does not know the cluster time serves no requests',
-      where: 'src/server/replica/shard-leader.ts',
+      where: 'src/server/store/replica/shard-leader.ts',
       find: '      environment.conditions.isTimeKnown\n',
       put: '      (environment.conditions.isTimeKnown || !this.hasEnded)\n',
       caughtBy: { tests: [CLUSTER] },
@@ -167,7 +167,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'time-reported-before-known',
       rule: 'a node that does not know the cluster time reports no timestamp to others',
-      where: 'src/server/peers/clock-monitor.ts',
+      where: 'src/server/common/peers/clock-monitor.ts',
       find: 'return time.known ? clock.peek() : timestamp(0)',
       put: 'return time.known ? clock.peek() : clock.now()',
       caughtBy: { tests: [CLUSTER] },
@@ -175,7 +175,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'adopted-clock-shift-ignored',
       rule: 'all nodes apply the shift by which an administrator has advanced cluster time',
-      where: 'src/server/peers/peers.ts',
+      where: 'src/server/common/peers/peers.ts',
       find: 'shiftMicros: () => cluster.view.settings.clockShiftMs * 1000,',
       put: 'shiftMicros: () => 0 * cluster.view.settings.clockShiftMs,',
       caughtBy: { tests: [CLUSTER] },
@@ -183,7 +183,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'echo-of-an-earlier-process',
       rule: 'an echoed clock sample counts only if this process sent it',
-      where: 'src/server/peers/cluster-clock.ts',
+      where: 'src/server/common/peers/cluster-clock.ts',
       find: '    if (!peer.recentSentMicros.includes(sample.echoMicros)) return\n',
       put: '',
       caughtBy: { tests: [RULES] },

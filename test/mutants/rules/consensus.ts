@@ -10,7 +10,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/raft/log-writes.ts',
       find: 'this.latest = { term, vote, commit }',
       put: 'this.latest = { term, vote: 0, commit }',
-      caughtBy: { tests: ['test/server/multiraft/log-writer.test.ts'] },
+      caughtBy: { tests: ['test/server/store/multiraft/log-writer.test.ts'] },
     },
     {
       name: 'vote-sent-before-durable',
@@ -109,14 +109,14 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'append-acknowledged-before-durable',
       rule: 'an append is acknowledged only when its entries are durable',
-      where: 'src/server/multiraft/log-writer.ts',
+      where: 'src/server/store/multiraft/log-writer.ts',
       find: 'this.pending.push({ group, responses, hasOwnWrite: true, snapshot, lastIndex })',
       put: `const own = responses.filter(({ to }) => to === group.replica.id)
     for (const each of responses) if (!own.includes(each)) group.deliver([each])
     this.pending.push({ group, responses: own, hasOwnWrite: true, snapshot, lastIndex })`,
       caughtBy: {
         sim: { faults: ['blackout'] },
-        tests: ['test/server/multiraft/log-writer.test.ts'],
+        tests: ['test/server/store/multiraft/log-writer.test.ts'],
       },
     },
     {
@@ -157,10 +157,10 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'no-own-no-op-awaited',
       rule: 'a new leader serves nothing until its own no-op is applied',
-      where: 'src/server/replica/shard-leader.ts',
+      where: 'src/server/store/replica/shard-leader.ts',
       find: '      machine.appliedTerm === this.term &&\n',
       put: '',
-      caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/kv-replica.test.ts'] },
     },
     {
       name: 'commit-beyond-matching-prefix',
@@ -181,7 +181,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'vote-right-after-restart',
       rule: 'a restarted node waits an election timeout before it votes or campaigns',
-      where: 'src/server/store/raft-core.ts',
+      where: 'src/server/store/lifecycle/raft-core.ts',
       find: 'voteAfterStartWait: mayHaveVoted,',
       put: 'voteAfterStartWait: false,',
       caughtBy: { tests: ['test/cluster/restart-votes.test.ts'] },
@@ -221,7 +221,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'lease-outlives-the-promise',
       rule: "a lease ends a drift margin before the followers' promises not to vote",
-      where: 'src/server/store/raft-core.ts',
+      where: 'src/server/store/lifecycle/raft-core.ts',
       find: 'leaseMarginMs: config.raftTick + config.raftLeaseDrift,',
       put: 'leaseMarginMs: config.raftTick - 5_000,',
       caughtBy: { tests: ['test/cluster/lease-expiry.test.ts'] },
@@ -229,15 +229,15 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'ticks-counted-early',
       rule: 'a node that catches up on ticks counts only those that are due, because ticks end its promises not to vote',
-      where: 'src/server/context/ticker.ts',
+      where: 'src/server/common/context/ticker.ts',
       find: 'else if (due > 0) this.deliver(due,',
       put: 'else this.deliver(scheduledTicks,',
-      caughtBy: { tests: ['test/server/context/ticker.test.ts'] },
+      caughtBy: { tests: ['test/server/common/context/ticker.test.ts'] },
     },
     {
       name: 'missed-ticks-delay-heartbeats',
       rule: 'a node with long event-loop turns sends a heartbeat in each',
-      where: 'src/server/peers/peer-heartbeats.ts',
+      where: 'src/server/common/peers/peer-heartbeats.ts',
       find: 'Math.max(1, this.ticksToInterval - count)',
       put: 'Math.max(1, this.ticksToInterval - 0 * count)',
       caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
@@ -245,7 +245,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'overload-keeps-timeouts',
       rule: 'an overloaded node waits longer before it suspects its peers',
-      where: 'src/server/peers/peers.ts',
+      where: 'src/server/common/peers/peers.ts',
       find: 'const OVERLOAD_TIMEOUT_FACTOR = 3',
       put: 'const OVERLOAD_TIMEOUT_FACTOR = 1',
       caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
@@ -253,10 +253,10 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'heartbeat-later-than-announced',
       rule: 'the next peer heartbeat is sent at the time that the previous one announced',
-      where: 'src/server/peers/heartbeat-schedule.ts',
+      where: 'src/server/common/peers/heartbeat-schedule.ts',
       find: 'return isExpected || isTurn',
       put: 'return isTurn',
-      caughtBy: { tests: ['test/server/peers/heartbeat-schedule.test.ts'] },
+      caughtBy: { tests: ['test/server/common/peers/heartbeat-schedule.test.ts'] },
     },
     {
       name: 'joint-commit-by-one-half',
@@ -301,7 +301,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'removed-replica-recreated',
       rule: 'replica ids are never reused: a removed replica is not recreated',
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: '      if (raftLog.minReplicaId(shard) > member.replica) continue\n',
       put: '',
       caughtBy: { tests: ['test/cluster/replica-ids.test.ts'] },
@@ -309,7 +309,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'wiped-initial-member-votes',
       rule: 'replica ids are never reused: an initial member that lost its disk is rejected before it can vote',
-      where: 'src/server/membership/bootstrapper.ts',
+      where: 'src/server/control/membership/bootstrapper.ts',
       find: "if (response.identity !== '' && response.identity !== identity) {",
       put: "if (response.identity !== '' && response.identity === 'another') {",
       caughtBy: { tests: ['test/cluster/bootstrap.test.ts'] },
@@ -333,7 +333,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'restarted-leader-not-noticed',
       rule: "a peer's new boot id wakes the hibernating shards that it led",
-      where: 'src/server/peers/failure-detector.ts',
+      where: 'src/server/common/peers/failure-detector.ts',
       find: 'const restarted = known.bootId !== bootId',
       put: 'const restarted = false',
       caughtBy: { tests: ['test/cluster/hibernation.test.ts'] },
@@ -341,18 +341,18 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'returning-member-never-catches-up',
       rule: "a shard that hibernated without a member wakes when that member's node returns",
-      where: 'src/server/multiraft/peer-failure-handler.ts',
+      where: 'src/server/store/multiraft/peer-failure-handler.ts',
       find: '      if (group !== undefined) wake(group)\n',
       put: '',
-      caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
+      caughtBy: { tests: ['test/server/store/multiraft/raft-heartbeats.test.ts'] },
     },
     {
       name: 'lagging-member-hibernates',
       rule: 'a member that may lack entries is not asked to hibernate',
-      where: 'src/server/multiraft/raft-heartbeats.ts',
+      where: 'src/server/store/multiraft/raft-heartbeats.ts',
       find: ' && commit === raft.lastIndex',
       put: '',
-      caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
+      caughtBy: { tests: ['test/server/store/multiraft/raft-heartbeats.test.ts'] },
     },
     {
       name: 'hibernates-without-quorum',
@@ -373,15 +373,15 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'stale-leader-announcement-accepted',
       rule: 'a leader announcement never replaces one with a higher term',
-      where: 'src/server/cluster/leader-table.ts',
+      where: 'src/server/common/cluster/leader-table.ts',
       find: '      if (known.term > term) return false\n',
       put: '',
-      caughtBy: { tests: ['test/server/routing/shard-router.test.ts'] },
+      caughtBy: { tests: ['test/server/common/routing/shard-router.test.ts'] },
     },
     {
       name: 'placement-command-applied-twice',
       rule: 'a placement command is retried only if it is known not to be in the log',
-      where: 'src/server/control/placement-replica.ts',
+      where: 'src/server/store/placement/placement-replica.ts',
       find: 'roleChanged(): void {\n',
       put: 'roleChanged(): void {\n    for (const { done } of this.proposals.values()) if (!this.raft.isLeader) done(undefined)\n',
       caughtBy: { tests: ['test/cluster/placement-commands.test.ts'] },

@@ -76,7 +76,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'stored-rules-come-first',
       rule: "a write's own rules come before the stored ones",
-      where: 'src/server/cluster/stored-rules.ts',
+      where: 'src/server/common/cluster/stored-rules.ts',
       find: '[...put.mergeRules, ...stored]',
       put: '[...stored, ...put.mergeRules]',
       caughtBy: RULES,
@@ -92,7 +92,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'stored-rules-not-fenced',
       rule: 'a shard refuses a gateway that has missed a change of the rules',
-      where: 'src/server/admin/collections.ts',
+      where: 'src/server/services/admin/collections.ts',
       find: 'if (version === 0) return true',
       put: 'if (version >= 0) return true',
       caughtBy: RULES,
@@ -100,7 +100,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'stored-rules-of-older-map',
       rule: 'a request that adopts a newer map takes its rules',
-      where: 'src/server/routing/retry-loop.ts',
+      where: 'src/server/common/routing/retry-loop.ts',
       find: 'withCurrentRules(this.command, cluster.view)',
       put: 'this.command',
       caughtBy: RULES,
@@ -124,7 +124,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'definition-changed-by-any-user',
       rule: 'changing a definition needs the permission to alter the keyspace',
-      where: 'src/server/admin/collections.ts',
+      where: 'src/server/services/admin/collections.ts',
       find: 'authorizerOf(node, request)?.administers(name) ?? true',
       put: 'true',
       caughtBy: CLUSTER,
@@ -132,7 +132,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'definition-shown-to-any-user',
       rule: 'a definition is listed only for observers and the users of its keys',
-      where: 'src/server/admin/collection-info.ts',
+      where: 'src/server/services/admin/collection-info.ts',
       find: 'authorizer?.seesCollection(keyspace.name, prefix) ?? true',
       put: 'true',
       caughtBy: CLUSTER,
@@ -140,7 +140,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'build-awaited-on-one-node',
       rule: 'an index is ready only when every node that is up has built it',
-      where: 'src/server/admin/collection-info.ts',
+      where: 'src/server/services/admin/collection-info.ts',
       find: 'inspector.nodes(),',
       put: '[node.self],',
       caughtBy: CLUSTER,

@@ -1,7 +1,7 @@
 /** What the diagnostics calls may reveal. */
 import type { MutantGroup } from '../mutant.ts'
 
-const INSPECTOR = 'src/server/admin/diagnostics/inspector.ts'
+const INSPECTOR = 'src/server/services/admin/diagnostics/inspector.ts'
 const caughtBy = { tests: ['test/cluster/diagnostics.test.ts'] }
 
 export const DIAGNOSTICS: MutantGroup = {

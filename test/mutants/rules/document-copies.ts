@@ -17,7 +17,7 @@ export const DOCUMENT_COPIES: MutantGroup = {
     {
       name: 'import-accepts-any-json',
       rule: 'an imported document is canonical, since apply parses it without validation',
-      where: 'src/server/backup/check-block.ts',
+      where: 'src/server/services/backup/check-block.ts',
       find: "value?.type === 'json' && !isWellFormedValue(value)",
       put: "value?.type === 'int' && !isWellFormedValue(value)",
       caughtBy: { tests: [BACKUP] },

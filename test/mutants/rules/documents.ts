@@ -6,7 +6,7 @@ const RULES = 'test/versions/json/merge-rules.test.ts'
 const LWW = 'test/cluster/offline-lww.test.ts'
 const PATCH = 'test/versions/json/patch.test.ts'
 const SHARD = 'test/shard/documents.test.ts'
-const PUMP = 'test/server/multiraft/apply-parse-budget.test.ts'
+const PUMP = 'test/server/store/multiraft/apply-parse-budget.test.ts'
 const CLUSTER = 'test/cluster/documents.test.ts'
 const EDIT_LOOP = 'test/cluster/edit-loop.test.ts'
 
@@ -112,7 +112,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'deferred-command-forgotten',
       rule: 'the leader proposes a deferred command again',
-      where: 'src/server/replica/shard-leader.ts',
+      where: 'src/server/store/replica/shard-leader.ts',
       find: 'for (const call of deferred) this.retry(call)',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -120,7 +120,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'apply-never-yields',
       rule: 'apply leaves the event loop after 4 MiB of documents',
-      where: 'src/server/multiraft/apply-pump.ts',
+      where: 'src/server/store/multiraft/apply-pump.ts',
       find: ' || parsedBytes >= parsedBytesMax',
       put: '',
       caughtBy: { tests: [PUMP] },
@@ -144,7 +144,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'document-imported-unchecked',
       rule: 'an imported document must be canonical',
-      where: 'src/server/backup/check-block.ts',
+      where: 'src/server/services/backup/check-block.ts',
       find: '!isWellFormedValue(value)',
       put: 'false',
       caughtBy: { tests: [CLUSTER] },

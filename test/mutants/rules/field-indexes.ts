@@ -2,13 +2,13 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const VALUES = { tests: ['test/versions/indexes/index-query.test.ts'] }
-const ROWS = { tests: ['test/server/key-index/field-rows.test.ts'] }
-const BUILD = { tests: ['test/server/key-index/field-build.test.ts'] }
-const UPKEEP = { tests: ['test/server/key-index/field-upkeep.test.ts'] }
-const QUERIES = { tests: ['test/server/replica/queries.test.ts'] }
+const ROWS = { tests: ['test/server/common/indexes/field-rows.test.ts'] }
+const BUILD = { tests: ['test/server/common/indexes/field-build.test.ts'] }
+const UPKEEP = { tests: ['test/server/common/indexes/field-upkeep.test.ts'] }
+const QUERIES = { tests: ['test/server/store/replica/queries.test.ts'] }
 const TYPED = { tests: ['test/server/gateway/read/typed-queries.test.ts'] }
-const COST = { tests: ['test/server/replica/query-cost.test.ts'] }
-const LEGACY = { tests: ['test/server/key-index/legacy-format.test.ts'] }
+const COST = { tests: ['test/server/store/replica/query-cost.test.ts'] }
+const LEGACY = { tests: ['test/server/common/indexes/legacy-format.test.ts'] }
 const RUNS = { tests: ['test/storage/deleted-runs.test.ts'] }
 
 export const FIELD_INDEXES: MutantGroup = {
@@ -49,7 +49,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'expired-rows-deleted-under-query',
       rule: 'expired rows stay for a running query',
-      where: 'src/server/key-index/expired-rows.ts',
+      where: 'src/server/common/indexes/expired-rows.ts',
       find: ', ...this.oldest.values()',
       put: '',
       caughtBy: COST,
@@ -57,7 +57,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'deleted-expired-rows-forgotten',
       rule: 'a restarted node refuses a query that needs deleted rows',
-      where: 'src/server/key-index/field-indexes.ts',
+      where: 'src/server/common/indexes/field-indexes.ts',
       find: 'await this.expired.load()',
       put: '',
       caughtBy: COST,
@@ -81,7 +81,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'legacy-index-dropped-early',
       rule: 'legacy indexes stay until every node has rebuilt them',
-      where: 'src/server/maintenance/legacy-indexes.ts',
+      where: 'src/server/store/maintenance/legacy-indexes.ts',
       find: 'replies.every(',
       put: 'replies.slice(0, 0).every(',
       caughtBy: LEGACY,
@@ -153,7 +153,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'installed-large-document-not-indexed',
       rule: 'a large document of a snapshot gets its rows',
-      where: 'src/server/key-index/key-index.ts',
+      where: 'src/server/common/indexes/key-index.ts',
       find: '? key : headKeyOfLarge(key)',
       put: '? key : undefined',
       caughtBy: ROWS,
@@ -161,7 +161,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'field-indexes-not-loaded',
       rule: 'the log is replayed with the stored definitions',
-      where: 'src/server/key-index/field-indexes.ts',
+      where: 'src/server/common/indexes/field-indexes.ts',
       find: '    this.maintain(kept)\n',
       put: '',
       caughtBy: UPKEEP,
@@ -169,7 +169,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'field-index-used-before-built',
       rule: 'a query never reads an incomplete index',
-      where: 'src/server/key-index/field-index.ts',
+      where: 'src/server/common/indexes/field-index.ts',
       find: 'this.build === undefined && !this.isDropped',
       put: '!this.isDropped',
       caughtBy: BUILD,
@@ -177,7 +177,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'build-overtakes-earlier-batch',
       rule: 'a build waits for the batches that lack its rows',
-      where: 'src/server/key-index/builder.ts',
+      where: 'src/server/common/indexes/builder.ts',
       find: '    await earlierWrites()\n',
       put: '',
       caughtBy: BUILD,
@@ -185,7 +185,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'build-skips-large-documents',
       rule: 'a build reads large values',
-      where: 'src/server/key-index/builder.ts',
+      where: 'src/server/common/indexes/builder.ts',
       find: 'index.readsValues && index.lists(',
       put: '!index.readsValues && index.lists(',
       caughtBy: BUILD,
@@ -193,7 +193,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'dropped-index-complete-after-crash',
       rule: 'the engine records a drop before maintenance ends',
-      where: 'src/server/key-index/field-indexes.ts',
+      where: 'src/server/common/indexes/field-indexes.ts',
       find: '    await this.writeStates(dropped)\n',
       put: '',
       caughtBy: UPKEEP,
@@ -201,7 +201,7 @@ export const FIELD_INDEXES: MutantGroup = {
     {
       name: 'older-map-drops-index',
       rule: 'a map that is older than an index does not drop it',
-      where: 'src/server/key-index/field-indexes.ts',
+      where: 'src/server/common/indexes/field-indexes.ts',
       find: 'since > mapVersion',
       put: 'since > mapVersion + Infinity',
       caughtBy: UPKEEP,

@@ -125,7 +125,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     {
       name: 'retention-ignored',
       rule: 'history is kept for the retention period of its keyspace',
-      where: 'src/server/replica/gc-points.ts',
+      where: 'src/server/store/replica/gc-points.ts',
       find: 'Math.min(now, this.knownUpTo) - rules.retentionMicros',
       put: 'Math.min(now, this.knownUpTo)',
       caughtBy: { tests: [CLUSTER] },
@@ -133,7 +133,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     {
       name: 'protected-timestamps-ignored',
       rule: 'the GC point never passes a protected timestamp',
-      where: 'src/server/replica/gc-points.ts',
+      where: 'src/server/store/replica/gc-points.ts',
       find: `      if (applies && protection.expiresAt + this.marginMicros > now)
         point = Math.min(point, protection.readAt)
 `,
@@ -143,7 +143,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     {
       name: 'unknown-protected-timestamps-ignored',
       rule: 'versions that may have been protected since the last contact with the placement group are not collected',
-      where: 'src/server/replica/gc-points.ts',
+      where: 'src/server/store/replica/gc-points.ts',
       find: 'Math.min(now, this.knownUpTo) - rules.retentionMicros',
       put: 'now - rules.retentionMicros',
       caughtBy: { tests: [CLUSTER] },

@@ -30,7 +30,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'stale-gateway-writes-former-keyspace',
       rule: 'a shard refuses a write that was decoded before its keyspace lost the name',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'isStaleCommand(this.machine.nameFences, call)',
       put: 'isStaleCommand([], call)',
       caughtBy: { tests: [FENCES] },
@@ -38,7 +38,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'stale-gateway-reads-former-keyspace',
       rule: 'a replica refuses a read that was decoded before its keyspace lost the name',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'isStaleRead(this.machine.nameFences, call)',
       put: 'isStaleRead([], call)',
       caughtBy: { tests: [FENCES] },
@@ -46,7 +46,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'stale-request-adopts-new-map',
       rule: 'a request does not pass a name fence with a map that it was not decoded by',
-      where: 'src/server/routing/retry-loop.ts',
+      where: 'src/server/common/routing/retry-loop.ts',
       find: 'cluster.hasLostName(keyspace, this.mapVersion)',
       put: 'cluster.hasLostName(keyspace, Infinity)',
       caughtBy: { tests: [FENCES] },
@@ -54,7 +54,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'stale-gateway-resolves-in-former-keyspace',
       rule: 'a gateway that has missed a rename resolves nothing by keys',
-      where: 'src/server/replica/stale-maps.ts',
+      where: 'src/server/store/replica/stale-maps.ts',
       find: 'return command.participants.length === 0',
       put: 'return false',
       caughtBy: { tests: [FENCES] },
@@ -70,7 +70,7 @@ export const KEYSPACES: MutantGroup = {
     {
       name: 'swap-returns-before-fences',
       rule: 'a change of a name is confirmed only when every shard has its fence',
-      where: 'src/server/admin/name-changes.ts',
+      where: 'src/server/services/admin/name-changes.ts',
       find: 'inTime(node.environment.scheduler, WAIT_MS, deliver())',
       put: 'Promise.race([deliver(), true])',
       caughtBy: { tests: [FENCES] },

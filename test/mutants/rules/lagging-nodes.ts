@@ -13,7 +13,7 @@ export const LAGGING_NODES: MutantGroup = {
     {
       name: 'ordered-read-unfenced',
       rule: 'scans in key order, queries and counts are checked against the name fences',
-      where: 'src/server/replica/ordered-read.ts',
+      where: 'src/server/store/replica/ordered-read.ts',
       find: 'mapVersion: call.mapVersion,',
       put: 'mapVersion: undefined,',
       caughtBy: { sim: { ...LINK_DOWN, seconds: 10 }, tests: FENCES },
@@ -21,7 +21,7 @@ export const LAGGING_NODES: MutantGroup = {
     {
       name: 'late-read-takes-new-map',
       rule: 'a read carries the map version by which its request was decoded',
-      where: 'src/server/routing/retry-loop.ts',
+      where: 'src/server/common/routing/retry-loop.ts',
       find: ' ?? this.scope?.mapVersion',
       put: '',
       caughtBy: { tests: FENCES },
@@ -29,7 +29,7 @@ export const LAGGING_NODES: MutantGroup = {
     {
       name: 'map-only-from-placement',
       rule: 'a node whose map stands still gets it from a peer that is ahead',
-      where: 'src/server/cluster/peer-map-feed.ts',
+      where: 'src/server/common/cluster/peer-map-feed.ts',
       find: 'if (this.wait === undefined) this.awaitProgress(1)',
       put: '',
       caughtBy: { sim: LINK_DOWN, tests },
@@ -45,7 +45,7 @@ export const LAGGING_NODES: MutantGroup = {
     {
       name: 'placement-command-not-relayed',
       rule: 'another member relays a command to a placement leader that the node cannot reach',
-      where: 'src/server/membership/placement-client.ts',
+      where: 'src/server/control/membership/placement-client.ts',
       find: 'if (mayRelay) {',
       put: 'if (mayRelay && this.closed) {',
       caughtBy: { sim: LINK_DOWN, tests },
@@ -61,7 +61,7 @@ export const LAGGING_NODES: MutantGroup = {
     {
       name: 'paused-build-blocks-worker',
       rule: 'dropped indexes are compacted while a build waits for disk space',
-      where: 'src/server/maintenance/index-worker.ts',
+      where: 'src/server/store/maintenance/index-worker.ts',
       find: 'if (this.canBuild()) return this.complete()',
       put: 'if (this.canBuild() || keyIndex.all().some(({ build }) => build)) return this.complete()',
       caughtBy: { sim: DISK_LOW, tests },

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const ROWS = 'test/shard/rows/large-rows.test.ts'
-const JOINED = 'test/server/context/joined-engine.test.ts'
+const JOINED = 'test/server/store/engine/joined-engine.test.ts'
 
 export const LARGE_VALUES_GROUP: MutantGroup = {
   title: 'Large values',
@@ -66,7 +66,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'large-row-deleted-during-get',
       rule: 'a get is retried if its large-value row was deleted concurrently',
-      where: 'src/server/context/joined-engine.ts',
+      where: 'src/server/store/engine/joined-engine.ts',
       find: 'isComplete || retryInSnapshot === undefined',
       put: 'true',
       caughtBy: { tests: [JOINED] },
@@ -74,7 +74,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'large-row-deleted-during-scan',
       rule: 'a scan is retried if a large-value row was deleted concurrently',
-      where: 'src/server/context/joined-engine.ts',
+      where: 'src/server/store/engine/joined-engine.ts',
       find: '!isComplete && retryInSnapshot !== undefined',
       put: 'false',
       caughtBy: { tests: [JOINED] },
@@ -82,7 +82,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'unread-value-fills-a-page',
       rule: 'a page is cut only by bytes that it contains, so that a scan does not mistake it for the last page',
-      where: 'src/server/context/joined-engine.ts',
+      where: 'src/server/store/engine/joined-engine.ts',
       find: 'room -= rowBytes(page.at(-1)!)',
       put: 'room -= targetOf(rows[i]!.key, rows[i]!.value)?.bytes ?? rowBytes(page.at(-1)!)',
       caughtBy: { tests: [JOINED] },
@@ -90,7 +90,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'large-rows-before-their-version',
       rule: 'no pointer is written until every node can read it',
-      where: 'src/server/cluster/cluster-state.ts',
+      where: 'src/server/common/cluster/cluster-state.ts',
       find: 'features.largeBytes',
       put: 'featuresAt(this.release, Infinity).largeBytes',
       caughtBy: { tests: ['test/cluster/large-values.test.ts'] },

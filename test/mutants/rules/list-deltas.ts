@@ -68,7 +68,7 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
     {
       name: 'chain-skips-a-row',
       rule: 'a delta is applied only to the history row of its successor',
-      where: 'src/server/context/delta-reader.ts',
+      where: 'src/server/store/engine/delta-reader.ts',
       find: 'decodeHistoryKey(next.key).timestamp !== rebuild.needs',
       put: 'false',
       caughtBy: { tests: [DELTAS] },
@@ -76,7 +76,7 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
     {
       name: 'chain-ends-at-a-newer-head',
       rule: 'a delta is applied to the head only if the head is still its successor',
-      where: 'src/server/context/delta-reader.ts',
+      where: 'src/server/store/engine/delta-reader.ts',
       find: 'outlineOf(version).timestamp !== rebuild.needs',
       put: 'false',
       caughtBy: { tests: [DELTAS] },
@@ -124,7 +124,7 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
     {
       name: 'long-list-imported-unchecked',
       rule: 'the elements of an imported long list must be canonical',
-      where: 'src/server/backup/check-block.ts',
+      where: 'src/server/services/backup/check-block.ts',
       find: '{ ...version, value: { ...version.value! } }',
       put: 'version',
       caughtBy: { tests: [CLUSTER] },

@@ -34,7 +34,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'old-majority-serves',
       rule: 'after a long absence, a node takes no part in elections until it has a current shard map',
-      where: 'src/server/membership/map-freshness.ts',
+      where: 'src/server/control/membership/map-freshness.ts',
       find: '    if (this.mayBeDeclaredDown(this.options.clock.monotonicMs())) this.setFresh(false)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -42,7 +42,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'paused-majority-serves',
       rule: 'a long pause of the process also counts as an absence',
-      where: 'src/server/membership/map-freshness.ts',
+      where: 'src/server/control/membership/map-freshness.ts',
       find: '    if (hasPaused && this.mayBeDeclaredDown(nowMs)) this.setFresh(false)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -59,7 +59,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'replacement-misses-log-tail',
       rule: 'a replacement shard starts from the whole log of the surviving replica',
-      where: 'src/server/store/lost-shards.ts',
+      where: 'src/server/store/lifecycle/lost-shards.ts',
       find: 'if (replica.appliedIndex < raft.lastIndex) {',
       put: 'if (replica.appliedIndex < raft.commit) {',
       caughtBy: { tests: [CLUSTER] },
@@ -88,7 +88,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'watch-resumes-across-data-loss',
       rule: 'a watch that may have seen lost writes is rejected',
-      where: 'src/server/replica/shard-watches.ts',
+      where: 'src/server/store/replica/shard-watches.ts',
       find: 'if (read.at !== 0 && read.at < machine.replacedAt) {',
       put: 'if (read.at < 0) {',
       caughtBy: { tests: [CLUSTER] },

@@ -1,9 +1,9 @@
 /** Replacing the replicas of a shard through joint consensus, and destroying removed replicas. */
 import type { MutantGroup } from '../mutant.ts'
 
-const CHANGES = 'test/server/replica/member-changes.test.ts'
+const CHANGES = 'test/server/store/replica/member-changes.test.ts'
 const DESCRIPTOR = 'test/shard/membership.test.ts'
-const REMOVAL = 'test/server/store/replica-removal.test.ts'
+const REMOVAL = 'test/server/store/lifecycle/replica-removal.test.ts'
 const CLUSTER = 'test/cluster/replace.test.ts'
 const GROUP = 'test/cluster/placement-group.test.ts'
 
@@ -29,7 +29,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'destroyed-before-finalized',
       rule: 'a replica is destroyed only after the membership that excludes it is finalized',
-      where: 'src/server/store/replica-removal.ts',
+      where: 'src/server/store/lifecycle/replica-removal.ts',
       find: '    onMap.settled &&\n',
       put: '',
       caughtBy: { tests: [REMOVAL] },
@@ -37,7 +37,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'destroyed-by-an-old-map',
       rule: 'a replica is destroyed only based on a map that is at least as new as its applied descriptor',
-      where: 'src/server/store/replica-removal.ts',
+      where: 'src/server/store/lifecycle/replica-removal.ts',
       find: '    onMap.epoch.config >= descriptor.epoch.config &&\n',
       put: '',
       caughtBy: { tests: [REMOVAL] },
@@ -45,7 +45,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'rows-deleted-before-removal-logged',
       rule: 'the log records the removal of a replica before its rows are deleted',
-      where: 'src/server/store/replica-removal.ts',
+      where: 'src/server/store/lifecycle/replica-removal.ts',
       find: '    await raftLog.drop(shard, replicaId(id + 1))\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -53,7 +53,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'swap-needs-the-new-voter',
       rule: 'voters are swapped only if the other voters form a quorum without the new one',
-      where: 'src/server/replica/member-changes.ts',
+      where: 'src/server/store/replica/member-changes.ts',
       find: 'return active.length < needed',
       put: 'return active.length < needed - 1',
       caughtBy: { tests: [CHANGES] },
@@ -61,7 +61,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'swap-before-previous-finalized',
       rule: 'voters are swapped only after the previous swap is finalized',
-      where: 'src/server/replica/member-changes.ts',
+      where: 'src/server/store/replica/member-changes.ts',
       find: "if (!descriptor.settled) return 'the previous voter change is not finalized yet'",
       put: '',
       caughtBy: { tests: [CHANGES] },
@@ -69,7 +69,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'leader-removes-itself',
       rule: 'a leader that is to be removed transfers leadership first',
-      where: 'src/server/replica/member-changes.ts',
+      where: 'src/server/store/replica/member-changes.ts',
       find: '      return this.handOver(remaining)',
       put: "      return { kind: 'swap', add, remove }",
       caughtBy: { tests: [CHANGES] },
@@ -77,7 +77,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'unknown-leader-ignored',
       rule: 'a replica responds to the leader even if it does not yet know it as a member',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'return this.memberNode(replica) ?? this.nonMemberNodes.get(replica)',
       put: 'return this.memberNode(replica)',
       caughtBy: { tests: [CLUSTER] },
@@ -85,7 +85,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'bootstraps-again',
       rule: 'an initial member that has left the placement group never bootstraps it again',
-      where: 'src/server/membership/cluster-membership.ts',
+      where: 'src/server/control/membership/cluster-membership.ts',
       find: ' && !hasLeftPlacement',
       put: '',
       caughtBy: { tests: [GROUP] },
@@ -93,7 +93,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'trusts-its-own-old-map',
       rule: 'a node abandons a map source that lags behind the placement leader',
-      where: 'src/server/cluster/map-feed.ts',
+      where: 'src/server/common/cluster/map-feed.ts',
       find: 'isOwnSource() && !this.isSourceLagging',
       put: 'isOwnSource()',
       caughtBy: { tests: [GROUP] },

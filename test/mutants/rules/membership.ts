@@ -15,10 +15,10 @@ export const MEMBERSHIP: MutantGroup = {
     {
       name: 'older-address-accepted',
       rule: 'of two addresses of a node, the one from the later boot wins',
-      where: 'src/server/peers/address-book.ts',
+      where: 'src/server/common/peers/address-book.ts',
       find: 'known.bootCounter >= entry.bootCounter',
       put: 'known.address === entry.address',
-      caughtBy: { tests: ['test/server/peers/address-book.test.ts'] },
+      caughtBy: { tests: ['test/server/common/peers/address-book.test.ts'] },
     },
   ],
 }

@@ -3,7 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const CONDITIONAL = 'test/cluster/conditional-outcomes.test.ts'
 const REUSED = 'test/cluster/reused-ids.test.ts'
-const HTTP = 'test/server/api/operation-ids.test.ts'
+const HTTP = 'test/server/services/http/operation-ids.test.ts'
 
 export const OUTCOMES_GROUP: MutantGroup = {
   title: 'Reported outcomes',

@@ -38,7 +38,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'alarm-outlives-replica',
       rule: 'a replica is not marked as divergent because of an earlier replica on the same node',
-      where: 'src/server/check/replica-checks.ts',
+      where: 'src/server/store/check/replica-checks.ts',
       find: 'node === 0 || this.hasSameReplica(check, node)',
       put: 'node >= 0',
       caughtBy: { tests: ['test/cluster/replica-check.test.ts'] },
@@ -46,7 +46,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'old-recovery-epoch-continues',
       rule: 'a placement replica from an earlier recovery epoch stops participating',
-      where: 'src/server/store/placement-lifecycle.ts',
+      where: 'src/server/store/lifecycle/placement-lifecycle.ts',
       find: 'if (placement === undefined || recoveryEpoch <= recoveryEpochOf(placement.descriptor)) return',
       put: 'if (placement === undefined || recoveryEpoch >= 0) return',
       caughtBy: { tests: ['test/cluster/placement-recovery.test.ts'] },

@@ -7,15 +7,15 @@ export const PROCESS_GROUP: MutantGroup = {
     {
       name: 'failed-write-is-internal',
       rule: 'a write that fails with an exception after it was sent has an unknown outcome',
-      where: 'src/server/intake/ticket.ts',
+      where: 'src/server/services/intake/ticket.ts',
       find: 'this.mayBeLogged = true',
       put: 'this.mayBeLogged = false',
-      caughtBy: { tests: ['test/server/intake/request-failures.test.ts'] },
+      caughtBy: { tests: ['test/server/services/intake/request-failures.test.ts'] },
     },
     {
       name: 'replica-survives-failed-assertion',
       rule: 'a failed assertion in a replica terminates the node, even within a single request',
-      where: 'src/server/replica/environment.ts',
+      where: 'src/server/store/replica/environment.ts',
       find: 'if (error instanceof AssertionError) environment.fatal(error)',
       put: 'if (error instanceof RingKvError) environment.fatal(error)',
       caughtBy: { tests: ['test/cluster/request-failures.test.ts'] },
@@ -23,7 +23,7 @@ export const PROCESS_GROUP: MutantGroup = {
     {
       name: 'clients-take-every-descriptor',
       rule: 'client connections stay within their share of the limit on open files',
-      where: 'src/server/intake/connection-slots.ts',
+      where: 'src/server/services/intake/connection-slots.ts',
       find: 'if (this.freeClientSlots > 0 && this.pending.delete(connection))',
       put: 'if (this.pending.delete(connection))',
       caughtBy: { tests: ['test/server/process/open-files.test.ts'] },

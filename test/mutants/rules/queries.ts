@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const GATEWAY = { tests: ['test/server/gateway/read/queries.test.ts'] }
-const PERMISSIONS = { tests: ['test/server/access/permissions.test.ts'] }
+const PERMISSIONS = { tests: ['test/server/gateway/access/permissions.test.ts'] }
 const CODEC = 'src/server/gateway/codec/query-codec.ts'
 const LOOP = 'src/server/gateway/read/ordered-scan.ts'
 const ROUND = 'src/server/gateway/read/ordered-round.ts'
@@ -13,7 +13,7 @@ export const QUERIES: MutantGroup = {
     {
       name: 'query-without-whole-prefix',
       rule: "a query needs the read permission on the collection's whole prefix",
-      where: 'src/server/access/request-table.ts',
+      where: 'src/server/gateway/access/request-table.ts',
       find: "known)\n  authorizer.range('read', {",
       put: "known)\n  if (known === null) authorizer.range('read', {",
       caughtBy: PERMISSIONS,
@@ -21,7 +21,7 @@ export const QUERIES: MutantGroup = {
     {
       name: 'count-authorized-by-its-prefix',
       rule: 'a count by an index needs the permission of a query, whatever prefix it names',
-      where: 'src/server/access/request-table.ts',
+      where: 'src/server/gateway/access/request-table.ts',
       find: 'if (count.collection) checkQuery(',
       put: 'if (count.collection && !count.prefix?.length) checkQuery(',
       caughtBy: PERMISSIONS,

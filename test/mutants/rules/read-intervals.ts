@@ -2,9 +2,9 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const SNAPSHOT = 'src/client/api/transactions/snapshot.ts'
-const INTERVAL = 'src/server/replica/valid-interval.ts'
+const INTERVAL = 'src/server/store/replica/valid-interval.ts'
 const MODEL = 'test/client/api/transactions/snapshot.test.ts'
-const ROWS = 'test/server/replica/valid-interval.test.ts'
+const ROWS = 'test/server/store/replica/valid-interval.test.ts'
 const CLUSTER = 'test/server/gateway/read/transaction-read.test.ts'
 const DEPOSED = {
   workloads: ['intervals'],

@@ -2,8 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
-const READS = 'test/server/replica/leader-reads.test.ts'
-const IN_FLIGHT = 'test/server/replica/entry-writes.test.ts'
+const READS = 'test/server/store/replica/leader-reads.test.ts'
+const IN_FLIGHT = 'test/server/store/replica/entry-writes.test.ts'
 const QUERIES = 'test/server/gateway/read/query-timestamps.test.ts'
 const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
 const SUSPEND = 'test/cluster/suspend.test.ts'
@@ -15,15 +15,15 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'watch-searches-purged-keyspace',
       rule: 'a watch that catches up fails once the rows of its keyspace are purged',
-      where: 'src/server/replica/shard-watches.ts',
+      where: 'src/server/store/replica/shard-watches.ts',
       find: 'machine.wasDropped(watcher.filter.keyspace)',
       put: 'machine.wasDropped(watcher.filter.keyspace) && watcher.live',
-      caughtBy: { tests: ['test/server/replica/shard-watches.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/shard-watches.test.ts'] },
     },
     {
       name: 'reads-served-during-install',
       rule: 'a replica stops serving reads before a snapshot deletes its rows',
-      where: 'src/server/store/store.ts',
+      where: 'src/server/store/lifecycle/store.ts',
       find: '    replica.close()\n    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)\n',
       put: '    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)\n    replica.close()\n',
       caughtBy: {
@@ -33,7 +33,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'lease-checked-before-the-read',
       rule: 'the lease is checked after the value has been read',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: '    this.isStable = !host.isLeader\n',
       put: `    this.isStable = !host.isLeader
     this.isConfirmed = host.replica.raft.hasLease(call.deadlineMs, -Infinity)
@@ -43,7 +43,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'lease-not-checked',
       rule: 'a strict read needs a lease or a confirmed round',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: "return readMode === 'lease' && raft.hasLease(",
       put: "return readMode === 'lease' || raft.hasLease(",
       caughtBy: { sim: { faults: ['depose'], workloads: ['fresh'], seconds: 20 }, tests: [READS] },
@@ -94,7 +94,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'read-before-its-index-is-applied',
       rule: 'a confirmed read waits until its read index is applied',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'this.stepWhenApplied(index)',
       put: 'this.stepWhenApplied(0 * index)',
       caughtBy: { tests: [READS] },
@@ -144,7 +144,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'snapshot-read-above-read-bound',
       rule: 'a snapshot read needs a read-timestamp bound at or above its timestamp',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'if (machine.readBound < this.neededBound) {',
       put: 'if (machine.readBound < 0) {',
       caughtBy: { tests: [READS] },
@@ -152,7 +152,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'read-bound-not-awaited',
       rule: 'the read-timestamp bound is applied before a read is served under it',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: `      this.wait('readBound')
       return
 `,
@@ -162,7 +162,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'open-proposals-not-awaited',
       rule: 'a snapshot read waits for proposals at or below its timestamp',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'this.host.lastIndexAffecting(read, upTo)',
       put: '0 * this.host.lastIndexAffecting(read, upTo)',
       caughtBy: { tests: [READS] },
@@ -170,7 +170,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'prepare-in-flight-ignored',
       rule: 'a read waits for a proposed prepare of its keys',
-      where: 'src/server/replica/entry-writes.ts',
+      where: 'src/server/store/replica/entry-writes.ts',
       find: 'of writtenKeys(command))',
       put: "of command.kind === 'prepare' ? [] : writtenKeys(command))",
       caughtBy: { tests: [IN_FLIGHT] },
@@ -178,7 +178,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'range-deletion-in-flight-ignored',
       rule: 'a read waits for a proposed deletion of a range that it overlaps',
-      where: 'src/server/replica/entry-writes.ts',
+      where: 'src/server/store/replica/entry-writes.ts',
       find: '        this.ranges.push(command)\n',
       put: '',
       caughtBy: { tests: [IN_FLIGHT] },
@@ -186,7 +186,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'scan-ignores-writes-in-flight',
       rule: 'a scan or query waits for the proposed writes in its range',
-      where: 'src/server/replica/entry-writes.ts',
+      where: 'src/server/store/replica/entry-writes.ts',
       find: 'return this.overlaps(read)',
       put: 'return false',
       caughtBy: { tests: [IN_FLIGHT] },
@@ -194,7 +194,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'drop-in-flight-ignored',
       rule: 'a read waits for a proposal that changes what the shard has',
-      where: 'src/server/replica/entry-writes.ts',
+      where: 'src/server/store/replica/entry-writes.ts',
       find: 'this.affectsAll = true',
       put: 'this.affectsAll = false',
       caughtBy: { tests: [IN_FLIGHT] },
@@ -202,7 +202,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'only-first-write-in-flight-awaited',
       rule: 'a read waits for the last of several entries that write its keys',
-      where: 'src/server/replica/proposals.ts',
+      where: 'src/server/store/replica/proposals.ts',
       find: 'last = Math.max(last, proposal.index)',
       put: 'last ||= proposal.index',
       caughtBy: { tests: [IN_FLIGHT] },
@@ -234,7 +234,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'earlier-query-without-lease',
       rule: 'only a confirmed leader knows that a collection is unchanged above the bound',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: '(read.currentAt ?? 0) > machine.readBound',
       put: 'machine.readBound < 0',
       caughtBy: {
@@ -245,7 +245,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'earlier-query-ignores-proposals',
       rule: 'a query at an earlier timestamp waits for proposed writes up to the current time',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: "(read.kind === 'ordered' && read.currentAt) || this.at",
       put: 'this.at',
       caughtBy: { tests: [IN_FLIGHT] },
@@ -269,7 +269,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'later-write-below-read',
       rule: "writes after a snapshot read get timestamps above the read's timestamp",
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'if (!environment.clock.mergeNear(',
       put: 'if (!environment.clock.isNear(',
       caughtBy: { tests: [READS] },
@@ -277,7 +277,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'expired-beyond-read-bound',
       rule: 'the read-timestamp bound is raised before a version is treated as expired beyond it',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'else if (expiredBeyond(',
       put: 'else if (machine.readBound < 0 && expiredBeyond(',
       caughtBy: { tests: [READS] },
@@ -285,11 +285,11 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'scan-keeps-timestamp-after-lock-wait',
       rule: 'after a lock wait, everything is read again, and a scan of the newest data picks a new timestamp',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: `    this.chooseScanTimestamp()
     this.isStable`,
       put: '    this.isStable',
-      caughtBy: { tests: ['test/server/replica/newest-scans.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/newest-scans.test.ts'] },
     },
     {
       name: 'confirmation-ignores-locks',
@@ -318,7 +318,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-does-not-wait',
       rule: 'a confirmation waits for the read-timestamp bound and for in-flight proposals, and later writes are above it',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'else if (!this.isStable) this.awaitStable()',
       put: "else if (!this.isStable && read.kind !== 'confirm') this.awaitStable()",
       caughtBy: { tests: [READS] },
@@ -326,7 +326,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-checks-expiry-in-the-past',
       rule: "a confirmation checks expiry again, against the leader's clock",
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'machine.confirm(read.reads, read.ranges, keyspaces, now, this.fetched)',
       put: 'machine.confirm(read.reads, read.ranges, keyspaces, (read.at - 10 ** 9) as typeof read.at, this.fetched)',
       caughtBy: { tests: [READS, READ_ONLY] },
@@ -334,7 +334,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-without-lease',
       rule: 'a confirmation checks the lease or a heartbeat round as its last step',
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: "this.respondIfLeader({ kind: 'confirmed', changed, readAt: read.at })",
       put: `this.respond({
       kind: 'read',
@@ -369,7 +369,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'leader-closes-above-read-bound',
       rule: 'a leader closes no timestamp above its applied read-timestamp bound',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'const closed = this.maxClosableTimestamp\n',
       put: 'const closed = this.environment.clock.peek()\n',
       caughtBy: { tests: [FOLLOWERS] },
@@ -377,7 +377,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'leader-writes-at-closed-timestamp',
       rule: 'a leader never writes at a closed timestamp, even if its wall clock goes backward',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: '    this.environment.clock.merge(closed)\n',
       put: '',
       caughtBy: { tests: [FOLLOWERS] },
@@ -385,15 +385,15 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'closed-complete-too-early',
       rule: 'a closed timestamp takes effect at the last proposed index, not at the commit index',
-      where: 'src/server/multiraft/raft-heartbeats.ts',
+      where: 'src/server/store/multiraft/raft-heartbeats.ts',
       find: 'closed === 0 ? 0 : raft.lastIndex',
       put: 'closed === 0 ? 0 : commit',
-      caughtBy: { tests: ['test/server/multiraft/raft-heartbeats.test.ts'] },
+      caughtBy: { tests: ['test/server/store/multiraft/raft-heartbeats.test.ts'] },
     },
     {
       name: 'follower-reads-above-closed-timestamp',
       rule: 'a follower serves reads only at or below the closed timestamp',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'return read.at !== 0 && read.at <= this.machine.closedUpTo',
       put: 'return read.at !== 0',
       caughtBy: { tests: [FOLLOWERS] },
@@ -401,7 +401,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'follower-read-not-read-again',
       rule: 'a follower also repeats its read after a lock wait',
-      where: 'src/server/replica/follower-reads.ts',
+      where: 'src/server/store/replica/follower-reads.ts',
       find: 'read.unlocked()',
       put: 'read.redirect()',
       caughtBy: { tests: [FOLLOWERS] },

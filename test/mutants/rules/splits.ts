@@ -3,7 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const SPLIT = 'test/shard/split.test.ts'
 const CLUSTER = 'test/cluster/split.test.ts'
-const READS = 'test/server/replica/leader-reads.test.ts'
+const READS = 'test/server/store/replica/leader-reads.test.ts'
 const HOST = 'test/cluster/split-crashes.test.ts'
 const PLACEMENT = 'test/placement/commands/apply-shards.test.ts'
 
@@ -133,7 +133,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'parent-serves-during-split',
       rule: "the parent's leader serves no reads between proposing and applying the split",
-      where: 'src/server/replica/shard-read.ts',
+      where: 'src/server/store/replica/shard-read.ts',
       find: 'if (host.isSplitInFlight) this.wait',
       put: 'if (host.isSplitInFlight && false) this.wait',
       caughtBy: { tests: [READS] },
@@ -141,7 +141,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'halves-in-two-batches',
       rule: "the parent's narrowed state and the right-hand shard's initial state are written in one engine batch",
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'for (const child of this.unstagedChildren.splice(0)) child.stage(sequence, batch, keyIndex)',
       put: 'this.unstagedChildren.splice(0)',
       caughtBy: { tests: [HOST] },
@@ -149,7 +149,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-log-from-the-beginning',
       rule: "the right-hand shard's log starts at the index of the split",
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: 'const { shard, appliedIndex: index, appliedTerm: term } = machine',
       put: 'const { shard } = machine\n  const { index, term } = INITIAL_POSITION',
       caughtBy: { tests: [CLUSTER] },
@@ -157,7 +157,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-acts-before-its-log-is-durable',
       rule: "the right-hand shard's hard state is durable before it acts",
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: '    await this.startLog(machine, id)\n    this.creating',
       put: '    void this.startLog(machine, id)\n    this.creating',
       caughtBy: { tests: [CLUSTER] },
@@ -165,7 +165,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-log-before-its-rows',
       rule: "the right-hand shard's initial state is durable before its log, or a snapshot of the parent could leave a log without state",
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: '    await driver.pump.caughtUp()\n    await engine.flush()\n',
       put: '',
       caughtBy: { tests: [HOST] },
@@ -173,7 +173,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'removed-child-recreated',
       rule: 'a replayed split does not recreate a removed replica',
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: `      raftLog.minReplicaId(shard) > member.replica
     ) {`,
       put: `      raftLog.minReplicaId(shard) < 0
@@ -183,7 +183,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-before-its-parent-has-shrunk',
       rule: 'messages for a right-hand shard wait until the local replica that owns its range has split',
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: ' || this.owns(descriptor.range)) return',
       put: ' || this.owns === undefined) return',
       caughtBy: { tests: [HOST] },
@@ -191,7 +191,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-of-a-child-being-created',
       rule: 'a replica that is being created already owns its range, so messages for its right-hand shards wait',
-      where: 'src/server/store/replica-lifecycle.ts',
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: `    for (const ownedRange of this.creating.values())
       if (rangesOverlap(ownedRange, range)) return true
 `,

@@ -23,7 +23,7 @@ export const STORAGE: MutantGroup = {
     {
       name: 'lost-log-end-not-noticed',
       rule: 'a log that ends before the position that the engine recorded as durable is corrupt, not torn',
-      where: 'src/server/store/store.ts',
+      where: 'src/server/store/lifecycle/store.ts',
       find: '    await checkLogEnd(engine, raftLog)\n',
       put: '',
       caughtBy: { tests: ['test/cluster/lost-log.test.ts'] },
@@ -90,15 +90,15 @@ export const STORAGE: MutantGroup = {
     {
       name: 'durable-without-flush-before',
       rule: 'only entries that were written before a flush started count as durably applied',
-      where: 'src/server/multiraft/engine-batches.ts',
+      where: 'src/server/store/multiraft/engine-batches.ts',
       find: '      lane.target.durablyApplied(index)\n',
       put: '      lane.target.durablyApplied(Math.max(index, lane.writtenIndex))\n',
-      caughtBy: { tests: ['test/server/multiraft/engine-batches.test.ts'] },
+      caughtBy: { tests: ['test/server/store/multiraft/engine-batches.test.ts'] },
     },
     {
       name: 'checkpoint-without-flush',
       rule: 'the log is truncated only up to state that survives a power loss',
-      where: 'src/server/multiraft/engine-batches.ts',
+      where: 'src/server/store/multiraft/engine-batches.ts',
       find: '    await this.engine.flush()\n',
       put: '',
       caughtBy: { sim: { faults: ['crash', 'crash-all'] } },
@@ -133,7 +133,7 @@ export const STORAGE: MutantGroup = {
     {
       name: 'snapshot-rows-not-flushed',
       rule: 'snapshot install: the rows are flushed before the install marker is written',
-      where: 'src/server/snapshot/receiver.ts',
+      where: 'src/server/store/snapshot/receiver.ts',
       find: `metaUnder(meta, targetSegment)))
       await engine.flush()`,
       put: 'metaUnder(meta, targetSegment)))',
@@ -142,7 +142,7 @@ export const STORAGE: MutantGroup = {
     {
       name: 'snapshot-acknowledged-before-installed',
       rule: 'snapshot install: the snapshot is acknowledged only when `meta` is durable',
-      where: 'src/server/multiraft/log-writer.ts',
+      where: 'src/server/store/multiraft/log-writer.ts',
       find: 'else this.installer.install(group, snapshot, responses)',
       put: `else {
           this.installer.install(group, snapshot, [])
@@ -151,14 +151,14 @@ export const STORAGE: MutantGroup = {
       caughtBy: {
         tests: [
           'test/cluster/snapshots.test.ts',
-          'test/server/multiraft/snapshot-installer.test.ts',
+          'test/server/store/multiraft/snapshot-installer.test.ts',
         ],
       },
     },
     {
       name: 'snapshot-mark-not-redone',
       rule: 'snapshot install: if the marker is newer than `meta`, the final steps are redone',
-      where: 'src/server/snapshot/receiver.ts',
+      where: 'src/server/store/snapshot/receiver.ts',
       find: 'if (!isInstalled && indexOf(staged) === mark.index) await this.activate(shard, true)',
       put: 'void isInstalled',
       caughtBy: { tests: ['test/cluster/snapshots.test.ts'] },
@@ -166,15 +166,15 @@ export const STORAGE: MutantGroup = {
     {
       name: 'snapshot-redone-over-newer-state',
       rule: 'snapshot install: if the marker is not newer than `meta`, nothing is redone',
-      where: 'src/server/snapshot/receiver.ts',
+      where: 'src/server/store/snapshot/receiver.ts',
       find: 'if (!isInstalled && indexOf(staged)',
       put: 'if (indexOf(staged)',
-      caughtBy: { tests: ['test/server/snapshot/receiver.test.ts'] },
+      caughtBy: { tests: ['test/server/store/snapshot/receiver.test.ts'] },
     },
     {
       name: 'snapshot-of-old-term-blocks-replica',
       rule: 'a snapshot transfer is abandoned when the term of its offer is over',
-      where: 'src/server/snapshot/incoming.ts',
+      where: 'src/server/store/snapshot/incoming.ts',
       find: "    if (this.isSuperseded || replica.raft.term > message.term) return 'the leader has changed'\n",
       put: '    void message\n',
       caughtBy: { tests: ['test/cluster/snapshot-leader-change.test.ts'] },
@@ -182,7 +182,7 @@ export const STORAGE: MutantGroup = {
     {
       name: 'ignored-snapshot-blocks-replica',
       rule: 'a staged snapshot that the Raft core has ignored is discarded at once',
-      where: 'src/server/snapshot/receiver.ts',
+      where: 'src/server/store/snapshot/receiver.ts',
       find: 'if (isLastChance && !staged.accepted) return this.discardStaged(shard)',
       put: 'void isLastChance',
       caughtBy: { tests: ['test/cluster/snapshot-leader-change.test.ts'] },
@@ -190,18 +190,18 @@ export const STORAGE: MutantGroup = {
     {
       name: 'deposed-leader-keeps-transfer-slot',
       rule: 'a snapshot transfer ends with the leadership under which it was offered',
-      where: 'src/server/snapshot/sender.ts',
+      where: 'src/server/store/snapshot/sender.ts',
       find: 'return raft === undefined || !raft.isLeader || raft.term !== term',
       put: 'return raft === undefined || term === undefined',
-      caughtBy: { tests: ['test/server/snapshot/sender.test.ts'] },
+      caughtBy: { tests: ['test/server/store/snapshot/sender.test.ts'] },
     },
     {
       name: 'dirty-rows-over-a-snapshot',
       rule: 'pending writes are dropped when a snapshot replaces the state',
-      where: 'src/server/multiraft/engine-batches.ts',
+      where: 'src/server/store/multiraft/engine-batches.ts',
       find: 'if (lane.removed || (lane.paused && lane.target.state.hasChildRows !== true)) continue',
       put: 'if (lane.removed) continue',
-      caughtBy: { tests: ['test/server/multiraft/apply-pump.test.ts'] },
+      caughtBy: { tests: ['test/server/store/multiraft/apply-pump.test.ts'] },
     },
     {
       name: 'stale-cache-fill',

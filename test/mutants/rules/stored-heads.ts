@@ -18,7 +18,7 @@ export const STORED_HEADS: MutantGroup = {
     {
       name: 'stored-heads-used-on-arrival',
       rule: 'a follower uses stored heads only immediately before their entry',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: '    this.receivedHeads.add(message, this.descriptor.incarnation)\n',
       put: `    this.receivedHeads.add(message, this.descriptor.incarnation)
     const early = this.receivedHeads.of(message as unknown as Entry)
@@ -28,10 +28,10 @@ export const STORED_HEADS: MutantGroup = {
     {
       name: 'stored-heads-of-another-term',
       rule: 'stored heads belong to the entry with their index and term',
-      where: 'src/server/replica/received-heads.ts',
+      where: 'src/server/store/replica/received-heads.ts',
       find: 'held?.term === term ? held.heads : undefined',
       put: 'term > 0 ? held?.heads : undefined',
-      caughtBy: { tests: ['test/server/replica/received-heads.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/received-heads.test.ts'] },
     },
     {
       name: 'stored-head-replaces-cache-entry',
@@ -52,7 +52,7 @@ export const STORED_HEADS: MutantGroup = {
     {
       name: 'late-stored-heads-kept',
       rule: 'stored heads that arrive after their entry take no memory',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: 'index <= this.machine.appliedIndex || index > this.raft.lastIndex',
       put: 'index > this.raft.lastIndex',
       caughtBy: { tests: [CLUSTER] },
@@ -60,7 +60,7 @@ export const STORED_HEADS: MutantGroup = {
     {
       name: 'stored-heads-outlive-replica',
       rule: 'a replica that is closed frees its stored heads',
-      where: 'src/server/replica/kv-replica.ts',
+      where: 'src/server/store/replica/kv-replica.ts',
       find: '    this.receivedHeads?.clear()\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },

@@ -12,7 +12,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'new-rules-at-once',
       rule: 'leaders propose entries only with evaluation rules that every node supports',
-      where: 'src/server/cluster/cluster-state.ts',
+      where: 'src/server/common/cluster/cluster-state.ts',
       find: 'features.evaluation',
       put: 'featuresAt(this.release, this.release.supported.newest).evaluation',
       caughtBy: { tests: [CLUSTER] },
@@ -60,7 +60,7 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'unknown-command-logged',
       rule: 'the placement group logs no command that a member may not support',
-      where: 'src/server/control/placement-replica.ts',
+      where: 'src/server/store/placement/placement-replica.ts',
       find: 'if (problem !== undefined) return { kind:',
       put: "if (problem === '') return { kind:",
       caughtBy: { tests: [CLUSTER] },
@@ -76,12 +76,12 @@ export const VERSIONS: MutantGroup = {
     {
       name: 'new-command-to-old-replicas',
       rule: 'a leader logs no command that a replica may not support',
-      where: 'src/server/replica/proposals.ts',
+      where: 'src/server/store/replica/proposals.ts',
       find: `if (evaluationNeededBy(command) > conditions.settings.evaluationVersion)
       return NEEDS_NEWER_VERSION
 `,
       put: '',
-      caughtBy: { tests: ['test/server/replica/proposals.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/proposals.test.ts'] },
     },
   ],
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { RaftSender, type ListenCall } from '../../../src/net/peer/raft-streams.ts'
 import type { RaftStreamOptions } from '../../../src/net/peer/raft-streams.ts'
-import { HeartbeatOutbox } from '../../../src/server/peers/heartbeat-outbox.ts'
+import { HeartbeatOutbox } from '../../../src/server/common/peers/heartbeat-outbox.ts'
 import { nodeId } from '../../../src/base/ids.ts'
 
 describe('the sender of a Raft stream', () => {

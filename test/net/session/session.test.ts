@@ -10,7 +10,7 @@ import {
 import { systemScheduler } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { Pool } from '../../../src/server/intake/pool.ts'
+import { Pool } from '../../../src/server/common/memory/pool.ts'
 import type { SessionHandler, SessionRequester } from '../../../src/net/session/request-handler.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import {
@@ -18,14 +18,17 @@ import {
   type ClientSession,
   type SessionEvents,
 } from '../../../src/net/session/session-client.ts'
-import { serveSession, type SessionLimits } from '../../../src/server/intake/session-server.ts'
+import {
+  serveSession,
+  type SessionLimits,
+} from '../../../src/server/services/grpc/session-server.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 import {
   serviceOptions,
   SESSION_LIMITS,
   testIntake,
   testPools,
-} from '../../server/intake/support.ts'
+} from '../../server/services/intake/support.ts'
 
 const HELLO = { client: Buffer.alloc(16, 0xab), actor: 'ada' }
 const CLOCK = 1_700_000_000_000_000

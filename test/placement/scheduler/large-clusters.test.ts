@@ -7,7 +7,7 @@ import {
   replicasWithoutRoom,
 } from '../../../src/placement/scheduler/observations.ts'
 import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
-import { noRoomText } from '../../../src/server/snapshot/disk-room.ts'
+import { noRoomText } from '../../../src/server/store/snapshot/disk-room.ts'
 import { bootstrapCommand, machineAfter, profile, send } from '../sample-commands.ts'
 
 const MIB = 2 ** 20

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { HybridClock } from '../../../src/base/hybrid-clock.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import { AccessReconciler } from '../../../src/server/control/access-reconciler.ts'
-import type { PlacementReplica } from '../../../src/server/control/placement-replica.ts'
+import type { PlacementReplica } from '../../../src/server/store/placement/placement-replica.ts'
 import { started } from '../../placement/sample-commands.ts'
 
 const HOUR_MICROS = 3_600 * 1_000_000

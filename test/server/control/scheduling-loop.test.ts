@@ -4,8 +4,8 @@ import { HybridClock } from '../../../src/base/hybrid-clock.ts'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
 import type { StatusReport } from '../../../src/net/peer/transport.ts'
 import { SchedulingLoop } from '../../../src/server/control/scheduling-loop.ts'
-import type { PlacementReplica } from '../../../src/server/control/placement-replica.ts'
-import { HEALTHY } from '../../../src/server/peers/peer-health.ts'
+import type { PlacementReplica } from '../../../src/server/store/placement/placement-replica.ts'
+import { HEALTHY } from '../../../src/server/common/peers/peer-health.ts'
 import { started } from '../../placement/sample-commands.ts'
 
 describe('the scheduling loop', () => {

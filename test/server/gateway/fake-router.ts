@@ -1,5 +1,5 @@
-import type { RoutedRequest } from '../../../src/server/routing/routed-request.ts'
-import type { ShardRouter } from '../../../src/server/routing/shard-router.ts'
+import type { RoutedRequest } from '../../../src/server/common/routing/routed-request.ts'
+import type { ShardRouter } from '../../../src/server/common/routing/shard-router.ts'
 
 /** A router that hands every read to `send`. */
 export function fakeRouter(send: (request: RoutedRequest) => void): Pick<ShardRouter, 'read'> {

@@ -17,7 +17,7 @@ import {
   encryptPacket,
   type Packet,
 } from '../../../src/security/invitation.ts'
-import { StartCancelled } from '../../../src/server/membership/join.ts'
+import { StartCancelled } from '../../../src/server/control/membership/join.ts'
 import { acceptInvitation, needsInvitation } from '../../../src/server/process/invitation.ts'
 import type { FileSystem } from '../../../src/storage/file-system.ts'
 import { nodeFileSystem } from '../../../src/storage/node-files.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import sinon from 'sinon'
-import { ConnectionSlots } from '../../../src/server/intake/connection-slots.ts'
+import { ConnectionSlots } from '../../../src/server/services/intake/connection-slots.ts'
 import { ALARM_MS, DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
 import { OPEN_FILES_MIN, planOpenFiles } from '../../../src/server/process/open-files.ts'
 import { ResourceMonitor } from '../../../src/server/process/resource-monitor.ts'

@@ -6,7 +6,7 @@
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { createKeyspace, renameKeyspace } from '../../../src/server/admin/keyspaces.ts'
+import { createKeyspace, renameKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import type { Node } from '../../../src/server/node/node.ts'
 import { choose, exponential } from '../faults.ts'
 import type { World } from '../world.ts'

@@ -3,7 +3,7 @@ import { invalid } from '../../../base/errors.ts'
 import type { Key, KeyspaceId, Token } from '../../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { endOfPrefix } from '../../access/scan-bounds.ts'
+import { endOfPrefix } from '../access/scan-bounds.ts'
 import {
   boundOf,
   keyOf,

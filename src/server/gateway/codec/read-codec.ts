@@ -31,7 +31,7 @@ import {
   optionalKeyOf,
   type RequestContext,
 } from '../../../net/wire/request-context.ts'
-import { rangeAfterKey, scanBounds } from '../../access/scan-bounds.ts'
+import { rangeAfterKey, scanBounds } from '../access/scan-bounds.ts'
 import { encodeValue } from '../../../net/wire/value-codec.ts'
 
 export type PointRead = Extract<Read, { readonly kind: 'get' }>

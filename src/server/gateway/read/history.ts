@@ -13,7 +13,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { ResultOf } from '../../routing/replies.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
 
 const VERSIONS_DEFAULT = 20
 const VERSIONS_MAX = 100

@@ -6,7 +6,7 @@
 import type { Key } from '../../../base/ids.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import { joinRanges } from '../../../shard/token-ranges.ts'
-import { rowBytes, type PlacedRow } from '../../calls/row-bytes.ts'
+import { rowBytes, type PlacedRow } from '../../common/calls/row-bytes.ts'
 
 interface Reply {
   readonly ranges: readonly TokenRange[]

@@ -9,7 +9,7 @@
 import { TOKEN_END, type Key } from '../../../base/ids.ts'
 import { encodeKeyCursor } from '../codec/key-cursor.ts'
 import { encodeRow } from '../codec/read-codec.ts'
-import { rangeAfterKey } from '../../access/scan-bounds.ts'
+import { rangeAfterKey } from '../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import { IndexLayout, ROW_FIELD_BYTES } from '../../../versions/indexes/index-layout.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'

@@ -5,7 +5,7 @@
 import { encodeField, typeAt, type ValueType } from '../../../versions/indexes/field-values.ts'
 import { IndexLayout } from '../../../versions/indexes/index-layout.ts'
 import { describePointer } from '../../../versions/json/text.ts'
-import type { PlacedRow } from '../../calls/row-bytes.ts'
+import type { PlacedRow } from '../../common/calls/row-bytes.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 
 const PLURALS: Record<ValueType, string> = {

@@ -7,10 +7,10 @@ import { timestamp, type Key, type Timestamp, type Token } from '../../../base/i
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../codec/read-codec.ts'
 import type { ReadRow, ValidInterval } from '../../../shard/messages/request.ts'
-import { rowBytes } from '../../calls/row-bytes.ts'
+import { rowBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard } from '../shared/shard-fragments.ts'
-import type { ResultOf, ReplyTo } from '../../routing/replies.ts'
+import type { ResultOf, ReplyTo } from '../../common/routing/replies.ts'
 
 /** The rows, in the order of the requested keys, or an error. */
 export type ReadKeysResult =

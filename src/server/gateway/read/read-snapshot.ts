@@ -11,7 +11,7 @@ import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
 import type { PointRead } from '../codec/read-codec.ts'
 import { lastChangeOf, type ReadRow, type ValidInterval } from '../../../shard/messages/request.ts'
-import { rowsBytes } from '../../calls/row-bytes.ts'
+import { rowsBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { readKeys } from './read-keys.ts'
 

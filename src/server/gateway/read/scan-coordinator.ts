@@ -33,8 +33,8 @@ import {
 } from '../codec/read-codec.ts'
 import type { ReadReply, ReadRow } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { ResultOf } from '../../routing/replies.ts'
-import { rowBytes } from '../../calls/row-bytes.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
+import { rowBytes } from '../../common/calls/row-bytes.ts'
 import type { PageReads } from './page-reads.ts'
 import { PAGE_BYTES, positionToShow } from './scan-cursors.ts'
 

@@ -9,7 +9,7 @@ import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { ParticipantResponse } from '../../../txn/types.ts'
 import type { GatewayContext } from './context.ts'
 import type { KeyLocation } from './former-keyspaces.ts'
-import type { ResultOf } from '../../routing/replies.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
 import { participantsOf } from './shard-fragments.ts'
 
 interface Retry {

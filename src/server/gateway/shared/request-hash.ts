@@ -17,7 +17,7 @@ import { writeOperation } from '../../../shard/evaluation/operations.ts'
 import type { Compare, TransactOperation } from '../../../shard/messages/command.ts'
 import { writeCompare } from '../../../shard/messages/operation-codec.ts'
 import type { RangeCheck, ReadCheck, RequestFacts } from '../../../txn/types.ts'
-import { withoutStoredRules } from '../../cluster/stored-rules.ts'
+import { withoutStoredRules } from '../../common/cluster/stored-rules.ts'
 import type { KeyRef } from './shard-fragments.ts'
 
 /** What a write request asks for. */

@@ -31,8 +31,8 @@ import type {
   RejectedWrite,
   WriteResult,
 } from '../../../txn/types.ts'
-import { Deadlines, type Expiring } from '../../calls/deadlines.ts'
-import type { ShardRouter } from '../../routing/shard-router.ts'
+import { Deadlines, type Expiring } from '../../common/calls/deadlines.ts'
+import type { ShardRouter } from '../../common/routing/shard-router.ts'
 
 /**
  * Timeout of one protocol message, in milliseconds. After it the state machine is notified of a

@@ -16,7 +16,7 @@ import {
   type ReserveRead,
 } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { ResultOf } from '../../routing/replies.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
 import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
 
 /** Rows that keep changing are not reserved any more, so the request starts over. */

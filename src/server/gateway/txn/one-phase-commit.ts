@@ -6,7 +6,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { STARVATION_MICROS } from '../../../base/reservation-limits.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import { isSingleShard } from '../shared/shard-fragments.ts'
-import { errorOfRejection, type ResultOf } from '../../routing/replies.ts'
+import { errorOfRejection, type ResultOf } from '../../common/routing/replies.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import { isReadOnly, type OneShardPlan, type Transaction } from './transaction-plan.ts'
 

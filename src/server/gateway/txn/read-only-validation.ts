@@ -8,7 +8,7 @@ import { keyText } from '../../../base/ids.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard, groupByShard, type ShardFragment } from '../shared/shard-fragments.ts'
-import type { ResultOf } from '../../routing/replies.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
 import type { ValidationPlan } from './transaction-plan.ts'
 
 /** @param done called once, with undefined if every read is confirmed */

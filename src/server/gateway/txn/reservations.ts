@@ -13,7 +13,7 @@ import { DEFAULT_KEYSPACE_NAME, bytesOf } from '../../../net/wire/request-contex
 import { decodeReservedKeys } from '../codec/reservation-codec.ts'
 import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { ReadRow, ReservedKey } from '../../../shard/messages/request.ts'
-import { rowBytes } from '../../calls/row-bytes.ts'
+import { rowBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { KeyAcquisition, keysByShard, type AcquisitionResult } from './key-acquisition.ts'
 import { releaseKeys, reservationProblem, sendToHolders } from './reservation-steps.ts'

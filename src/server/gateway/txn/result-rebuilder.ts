@@ -23,7 +23,7 @@ import {
 } from '../shared/shard-fragments.ts'
 import { readKeys } from '../read/read-keys.ts'
 import { valueSeenAt } from '../lists/recall-pop.ts'
-import type { ResultOf } from '../../routing/replies.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
 import { isBlind, WRITES, type IntermediateValue } from '../../../shard/evaluation/operations.ts'
 

@@ -18,7 +18,7 @@ import {
 } from '../codec/transaction-codec.ts'
 import type { Participant, RequestFacts } from '../../../txn/types.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
-import { resultsBytes } from '../../calls/row-bytes.ts'
+import { resultsBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { locateCommit } from './locate-commit.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'

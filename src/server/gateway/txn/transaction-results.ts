@@ -14,7 +14,7 @@ import { asList, popList } from '../../../versions/list-access.ts'
 import { editValue } from '../../../versions/operations.ts'
 import type { Value } from '../../../versions/value.ts'
 import { qualifiedKey, type ShardFragment } from '../shared/shard-fragments.ts'
-import { errorOfRejection } from '../../routing/replies.ts'
+import { errorOfRejection } from '../../common/routing/replies.ts'
 
 /** Rows by `qualifiedKey`. */
 export type Rows = ReadonlyMap<string, ReadRow>

@@ -11,10 +11,14 @@ import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import type { Read, ReadReply, ReadRow } from '../../../shard/messages/request.ts'
-import { rowBytes } from '../../calls/row-bytes.ts'
-import { CANCEL_BYTES, isUniqueResponseNumber, LONG_POLL_MS } from '../../calls/watch-protocol.ts'
+import { rowBytes } from '../../common/calls/row-bytes.ts'
+import {
+  CANCEL_BYTES,
+  isUniqueResponseNumber,
+  LONG_POLL_MS,
+} from '../../common/calls/watch-protocol.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { ResultOf } from '../../routing/replies.ts'
+import type { ResultOf } from '../../common/routing/replies.ts'
 
 /** Timeout of a request, in milliseconds. */
 const POLL_TIMEOUT_MS = LONG_POLL_MS + 5_000

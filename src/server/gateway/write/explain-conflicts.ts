@@ -14,7 +14,7 @@ import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.
 import type { RejectedWrite } from '../../../txn/types.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { qualifiedKey } from '../shared/shard-fragments.ts'
-import { errorOfRejection } from '../../routing/replies.ts'
+import { errorOfRejection } from '../../common/routing/replies.ts'
 
 /** Number of a key's most recent conflicts that are searched for the rejected write. */
 const CONFLICTS_SEARCHED = 1000

@@ -16,7 +16,7 @@ import { rangeTooLargeMessage } from '../../../shard/commands/delete-range.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { ParticipantResponse, RequestFacts } from '../../../txn/types.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
-import { errorOfRejection, type ResultOf } from '../../routing/replies.ts'
+import { errorOfRejection, type ResultOf } from '../../common/routing/replies.ts'
 import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
 

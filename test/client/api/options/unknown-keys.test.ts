@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Client } from '../../../../src/client/api/client.ts'
-import { changeSettings } from '../../../../src/server/admin/settings.ts'
+import { changeSettings } from '../../../../src/server/services/admin/settings.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'

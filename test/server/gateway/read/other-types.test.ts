@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText } from '../../../../src/base/ids.ts'
-import type { PlacedRow } from '../../../../src/server/calls/row-bytes.ts'
+import type { PlacedRow } from '../../../../src/server/common/calls/row-bytes.ts'
 import type { ScanPage } from '../../../../src/server/gateway/codec/read-codec.ts'
 import { otherTypeWarning } from '../../../../src/server/gateway/read/other-types.ts'
 import { QueryFilter } from '../../../../src/versions/indexes/index-query.ts'

@@ -5,7 +5,7 @@ import {
   KeyAcquisition,
   type AcquisitionResult,
 } from '../../../../src/server/gateway/txn/key-acquisition.ts'
-import type { RoutedRequest } from '../../../../src/server/routing/routed-request.ts'
+import type { RoutedRequest } from '../../../../src/server/common/routing/routed-request.ts'
 import type { ReserveRead } from '../../../../src/shard/messages/request.ts'
 import { int, KEYSPACE, operationId } from '../../../shard/replica.ts'
 import { fakeRouter } from '../fake-router.ts'

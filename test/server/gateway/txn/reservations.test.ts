@@ -8,7 +8,7 @@ import {
 import type { Client } from '../../../../src/client/api/client.ts'
 import type { Transaction, TransactOptions } from '../../../../src/client/index.ts'
 import { DEFAULT_SETTINGS } from '../../../../src/placement/state/settings.ts'
-import { changeSettings } from '../../../../src/server/admin/settings.ts'
+import { changeSettings } from '../../../../src/server/services/admin/settings.ts'
 import { ClientFactory } from '../../../sim/world.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { reservationOwners } from '../../../cluster/rig/reservations.ts'

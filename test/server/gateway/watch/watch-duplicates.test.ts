@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type NodeId } from '../../../../src/base/ids.ts'
 import { tokenOf } from '../../../../src/base/token.ts'
-import { ShardWatches } from '../../../../src/server/replica/shard-watches.ts'
-import type { ShardWatcher } from '../../../../src/server/replica/shard-watcher.ts'
+import { ShardWatches } from '../../../../src/server/store/replica/shard-watches.ts'
+import type { ShardWatcher } from '../../../../src/server/store/replica/shard-watcher.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { Watching } from '../../../cluster/watching.ts'
 

@@ -7,7 +7,7 @@ import {
   type SourceLimits,
 } from '../../../../src/server/gateway/watch/watch-sources.ts'
 import type { GatewayWatches } from '../../../../src/server/gateway/watch/watches.ts'
-import type { WatchedShards } from '../../../../src/server/replica/watched-shards.ts'
+import type { WatchedShards } from '../../../../src/server/store/replica/watched-shards.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'

@@ -1,0 +1,44 @@
+/**
+ * The cluster settings that a shard leader copies into its log entries, because deterministic apply
+ * may read nothing but the entry. They come from placement and can change at run time. A leader
+ * uses the values that its node has when it closes a batch.
+ */
+import type { KeyspaceId } from '../../../base/ids.ts'
+import type { KeyspaceRules, Limits } from '../../../shard/messages/command.ts'
+import { droppedMessage } from '../../../shard/evaluation/entry-context.ts'
+import { rejected, type CallRejection } from '../calls/calls.ts'
+
+export interface ShardSettings {
+  readonly limits: Limits
+  /** The newest version of the command evaluation rules that every node supports. */
+  readonly evaluationVersion: number
+  /**
+   * Size in bytes from which a value is stored in a separate row; undefined while some node cannot
+   * read such rows.
+   */
+  readonly largeBytes?: number | undefined
+  /** Whether every node can read garbage lists that name created keys. */
+  readonly listsChanges?: boolean | undefined
+  /** How long a transaction can keep a key reserved, in milliseconds. */
+  readonly reservationMaxMs: number
+  /** Rules of every keyspace, by id. */
+  readonly keyspaces: ReadonlyMap<KeyspaceId, KeyspaceRules>
+  /**
+   * Whether the keyspace was dropped. A keyspace that has no rules and was not dropped is not known
+   * to this node yet.
+   */
+  wasDropped(keyspace: KeyspaceId): boolean
+}
+
+/**
+ * The rejection for a request to a keyspace that has no rules here. The gateway may have learned of
+ * the keyspace before this node did, in which case it retries shortly.
+ */
+export function unknownKeyspaceRejection(
+  settings: ShardSettings,
+  keyspace: KeyspaceId,
+): CallRejection {
+  return settings.wasDropped(keyspace)
+    ? rejected('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
+    : rejected('STALE_EPOCH', `the shard's leader does not know keyspace ${keyspace} yet`)
+}

@@ -1,0 +1,35 @@
+/**
+ * The dependencies that all subsystems of a node share. A subsystem receives this context and the
+ * subsystems below it. It reaches those above it only through callbacks, which node/compose.ts
+ * wires.
+ */
+import type { NodeId } from '../../../base/ids.ts'
+import type { Meters } from '../../../metrics/meters.ts'
+import type { NodeConfig } from '../../../config/config.ts'
+import type { Transport } from '../../../net/peer/transport.ts'
+import type { Engine } from '../../../storage/engine.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { Pools } from '../memory/pools.ts'
+import type { KeyIndex } from '../indexes/key-index.ts'
+import type { NodeEnvironment } from './environment.ts'
+import type { NodeLoad } from '../memory/node-load.ts'
+import { type Pacer } from '../memory/pacer.ts'
+import type { Ticker } from './ticker.ts'
+
+export interface NodeContext extends NodeEnvironment {
+  readonly self: NodeId
+  readonly config: NodeConfig
+  /** This node's cached copy of the cluster map. */
+  readonly cluster: ClusterState
+  /** The storage engine, with large values resolved on read. */
+  readonly engine: Engine
+  /** The storage engine, with rows as they are stored. */
+  readonly rawEngine: Engine
+  readonly keyIndex: KeyIndex
+  readonly transport: Transport
+  readonly meters: Meters
+  readonly ticker: Ticker
+  readonly load: NodeLoad
+  readonly pools: Pools
+  readonly pacer: Pacer
+}

@@ -1,0 +1,72 @@
+/**
+ * Paces all background work of a node, so that it does not hurt request latency. Each job has a
+ * full rate. In every second in which the node is strained or overloaded, the jobs' share of their
+ * rates is halved. Otherwise it recovers gradually, and at once on an idle node.
+ */
+import type { Clock, Scheduler } from '../../../base/clock.ts'
+import { RateLimit } from '../../../base/rate-limit.ts'
+import { sleep } from '../../../base/sleep.ts'
+import type { NodeLoad } from './node-load.ts'
+
+/** Growth of the share per second. It doubles in about seven seconds. */
+const RECOVERY_FACTOR = 1.1
+const SHARE_MIN = 1 / 64
+/** The least share of work that must keep up with the writes, or on which safety depends. */
+export const URGENT_SHARE = 1 / 4
+
+/** The full rates, per second. The setting `snapshotRate` gives that of snapshots. */
+const RATES = {
+  /** Bytes. An idle node exports without a limit. */
+  export: 32 << 20,
+  /** Heads. */
+  indexBuild: 100_000,
+  /** Index rows. */
+  indexSweep: 20_000,
+  /** Bytes read. */
+  replicaCheck: 4 << 20,
+  /** Bytes of the deleted keys. */
+  garbageCollection: 8 << 20,
+}
+
+export type Job = keyof typeof RATES | 'snapshot'
+
+export class Pacer {
+  private readonly load: Pick<NodeLoad, 'level'>
+  private readonly limits: Record<Job, RateLimit>
+  private share = 1
+
+  constructor(
+    { clock, scheduler }: { readonly clock: Clock; readonly scheduler: Scheduler },
+    load: Pacer['load'],
+    snapshotRate: number,
+  ) {
+    const limits = Object.entries({ ...RATES, snapshot: snapshotRate }).map(([job, rate]) => {
+      return [job, new RateLimit(clock, (ms) => sleep(scheduler, ms), rate)]
+    })
+    this.load = load
+    this.limits = Object.fromEntries(limits) as Pacer['limits']
+  }
+
+  everySecond(): void {
+    const { level } = this.load
+    if (level === 'idle') this.share = 1
+    else if (level === 'serving') this.share = Math.min(1, this.share * RECOVERY_FACTOR)
+    else this.share = Math.max(SHARE_MIN, this.share / 2)
+  }
+
+  /** How much of `wanted` the job may do in one step that stands for `stepMs` of its rate. */
+  stepOf(job: Job, wanted: number, stepMs: number, shareMin = URGENT_SHARE): number {
+    if (this.isUnlimited(job)) return wanted
+    return this.limits[job].stepOf(wanted, stepMs * Math.max(shareMin, this.share))
+  }
+
+  /** Resolves when this amount of work fits the job's present rate. */
+  async pace(job: Job, amount: number, shareMin = URGENT_SHARE): Promise<void> {
+    if (this.isUnlimited(job)) return
+    await this.limits[job].take(amount / Math.max(shareMin, this.share))
+  }
+
+  private isUnlimited(job: Job): boolean {
+    return job === 'export' && this.load.level === 'idle'
+  }
+}

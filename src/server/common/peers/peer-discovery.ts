@@ -1,0 +1,81 @@
+/**
+ * Peer discovery: finds unreachable peers by exchanging address books with every known address in
+ * turn. A node that changes its address tells the peers that it can reach, so discovery matters
+ * only when several nodes move at once. It runs rarely while a majority is reachable.
+ */
+import type { Contacts } from '../../../base/contacts.ts'
+import { FatalError } from '../../../base/errors.ts'
+import type { NodeId } from '../../../base/ids.ts'
+import { RejectedByPeer, type Transport } from '../../../net/peer/transport.ts'
+import type { AddressBook } from './address-book.ts'
+
+/** Seconds between two exchanges while a majority is reachable. */
+const SLOW_INTERVAL_S = 30
+/**
+ * Seconds after the start during which discovery runs at the full rate: other nodes may have moved
+ * too.
+ */
+const STARTUP_S = 30
+
+export interface PeerDiscoveryOptions {
+  /** This node's advertised address. */
+  readonly address: string
+  /** Seed addresses from the configuration. */
+  readonly seeds: readonly string[]
+  /**
+   * The address book of the previous process run. Another node may now have this node's old
+   * address.
+   */
+  readonly stored: Contacts
+  readonly addressBook: AddressBook
+  readonly transport: Pick<Transport, 'exchangeContacts'>
+  readonly peers: { readonly nodes: ReadonlySet<NodeId>; isReachable(peer: NodeId): boolean }
+  readonly fatal: (error: FatalError) => void
+}
+
+export class PeerDiscovery {
+  private readonly options: PeerDiscoveryOptions
+  private seconds = 0
+  private position = 0
+  private isInFlight = false
+
+  constructor(options: PeerDiscoveryOptions) {
+    this.options = options
+  }
+
+  /** Call once a second. */
+  tick(): void {
+    const { peers } = this.options
+    const all = [...peers.nodes]
+    const reachableCount = all.filter((peer) => peers.isReachable(peer)).length
+    this.seconds++
+    if (reachableCount === all.length && all.length > 0) return
+    const hasMajority = (reachableCount + 1) * 2 > all.length + 1
+    if (this.seconds > STARTUP_S && hasMajority && this.seconds % SLOW_INTERVAL_S !== 0) return
+    const addresses = this.addresses()
+    const address = addresses[this.position++ % addresses.length]
+    if (address !== undefined && !this.isInFlight) void this.exchange(address, reachableCount === 0)
+  }
+
+  private addresses(): readonly string[] {
+    const { address: own, seeds, stored, addressBook } = this.options
+    const known = [...addressBook.contacts.nodes, ...stored.nodes].map(({ address }) => address)
+    return [...new Set([...seeds, ...known])].filter((address) => address !== own)
+  }
+
+  private async exchange(address: string, isAlone: boolean): Promise<void> {
+    const { addressBook, transport, seeds, fatal } = this.options
+    this.isInFlight = true
+    try {
+      addressBook.learn(await transport.exchangeContacts(address, addressBook.contacts))
+    } catch (error) {
+      // Either no node is there, or a node of another cluster has taken over the address.
+      const isForeign = error instanceof RejectedByPeer && !error.isRevoked
+      if (isAlone && seeds.includes(address) && isForeign) {
+        const advice = 'correct the join setting, or use another data directory'
+        fatal(new FatalError('cluster-foreign', `${address}: ${error.message}; ${advice}`))
+      }
+    }
+    this.isInFlight = false
+  }
+}

@@ -1,0 +1,605 @@
+/**
+ * The retry loop that delivers one request to the leader of its shard. It retries until the
+ * deadline, so that elections, replica moves and splits only delay the caller. The operation id
+ * never changes. Once a command may have reached a Raft log, only an outcome that the log records
+ * is final.
+ *
+ * The request searches for the leader in rounds, and a round tries each replica at most once. A
+ * node that is only guessed to be the leader gets a short timeout. A leader that is elected but not
+ * yet serving reports that, and the request waits for it. If the leader is alive but unreachable
+ * from this node, another replica relays the request.
+ *
+ * Between rounds the request backs off exponentially with jitter, and for longer if many requests
+ * are searching for the same leader. A shard map update or a leader announcement ends the backoff,
+ * and the first request that succeeds wakes the others.
+ *
+ * The reply to a read is charged to the ticket of its request. If it does not fit, it is dropped,
+ * and the read is repeated once that much memory is reserved.
+ */
+import { backoffMs } from '../../../base/backoff.ts'
+import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
+import {
+  ERROR_TABLE,
+  errorCodeOfWire,
+  rejectionError,
+  RingKvError,
+  type ErrorCode,
+} from '../../../base/errors.ts'
+import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../../base/ids.ts'
+import type { Random } from '../../../base/random.ts'
+import { currentScope, runInScope, type ReadAccount } from '../../../base/request-scope.ts'
+import {
+  RECORDED_MAX,
+  type Attempt,
+  type Route,
+  type StageMark,
+} from '../../../base/request-timing.ts'
+import type { ForwardResponse, Transport } from '../../../net/peer/transport.ts'
+import { encodeCommand } from '../../../shard/entries/command-codec.ts'
+import type { Command } from '../../../shard/messages/command.ts'
+import { decodeCommandReply, decodeReadReply } from '../../../shard/messages/reply-codec.ts'
+import { encodeRead } from '../../../shard/messages/request-codec.ts'
+import {
+  allowsFollowerRead,
+  type CommandReply,
+  type Read,
+  type ReadReply,
+} from '../../../shard/messages/request.ts'
+import {
+  abandoned,
+  type CommandCall,
+  type CommandOutcome,
+  type ReadCall,
+  type ReadOutcome,
+  type CallRejection,
+} from '../calls/calls.ts'
+import { keyspacesOfCommand, keyspacesOfRead } from '../calls/named-keyspaces.ts'
+import { isRepeatable, noRoomError, replyBytes } from '../calls/read-replies.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { KnownLeader } from '../cluster/leader-table.ts'
+import { withCurrentRules } from '../cluster/stored-rules.ts'
+import type { LocalShards } from './local-shards.ts'
+import type { RoutedRequest } from './routed-request.ts'
+import type { RequestClass, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
+import type { Reply, RoutingError } from './replies.ts'
+
+/**
+ * Initial and maximum backoff between rounds, in milliseconds. It doubles each round, and half of
+ * it is random.
+ */
+const BACKOFF_MIN_MS = 25
+const BACKOFF_MAX_MS = 200
+/**
+ * If more requests of one class search for the same leader, their backoff grows so that together
+ * they retry at the rate of this many.
+ */
+const SEARCHERS_AT_FULL_RATE = 8
+const CONTENDED_BACKOFF_MAX_MS = 2_000
+/**
+ * Timeout for a node that is not known to be the leader, in milliseconds. Its process may be
+ * paused, and no event would report that.
+ */
+const GUESS_TIMEOUT_MS = 250
+
+export interface RoutingOptions {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly random: Random
+  readonly transport: Pick<Transport, 'forward'>
+  readonly cluster: ClusterState
+  readonly local: LocalShards
+  readonly self: NodeId
+  /** Whether the node is reachable, as far as the failure detector knows. */
+  readonly isReachable: (node: NodeId) => boolean
+}
+
+/** The routing state that a retry loop consults and updates. */
+export interface Routing {
+  readonly options: RoutingOptions
+  readonly waiting: WaitingRequests
+  /** The leader with the highest term known to this node; undefined = none. */
+  leaderOf(shard: ShardId): KnownLeader | undefined
+  /** Records that a response named `node` as the leader. */
+  observeLeader(shard: ShardId, node: NodeId, term: number): void
+  /** Records that `node` denies being the leader. Its successor will announce itself. */
+  forgetLeader(shard: ShardId, node: NodeId): void
+}
+
+/** Implements both call interfaces, so that a request allocates no closures. */
+export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
+  readonly deadlineMs: number
+  rangeEpoch = 0
+  mapVersion: number
+  private readonly routing: Routing
+  private request: RoutedRequest
+  /** The client request that this retry loop belongs to, if any. */
+  private readonly scope = currentScope()
+  /** Undefined once the reply is charged. */
+  private account: ReadAccount | undefined = this.scope?.account
+  private readonly route: Route
+  /** The latest attempt on any node. */
+  private attempt: Attempt | undefined = undefined
+  private encoded: Uint8Array | undefined
+  private registered = false
+  private finished = false
+  private maybeLogged = false
+  /** The node whose response is awaited; undefined = no request is in flight. */
+  private target: NodeId | undefined = undefined
+  /** The leader to which `target` relays the request, because this node cannot reach it. */
+  private relayedTo: NodeId | undefined = undefined
+  /** Nodes that were tried in this round and are not the leader. */
+  private triedNodes: NodeId[] = NO_NODES
+  /** Round-robin counter over the replicas, used when no leader is known. */
+  private nextReplica = 0
+  private rounds = 0
+  /** The backoff timer, or the timeout for a node that is only guessed to be the leader. */
+  private timer: Timer | undefined = undefined
+  /** True during a backoff that a routing update may end early. */
+  private searching = false
+  shard = NO_SHARD
+  private lastFailure = 'no leader was reachable'
+
+  constructor(routing: Routing, request: RoutedRequest) {
+    this.routing = routing
+    this.request = request
+    this.deadlineMs = request.deadlineMs
+    this.mapVersion =
+      request.options?.mapVersion ?? this.scope?.mapVersion ?? routing.options.cluster.view.version
+    const { command, read } = request
+    const startMs = routing.options.clock.monotonicMs()
+    this.route = { kind: (command ?? read)!.kind, startMs, endMs: undefined, attempts: [] }
+    const routes = this.scope?.timing?.routes
+    if (routes !== undefined && routes.length < RECORDED_MAX) routes.push(this.route)
+    if (command === undefined) return
+    // Encoded here, so that a command that cannot be encoded fails before any leader has it.
+    this.encoded = encodeCommand(command)
+    this.scope?.commandSent('id' in command ? command.id : undefined)
+  }
+
+  get command(): Command {
+    return this.request.command!
+  }
+
+  get read(): Read {
+    return this.request.read!
+  }
+
+  get bytes(): Uint8Array {
+    return (this.encoded ??= encodeCommand(this.command))
+  }
+
+  /** The stages of the latest attempt, if that is on the local replica. */
+  get marks(): StageMark[] | undefined {
+    return this.attempt?.marks
+  }
+
+  get mustLog(): boolean {
+    return this.maybeLogged || this.request.options?.resent === true
+  }
+
+  get age(): number | undefined {
+    return this.request.options?.age
+  }
+
+  get isAbandoned(): boolean {
+    if (this.finished || this.request.options?.isAbandoned?.() === true) return true
+    return this.scope?.account?.isAbandoned === true && isRepeatable(this.read)
+  }
+
+  private get isCommand(): boolean {
+    return this.request.command !== undefined
+  }
+
+  private get requestClass(): RequestClass {
+    const { command, isCommitStep } = this.request
+    return command === undefined ? 'read' : isCommitStep ? 'step' : 'write'
+  }
+
+  dispatch(): void {
+    if (this.request.read !== undefined && this.isAbandoned) {
+      this.finish(rejectionError('DEADLINE', abandoned().message))
+      return
+    }
+    const { cluster, local, self } = this.routing.options
+    const { shards, version } = cluster.view
+    if (version !== this.mapVersion && !this.adoptMap()) return
+    const slot = shards.slotOf(token(this.request.token))
+    if (slot < 0) {
+      this.shard = NO_SHARD
+      this.endRound('the shard map is not known yet')
+      return
+    }
+    const shard = shards.shardAt(slot)
+    this.shard = shard
+    this.rangeEpoch = shards.rangeEpochAt(slot)
+    if (
+      (this.hasLocalLeader(shard) || this.canReadLocally(shard)) &&
+      !this.triedNodes.includes(self)
+    ) {
+      this.beginAttempt(self, [])
+      if (this.isCommand) local.submit(shard, this)
+      else local.read(shard, this)
+      if (!this.finished) this.register()
+      return
+    }
+    this.register()
+    const node = this.remoteTarget(slot)
+    if (node === undefined) {
+      const noneTried = this.triedNodes.length === 0
+      this.endRound(noneTried ? `shard ${shard} has no known leader` : this.lastFailure)
+    } else this.forward(node)
+  }
+
+  /** Moves the request to the current map, or fails it if its names mean something else there. */
+  private adoptMap(): boolean {
+    const { cluster } = this.routing.options
+    const keyspaces = this.isCommand ? keyspacesOfCommand(this.command) : keyspacesOfRead(this.read)
+    const lost = keyspaces.find((keyspace) => cluster.hasLostName(keyspace, this.mapVersion))
+    if (lost === undefined) {
+      if (this.isCommand && cluster.rulesVersion > this.mapVersion) {
+        this.request = { ...this.request, command: withCurrentRules(this.command, cluster.view) }
+        this.encoded = undefined
+      }
+      this.mapVersion = cluster.view.version
+      return true
+    }
+    const subject = `keyspace ${lost} has lost its name since the request arrived`
+    this.finish(
+      this.isCommand && this.mustLog
+        ? rejectionError('OUTCOME_UNKNOWN', `${subject}: resolve its operation id`)
+        : rejectionError('STALE_EPOCH', `${subject}; it had no effect, and can be sent again`),
+    )
+    return false
+  }
+
+  private beginAttempt(node: NodeId, marks: StageMark[] | undefined): Attempt {
+    const { shard, route, routing } = this
+    const startMs = routing.options.clock.monotonicMs()
+    this.target = node
+    this.attempt = {
+      shard,
+      node,
+      startMs,
+      marks,
+      endMs: undefined,
+      rejection: undefined,
+      remote: undefined,
+    }
+    // The last attempt is always kept, because it has the result.
+    route.attempts[Math.min(route.attempts.length, RECORDED_MAX - 1)] = this.attempt
+    return this.attempt
+  }
+
+  private recordRejection(code: ErrorCode): void {
+    this.attempt!.endMs ??= this.routing.options.clock.monotonicMs()
+    this.attempt!.rejection = code
+  }
+
+  // ---- choosing a node
+
+  /** Whether the leader is local. A local leader may not know yet that it has a successor. */
+  private hasLocalLeader(shard: ShardId): boolean {
+    const { local, self } = this.routing.options
+    if (!local.leads(shard)) return false
+    return (this.routing.leaderOf(shard)?.node ?? self) === self
+  }
+
+  /** Whether the request is a read that the local replica can serve at its closed timestamp. */
+  private canReadLocally(shard: ShardId): boolean {
+    const { read } = this.request
+    if (read === undefined || !allowsFollowerRead(read)) return false
+    return read.at !== 0 && read.at <= this.routing.options.local.closedUpTo(shard)
+  }
+
+  /** The next node to try in this round; undefined = none is left. */
+  private remoteTarget(slot: number): NodeId | undefined {
+    const { self, cluster } = this.routing.options
+    const leader = this.routing.leaderOf(this.shard)?.node
+    const canTryLeader = leader !== undefined && this.canTry(leader)
+    if (canTryLeader && this.routing.options.isReachable(leader)) return leader
+    // The local replica was elected and is about to serve. Other nodes are tried only if that takes
+    // too long.
+    if (leader === self && this.rounds === 0) return undefined
+    const { shards } = cluster.view
+    const count = shards.replicaCountAt(slot)
+    for (let tries = 0; tries < count; tries++) {
+      const node = shards.nodeAt(slot, this.nextReplica++ % count)
+      if (node !== leader && this.canTry(node)) return node
+    }
+    return canTryLeader ? leader : undefined
+  }
+
+  private canTry(node: NodeId): boolean {
+    return node !== this.routing.options.self && !this.triedNodes.includes(node)
+  }
+
+  private forward(node: NodeId): void {
+    const { clock, transport, isReachable } = this.routing.options
+    const timeoutMs = Math.ceil(this.deadlineMs - clock.monotonicMs())
+    if (timeoutMs <= 0) return
+    const attempt = this.beginAttempt(node, undefined)
+    const leader = this.routing.leaderOf(this.shard)?.node
+    const relayedTo =
+      leader === undefined || leader === node || isReachable(leader) ? undefined : leader
+    this.relayedTo = relayedTo
+    if ((relayedTo ?? node) !== leader || !isReachable(node)) this.startGuessTimeout(node)
+    const { command, read } = this.request
+    this.request.options?.onForward?.()
+    transport.forward(
+      node,
+      {
+        shard: this.shard,
+        rangeEpoch: this.rangeEpoch,
+        mapVersion: this.mapVersion,
+        timeoutMs,
+        command: command === undefined ? undefined : this.bytes,
+        read: read === undefined ? undefined : encodeRead(read),
+        log: this.mustLog,
+        relay: relayedTo !== undefined,
+        age: this.request.options?.age,
+        trace: this.scope?.timing?.isTraced ?? false,
+      },
+      (response) =>
+        runInScope(this.scope, () => {
+          attempt.endMs = clock.monotonicMs()
+          attempt.remote = response.times
+          if (response.kind === 'error') attempt.rejection = errorCodeOfWire(response.code)
+          this.onForwardResponse(node, response, relayedTo !== undefined)
+        }),
+    )
+  }
+
+  /**
+   * Starts the short timeout for a node that may not be the leader or may be unreachable. The
+   * timeout is ignored if the node turns out to be a reachable leader.
+   */
+  private startGuessTimeout(node: NodeId): void {
+    const { scheduler, local, isReachable } = this.routing.options
+    this.timer = scheduler.after(GUESS_TIMEOUT_MS, () => {
+      if (this.routing.leaderOf(this.shard)?.node === node && isReachable(node)) return
+      local.suspectLeader(this.shard)
+      this.peerLost(node)
+    })
+  }
+
+  // ---- routing updates
+
+  mapChanged(): void {
+    if (this.searching) this.retryNow()
+  }
+
+  served(shard: ShardId, requestClass: RequestClass): void {
+    if (shard !== this.shard || !this.searching) return
+    if (requestClass !== 'read' || this.requestClass === 'read') this.retryNow()
+  }
+
+  leaderFound(leader: NodeId): void {
+    if (this.finished) return
+    if (this.searching) {
+      this.retryNow()
+      return
+    }
+    const { target } = this
+    if (target === undefined || (this.relayedTo ?? target) === leader) return
+    // The command may be in the previous target's log, so only a recorded outcome is final from now
+    // on.
+    if (this.isCommand) this.maybeLogged = true
+    this.target = undefined
+    this.lastFailure = `node ${target}, the previous leader, did not respond`
+    this.retryNow()
+  }
+
+  peerLost(node: NodeId): void {
+    if (this.finished || this.target !== node) return
+    if (this.isCommand) this.maybeLogged = true
+    this.target = undefined
+    this.lastFailure = `node ${node} did not respond`
+    this.tryNextNode(node)
+  }
+
+  /** Called when the deadline has passed. */
+  expired(): void {
+    this.registered = false
+    if (this.finished) return
+    const inFlight = this.target !== undefined
+    const reason = inFlight ? `node ${this.target} has not responded` : this.lastFailure
+    const isOutcomeUnknown = (this.mustLog || inFlight) && this.isCommand
+    const code = isOutcomeUnknown ? 'OUTCOME_UNKNOWN' : inFlight ? 'DEADLINE' : 'NO_QUORUM'
+    const consequence = isOutcomeUnknown
+      ? 'the request may still take effect: resolve its operation id'
+      : 'the request had no effect'
+    const message = `shard ${this.shard} did not respond in time (${reason}); ${consequence}`
+    this.finish(rejectionError(code, message))
+  }
+
+  // ---- responses
+
+  onOutcome(outcome: CommandOutcome): void {
+    const { self } = this.routing.options
+    if (outcome.kind === 'rejected') this.onRejection(self, outcome)
+    else this.onReply(outcome.reply)
+  }
+
+  onReadOutcome(outcome: ReadOutcome): void {
+    if (outcome.kind === 'rejected') this.onRejection(this.routing.options.self, outcome)
+    else this.onReadReply(outcome.reply)
+  }
+
+  /** @param relayed the response may come from the leader behind `node` */
+  private onForwardResponse(node: NodeId, response: ForwardResponse, relayed: boolean): void {
+    switch (response.kind) {
+      case 'reply':
+        if (!relayed) this.routing.observeLeader(this.shard, node, response.leaderTerm)
+        this.onReply(decodeCommandReply(response.reply))
+        break
+      case 'read-reply':
+        if (!relayed) this.routing.observeLeader(this.shard, node, response.leaderTerm)
+        this.onReadReply(decodeReadReply(response.reply))
+        break
+      case 'error': {
+        const code = errorCodeOfWire(response.code)
+        // A relay of an earlier release reports DEADLINE for a command that it may still send.
+        const maybeLogged =
+          response.maybeLogged || (relayed && code === 'DEADLINE' && this.isCommand)
+        const term = response.leaderTerm
+        this.onRejection(node, { ...response, kind: 'rejected', code, term, maybeLogged })
+        break
+      }
+    }
+  }
+
+  private onReadReply(reply: ReadReply): void {
+    const { account } = this
+    const bytes = account === undefined || this.finished ? 0 : replyBytes(reply)
+    if (bytes === 0 || account!.takeRows(bytes, isRepeatable(this.read))) this.finish(reply)
+    else this.awaitMemory(account!, bytes)
+  }
+
+  private awaitMemory(account: ReadAccount, bytes: number): void {
+    this.account = this.target = undefined
+    this.timer?.cancel()
+    this.setSearching(false)
+    const lateMs = (this.route.startMs + this.deadlineMs) / 2
+    const waitMs = this.isAbandoned ? 0 : lateMs - this.routing.options.clock.monotonicMs()
+    account.awaitRows(bytes, waitMs, (hasRoom) => {
+      if (hasRoom || this.isAbandoned) this.resume(true)
+      else this.finish(noRoomError())
+    })
+  }
+
+  private onReply(reply: CommandReply): void {
+    if (reply.kind !== 'stale-epoch' || this.request.isCommitStep) {
+      this.finish(reply)
+      return
+    }
+    this.recordRejection('STALE_EPOCH')
+    this.target = undefined
+    this.endRound("the shard's token range has changed")
+  }
+
+  private onRejection(node: NodeId, rejection: CallRejection): void {
+    if (this.finished) return
+    if (rejection.maybeLogged) this.maybeLogged = true
+    // Another node has been tried since, and its response is the one that counts.
+    if (this.target !== node) return
+    if (node === this.routing.options.self) this.recordRejection(rejection.code)
+    this.target = undefined
+    this.timer?.cancel()
+    this.lastFailure = rejection.message
+    const { code } = rejection
+    if (code === 'NOT_LEADER' || code === 'NO_QUORUM' || code === 'SHUTTING_DOWN') {
+      this.onNotLeader(node, rejection)
+      return
+    }
+    // A rejection that is not in the log is final only if no earlier attempt can have been logged.
+    const isFinal = !this.mustLog || this.request.isCommitStep || this.request.command === undefined
+    if (ERROR_TABLE[code].retry === 'route' || !isFinal) {
+      this.endRound(rejection.message, rejection.retryAfterMs)
+      return
+    }
+    const { message, retryAfterMs } = rejection
+    this.finish(rejectionError(code, message, retryAfterMs > 0 ? { retryAfterMs } : undefined))
+  }
+
+  /** Handles a node that is not the leader, is not serving yet, or is unavailable. */
+  private onNotLeader(node: NodeId, { code, leader, term, message }: CallRejection): void {
+    const { routing, shard } = this
+    const { self, local } = routing.options
+    if (leader !== 0) routing.observeLeader(shard, leader, term)
+    else {
+      local.suspectLeader(shard)
+      if (node !== self && code === 'NOT_LEADER') routing.forgetLeader(shard, node)
+    }
+    const isElected = node === self ? routing.leaderOf(shard)?.node === self : leader === node
+    if (code === 'NOT_LEADER' && isElected) this.endRound(message)
+    else this.tryNextNode(node)
+  }
+
+  // ---- rounds
+
+  /**
+   * Tries the next node through the scheduler, so that two nodes that redirect to each other cannot
+   * cause recursion.
+   */
+  private tryNextNode(node: NodeId): void {
+    this.triedNodes = [...this.triedNodes, node]
+    this.retryNow(false)
+  }
+
+  /**
+   * Backs off because no node is left to try or a retry is pointless for now. The next round starts
+   * after the backoff, or earlier on a routing update.
+   */
+  private endRound(reason: string, atLeastMs = 0): void {
+    if (this.finished) return
+    const { scheduler, random } = this.routing.options
+    this.lastFailure = reason
+    this.register()
+    this.setSearching(atLeastMs === 0)
+    const searchers = this.routing.waiting.searchersOf(this.shard, this.requestClass)
+    const contention = searchers / SEARCHERS_AT_FULL_RATE
+    const longestMs = Math.min(BACKOFF_MAX_MS * Math.max(1, contention), CONTENDED_BACKOFF_MAX_MS)
+    const pauseMs = backoffMs(++this.rounds, BACKOFF_MIN_MS, longestMs, random)
+    this.timer = scheduler.after(Math.max(pauseMs, atLeastMs), () => this.resume(true))
+  }
+
+  private beginRound(): void {
+    this.triedNodes = NO_NODES
+    this.setSearching(false)
+    if (this.finished) return
+    if (this.request.options?.span?.isSingleShard() === false) this.finish('split')
+    else this.dispatch()
+  }
+
+  /** Retries without delay through the scheduler, by default with a new round. */
+  private retryNow(newRound = true): void {
+    if (this.finished) return
+    this.setSearching(false)
+    this.register()
+    this.timer?.cancel()
+    this.timer = this.routing.options.scheduler.after(0, () => this.resume(newRound))
+  }
+
+  private resume(newRound: boolean): void {
+    runInScope(this.scope, () => {
+      if (newRound) this.beginRound()
+      else if (!this.finished) this.dispatch()
+    })
+  }
+
+  private setSearching(searching: boolean): void {
+    if (searching === this.searching) return
+    this.searching = searching
+    this.routing.waiting.countSearcher(this.shard, this.requestClass, searching ? 1 : -1)
+  }
+
+  private register(): void {
+    if (this.registered) return
+    this.registered = true
+    this.routing.waiting.add(this)
+  }
+
+  private finish(result: Reply | RoutingError | 'split'): void {
+    if (this.finished) return
+    this.finished = true
+    this.timer?.cancel()
+    this.setSearching(false)
+    if (this.registered) this.routing.waiting.remove(this)
+    const { request, route, attempt } = this
+    route.endMs = this.routing.options.clock.monotonicMs()
+    if (!(result instanceof RingKvError)) {
+      if (attempt?.marks !== undefined) attempt.endMs ??= route.endMs
+      this.routing.waiting.served(this.shard, this.requestClass)
+    }
+    runInScope(this.scope, () => {
+      if (result === 'split') request.options!.span!.onSplit(this.mustLog)
+      else if (result instanceof RingKvError || request.replies?.includes(result.kind) !== false) {
+        request.done(result)
+      } else request.done(new RingKvError('INTERNAL', `unexpected reply ${result.kind}`))
+    })
+  }
+}
+
+const NO_NODES: NodeId[] = []
+/** A sentinel: no key-value shard has the placement group's id. */
+const NO_SHARD = PLACEMENT_SHARD

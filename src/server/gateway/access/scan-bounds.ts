@@ -1,0 +1,47 @@
+/** The keys that a scan request selects. Authorization and reading use the same range. */
+import { keyOfBytes, type Key } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { bytesOf } from '../../../net/wire/request-context.ts'
+
+export interface KeyRange {
+  readonly start: Key
+  /** Exclusive; empty = unbounded. */
+  readonly end: Key
+}
+
+type Bounds = Pick<wire.ScanRequest.$Properties, 'prefix' | 'start' | 'end' | 'after' | 'reverse'>
+
+/** The intersection of all bounds of the request. It is empty if `end` is not above `start`. */
+export function scanBounds(request: Bounds): KeyRange {
+  const keyOf = (bytes: Bounds['prefix']): Key => keyOfBytes(bytesOf(bytes))
+  const [prefix, after] = [keyOf(request.prefix), keyOf(request.after)]
+  const range = intersect(
+    { start: prefix, end: endOfPrefix(prefix) },
+    { start: keyOf(request.start), end: keyOf(request.end) },
+  )
+  return after === '' ? range : rangeAfterKey(range, after, request.reverse === true)
+}
+
+/** The part of the range that a scan in key order visits after `key`. */
+export function rangeAfterKey(range: KeyRange, key: Key, reverse: boolean): KeyRange {
+  const none = '' as Key
+  return intersect(
+    range,
+    reverse ? { start: none, end: key } : { start: `${key}\0` as Key, end: none },
+  )
+}
+
+/** The least key above every key that starts with `prefix`; empty if there is none. */
+export function endOfPrefix(prefix: Key): Key {
+  let last = prefix.length - 1
+  while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--
+  if (last < 0) return '' as Key
+  return (prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)) as Key
+}
+
+function intersect(a: KeyRange, b: KeyRange): KeyRange {
+  return {
+    start: a.start > b.start ? a.start : b.start,
+    end: a.end !== '' && (b.end === '' || a.end < b.end) ? a.end : b.end,
+  }
+}

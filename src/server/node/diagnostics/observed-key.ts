@@ -1,0 +1,15 @@
+/**
+ * Converts a key for a diagnostic result. The Admin service hides it from callers who may not read
+ * it.
+ */
+import { keyBytes } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { ClusterState } from '../../common/cluster/cluster-state.ts'
+import type { KeyRef } from '../../store/replica/hot-keys.ts'
+
+export function observedKey(
+  { view }: ClusterState,
+  { keyspace, key }: KeyRef,
+): wire.ObservedKey.$Properties {
+  return { keyspace: view.keyspace(keyspace)?.name ?? '', key: keyBytes(key) }
+}

@@ -1,0 +1,121 @@
+/** Collects what a node has observed that may indicate a problem, and when each condition began. */
+import type { Sliced } from '../../../base/sliced.ts'
+import type { MetricsHistory } from '../../../metrics/history.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { NodeContext } from '../../common/context/node-context.ts'
+import type { StalledWatch } from '../../gateway/watch/stalled-watches.ts'
+import type { Peers } from '../../common/peers/peers.ts'
+import { diskFilling, logLatency } from './disk-trends.ts'
+import type { LoadWindows } from './load-windows.ts'
+import { observedKey } from './observed-key.ts'
+import { FLAPPING_PERIOD_MS, Outages } from './outages.ts'
+
+type Symptom = wire.Symptom.$Properties
+
+export interface SymptomSources {
+  readonly peers: Peers
+  readonly history: MetricsHistory
+  readonly load: LoadWindows
+  readonly stalledWatches: () => readonly StalledWatch[]
+}
+
+export class Symptoms {
+  private readonly context: NodeContext
+  private readonly sources: SymptomSources
+  private readonly outages = new Outages()
+  /** The monotonic time at which each current condition of this node was first seen. */
+  private onsets = new Map<string, number>()
+
+  constructor(context: NodeContext, sources: SymptomSources) {
+    this.context = context
+    this.sources = sources
+  }
+
+  everySecond(): void {
+    const { peers } = this.sources
+    const { view } = this.context.cluster
+    const states = [...peers.nodes].map((node) => {
+      return { node, isLive: peers.isLive(node), bootCounter: view.node(node)?.boot.counter ?? 0 }
+    })
+    this.outages.poll(states, this.nowMs)
+    this.updateOnsets()
+  }
+
+  /** The symptoms of this node. */
+  *own(): Sliced<Symptom[]> {
+    const ofLoad = yield* this.ofLoad()
+    this.updateOnsets()
+    const conditions = [...this.onsets].map(([kind, ms]) => ({ kind, since: this.timeOf(ms) }))
+    const all = [...conditions, ...this.ofDisk(), ...ofLoad, ...this.ofWatches()]
+    return all.map((symptom) => ({ ...symptom, node: this.context.self }))
+  }
+
+  /** The symptoms of the other nodes, as this one sees them. */
+  ofPeers(): Symptom[] {
+    const silent = this.outages.silent().map(({ node, sinceMs }) => {
+      return { kind: 'unresponsive', node, since: this.timeOf(sinceMs) }
+    })
+    const flapping = this.outages.flapping().map(({ node, sinceMs, outages }) => {
+      const [since, reference] = [this.timeOf(sinceMs), FLAPPING_PERIOD_MS / 1000]
+      return { kind: 'flapping', node, since, value: outages, reference }
+    })
+    return [...silent, ...flapping]
+  }
+
+  private updateOnsets(): void {
+    const { config } = this.context
+    const { time, heartbeats } = this.sources.peers
+    const { diskFull, diskStalled, stopping } = heartbeats.localHealth
+    const flags = {
+      clock: time.isSkewed,
+      'disk-full': diskFull,
+      'disk-stalled': diskStalled,
+      memory: this.context.resources().memoryBytes > config.memory,
+      stopping,
+    }
+    const kinds = [
+      ...Object.entries(flags).flatMap(([kind, isSet]) => (isSet ? kind : [])),
+      ...(this.context.alarms?.() ?? []).map(({ kind }) => kind),
+    ]
+    this.onsets = new Map(kinds.map((kind) => [kind, this.onsets.get(kind) ?? this.nowMs]))
+  }
+
+  private ofDisk(): Symptom[] {
+    const samples = this.sources.history.samples()
+    const latency = logLatency(samples)
+    const filling = diskFilling(samples, this.context.config.diskReserve)
+    const symptoms: Symptom[] = []
+    if (latency) symptoms.push({ kind: 'log-write', since: latency.since, value: latency.ms })
+    if (filling) {
+      const { since, secondsLeft, bytesPerSecond } = filling
+      symptoms.push({ kind: 'disk-filling', since, value: secondsLeft, reference: bytesPerSecond })
+    }
+    return symptoms
+  }
+
+  private *ofLoad(): Sliced<Symptom[]> {
+    const hot = yield* this.sources.load.dominantKey()
+    if (hot === undefined) return []
+    const { shard, requests, nodeRequests, sinceMs } = hot
+    const [key, since] = [observedKey(this.context.cluster, hot), this.timeOf(sinceMs)]
+    return [{ kind: 'hot-key', shard, key, since, value: requests, reference: nodeRequests }]
+  }
+
+  private ofWatches(): Symptom[] {
+    const stalled = this.sources.stalledWatches()
+    if (stalled.length === 0) return []
+    const { keyspace, start, from, sinceMs } = stalled[0]!
+    const key = observedKey(this.context.cluster, { keyspace, key: start })
+    const since = this.timeOf(sinceMs)
+    return [{ kind: 'watch-stalled', key, since, value: stalled.length, detail: from.peer }]
+  }
+
+  private get nowMs(): number {
+    return this.context.clock.monotonicMs()
+  }
+
+  /** Converts an earlier monotonic time to cluster time. */
+  private timeOf(monotonicMs: number): number {
+    return Math.round(this.sources.peers.time.wallMicros() - (this.nowMs - monotonicMs) * 1000)
+  }
+}

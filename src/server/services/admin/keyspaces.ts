@@ -1,0 +1,222 @@
+/**
+ * The Admin RPCs for keyspaces. Every change is proposed to placement, which validates it. The
+ * response waits briefly until the change has reached this node, so that the caller's next request
+ * here sees it. A rename or a drop also waits for the shards (name-changes.ts).
+ */
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
+import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
+import type { PartitionRule } from '../../../base/token.ts'
+import { decodePolicy, encodePolicy } from '../../../net/wire/policy-codec.ts'
+import { wire } from '../../../net/wire/protobuf.ts'
+import type { ClusterReports } from '../../../net/peer/transport.ts'
+import { unknownKeyspace } from '../../../net/wire/request-context.ts'
+import type { PlacementCommand } from '../../../placement/commands/command.ts'
+import {
+  DEFAULT_KEYSPACE_SPEC,
+  type Keyspace,
+  type KeyspaceSpec,
+} from '../../../placement/state/keyspaces.ts'
+import type { KeyspaceUse } from '../../../shard/state/usage.ts'
+import type { Node } from '../../node/node.ts'
+import { completeNameChange } from './name-changes.ts'
+import { encodePartition } from '../../../net/wire/partition-codec.ts'
+import { formerHolders } from '../../../placement/map/name-history.ts'
+
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
+const PROPAGATION_TIMEOUT_MS = 1000
+
+type Info = wire.KeyspaceInfo.$Properties
+
+export async function listKeyspaces(node: Node): Promise<Info[]> {
+  const reports = await node.membership.placement.reports()
+  const totals = totalsOf(reports)
+  const usageUnknown = lacksShards(node, reports)
+  return node.cluster.view
+    .keyspaces()
+    .map((keyspace) => ({ ...keyspaceInfo(keyspace), ...totals.get(keyspace.id), usageUnknown }))
+}
+
+/** @throws RingKvError KEYSPACE_UNKNOWN */
+export async function showKeyspace(
+  node: Node,
+  { name }: wire.ShowKeyspaceRequest,
+): Promise<wire.ShowKeyspaceResponse.$Properties> {
+  const keyspace = node.cluster.view.keyspaceNamed(name)
+  if (keyspace === undefined) throw unknownKeyspace(node.cluster, name)
+  const reports = await node.membership.placement.reports()
+  const shards = reports.shards.flatMap(({ shard, usage }) =>
+    usage
+      .filter((use) => use.keyspace === keyspace.id)
+      .map((use) => ({ shard, ...clampedUsage(use) })),
+  )
+  shards.sort((a, b) => a.shard - b.shard)
+  const written = reports.growth.find((each) => each.keyspace === keyspace.id)
+  return {
+    keyspace: {
+      ...keyspaceInfo(keyspace),
+      ...totalsOf(reports).get(keyspace.id),
+      usageUnknown: lacksShards(node, reports),
+      formerHolders: formerHolders(node.cluster.view).get(name) ?? [],
+      recordsFormerHolders: hasFeature(node.cluster.view, 'formerNames'),
+      writtenBytes: written?.bytes ?? 0,
+      writtenSeconds: written?.seconds ?? 0,
+    },
+    shards,
+  }
+}
+
+/** A new placement leader has no report on a shard until that shard has a leader. */
+function lacksShards({ cluster: { view } }: Node, { notLeader, shards }: ClusterReports): boolean {
+  const reported = new Set(shards.map(({ shard }) => shard))
+  return notLeader || view.shards.slots().some((slot) => !reported.has(view.shards.shardAt(slot)))
+}
+
+/** Each keyspace's key and byte counts, summed over all shards. */
+function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse, 'keyspace'>> {
+  const totals = new Map<KeyspaceId, { keys: number; bytes: number; historyBytes: number }>()
+  for (const { keyspace, keys, bytes, historyBytes } of shards.flatMap(({ usage }) => usage)) {
+    const total = totals.get(keyspace) ?? { keys: 0, bytes: 0, historyBytes: 0 }
+    total.keys += keys
+    total.bytes += bytes
+    total.historyBytes += historyBytes
+    totals.set(keyspace, total)
+  }
+  for (const [keyspace, total] of totals) totals.set(keyspace, clampedUsage(total))
+  return totals
+}
+
+/**
+ * A split divides its counts by estimate instead of scanning, so one shard's count can be too high
+ * and the other's too low, even negative. Only the sum is exact.
+ */
+function clampedUsage({ keys, bytes, historyBytes }: Omit<KeyspaceUse, 'keyspace'>) {
+  return {
+    keys: Math.max(0, keys),
+    bytes: Math.max(0, bytes),
+    historyBytes: Math.max(0, historyBytes),
+  }
+}
+
+/** @throws RingKvError ALREADY_EXISTS, INVALID_ARGUMENT */
+export async function createKeyspace(
+  node: Node,
+  request: wire.CreateKeyspaceRequest,
+): Promise<Info> {
+  const { keyspace, existed } = await change(node, {
+    kind: 'create-keyspace',
+    at: node.clock.now(),
+    name: request.name,
+    ...requestedRules(request),
+  })
+  const { view } = node.cluster
+  await node.membership.placement.waitForMap(
+    () => view.keyspace(keyspace.id) !== undefined,
+    PROPAGATION_TIMEOUT_MS,
+  )
+  return { ...keyspaceInfo(keyspace), existed }
+}
+
+/** @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT */
+export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceRequest): Promise<Info> {
+  const { keyspace } = await change(node, {
+    kind: 'alter-keyspace',
+    at: node.clock.now(),
+    name: request.name,
+    id: keyspaceId(request.id),
+    policy: decodePolicy(request.policy),
+    retentionMs: request.retentionMs ?? undefined,
+    quotaBytes: request.quotaBytes ?? undefined,
+  })
+  const text = JSON.stringify(keyspace)
+  const isApplied = () => JSON.stringify(node.cluster.view.keyspace(keyspace.id)) === text
+  await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
+  return keyspaceInfo(keyspace)
+}
+
+/** @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT */
+export async function dropKeyspace(node: Node, request: wire.DropKeyspaceRequest): Promise<Info> {
+  const { name } = request
+  const { keyspace } = await change(node, {
+    kind: 'drop-keyspace',
+    at: node.clock.now(),
+    name,
+    id: keyspaceId(request.id),
+  })
+  const isInMap = (): boolean => node.cluster.view.isDropped(keyspace.id)
+  const isFenced = await completeNameChange(node, isInMap, () => [keyspace.id])
+  return { ...keyspaceInfo(keyspace), unfenced: !isFenced }
+}
+
+/** @throws RingKvError KEYSPACE_UNKNOWN, ALREADY_EXISTS, INVALID_ARGUMENT */
+export async function renameKeyspace(
+  node: Node,
+  { name, id, newName }: wire.RenameKeyspaceRequest,
+): Promise<Info> {
+  const { keyspace } = await change(node, {
+    kind: 'rename-keyspace',
+    at: node.clock.now(),
+    name,
+    id: keyspaceId(id),
+    newName,
+  })
+  const { view } = node.cluster
+  const isInMap = (): boolean =>
+    view.keyspace(keyspace.id)?.name === newName || view.isDropped(keyspace.id)
+  const isFenced = await completeNameChange(node, isInMap, () => [keyspace.id])
+  return { ...keyspaceInfo(keyspace), unfenced: !isFenced }
+}
+
+async function change(
+  node: Node,
+  command: PlacementCommand,
+): Promise<{ readonly keyspace: Keyspace; readonly existed: boolean }> {
+  const reply = await node.membership.placement.propose(command)
+  if (reply.kind === 'keyspace') return reply
+  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
+  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+}
+
+function keyspaceInfo(keyspace: Keyspace): Info {
+  const { id, name, partition, policy, retentionMs, quotaBytes, fullBytes, createdAt } = keyspace
+  return {
+    id,
+    name,
+    partition: encodePartition(partition),
+    policy: encodePolicy(policy),
+    retentionMs,
+    quotaBytes,
+    full: fullBytes > 0,
+    createdAt,
+  }
+}
+
+/** The rules of a new keyspace, with defaults for those that the request omits. */
+export function requestedRules(
+  request: wire.CreateKeyspaceRequest | wire.BeginImportRequest,
+): Omit<KeyspaceSpec, 'name'> {
+  return {
+    partition: decodePartition(request.partition),
+    policy: decodePolicy(request.policy) ?? DEFAULT_KEYSPACE_SPEC.policy,
+    retentionMs: request.retentionMs || DEFAULT_KEYSPACE_SPEC.retentionMs,
+    quotaBytes: request.quotaBytes,
+  }
+}
+
+/** @throws RingKvError INVALID_ARGUMENT for a kind of rule that this server does not know */
+function decodePartition(rule: wire.PartitionRule.$Properties | null | undefined): PartitionRule {
+  const { KIND_ALL, KIND_FIRST, KIND_KEY } = wire.PartitionRule.Kind
+  const kind = rule?.kind ?? KIND_KEY
+  switch (kind) {
+    case KIND_KEY:
+      return { kind: 'key' }
+    case KIND_FIRST:
+      return { kind: 'first', parts: rule?.parts ?? 0, separator: rule?.separator ?? '' }
+    case KIND_ALL:
+      return { kind: 'all' }
+    default:
+      throw invalid(`unknown partition rule ${kind as number}`)
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * The Admin RPC that lists all shards. The console polls it, and there may be 100,000, so the
+ * response is built and encoded in slices.
+ */
+import { resultOfSliced, SHARDS_PER_SLICE, type Sliced } from '../../../base/sliced.ts'
+import { EncodedResponse } from '../../../net/grpc/services.ts'
+import { encodeMessage, wire } from '../../../net/wire/protobuf.ts'
+import { summarizeShards } from '../../../net/wire/shard-summaries.ts'
+import type { Descriptor } from '../../../shard/descriptor.ts'
+import type { Node } from '../../node/node.ts'
+
+const RING_TOKENS = 2 ** 32
+
+export async function listShards(
+  node: Node,
+  { summarize }: wire.ListShardsRequest,
+): Promise<EncodedResponse> {
+  const reports = await node.membership.placement.reports()
+  const sizes = new Map<number, number>()
+  for (const { shard, approximateBytes } of reports.shards) sizes.set(shard, approximateBytes)
+  const describe = (descriptor: Descriptor) => shardInfo(node, descriptor, sizes)
+  return resultOfSliced(node.environment.scheduler, encodeShards(node.cluster, describe, summarize))
+}
+
+/**
+ * Slices are token ranges, and each starts where the last listed shard ends. A shard that splits
+ * meanwhile is thus listed either whole or as its halves.
+ */
+export function* encodeShards(
+  cluster: { readonly view: Pick<Node['cluster']['view'], 'shards'> },
+  describe: (descriptor: Descriptor) => wire.ShardInfo.$Properties,
+  summarize: boolean,
+): Sliced<EncodedResponse> {
+  const width = Math.ceil(
+    RING_TOKENS / (Math.ceil(cluster.view.shards.size / SHARDS_PER_SLICE) || 1),
+  )
+  const parts: Buffer[] = []
+  for (let start = 0; start < RING_TOKENS;) {
+    if (start > 0) yield
+    const { shards } = cluster.view
+    const end = Math.min(start + width, RING_TOKENS)
+    const descriptors = shards.overlapping({ start, end }).map((slot) => shards.descriptorAt(slot))
+    const infos = descriptors.map(describe)
+    const part = summarize ? { summaries: [summarizeShards(infos)] } : { shards: infos }
+    parts.push(encodeMessage(wire.ListShardsResponse, part))
+    start = Math.max(end, descriptors.at(-1)?.range.end ?? 0)
+  }
+  // In protobuf, concatenating messages concatenates their repeated fields.
+  return new EncodedResponse(Buffer.concat(parts))
+}
+
+function shardInfo(
+  node: Node,
+  descriptor: Descriptor,
+  sizes: ReadonlyMap<number, number>,
+): wire.ShardInfo.$Properties {
+  const { shard, range, epoch, replicas } = descriptor
+  const leadership = node.stats.leadership(descriptor)
+  return {
+    shard,
+    start: range.start,
+    end: range.end,
+    leader: leadership.kind === 'led' ? leadership.by : 0,
+    leaderUnknown: leadership.kind === 'unknown',
+    configEpoch: epoch.config,
+    rangeEpoch: epoch.range,
+    replicas: replicas.map((place) => ({
+      replica: place.replica,
+      node: place.node,
+      learner: place.role === 'learner',
+    })),
+    appliedIndex: node.store.replica(shard)?.appliedIndex ?? 0,
+    approximateBytes: sizes.get(shard) ?? 0,
+    sizeUnknown: !sizes.has(shard),
+  }
+}

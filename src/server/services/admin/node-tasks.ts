@@ -1,0 +1,202 @@
+/**
+ * The Admin RPCs for a node's lifecycle: drain, remove (decommission), undrain, and leader
+ * eviction.
+ */
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { nodeId, type NodeId } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import {
+  drainProblems,
+  drainSharing,
+  removalProblems,
+  type RemovalInput,
+  type RemovalProblem,
+} from '../../../placement/scheduler/removal.ts'
+import { sharedDomains } from '../../../placement/scheduler/domain-report.ts'
+import { isEvictingLeaders, type NodeIntent } from '../../../placement/state/nodes.ts'
+import { shardsText } from '../../../placement/state/shard-name.ts'
+import { isVoting, replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
+import { allowsSharing } from '../../../placement/state/enforced-rule.ts'
+import type { Node } from '../../node/node.ts'
+import { ALLOW_SHARING, sharingTexts } from './failure-domains.ts'
+import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
+import { proposeWithRetry, proposeTask } from './propose.ts'
+import { taskInfo } from './tasks.ts'
+
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
+const PROPAGATION_TIMEOUT_MS = 1000
+
+/**
+ * Starts a drain or removal task, or returns the identical one that is running. `plan` makes it a
+ * dry run.
+ * @throws RingKvError NOT_FOUND, CONFLICT if the node cannot be drained, ALREADY_EXISTS, NO_QUORUM
+ */
+export async function drainNode(
+  node: Node,
+  { node: id, remove, lost, plan, by, together }: wire.DrainNodeRequest,
+): Promise<wire.PlannedTask.$Properties> {
+  const target = nodeId(id)
+  const { intent, liveness } = requireNode(node.cluster, target)
+  if (intent === 'removed') return { nothing: `node ${id} has already been removed` }
+  const input = await loadPlanningInput(node)
+  const descriptors = [...input.view.shards.descriptors()].filter((descriptor) => {
+    return replicaOn(descriptor, target) !== undefined
+  })
+  if (!remove && intent === 'draining' && descriptors.length === 0) {
+    return { nothing: `node ${id} is already drained` }
+  }
+  // Placement takes a few seconds to notice a failure. Accept a node that the listings already show
+  // as suspect.
+  if (lost && liveness === 'up' && !node.peers.isUnresponsive(target)) {
+    throw new RingKvError('CONFLICT', `node ${id} is up, so its data is not lost: stop it first`)
+  }
+  const leaving = [target, ...together.map((other) => requireNode(node.cluster, nodeId(other)).id)]
+  const warnings = checkDrainable(target, leaving, descriptors, input)
+  const { placement } = input.view
+  const group = placement !== undefined && replicaOn(placement, target) ? [placement] : []
+  const moves = [...group, ...descriptors].map(({ shard }) => ({
+    shard,
+    from: target,
+    to: 0 as const,
+  }))
+  const planned = estimateMoves(moves, input, warnings)
+  if (plan) return planned
+  if (lost && liveness !== 'down') {
+    const markDown = {
+      kind: 'set-node-liveness',
+      node: target,
+      from: liveness,
+      to: 'down',
+    } as const
+    await proposeWithRetry(node, markDown)
+  }
+  const at = node.clock.now()
+  const request = { kind: remove ? 'remove' : 'drain', node: target } as const
+  const task = await proposeTask(node, { kind: 'task-add', at, by, request })
+  await waitForIntent(node, target, (current) => current !== 'member')
+  return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+/**
+ * Makes the node accept replicas and leaders again. Replicas that were already moved are not moved
+ * back.
+ * @throws RingKvError NOT_FOUND, CONFLICT for a node that was removed, NO_QUORUM
+ */
+export async function undrainNode(
+  node: Node,
+  { node: id, plan }: wire.UndrainNodeRequest,
+): Promise<wire.UndrainNodeResponse.$Properties> {
+  const target = nodeId(id)
+  const record = requireNode(node.cluster, target)
+  const { intent } = record
+  const wasEvicting = isEvictingLeaders(record, node.clock.peek())
+  const { tasks } = await node.membership.placement.work()
+  const running = tasks.find(({ task: { state, request } }) => {
+    return state === 'running' && 'node' in request && request.node === target
+  })
+  // Always end leader eviction, because this node's view may not show it yet.
+  if (!plan) {
+    const at = node.clock.now()
+    await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs: 0 })
+  }
+  if (running === undefined && intent === 'member') return { wasMember: !wasEvicting }
+  if (intent === 'removed') {
+    throw new RingKvError(
+      'CONFLICT',
+      `node ${id} has been permanently removed: it can only join as a new node`,
+    )
+  }
+  const task = running?.task.id ?? 0
+  if (plan) return { task }
+  const end = { at: node.clock.now(), state: 'cancelled', note: 'the node was undrained' } as const
+  const ended = task !== 0 && (await proposeTask(node, { kind: 'task-end', task, ...end }))
+  // A completed drain leaves the node in the draining state, even if it completed just now.
+  if (ended === false || ended.state === 'done') {
+    await proposeWithRetry(node, { kind: 'set-node-intent', node: target, to: 'member' })
+  }
+  await waitForIntent(node, target, (current) => current === 'member')
+  return { task }
+}
+
+/**
+ * Evicts leaders from the node for `forMs`, and returns how many shards it still leads.
+ * @throws RingKvError NOT_FOUND, CONFLICT for a node that was removed, NO_QUORUM
+ */
+export async function evictLeaders(
+  node: Node,
+  { node: id, forMs, plan }: wire.RestNodeRequest,
+): Promise<wire.RestNodeResponse.$Properties> {
+  const target = nodeId(id)
+  requireNode(node.cluster, target)
+  if (!plan) {
+    const at = node.clock.now()
+    await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs })
+  }
+  const led = [...node.cluster.view.shards.descriptors()].filter((descriptor) => {
+    const leadership = node.stats.leadership(descriptor)
+    return leadership.kind === 'led' && leadership.by === target
+  })
+  return { leaders: led.length }
+}
+
+/** @throws RingKvError NOT_FOUND, INVALID_ARGUMENT, NO_QUORUM */
+export async function checkRemoval(
+  node: Node,
+  { nodes }: wire.CheckRemovalRequest,
+): Promise<wire.CheckRemovalResponse.$Properties> {
+  if (nodes.length === 0) throw invalid('specify at least one node')
+  const targets = nodes.map((id) => requireNode(node.cluster, nodeId(id)).id)
+  return { problems: [...removalProblems(targets, await loadPlanningInput(node))] }
+}
+
+/**
+ * Rejects a drain that could never finish. Returns warnings about the violations of the
+ * failure-domain rule that exist, or that the drain would cause because sharing is allowed.
+ * @param leaving `target`, and the nodes that are drained with it
+ */
+function checkDrainable(
+  target: NodeId,
+  leaving: readonly NodeId[],
+  descriptors: readonly Descriptor[],
+  input: RemovalInput,
+): string[] {
+  const { view, replicas } = input
+  const refuse = (why: string): never => {
+    throw new RingKvError('CONFLICT', `node ${target} cannot be drained: ${why}`)
+  }
+  const problems = [...withoutMajority(descriptors, input), ...drainProblems(leaving, input)]
+  if (problems.length > 0) refuse(problemsText(problems))
+  const caused = [...drainSharing(leaving, input)].map(([label, shards]) => {
+    const text = `${shardsText(shards)} would have too many replicas in one ${label}`
+    if (allowsSharing(view)) return text
+    return refuse(`${text}: add a node in another ${label} first, or ${ALLOW_SHARING}`)
+  })
+  return [...sharingTexts(sharedDomains(view, replicas)), ...caused]
+}
+
+/** The shards that currently lack the quorum for a membership change. */
+function withoutMajority(
+  descriptors: readonly Descriptor[],
+  { view }: RemovalInput,
+): RemovalProblem[] {
+  return descriptors
+    .filter(({ replicas }) => {
+      const voters = replicas.filter(({ role }) => isVoting(role))
+      const live = voters.filter(({ node }) => view.node(node)?.liveness === 'up')
+      return live.length * 2 <= voters.length
+    })
+    .map(({ shard }) => ({ code: 'NO_QUORUM', shard, domain: '' }))
+}
+
+function waitForIntent(
+  { membership: { placement }, cluster }: Node,
+  target: NodeId,
+  isWanted: (intent: NodeIntent) => boolean,
+): Promise<void> {
+  return placement.waitForMap(
+    () => isWanted(cluster.view.node(target)!.intent),
+    PROPAGATION_TIMEOUT_MS,
+  )
+}

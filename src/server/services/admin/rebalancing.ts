@@ -1,0 +1,158 @@
+/**
+ * The RPC behind `kvctl rebalance`: an administrator reviews a plan, then applies exactly that
+ * plan. A plan's id is a hash of its moves (plan-id.ts), so any node can recompute the plan when it
+ * is applied. A different id means that the cluster has changed. A plan that regroups shards also
+ * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
+ */
+import { sleep } from '../../../base/sleep.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Slices } from '../../../placement/balance/slices.ts'
+import { balanceMoves, scatterWidths } from '../../../placement/scheduler/balance-scheduler.ts'
+import { scatterBound } from '../../../placement/state/scatter-width.ts'
+import { planDifference, planId } from '../../../placement/scheduler/plan-id.ts'
+import { TASK_MOVES_MAX, type TaskMove } from '../../../placement/state/task.ts'
+import type { PlacementWork } from '../../../placement/scheduler/placement-work.ts'
+import type { Node } from '../../node/node.ts'
+import { estimateMoves, loadPlanningInput, silentText, type PlanningInput } from './preflight.ts'
+import { proposeTask } from './propose.ts'
+import { taskInfo } from './tasks.ts'
+import { replicasOn } from '../../../placement/scheduler/task-progress.ts'
+
+/** Number of recent plans that are cached. */
+const RECENT_PLANS_MAX = 16
+
+interface Plan {
+  readonly moves: readonly TaskMove[]
+  /** Undefined if the scatter width is not bounded. */
+  readonly peers: Pick<wire.PlannedTask.$Properties, 'peersBefore' | 'peersAfter'> | undefined
+  readonly warnings: readonly string[]
+  /** The `layoutOf` from which it was computed. */
+  readonly layout: string
+}
+
+export class Rebalancing {
+  private readonly node: Node
+  private readonly recentPlans = new Map<string, Plan>()
+
+  constructor(node: Node) {
+    this.node = node
+  }
+
+  /** @throws RingKvError NO_QUORUM, CONFLICT */
+  async handle({ apply, by }: wire.RebalanceRequest): Promise<wire.RebalanceResponse.$Properties> {
+    const { node } = this
+    const input = await loadPlanningInput(node)
+    const work = await node.membership.placement.work()
+    const earlier = work.tasks.findLast(({ task: { request } }) => {
+      return apply !== '' && request.kind === 'move' && request.plan === apply
+    })?.task
+    if (earlier?.state === 'running') {
+      return { planned: { task: taskInfo(earlier), existed: true, plan: apply } }
+    }
+    const shown = this.recentPlans.get(apply)
+    const isCurrent = shown?.peers !== undefined && shown.layout === layoutOf(input, work)
+    const current = isCurrent ? shown : await this.plan(input, work)
+    const { moves, peers, warnings } = current
+    const plan = moves.length === 0 ? '' : planId(moves)
+    const outages = outageWarnings(input)
+    const planned = { ...estimateMoves(moves, input, [...outages, ...warnings]), ...peers, plan }
+    if (apply === '') {
+      this.remember(plan, current)
+      const why =
+        outages.length > 0 ? 'no replicas can be moved now' : 'replicas are already balanced'
+      return { planned: { ...planned, nothing: plan === '' ? why : '' } }
+    }
+    if (plan !== apply) {
+      if (earlier?.state === 'done') {
+        return { planned: { nothing: `plan ${apply} has already been applied` } }
+      }
+      this.remember(plan, current)
+      const { gone, added } =
+        shown === undefined ? { gone: [], added: [] } : planDifference(shown.moves, moves)
+      return { planned, changed: true, gone: [...gone], added: [...added] }
+    }
+    const at = node.clock.now()
+    const request = { kind: 'move', plan, moves } as const
+    const task = await proposeTask(node, { kind: 'task-add', at, by, request })
+    return { planned: { ...planned, task: taskInfo(task), existed: task.createdAt !== at } }
+  }
+
+  private async plan(planning: PlanningInput, work: PlacementWork): Promise<Plan> {
+    const { view, replicas, observations, hosts } = planning
+    const layout = layoutOf(planning, work)
+    const scatterWidth = scatterBound(view, hosts.list.length, replicas)
+    const input = {
+      shards: view.shards,
+      running: work.operators.filter(({ state }) => state === 'running'),
+      hosts,
+      replicas,
+      observed: observations.shards,
+      scatterWidth,
+      regroupingMoves: TASK_MOVES_MAX,
+      version: view.version,
+      now: this.node.clock.peek(),
+    }
+    const all = await this.resultOf(balanceMoves(input))
+    const moves = all.slice(0, TASK_MOVES_MAX)
+    const left = all.length - moves.length
+    const warnings = left > 0 ? [`${left} more moves do not fit in one plan; plan again later`] : []
+    if (scatterWidth === 0) return { moves, peers: undefined, warnings, layout }
+    const { before, after } = await this.resultOf(scatterWidths(input, moves))
+    if (after > scatterWidth) {
+      const why = whyTooManyPeers(scatterWidth, replicas, moves.length > 0)
+      warnings.push(`the peers per node stay above scatterWidth, which is ${scatterWidth}: ${why}`)
+    }
+    return { moves, peers: { peersBefore: before, peersAfter: after }, warnings, layout }
+  }
+
+  /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
+  private async resultOf<Result>(slices: Slices<Result>): Promise<Result> {
+    for (;;) {
+      const step = slices.next()
+      if (step.done === true) return step.value
+      await sleep(this.node.environment.scheduler, 0)
+    }
+  }
+
+  private remember(id: string, plan: Plan): void {
+    if (id === '') return
+    this.recentPlans.delete(id)
+    this.recentPlans.set(id, plan)
+    const [oldest] = this.recentPlans.keys()
+    if (this.recentPlans.size > RECENT_PLANS_MAX) this.recentPlans.delete(oldest!)
+  }
+}
+
+function whyTooManyPeers(scatterWidth: number, replicas: number, hasMoves: boolean): string {
+  if (scatterWidth < replicas - 1) {
+    return `with ${replicas} replicas of each shard, a node has at least ${replicas - 1} peers`
+  }
+  return hasMoves
+    ? 'plan again after this plan is done'
+    : 'lowering it needs all nodes up and free disk space, and failure domains and balance come first'
+}
+
+/** A string that changes with every input of a plan other than sizes and free space. */
+function layoutOf({ view, hosts }: PlanningInput, { operators }: PlacementWork): string {
+  const { shards, settings } = view
+  // Epochs only grow.
+  let epochs = 0
+  for (const { epoch } of shards.descriptors()) epochs += epoch.config + epoch.range
+  const running = operators.filter(({ state }) => state === 'running').map(({ id }) => id)
+  const labels = JSON.stringify(hosts.list.map((host) => host.labels))
+  return [epochs, settings.scatterWidth, hosts.fingerprint(), labels, ...running].join(' ')
+}
+
+function outageWarnings({ view, hosts }: PlanningInput): string[] {
+  const silent = view
+    .nodes()
+    .map(({ id }) => id)
+    .filter((id) => {
+      if (hosts.isLive(id) || hosts.isRemoved(id)) return false
+      return !hosts.isDraining(id) || replicasOn(view.shards, id) > 0
+    })
+  if (silent.length === 0) return []
+  return [
+    `${silentText(silent)}, so moves that would have to wait are left out; plan again after the outage`,
+  ]
+}

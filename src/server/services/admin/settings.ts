@@ -1,0 +1,68 @@
+/**
+ * The Admin RPCs for cluster-wide settings. Changes are proposed to placement, and the listing
+ * comes from this node's view.
+ */
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import {
+  defaultSettingsAt,
+  lifetimeProblem,
+  settingBounds,
+  settingsProblem,
+  splitSizeProblem,
+  featureOfSetting,
+} from '../../../placement/state/settings.ts'
+import type { Node } from '../../node/node.ts'
+
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
+const PROPAGATION_TIMEOUT_MS = 1000
+
+export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
+  const { settings, clusterVersion } = node.cluster.view
+  const defaults = defaultSettingsAt(clusterVersion.number)
+  return settingBounds().map(([name, [least, greatest]]) => {
+    return { name, value: settings[name], initial: defaults[name], least, greatest }
+  })
+}
+
+/**
+ * Changes the given settings atomically. `plan` makes it a dry run.
+ * @throws RingKvError INVALID_ARGUMENT, naming the setting, the value and the bounds
+ */
+export async function changeSettings(
+  node: Node,
+  { settings: requested, plan }: wire.ChangeSettingsRequest,
+): Promise<wire.ChangeSettingsResponse.$Properties> {
+  const values = Object.fromEntries(requested.map(({ name, value }) => [name ?? '', value ?? 0]))
+  const { settings: before } = node.cluster.view
+  const after = { ...before, ...values }
+  const problem =
+    problemOf(values) ??
+    lifetimeProblem(after, node.cluster.view.keyspaces()) ??
+    splitSizeProblem(after)
+  if (problem !== undefined) throw invalid(problem)
+  for (const name of Object.keys(values)) requireFeature(node.cluster.view, featureOfSetting(name))
+  const changes = settingBounds().flatMap(([name]) => {
+    const [from, to] = [before[name], values[name] ?? before[name]]
+    return from === to ? [] : [{ name, from, to }]
+  })
+  if (plan) return { changes }
+  // Propose every requested value, not only those that differ: this node's view may be stale.
+  const reply = await node.membership.placement.propose({ kind: 'set-settings', changes: values })
+  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
+  const isApplied = (): boolean =>
+    changes.every(({ name, to }) => node.cluster.view.settings[name] === to)
+  await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
+  return { changes }
+}
+
+function problemOf(values: Readonly<Record<string, number>>): string | undefined {
+  if (Object.keys(values).length === 0) return 'specify at least one setting to change'
+  if ('clockShiftMs' in values) {
+    return 'clockShiftMs is derived from the timestamps in the logs: see "kvctl clock adopt"'
+  }
+  return settingsProblem(values)
+}

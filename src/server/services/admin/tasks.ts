@@ -1,0 +1,122 @@
+/** The Admin RPCs for tasks and the event history, based on the placement leader's work report. */
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { currentStep, type Operator } from '../../../placement/state/operator.ts'
+import { shardName } from '../../../placement/state/shard-name.ts'
+import { displayNote } from '../../../placement/state/stored-notes.ts'
+import type { Task, TaskRequest } from '../../../placement/state/task.ts'
+import type { TaskReport } from '../../../placement/scheduler/placement-work.ts'
+import type { Node } from '../../node/node.ts'
+import { proposeTask } from './propose.ts'
+
+/** @throws RingKvError NO_QUORUM */
+export async function listTasks(node: Node): Promise<wire.TaskInfo.$Properties[]> {
+  const { tasks } = await node.membership.placement.work()
+  return tasks.map(reportInfo)
+}
+
+/** @throws RingKvError NOT_FOUND, NO_QUORUM */
+export async function cancelTask(
+  node: Node,
+  { id, by }: wire.CancelTaskRequest,
+): Promise<wire.TaskInfo.$Properties> {
+  const note = by === '' ? 'cancelled' : `cancelled by ${by}`
+  const at = node.clock.now()
+  return taskInfo(
+    await proposeTask(node, { kind: 'task-end', at, task: id, state: 'cancelled', note }),
+  )
+}
+
+/**
+ * Finished tasks and operators, oldest first.
+ * @throws RingKvError NO_QUORUM
+ */
+export async function listEvents(node: Node): Promise<wire.EventInfo.$Properties[]> {
+  const { tasks, operators } = await node.membership.placement.work()
+  const events = [
+    ...tasks.map(({ task: { id, state, note, by, createdAt, endedAt, request } }) => {
+      const text = taskText(request)
+      return { at: endedAt, createdAt, kind: 'task', id, text, state, note: displayNote(note), by }
+    }),
+    ...operators.map((operator) => {
+      const { id, state, note, reason, createdAt, changedAt } = operator
+      const text = operatorText(operator, node.cluster)
+      return {
+        at: changedAt,
+        createdAt,
+        kind: 'operator',
+        id,
+        text,
+        state,
+        note: displayNote(note),
+        by: reason,
+      }
+    }),
+  ]
+  return events.filter(({ state }) => state !== 'running').sort((a, b) => a.at - b.at)
+}
+
+/** @throws RingKvError NO_QUORUM */
+export async function listOperators(node: Node): Promise<wire.RunningOperator.$Properties[]> {
+  const { operators } = await node.membership.placement.work()
+  return operators.flatMap((operator) => {
+    const { id, shard, action, reason, createdAt } = operator
+    const step = currentStep(operator)
+    if (step === undefined) return []
+    const { add = 0, remove = 0 } = action.kind === 'replace' ? action : {}
+    const from = remove === 0 ? 0 : (node.cluster.nodeOfReplica(shard, remove) ?? 0)
+    const text = operatorText(operator, node.cluster)
+    return { id, shard, kind: action.kind, from, to: add, step, reason, createdAt, text }
+  })
+}
+
+export function taskInfo(task: Task): wire.TaskInfo.$Properties {
+  const { id, request, by, state, createdAt, endedAt } = task
+  const note = displayNote(task.note)
+  return { id, kind: request.kind, text: taskText(request), by, state, note, createdAt, endedAt }
+}
+
+function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
+  const { task, left, done, dropped, lately, latelyMs = 0, waiting } = report
+  return {
+    ...taskInfo(task),
+    left: left.count,
+    bytesLeft: left.bytes,
+    done,
+    dropped,
+    lately: lately.count,
+    bytesLately: lately.bytes,
+    latelyMs,
+    waiting: waiting.map(({ shard, code, detail }) => ({ shard, code, detail })),
+  }
+}
+
+function taskText(request: TaskRequest): string {
+  switch (request.kind) {
+    case 'drain':
+      return `drain node ${request.node}`
+    case 'remove':
+      return `remove node ${request.node}`
+    case 'split':
+      return `split shard ${request.shard}`
+    case 'replicas':
+      return `change the replication factor from ${request.from} to ${request.to}`
+    case 'move': {
+      const [move, ...more] = request.moves
+      if (request.plan !== '') return `rebalance by plan ${request.plan}`
+      if (move === undefined || more.length > 0) return 'move replicas'
+      return `move shard ${move.shard} from node ${move.from} to node ${move.to}`
+    }
+  }
+}
+
+/** Describes an operator by nodes. The source node is omitted if this node no longer knows it. */
+function operatorText({ shard, action }: Operator, cluster: Node['cluster']): string {
+  if (action.kind === 'split') return `split shard ${shard}, creating shard ${action.child}`
+  const { add, remove } = action
+  const name = shardName(shard)
+  if (remove === 0) return `add a replica of ${name} on node ${add}`
+  const from = cluster.nodeOfReplica(shard, remove)
+  const replica =
+    from === undefined ? `a replica of ${name}` : `${name}'s replica from node ${from}`
+  return add === 0 ? `remove ${replica}` : `move ${replica} to node ${add}`
+}

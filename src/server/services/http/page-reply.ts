@@ -1,0 +1,69 @@
+/** A page of a scan or query over HTTP. */
+import type { FilterReader } from '../../../base/filter-reader.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { bytesOfBase64 } from '../../../versions/json/notation.ts'
+import type { Exchange } from './exchange.ts'
+import { jsonText, RawJson } from './json-writer.ts'
+import { opaqueText } from './notation.ts'
+import { jsonReply, warningsOf, type Reply } from './replies.ts'
+import { rowOf } from './results.ts'
+
+const PAGE_ROWS_DEFAULT = 100
+/**
+ * A response of the gateway has about 1 MiB at most. A page ends with the one that reaches this.
+ */
+const PAGE_BYTES = 4 << 20
+
+interface PageParameters {
+  readonly limit?: number | undefined
+  readonly cursor?: string | undefined
+}
+
+/** The gateway may return fewer rows than it is asked for, so a page can take several requests. */
+export async function pageReply(
+  exchange: Exchange,
+  kind: 'scan' | 'query',
+  request: wire.ScanRequest.$Properties | wire.QueryRequest.$Properties,
+  { limit = PAGE_ROWS_DEFAULT, cursor: start = '' }: PageParameters,
+  filter?: FilterReader,
+): Promise<Reply> {
+  const rows: RawJson[] = []
+  const warnings = [filter?.warning]
+  let cursor = bytesOfBase64(filter?.cursor ?? start, 'cursor')
+  // A range with many deleted keys could otherwise time out at every attempt.
+  const lastRequestMs = exchange.leftMs / 2
+  for (let total = 0; ;) {
+    let bytes = 0
+    const readAt = await exchange.ask(
+      kind,
+      { ...request, cursor, limit: limit - rows.length },
+      (response) => {
+        const page = response[kind]!
+        for (const row of page.rows ?? []) {
+          const text = jsonText(rowOf(request.keysOnly === true ? { ...row, value: null } : row))
+          rows.push(new RawJson(text))
+          bytes += text.length
+        }
+        cursor = Buffer.from(page.cursor ?? [])
+        if (response.query?.warning) warnings.push(response.query.warning)
+        return page.readAt ?? 0
+      },
+    )
+    total += bytes
+    const wantsMore = cursor.length > 0 && rows.length < limit && total < PAGE_BYTES
+    if (
+      wantsMore &&
+      exchange.connected &&
+      exchange.leftMs > lastRequestMs &&
+      exchange.reserve(bytes)
+    )
+      continue
+    const next = opaqueText(cursor)
+    return jsonReply({
+      rows,
+      cursor: filter?.nextCursor(next) ?? next ?? null,
+      readAt,
+      ...warningsOf(warnings),
+    })
+  }
+}

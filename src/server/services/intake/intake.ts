@@ -1,0 +1,69 @@
+/**
+ * Admission control. Every client request passes `admit`, whether it came in a session, in a gRPC
+ * call or over HTTP, and holds a ticket until its response.
+ */
+import type { Clock, Scheduler } from '../../../base/clock.ts'
+import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import type { Meters } from '../../../metrics/meters.ts'
+import type { NetLog } from '../../../net/grpc/net-log.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { REQUESTS } from '../../gateway/access/request-table.ts'
+import { CallQueue, type Load } from './call-queue.ts'
+import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
+import { Ticket, type TicketOwner } from './ticket.ts'
+
+export interface IntakeOptions {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly pools: Pools
+  readonly load: Load
+  readonly meters: Meters
+  readonly log: NetLog
+}
+
+/** The retry delay suggested when memory is short, in milliseconds. */
+const RETRY_AFTER_MS = 50
+
+export function tooManyOpen(
+  message = 'this node has reached its limit of in-flight requests across all clients',
+): RingKvError {
+  return rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
+}
+
+export class Intake {
+  readonly options: IntakeOptions
+  readonly pools: Pools
+  /** Where unary calls and HTTP requests wait before their messages are read. */
+  readonly queue: CallQueue
+  /** The total size of encoded requests and responses. */
+  readonly bytes: { received: number; sent: number }
+  /** The number of tickets that are not released. */
+  tickets = 0
+
+  constructor(options: IntakeOptions) {
+    this.options = options
+    this.pools = options.pools
+    this.queue = new CallQueue(options, options.pools.calls)
+    this.bytes = options.meters.clientBytes
+  }
+
+  /** The number of client requests that have no response yet. */
+  get openRequests(): number {
+    return this.tickets + this.queue.waiting
+  }
+
+  /**
+   * Returns a ticket, or the error `OVERLOADED`.
+   * @param size of the encoded request, in bytes
+   */
+  admit(owner: TicketOwner, size: number): Ticket | RingKvError {
+    if (!this.pools.requests.take(REQUEST_BYTES + size)) return tooManyOpen()
+    this.tickets++
+    return new Ticket(this, owner, size)
+  }
+
+  /** Counts a request that was rejected before it reached the gateway, which counts the others. */
+  rejected(body: wire.Request['body'], code: string): void {
+    this.options.meters.requests.countError(body ? REQUESTS[body].metric : 'unknown', code)
+  }
+}

@@ -1,0 +1,185 @@
+/**
+ * A wrapper of the storage engine that resolves large values on read. A large value is stored in a
+ * row of its own, and its version's row holds a pointer to it (shard/rows/large-rows.ts). Readers
+ * of this wrapper get the two joined. Rows without a pointer need no second read, and neither do
+ * rows whose values a scan does not need.
+ *
+ * A large row is immutable, but it may be deleted between the two reads. Both reads are then
+ * repeated in an engine snapshot. If the row is missing there too, the engine is corrupt: the
+ * reader gets the bare pointer, fails to decode it, and handles it like any other corrupt row.
+ *
+ * List deltas (shard/rows/delta-rows.ts) are resolved in the same way. The base of a collected
+ * version may be gone even in a snapshot; its reader gets the bare delta and ignores it.
+ */
+import { isDelta, rebuiltBytes } from '../../../shard/rows/delta-rows.ts'
+import { isHistoryKey } from '../../../shard/rows/keys.ts'
+import { joined, targetOf } from '../../../shard/rows/large-rows.ts'
+import {
+  rowBytes,
+  type Engine,
+  type EngineReader,
+  type Row,
+  type ScanRange,
+} from '../../../storage/engine.ts'
+import { rebuildRows, type ChainSource } from './delta-reader.ts'
+
+/** Repeats a read in an engine snapshot. */
+type RetryInSnapshot = <Result>(read: (reader: EngineReader) => Promise<Result>) => Promise<Result>
+
+/** The result fulfills the contract of `Engine`. Page limits apply to the joined rows. */
+export function joinedEngine(engine: Engine): Engine {
+  const snapshot: Engine['snapshot'] = () => {
+    const frozen = engine.snapshot()
+    return { ...joinedReader(frozen, undefined), close: () => frozen.close() }
+  }
+  const retryInSnapshot: RetryInSnapshot = (read) => {
+    const frozen = snapshot()
+    return read(frozen).finally(() => frozen.close())
+  }
+  return {
+    ...joinedReader(engine, retryInSnapshot),
+    snapshot,
+    write: (batch) => engine.write(batch),
+    flush: () => engine.flush(),
+    approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
+    compact: (gte, lt, liveShare) => engine.compact(gte, lt, liveShare),
+    property: (name) => engine.property(name),
+    close: () => engine.close(),
+  }
+}
+
+/** @param retryInSnapshot undefined if the reader already is a snapshot */
+function joinedReader(
+  reader: EngineReader,
+  retryInSnapshot: RetryInSnapshot | undefined,
+): EngineReader {
+  async function multiGet(
+    keys: readonly Buffer[],
+    maxBytes?: number,
+  ): Promise<(Buffer | undefined)[]> {
+    const values = await reader.multiGet(keys)
+    if (!values.some((value, i) => value && isIndirect(keys[i]!, value))) return values
+    if (maxBytes !== undefined) values.length = fittingValues(keys, values, maxBytes)
+    const rows = values.map((value, i) => value && { key: keys[i]!, value })
+    const isComplete = await resolve(reader, rows, values)
+    return isComplete || retryInSnapshot === undefined
+      ? values
+      : retryInSnapshot((frozen) => frozen.multiGet(keys, maxBytes))
+  }
+
+  async function iterate(range: ScanRange): Promise<Row[]> {
+    const stored = await reader.iterate(range)
+    if (!stored.some((row) => isNeeded(row, range))) return stored
+    const page: Row[] = []
+    // A row that stays unresolved is smaller than expected, and more rows must fill the page.
+    for (let room = range.maxBytes ?? Infinity; room > 0 && page.length < stored.length;) {
+      const rows = firstRows(stored.slice(page.length), room, range)
+      const values = rows.map(({ value }) => value)
+      const needed = rows.map((row) => (isNeeded(row, range) ? row : undefined))
+      const isComplete = await resolve(reader, needed, values)
+      if (!isComplete && retryInSnapshot !== undefined)
+        return retryInSnapshot((frozen) => frozen.iterate(range))
+      for (let i = 0; i < rows.length && room > 0; i++) {
+        page.push({ key: rows[i]!.key, value: values[i]! })
+        room -= rowBytes(page.at(-1)!)
+      }
+    }
+    return page
+  }
+
+  return { multiGet, iterate, get: async (key) => (await multiGet([key]))[0] }
+}
+
+function isDeltaRow(key: Buffer, value: Buffer): boolean {
+  return isHistoryKey(key) && isDelta(value)
+}
+
+/** Whether the row is a pointer or a delta. */
+function isIndirect(key: Buffer, value: Buffer): boolean {
+  return targetOf(key, value) !== undefined || isDeltaRow(key, value)
+}
+
+function isNeeded({ key, value }: Row, { needsValue }: ScanRange): boolean {
+  return isIndirect(key, value) && (needsValue?.(key, value) ?? true)
+}
+
+/**
+ * For each pointer or delta among `rows`, puts the full row at the same index of `values`. Returns
+ * whether that succeeded for all.
+ */
+async function resolve(
+  reader: EngineReader,
+  rows: readonly (Row | undefined)[],
+  values: (Buffer | undefined)[],
+): Promise<boolean> {
+  const isJoined = await join(reader, rows, values)
+  const deltas = rows.flatMap((row, index) =>
+    row && isDeltaRow(row.key, row.value) ? [{ ...row, index }] : [],
+  )
+  if (deltas.length === 0) return isJoined
+  const rebuilt = await rebuildRows(chainSource(reader), deltas)
+  deltas.forEach(({ index, value }, i) => (values[index] = rebuilt[i] ?? value))
+  return isJoined && !rebuilt.includes(undefined)
+}
+
+/** Like `resolve`, for pointers only. */
+async function join(
+  reader: EngineReader,
+  rows: readonly (Row | undefined)[],
+  values: (Buffer | undefined)[],
+): Promise<boolean> {
+  const wanted = rows.flatMap((row, index) => {
+    const target = row && targetOf(row.key, row.value)
+    return target ? [{ index, key: target.key }] : []
+  })
+  if (wanted.length === 0) return true
+  const found = await reader.multiGet(wanted.map(({ key }) => key))
+  wanted.forEach(({ index }, i) => {
+    const large = found[i]
+    if (large !== undefined) values[index] = joined(values[index]!, large)
+  })
+  return !found.includes(undefined)
+}
+
+function chainSource(reader: EngineReader): ChainSource {
+  return {
+    iterate: (range) => reader.iterate(range),
+    async joinedValue(key, stored) {
+      const value = stored ?? (await reader.get(key))
+      const values = [value]
+      return (await join(reader, [value && { key, value }], values)) ? values[0] : undefined
+    },
+  }
+}
+
+/**
+ * The rows up to and including the one that reaches `maxBytes`. A row that will be resolved counts
+ * with the size of its value.
+ */
+function firstRows(rows: Row[], maxBytes: number, range: ScanRange): Row[] {
+  let bytes = 0
+  const last = rows.findIndex((row) => {
+    bytes += isNeeded(row, range) ? resolvedBytes(row) : rowBytes(row)
+    return bytes >= maxBytes
+  })
+  return last < 0 ? rows : rows.slice(0, last + 1)
+}
+
+/** Like `firstRows`, for the values of `keys`. Returns their number. */
+function fittingValues(
+  keys: readonly Buffer[],
+  values: readonly (Buffer | undefined)[],
+  maxBytes: number,
+): number {
+  let bytes = 0
+  const last = values.findIndex((value, i) => {
+    const key = keys[i]!
+    if (value) bytes += isIndirect(key, value) ? resolvedBytes({ key, value }) : value.length
+    return bytes >= maxBytes
+  })
+  return last < 0 ? values.length : last + 1
+}
+
+function resolvedBytes({ key, value }: Row): number {
+  return targetOf(key, value)?.bytes ?? rebuiltBytes(value)
+}

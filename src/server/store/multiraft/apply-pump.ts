@@ -1,0 +1,323 @@
+/**
+ * The apply loop: applies the committed entries of all shards of a node to their state machines.
+ *
+ * Each shard's entries are applied strictly in order. Shards take turns, and a shard whose next
+ * entry needs rows from the engine waits for them without blocking the others. A reply is sent as
+ * soon as its entry is applied: the Raft log provides durability, and the engine is written later.
+ *
+ * On a follower no caller waits for an entry, so apply is deferred for a short delay. Applying
+ * several entries of a shard together is cheaper than applying each on arrival. The deferred work
+ * is spread over several event loop turns, so that the leader's next appends are acknowledged in
+ * between.
+ *
+ * The effects stay in each state machine's memory until engine-batches.ts writes them.
+ */
+import { assert } from '../../../base/assert.ts'
+import type { Timer } from '../../../base/clock.ts'
+import type { Entry, Message } from '../../../raft/messages.ts'
+import type { Engine } from '../../../storage/engine.ts'
+import { BatchLane, EngineBatches, type BatchOptions, type BatchTarget } from './engine-batches.ts'
+import type { PendingRows } from './replicated-state.ts'
+import { RowReader } from './row-reader.ts'
+
+/** A replica whose entries the pump applies. */
+export interface ApplyTarget extends BatchTarget {
+  /** Applies a configuration change, to the Raft core first. */
+  applyConfChange(entry: Entry): void
+  entryApplied(entry: Entry): void
+  /** Called when all entries of a committed batch are applied, with the responses to deliver. */
+  batchApplied(responses: readonly Message[]): void
+}
+
+interface CommittedBatch {
+  readonly entries: readonly Entry[]
+  readonly responses: readonly Message[]
+}
+
+/** The apply state of one shard, in addition to its engine write state. */
+class Lane extends BatchLane<ApplyTarget> {
+  readonly committed: CommittedBatch[] = []
+  /** Position of the next entry in the first committed batch. */
+  position = 0
+  /** True while the next entry waits for rows from the engine. */
+  waiting = false
+  /** Number of prefetches in flight. */
+  prefetches = 0
+  /** Index of the last deferred entry that was checked for rows to prefetch. */
+  prefetchedIndex = 0
+  /** True while the lane is in `deferred`. */
+  isDeferred = false
+  /** Bytes of the deferred entries. */
+  deferredBytes = 0
+}
+
+export interface ApplyPumpOptions extends BatchOptions {
+  /** Requests a call of `run`, because some shard can make progress. */
+  readonly wake: () => void
+}
+
+/** How long apply is deferred when no caller waits for the entries. */
+const APPLY_DELAY_MS = 50
+/**
+ * Maximum deferred bytes per shard. Without it, a follower that is catching up would apply only one
+ * committed batch per delay.
+ */
+const DEFERRED_BYTES_MAX = 128 * 1024
+
+/** Bytes after which `run` takes no more deferred lanes: about a millisecond of work. */
+const RUN_BYTES = 64 * 1024
+
+/**
+ * Bytes of parsed JSON after which `run` leaves the remaining entries to the next turn. A replica
+ * that catches up on patches would otherwise block the event loop for seconds.
+ */
+const RUN_PARSED_BYTES = 1 << 20
+
+function isNormal({ type }: Entry): boolean {
+  return type === 'normal'
+}
+
+export class ApplyPump {
+  private readonly options: ApplyPumpOptions
+  private readonly lanes = new Map<ApplyTarget, Lane>()
+  private readonly reader: RowReader
+  private readonly batches: EngineBatches
+  private runnable: Lane[] = []
+  /** Lanes with entries that no caller waits for. */
+  private deferred: Lane[] = []
+  /** Number of lanes at the head of `deferred` whose delay has ended. */
+  private dueCount = 0
+  /** Runs while some deferred lane is not due yet. */
+  private delayTimer: Timer | undefined
+  /** Whether the next `run` must apply all deferred entries. */
+  private isExpedited = false
+
+  constructor(engine: Engine, options: ApplyPumpOptions) {
+    this.options = options
+    this.reader = new RowReader(engine, options.fatal)
+    this.batches = new EngineBatches(engine, {
+      ...options,
+      lanes: this.lanes,
+      written: () => {
+        if (this.runnable.length > 0) options.wake()
+      },
+    })
+  }
+
+  add(target: ApplyTarget): void {
+    assert(!this.lanes.has(target), 'the target is already in the apply pump')
+    this.lanes.set(target, new Lane(target))
+  }
+
+  /** Stops applying to the target, and drops the effects that it has not staged yet. */
+  remove(target: ApplyTarget): void {
+    const lane = this.lanes.get(target)
+    if (lane !== undefined) lane.removed = true
+    this.lanes.delete(target)
+  }
+
+  /**
+   * Pauses the target until `resume`, because a snapshot is replacing its state. Its queued entries
+   * are dropped, but their responses are delivered, since the Raft core counts them. Its effects
+   * are no longer written either; `caughtUp` waits for a batch that is already in flight.
+   */
+  pause(target: ApplyTarget): void {
+    const lane = this.lanes.get(target)
+    if (lane === undefined) return
+    lane.paused = true
+    const dropped = lane.committed.splice(0)
+    lane.position = 0
+    for (const { responses } of dropped) target.batchApplied(responses)
+  }
+
+  /** Call when the target's state has been replaced, and the engine holds all of the new state. */
+  resume(target: ApplyTarget): void {
+    const lane = this.lanes.get(target)
+    if (lane === undefined) return
+    lane.paused = false
+    this.batches.replaced(lane)
+    this.runnable.push(lane)
+  }
+
+  /** Queues one batch of committed entries from the Raft core. */
+  enqueue(target: ApplyTarget, entries: readonly Entry[], responses: readonly Message[]): void {
+    const lane = this.lanes.get(target)
+    assert(lane !== undefined, 'committed entries for a shard that is not in the apply pump')
+    lane.committed.push({ entries, responses })
+    if (target.state.mayDeferApply && this.mayDefer(lane, entries)) this.defer(lane)
+    else this.runnable.push(lane)
+  }
+
+  /** Prefetches the rows that newly appended entries will need once they are committed. */
+  prefetch(target: ApplyTarget, entries: readonly Entry[]): void {
+    const lane = this.lanes.get(target)
+    if (lane === undefined) return
+    for (const entry of entries) if (isNormal(entry)) this.prefetchOne(lane, entry)
+  }
+
+  /** Makes the next `run` apply all deferred entries, including those that arrive in this turn. */
+  expedite(): void {
+    this.isExpedited = true
+    if (this.deferred.length > 0) this.options.wake()
+  }
+
+  /** Schedules an engine write for a target that has changes that no applied entry caused. */
+  markDirty(target: ApplyTarget): void {
+    const lane = this.lanes.get(target)
+    if (lane !== undefined && !lane.paused) this.batches.markDirty(lane)
+  }
+
+  /** Applies all entries that are ready. Call at the end of a turn, and after `wake`. */
+  run(): void {
+    this.takeDeferred()
+    const lanes = this.runnable
+    this.runnable = []
+    let parsedBytes = 0
+    for (let i = 0; i < lanes.length; i++) {
+      parsedBytes += this.runLane(lanes[i]!, RUN_PARSED_BYTES - parsedBytes)
+      if (parsedBytes < RUN_PARSED_BYTES) continue
+      this.runnable = [...lanes.slice(i + 1), ...this.runnable]
+      this.options.scheduler.endOfTurn(this.options.wake)
+      break
+    }
+    this.reader.start()
+    this.batches.writeIfNeeded()
+  }
+
+  /**
+   * Stops the timers and writes the pending effects. Resolves when the engine may be closed, which
+   * is after any checkpoint in progress.
+   */
+  close(): Promise<void> {
+    this.delayTimer?.cancel()
+    this.delayTimer = undefined
+    return this.batches.close()
+  }
+
+  /** Resolves when the engine holds everything that has been applied up to now. */
+  caughtUp(): Promise<void> {
+    return this.batches.caughtUp()
+  }
+
+  /** Makes everything applied so far durable in the engine, without speeding up its writes. */
+  checkpoint(): Promise<void> {
+    return this.batches.checkpoint()
+  }
+
+  private endDelay(): void {
+    this.delayTimer?.cancel()
+    this.delayTimer = undefined
+    this.dueCount = this.deferred.length
+  }
+
+  /**
+   * Makes deferred lanes runnable: all of them if expedited, otherwise those that are due, up to
+   * `RUN_BYTES`.
+   */
+  private takeDeferred(): void {
+    if (this.isExpedited) this.endDelay()
+    const bytesMax = this.isExpedited ? Infinity : RUN_BYTES
+    this.isExpedited = false
+    let taken = 0
+    for (let bytes = 0; taken < this.dueCount && bytes < bytesMax; taken++) {
+      const lane = this.deferred[taken]!
+      bytes += lane.deferredBytes
+      lane.isDeferred = false
+      this.runnable.push(lane)
+    }
+    if (taken === 0) return
+    this.deferred.splice(0, taken)
+    this.dueCount -= taken
+    if (this.dueCount > 0) this.options.scheduler.endOfTurn(this.options.wake)
+  }
+
+  /** Returns the bytes of JSON that it has parsed. */
+  private runLane(lane: Lane, parsedBytesMax: number): number {
+    lane.deferredBytes = 0
+    let parsedBytes = 0
+    while (lane.committed.length > 0 && !lane.waiting && !lane.removed && !lane.paused) {
+      if (this.batches.isBehind || parsedBytes >= parsedBytesMax) {
+        this.runnable.push(lane)
+        break
+      }
+      const batch = lane.committed[0]!
+      const entry = batch.entries[lane.position]
+      if (entry === undefined) {
+        lane.committed.shift()
+        lane.position = 0
+        lane.target.batchApplied(batch.responses)
+        continue
+      }
+      const rows = this.applyOne(lane, entry)
+      if (rows !== undefined) {
+        this.awaitRows(lane, rows)
+        break
+      }
+      if (entry.type === 'normal') parsedBytes += lane.target.state.parsedBytes ?? 0
+      lane.position++
+      this.batches.applied(lane, entry.data.length)
+      lane.target.entryApplied(entry)
+    }
+    return parsedBytes
+  }
+
+  private applyOne(lane: Lane, entry: Entry): PendingRows | undefined {
+    if (entry.type === 'normal') return lane.target.state.apply(entry)
+    lane.target.applyConfChange(entry)
+    return undefined
+  }
+
+  /**
+   * Blocks the lane until the rows for its next entry are read. A prefetch may already be reading
+   * them.
+   */
+  private awaitRows(lane: Lane, rows: PendingRows): void {
+    lane.waiting = true
+    if (lane.prefetches === 0) this.reader.request(rows, () => this.unblock(lane))
+    this.prefetchDeferred(lane)
+  }
+
+  /** Deferred entries are not prefetched on arrival, because they rarely need any rows. */
+  private prefetchDeferred(lane: Lane): void {
+    lane.prefetchedIndex = Math.max(lane.prefetchedIndex, lane.target.state.appliedIndex + 1)
+    for (const { entries } of lane.committed) {
+      for (const entry of entries) {
+        if (entry.index <= lane.prefetchedIndex) continue
+        lane.prefetchedIndex = entry.index
+        if (isNormal(entry)) this.prefetchOne(lane, entry)
+      }
+    }
+  }
+
+  private prefetchOne(lane: Lane, entry: Entry): void {
+    const rows = lane.target.state.prefetch(entry)
+    if (rows === undefined) return
+    lane.prefetches++
+    this.reader.request(rows, () => {
+      lane.prefetches--
+      if (lane.waiting) this.unblock(lane)
+    })
+  }
+
+  private mayDefer(lane: Lane, entries: readonly Entry[]): boolean {
+    for (const { data } of entries) lane.deferredBytes += data.length
+    return lane.deferredBytes < DEFERRED_BYTES_MAX && entries.every(isNormal)
+  }
+
+  private defer(lane: Lane): void {
+    if (lane.isDeferred) return
+    lane.isDeferred = true
+    this.deferred.push(lane)
+    this.delayTimer ??= this.options.scheduler.after(APPLY_DELAY_MS, () => {
+      this.endDelay()
+      this.options.wake()
+    })
+  }
+
+  private unblock(lane: Lane): void {
+    lane.waiting = false
+    if (lane.removed) return
+    this.runnable.push(lane)
+    this.options.wake()
+  }
+}

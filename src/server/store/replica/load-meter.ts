@@ -1,0 +1,113 @@
+/**
+ * Counts a shard's requests and samples their keys, for load-based splitting and balancing and for
+ * finding hot keys. Every request costs one increment; only sampled requests are examined.
+ */
+import type { ShardId } from '../../../base/ids.ts'
+import { tokenOf } from '../../../base/token.ts'
+import type { CommandVisitor } from '../../../shard/commands/definition.ts'
+import { definitionOf } from '../../../shard/commands/index.ts'
+import type { Command } from '../../../shard/messages/command.ts'
+import type { Read } from '../../../shard/messages/request.ts'
+import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
+import type { HotKeys, KeyRef } from './hot-keys.ts'
+
+const SAMPLES_MAX = 256
+/** Only the first keys of a sampled request are counted. */
+const KEYS_PER_SAMPLE_MAX = 16
+
+/** Collects the first keys of a command, each once. */
+class FirstKeys implements CommandVisitor {
+  readonly found: KeyRef[] = []
+
+  read(ref: KeyRef): void {
+    const { found } = this
+    if (found.length === KEYS_PER_SAMPLE_MAX) return
+    if (!found.some(({ keyspace, key }) => key === ref.key && keyspace === ref.keyspace))
+      found.push(ref)
+  }
+
+  operation(ref: KeyRef): void {
+    this.read(ref)
+  }
+
+  keyspace(): void {
+    // Refers to no key.
+  }
+
+  range(): void {
+    // Covers many keys.
+  }
+
+  prepared(): void {
+    // The transaction was counted with its prepare.
+  }
+
+  conflictLog(): void {
+    // Refers to no key.
+  }
+}
+
+export class LoadMeter {
+  /** Numbers of requests, lock waits and conflicts since the replica was opened on this node. */
+  count = 0
+  lockWaits = 0
+  conflicts = 0
+  /** Tokens of the sampled requests, oldest first. */
+  readonly samples: number[] = []
+  private readonly shard: ShardId
+  private readonly settings: () => ShardSettings
+  private readonly hotKeys: HotKeys
+  /** The values of `count` at the last and at the next sample. */
+  private sampledAt = 0
+  private nextSampleAt = 1
+
+  constructor(shard: ShardId, settings: () => ShardSettings, hotKeys: HotKeys) {
+    this.shard = shard
+    this.settings = settings
+    this.hotKeys = hotKeys
+  }
+
+  command(command: Command): void {
+    if (++this.count < this.nextSampleAt) return
+    const visitor = new FirstKeys()
+    definitionOf(command).visit(command, visitor)
+    this.sample(visitor.found)
+  }
+
+  read(read: Read): void {
+    if (++this.count < this.nextSampleAt) return
+    this.sample(firstKeysOf(read))
+  }
+
+  lockWait(ref: KeyRef): void {
+    this.lockWaits++
+    this.hotKeys.countsOf(this.shard, ref).lockWaits++
+  }
+
+  conflict(ref: KeyRef): void {
+    this.conflicts++
+    this.hotKeys.countsOf(this.shard, ref).conflicts++
+  }
+
+  /** The sample stands for all requests since the previous one. */
+  private sample(refs: readonly KeyRef[]): void {
+    const { count, hotKeys } = this
+    for (const ref of refs) hotKeys.countsOf(this.shard, ref).requests += count - this.sampledAt
+    this.sampledAt = count
+    this.nextSampleAt = count + hotKeys.nextInterval()
+    if (refs.length > 0) this.sampleToken(refs[0]!)
+  }
+
+  private sampleToken({ keyspace, key }: KeyRef): void {
+    const rules = this.settings().keyspaces.get(keyspace)
+    if (rules === undefined) return
+    this.samples.push(tokenOf(keyspace, key, rules.partition))
+    if (this.samples.length > SAMPLES_MAX) this.samples.shift()
+  }
+}
+
+function firstKeysOf(read: Read): KeyRef[] {
+  if (read.kind === 'reserve') return read.keys.slice(0, KEYS_PER_SAMPLE_MAX)
+  if (read.kind !== 'get') return []
+  return read.keys.slice(0, KEYS_PER_SAMPLE_MAX).map((key) => ({ keyspace: read.keyspace, key }))
+}

@@ -1,0 +1,245 @@
+/**
+ * Connects a leader's reservation table (txn/reservations.ts) to its calls: the requests that
+ * reserve, renew and release keys, and the commands that would write a reserved key.
+ *
+ * A reservation belongs to an operation id, so the commit with that id passes it and ends it.
+ */
+import { operationKey } from '../../../base/ids.ts'
+import { currentScope } from '../../../base/request-scope.ts'
+import { RESERVATION_LEASE_MS, STARVATION_MICROS } from '../../../base/reservation-limits.ts'
+import { isRecorded } from '../../../shard/commands/index.ts'
+import type { Command, RecordedCommand } from '../../../shard/messages/command.ts'
+import type { ReservationRead, ReserveRead } from '../../../shard/messages/request.ts'
+import type { LockKey } from '../../../txn/locks.ts'
+import {
+  ReservationTable,
+  type Claim,
+  type ReservationRequest,
+  type ReservationResult,
+} from '../../../txn/reservations.ts'
+import {
+  rejected,
+  type CallRejection,
+  type CommandCall,
+  type ReadCall,
+} from '../../common/calls/calls.ts'
+import { keyOfName, nameOf, writtenNames } from './command-keys.ts'
+import type { LeaderReads } from './leader-reads.ts'
+import type { Proposals } from './proposals.ts'
+import type { ReplicaContext } from './replica-context.ts'
+import { ReservationGrants, reservedReply, type Grant } from './reservation-grants.ts'
+
+const LIMITS = { leaseMs: RESERVATION_LEASE_MS, waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
+/** Estimated memory of one claim besides its name, in bytes. */
+const CLAIM_BYTES = 100
+/**
+ * A write stops waiting and ignores the reservations when this share of its timeout is left, or
+ * this many milliseconds. A reservation must not make it fail.
+ */
+const WRITE_MARGIN_SHARE = 0.25
+const WRITE_MARGIN_MS = 100
+
+const QUEUES_FULL = rejected('OVERLOADED', 'too many keys of this shard are reserved or awaited', {
+  retryAfterMs: 100,
+})
+const DIED = rejected('RETRY', 'another transaction has reserved a key; try again')
+const ENDED = rejected('RETRY', 'the transaction with this operation id has ended')
+
+type Request = ReservationRequest & (Grant | { readonly write: CommandCall })
+
+export class ShardReservations {
+  private readonly replica: ReplicaContext
+  private readonly proposals: Proposals
+  private readonly table: ReservationTable<Request>
+  private readonly grants: ReservationGrants
+  private readonly retry: (call: CommandCall) => void
+  private readonly onWait: (call: CommandCall | ReadCall, reserved: LockKey) => void
+  /** Writes that have had their turn. They do not queue again. */
+  private readonly admitted = new WeakSet<CommandCall>()
+  private isDelivering = false
+
+  /**
+   * @param retry resubmits a command that no longer has to wait
+   * @param onWait called when a request has entered a queue
+   */
+  constructor(
+    replica: ReplicaContext,
+    { proposals, reads }: { readonly proposals: Proposals; readonly reads: LeaderReads },
+    retry: (call: CommandCall) => void,
+    onWait: (call: CommandCall | ReadCall, reserved: LockKey) => void,
+  ) {
+    const { monotonic } = replica.environment
+    this.replica = replica
+    this.proposals = proposals
+    this.table = new ReservationTable({ ...LIMITS, nowMs: () => monotonic.monotonicMs() })
+    this.grants = new ReservationGrants(replica, proposals, reads)
+    this.retry = retry
+    this.onWait = onWait
+  }
+
+  get isEmpty(): boolean {
+    return this.table.isEmpty && this.grants.isEmpty
+  }
+
+  serve(call: ReadCall, read: ReservationRead): void {
+    const owner = operationKey(read.id)
+    if (read.kind === 'reserve') this.reserve(call, read, owner)
+    else if (read.kind === 'renew') call.onReadOutcome(reservedReply(this.table.renew(owner)))
+    else {
+      this.release(owner)
+      call.onReadOutcome(reservedReply(false))
+    }
+  }
+
+  /**
+   * Queues or rejects a command that would write a key that another transaction has reserved.
+   * Returns false if the command may be proposed.
+   */
+  intercept(call: CommandCall): boolean {
+    const { command } = call
+    if (!isRecorded(command) || this.admitted.has(call)) return false
+    const owner = operationKey(command.id)
+    const claims = this.claimsOf(command)
+    const age = command.kind === 'prepare' ? command.age : (call.age ?? Infinity)
+    const blocked = claims.filter((claim) => {
+      const blockerAge = this.table.blockerAge(owner, claim)
+      return blockerAge !== undefined && blockerAge <= age + STARVATION_MICROS
+    })
+    if (blocked.length === 0) return false
+    if (!this.table.isHolder(owner) && isWorthWaiting(command, blocked)) {
+      return this.enqueue(call, owner, claims)
+    }
+    // An earlier copy may be in the log, so only the log can reject the command.
+    if (call.mustLog || this.proposals.hasCopyOf(command)) return false
+    call.onOutcome(DIED)
+    return true
+  }
+
+  /**
+   * Called when a command has joined the open batch. The next holder's grant waits until it is
+   * applied. A prepared transaction keeps its reservations until its commit or abort.
+   */
+  proposed(command: Command): void {
+    if (command.kind === 'prepare' || !('id' in command)) return
+    this.release(operationKey(command.id))
+    if (command.kind === 'commit' || command.kind === 'abort') this.grants.retry()
+  }
+
+  release(owner: string): void {
+    this.table.release(owner)
+    this.deliver()
+  }
+
+  /** Called when the applied index has advanced. */
+  applied(): void {
+    this.grants.retry()
+  }
+
+  tick(): void {
+    const { conditions, meters } = this.replica.environment
+    meters.expiredReservations += this.table.expire(conditions.settings.reservationMaxMs)
+    this.deliver()
+    this.grants.retry()
+  }
+
+  /** Drops all reservations, and rejects every waiting call. */
+  rejectAll(rejection: CallRejection): void {
+    for (const request of this.table.clear()) {
+      if ('write' in request) request.write.onOutcome(rejection)
+      else request.call.onReadOutcome(rejection)
+    }
+    this.grants.rejectAll(rejection)
+  }
+
+  private reserve(call: ReadCall, read: ReserveRead, owner: string): void {
+    const { machine, environment } = this.replica
+    // A delayed duplicate would hold the keys for a whole lease.
+    if (machine.isRecorded(read.id)) {
+      call.onReadOutcome(ENDED)
+      return
+    }
+    const { age, isOrdered, isLast } = read
+    const claims = sorted(read.keys.map((key) => ({ name: nameOf(key), mode: key.mode })))
+    const untilMs = environment.monotonic.monotonicMs() + read.waitMs
+    const terms = { owner, age, claims, isOrdered, isLast, untilMs, bytes: bytesOf(claims) }
+    if (!this.submit(call, { ...terms, call, read, scope: currentScope() })) {
+      call.onReadOutcome(QUEUES_FULL)
+    }
+  }
+
+  /** A write waits for its keys in order, like a transaction that starts now. */
+  private enqueue(write: CommandCall, owner: string, claims: readonly Claim[]): boolean {
+    const { clock, monotonic } = this.replica.environment
+    const leftMs = write.deadlineMs - monotonic.monotonicMs()
+    if (leftMs <= WRITE_MARGIN_MS) return false
+    const waitMs = Math.min(leftMs * (1 - WRITE_MARGIN_SHARE), leftMs - WRITE_MARGIN_MS)
+    return this.submit(write, {
+      write,
+      owner,
+      claims: sorted(claims),
+      isOrdered: true,
+      isLast: true,
+      age: write.age ?? clock.now(),
+      bytes: write.bytes.length + bytesOf(claims),
+      untilMs: monotonic.monotonicMs() + waitMs,
+    })
+  }
+
+  /** Returns false if the table is full. */
+  private submit(call: CommandCall | ReadCall, request: Request): boolean {
+    const state = this.table.request(request)
+    if (state === 'full') return false
+    if (state.waitsFor !== undefined) this.onWait(call, keyOfName(state.waitsFor))
+    this.deliver()
+    return true
+  }
+
+  private claimsOf(command: RecordedCommand): Claim[] {
+    const { keyspaces } = this.replica.environment.conditions.settings
+    const names = writtenNames(command, this.table.names(), keyspaces)
+    return names.map((name) => ({ name, mode: 'write' }))
+  }
+
+  /** A delivery can release keys and so finish more requests. They join the same loop. */
+  private deliver(): void {
+    if (this.isDelivering) return
+    this.isDelivering = true
+    try {
+      const { table } = this
+      for (let next = table.takeResult(); next !== undefined; next = table.takeResult()) {
+        this.finish(next)
+      }
+    } finally {
+      this.isDelivering = false
+    }
+  }
+
+  private finish({ request, verdict }: ReservationResult<Request>): void {
+    if ('write' in request) {
+      this.admitted.add(request.write)
+      this.retry(request.write)
+      this.table.release(request.owner)
+    } else if (verdict === 'granted') this.grants.add(request)
+    else if (verdict === 'timed-out') request.call.onReadOutcome(reservedReply(false))
+    else request.call.onReadOutcome(verdict === 'died' ? DIED : ENDED)
+  }
+}
+
+/**
+ * A commit that has read a reserved key would probably fail its validation after the wait. A
+ * prepare must not wait, because it holds locks on other shards.
+ */
+function isWorthWaiting(command: RecordedCommand, blocked: readonly Claim[]): boolean {
+  if (command.kind === 'prepare') return false
+  if (command.kind !== 'transact') return true
+  const read = new Set(command.reads.map(nameOf))
+  return !blocked.some(({ name }) => read.has(name))
+}
+
+function sorted(claims: readonly Claim[]): Claim[] {
+  return claims.toSorted((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+function bytesOf(claims: readonly Claim[]): number {
+  return claims.reduce((sum, { name }) => sum + CLAIM_BYTES + name.length, 0)
+}

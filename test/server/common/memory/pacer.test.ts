@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict'
+import type { LoadLevel } from '../../../../src/server/common/memory/node-load.ts'
+import { Pacer, type Job } from '../../../../src/server/common/memory/pacer.ts'
+import { FakeTime } from '../../../client/fake-time.ts'
+
+const RATE = 1 << 20
+
+describe('the pacer', () => {
+  function after(...seconds: LoadLevel[]) {
+    const time = new FakeTime()
+    const load = { level: 'idle' as LoadLevel }
+    const pacer = new Pacer({ clock: time, scheduler: time }, load, RATE)
+    for (load.level of seconds) pacer.everySecond()
+    const shareAbove = (shareMin?: number) =>
+      pacer.stepOf('snapshot', Infinity, 1000, shareMin) / RATE
+    const timeOf = async (job: Job, amount: number) => {
+      const startMs = time.monotonicMs()
+      const ended = pacer.pace(job, amount).then(() => time.monotonicMs() - startMs)
+      await time.pass(10_000)
+      return ended
+    }
+    return { share: shareAbove(0), urgentShare: shareAbove(), timeOf }
+  }
+  const times = (count: number, level: LoadLevel) => Array<LoadLevel>(count).fill(level)
+
+  it('gives the full rate to an idle node at once', () => {
+    assert.equal(after(...times(3, 'strained'), 'idle').share, 1)
+  })
+
+  it('halves the rate in each second in which the node is strained or overloaded', () => {
+    assert.equal(after('serving').share, 1)
+    assert.equal(after('strained').share, 1 / 2)
+    assert.equal(after('strained', 'overloaded', 'strained').share, 1 / 8)
+  })
+
+  it('never reaches zero, and leaves a quarter of the rate for urgent work', () => {
+    const { share, urgentShare } = after(...times(100, 'strained'))
+    assert.deepEqual([share, urgentShare], [1 / 64, 1 / 4])
+  })
+
+  it('restores the rate gradually', () => {
+    const { share } = after('strained', 'serving')
+    assert.ok(share > 0.5 && share < 0.6)
+    assert.equal(after('strained', ...times(11, 'serving')).share, 1)
+  })
+
+  it('slows every job down on a strained node', async () => {
+    const jobs = [
+      'snapshot',
+      'export',
+      'indexBuild',
+      'indexSweep',
+      'replicaCheck',
+      'garbageCollection',
+    ] as const
+    for (const job of jobs) {
+      const usualMs = await after('serving').timeOf(job, 1 << 14)
+      const strainedMs = await after('strained').timeOf(job, 1 << 14)
+      assert.ok(usualMs > 0, job)
+      assert.equal(Math.round(strainedMs / usualMs), 2, job)
+    }
+  })
+
+  it('does not limit an export on an idle node', async () => {
+    assert.equal(await after('idle').timeOf('export', 1 << 30), 0)
+  })
+})

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict'
+import { KEYSPACE } from '../../../shard/replica.ts'
+import { segment } from '../../../../src/base/ids.ts'
+import { Compactions } from '../../../../src/server/store/maintenance/compactions.ts'
+import { SEGMENT_OFFSET } from '../../../../src/shard/rows/keys.ts'
+import { FakeTime } from '../../../client/fake-time.ts'
+
+const MIB = 2 ** 20
+const MINUTE_MS = 60_000
+
+function shard(number: number, collectedBytes: number, left: number) {
+  const use = { keyspace: KEYSPACE, keys: 1, bytes: left, historyBytes: 0 }
+  return {
+    segment: segment(number),
+    collectedBytes,
+    garbage: { isDue: false },
+    *usage() {
+      yield use
+    },
+  }
+}
+
+describe('compactions', () => {
+  let time: FakeTime
+  let compactions: Compactions
+  let compacted: number[]
+  let logged: string[]
+  /** The largest live share for which the disk has space. */
+  let fittingShare: number
+  let shards: ReturnType<typeof shard>[]
+
+  beforeEach(() => {
+    time = new FakeTime()
+    compacted = []
+    shards = []
+    logged = []
+    fittingShare = 1
+    compactions = new Compactions({
+      clock: time,
+      replicas: () => shards.map((machine) => ({ machine })),
+      engine: {
+        compact: (gte, _lt, liveShare) => {
+          const fits = liveShare! <= fittingShare
+          if (fits) compacted.push(gte.readUInt32BE(SEGMENT_OFFSET))
+          return Promise.resolve(fits)
+        },
+      },
+      log: (_level, message) => logged.push(message),
+      fatal: assert.ifError,
+    })
+  })
+
+  async function minutes(count: number): Promise<void> {
+    for (let minute = 0; minute < count; minute++) {
+      compactions.tick()
+      await time.pass(MINUTE_MS)
+    }
+  }
+
+  it('compact a shard once, after garbage collection has finished', async () => {
+    shards = [shard(7, 20 * MIB, 30 * MIB)]
+    await minutes(1)
+    shards[0]!.collectedBytes += MIB
+    await minutes(1)
+    assert.deepEqual(compacted, [])
+    await minutes(5)
+    // Two ranges of a segment: heads and history.
+    assert.deepEqual(compacted, [7, 7, 7])
+    shards[0]!.collectedBytes += 20 * MIB
+    await minutes(5)
+    assert.deepEqual(compacted, [7, 7, 7, 7, 7, 7])
+  })
+
+  it('retry a shard that did not fit on the disk, and warn once', async () => {
+    // Two shards share segment 7, so half of it is live.
+    shards = [shard(7, 20 * MIB, 0), shard(7, 0, 20 * MIB), shard(8, 20 * MIB, 0)]
+    fittingShare = 0.4
+    await minutes(5)
+    assert.deepEqual([compacted, logged.length], [[8, 8, 8], 1])
+    fittingShare = 0.5
+    await minutes(5)
+    assert.deepEqual([compacted, logged.length], [[8, 8, 8, 7, 7, 7], 1])
+  })
+
+  it('wait until the collected rows are deleted', async () => {
+    shards = [shard(7, 20 * MIB, 0)]
+    shards[0]!.garbage.isDue = true
+    await minutes(5)
+    assert.deepEqual(compacted, [])
+    shards[0]!.garbage.isDue = false
+    await minutes(1)
+    assert.deepEqual(compacted, [7, 7, 7])
+  })
+
+  it('skip a shard whose remaining data is much larger than what was collected', async () => {
+    shards = [shard(1, 20 * MIB, 100 * MIB), shard(2, 20 * MIB, 0)]
+    await minutes(5)
+    assert.deepEqual(compacted, [2, 2, 2])
+  })
+
+  it('wait until enough bytes can be reclaimed over all shards', async () => {
+    shards = [1, 2, 3].map((each) => shard(each, 2 * MIB, 0))
+    await minutes(5)
+    assert.deepEqual(compacted, [])
+    for (const machine of shards) machine.collectedBytes += MIB
+    await minutes(5)
+    assert.deepEqual(compacted, [1, 1, 1, 2, 2, 2, 3, 3, 3])
+  })
+})
