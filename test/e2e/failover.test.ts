@@ -2,7 +2,7 @@
  * Pauses or partitions a leader, so that no connection to it breaks. Other nodes must take over its
  * shards, and every other gateway must find them, including one without a replica of the shard.
  * It only checks that no request waits for the old leader; `npm run bench -- failover` measures
- * the delay, and test/cluster/failover.test.ts bounds it in simulated time.
+ * the delay, and test/cluster/replication/failover.test.ts bounds it in simulated time.
  */
 import assert from 'node:assert/strict'
 import { useCluster } from './harness/cluster.ts'

@@ -2,10 +2,10 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const PERMISSIONS = 'test/server/gateway/access/permissions.test.ts'
-const CLUSTER = 'test/cluster/access.test.ts'
-const INVITATIONS = 'test/cluster/invitations.test.ts'
+const CLUSTER = 'test/cluster/access/access.test.ts'
+const INVITATIONS = 'test/cluster/membership/invitations.test.ts'
 const RULES = 'test/placement/state/access.test.ts'
-const IDS = 'test/cluster/bound-ids.test.ts'
+const IDS = 'test/cluster/access/bound-ids.test.ts'
 const LOGINS = 'test/server/gateway/access/login-limiter.test.ts'
 
 export const ACCESS_GROUP: MutantGroup = {

@@ -109,7 +109,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/store/replica/proposals.ts',
       find: 'const maybeLogged = mustLog || this.hasCopyOf(command)',
       put: 'const maybeLogged = mustLog',
-      caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
+      caughtBy: { tests: ['test/cluster/recovery/full-disks.test.ts'] },
     },
     {
       name: 'full-disk-rejects-prepared-deletes',
@@ -117,7 +117,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/store/replica/disk-space.ts',
       find: 'return command.writes.every(addsNothing)',
       put: 'return command.writes.length === 0',
-      caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
+      caughtBy: { tests: ['test/cluster/recovery/full-disks.test.ts'] },
     },
     {
       name: 'full-disk-admits-other-branch',
@@ -125,7 +125,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/store/replica/disk-space.ts',
       find: ' && command.otherwise.every(addsNothing)',
       put: '',
-      caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
+      caughtBy: { tests: ['test/cluster/recovery/full-disks.test.ts'] },
     },
     {
       name: 'retry-waits-for-a-lock',
@@ -149,7 +149,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/base/operation-ids.ts',
       find: 'all.find((series) => !series.isStalled(nowMs))',
       put: 'all.find(() => nowMs >= 0)',
-      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/unknown-outcomes.test.ts'] },
     },
     {
       name: 'mark-of-another-series',
@@ -165,7 +165,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/gateway/shared/context.ts',
       find: 'lowWater: this.ids.lowWater(sent)',
       put: 'lowWater: 0',
-      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/unknown-outcomes.test.ts'] },
     },
     {
       name: 'minted-unknown-outcome-acknowledged',
@@ -173,7 +173,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/gateway/shared/unary-writer.ts',
       find: 'if (isInDoubt) this.ids.markUnknown(id)',
       put: 'if (isInDoubt) this.ids.acknowledge(id)',
-      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/unknown-outcomes.test.ts'] },
     },
     {
       name: 'finished-call-still-sent',
@@ -189,7 +189,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/server/store/replica/proposals.ts',
       find: 'this.replica.environment.commitBacklog.remove(count)',
       put: 'this.replica.environment.commitBacklog.remove(count - open.length)',
-      caughtBy: { tests: ['test/cluster/commit-backlog.test.ts'] },
+      caughtBy: { tests: ['test/cluster/transactions/commit-backlog.test.ts'] },
     },
     {
       name: 'full-table-rejects-marks',
@@ -197,7 +197,7 @@ export const DEDUPLICATION: MutantGroup = {
       where: 'src/shard/state/outcomes.ts',
       find: 'return oldest !== undefined && oldest < lowWater',
       put: 'return oldest !== undefined && oldest < 0',
-      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/unknown-outcomes.test.ts'] },
     },
     {
       name: 'resent-flag-not-set',

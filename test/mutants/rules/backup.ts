@@ -1,7 +1,7 @@
 /** The nodes' part of backup and restore. */
 import type { Mutant, MutantGroup } from '../mutant.ts'
 
-const CLUSTER: Mutant['caughtBy'] = { tests: ['test/cluster/backup.test.ts'] }
+const CLUSTER: Mutant['caughtBy'] = { tests: ['test/cluster/admin/backup.test.ts'] }
 const PLACEMENT: Mutant['caughtBy'] = { tests: ['test/placement/commands/backups.test.ts'] }
 
 export const BACKUP_NODES: MutantGroup = {
@@ -141,7 +141,7 @@ export const BACKUP_NODES: MutantGroup = {
       where: 'src/server/gateway/watch/watches.ts',
       find: 'from >= readableFrom',
       put: 'from >= readableFrom || readableFrom > 0',
-      caughtBy: { tests: ['test/cluster/backup.test.ts'] },
+      caughtBy: { tests: ['test/cluster/admin/backup.test.ts'] },
     },
   ],
 }

@@ -2,8 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const SEARCH = 'test/shard/reads/changes.test.ts'
-const LISTS = 'test/cluster/change-lists.test.ts'
-const REVERT = 'test/cluster/revert.test.ts'
+const LISTS = 'test/cluster/changes/change-lists.test.ts'
+const REVERT = 'test/cluster/admin/revert.test.ts'
 
 export const CHANGE_FEED: MutantGroup = {
   title: 'Change feed and revert',

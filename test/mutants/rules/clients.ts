@@ -2,8 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const IDENTITY = 'test/client/cluster-identity.test.ts'
-const CALLS = 'test/cluster/transaction-calls.test.ts'
-const READ_BACK = 'test/cluster/transaction-read-back.test.ts'
+const CALLS = 'test/cluster/transactions/transaction-calls.test.ts'
+const READ_BACK = 'test/cluster/transactions/transaction-read-back.test.ts'
 
 export const CLIENTS: MutantGroup = {
   title: 'The SDK',
@@ -126,7 +126,7 @@ export const CLIENTS: MutantGroup = {
       where: 'src/client/api/transactions/transaction.ts',
       find: 'return entry && copyEntry(entry)',
       put: 'return entry',
-      caughtBy: { tests: ['test/cluster/shared-objects.test.ts'] },
+      caughtBy: { tests: ['test/cluster/data-model/shared-objects.test.ts'] },
     },
   ],
 }

@@ -2,9 +2,9 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const RULES = 'test/server/common/peers/cluster-clock.test.ts'
-const CLUSTER = 'test/cluster/wrong-clock.test.ts'
-const SKEW = 'test/cluster/clock-skew.test.ts'
-const RECOVERY = 'test/cluster/recovery-procedures.test.ts'
+const CLUSTER = 'test/cluster/clocks/wrong-clock.test.ts'
+const SKEW = 'test/cluster/clocks/clock-skew.test.ts'
+const RECOVERY = 'test/cluster/recovery/recovery-procedures.test.ts'
 
 export const CLOCKS: MutantGroup = {
   title: 'Clocks',
@@ -47,7 +47,7 @@ export const CLOCKS: MutantGroup = {
       where: 'src/base/features.ts',
       find: 'skewedDots: applied(8',
       put: 'skewedDots: applied(1',
-      caughtBy: { tests: ['test/cluster/client-time.test.ts'] },
+      caughtBy: { tests: ['test/cluster/clocks/client-time.test.ts'] },
     },
     {
       name: 'clock-offset-allowed-once',

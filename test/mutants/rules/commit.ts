@@ -5,8 +5,8 @@ const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const COORDINATOR = 'test/txn/coordinator.test.ts'
 const RECOVERY = 'test/txn/recovery.test.ts'
 const EXPLORER = 'test/txn/commit-explorer.test.ts'
-const READ_TIMESTAMPS = 'test/cluster/read-timestamps.test.ts'
-const RESENDS = 'test/cluster/sent-twice.test.ts'
+const READ_TIMESTAMPS = 'test/cluster/clocks/read-timestamps.test.ts'
+const RESENDS = 'test/cluster/requests/sent-twice.test.ts'
 
 export const COMMIT: MutantGroup = {
   title: 'Cross-shard commit',
@@ -215,7 +215,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/shard/evaluation/id-lookup.ts',
       find: 'knownUntil < id.expiry',
       put: 'false',
-      caughtBy: { tests: ['test/cluster/reused-ids.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/reused-ids.test.ts'] },
     },
     {
       name: 'fence-of-reuse-not-extended',
@@ -231,7 +231,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/server/gateway/txn/two-phase-commit.ts',
       find: 'digest + id.expiry',
       put: 'digest + id.expiry * 0',
-      caughtBy: { tests: ['test/cluster/reused-ids.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/reused-ids.test.ts'] },
     },
     {
       name: 'forget-under-another-expiry',
@@ -239,7 +239,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/txn/recovery.ts',
       find: 'if (!this.isCommitFromRecord) this',
       put: 'if (!this.isCommitFromRecord || this.list.length > 0) this',
-      caughtBy: { tests: ['test/cluster/reused-ids.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/reused-ids.test.ts'] },
     },
     {
       name: 'write-passes-fence-of-reuse',
@@ -286,7 +286,7 @@ export const COMMIT: MutantGroup = {
       where: 'src/server/gateway/txn/transactions.ts',
       find: '    else call.recoverOutcome(outdated)',
       put: '    else throw outdated',
-      caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
+      caughtBy: { tests: ['test/cluster/transactions/transaction-keyspaces.test.ts'] },
     },
     {
       name: 'abort-loses-error-code',

@@ -3,9 +3,9 @@ import type { MutantGroup } from '../mutant.ts'
 
 const COMPARISON = 'test/shard/comparison.test.ts'
 const LOG = 'test/shard/state/conflict-log.test.ts'
-const LATE = 'test/cluster/offline-late-commits.test.ts'
-const TTL = 'test/cluster/ttl.test.ts'
-const OFFLINE = 'test/cluster/offline-session.test.ts'
+const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
+const TTL = 'test/cluster/data-model/ttl.test.ts'
+const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
 export const CONFLICTS: MutantGroup = {
   title: 'Conflicts and offline edits',
@@ -74,7 +74,7 @@ export const CONFLICTS: MutantGroup = {
       where: 'src/txn/coordinator.ts',
       find: 'if (response.rejection.conflicts.length > 0) this.recordConflicts(nowMs, ticket, response)',
       put: 'if (response.rejection.conflicts.length < 0) this.recordConflicts(nowMs, ticket, response)',
-      caughtBy: { tests: ['test/cluster/conflicts.test.ts'] },
+      caughtBy: { tests: ['test/cluster/conflicts/conflicts.test.ts'] },
     },
     {
       name: 'repeated-conflict-has-newer-context',
@@ -82,7 +82,7 @@ export const CONFLICTS: MutantGroup = {
       where: 'src/server/gateway/write/explain-conflicts.ts',
       find: 'newestAt(timestamp(logged.at - 1), (newest) => {',
       put: 'newestAt(timestamp(0), (newest) => {',
-      caughtBy: { tests: ['test/cluster/sent-twice.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/sent-twice.test.ts'] },
     },
     {
       name: 'dots-in-doubt-forgotten',

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const POOLS = { tests: ['test/server/common/memory/pool.test.ts'] }
-const SCANS = { tests: ['test/cluster/scan-memory.test.ts'] }
+const SCANS = { tests: ['test/cluster/requests/scan-memory.test.ts'] }
 
 export const CONNECTION_LIMITS: MutantGroup = {
   title: 'Connection limits and audit',

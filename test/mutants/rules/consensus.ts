@@ -184,7 +184,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/store/lifecycle/raft-core.ts',
       find: 'voteAfterStartWait: mayHaveVoted,',
       put: 'voteAfterStartWait: false,',
-      caughtBy: { tests: ['test/cluster/restart-votes.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/restart-votes.test.ts'] },
     },
     {
       name: 'vote-during-lease',
@@ -224,7 +224,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/store/lifecycle/raft-core.ts',
       find: 'leaseMarginMs: config.raftTick + config.raftLeaseDrift,',
       put: 'leaseMarginMs: config.raftTick - 5_000,',
-      caughtBy: { tests: ['test/cluster/lease-expiry.test.ts'] },
+      caughtBy: { tests: ['test/cluster/clocks/lease-expiry.test.ts'] },
     },
     {
       name: 'ticks-counted-early',
@@ -240,7 +240,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/common/peers/peer-heartbeats.ts',
       find: 'Math.max(1, this.ticksToInterval - count)',
       put: 'Math.max(1, this.ticksToInterval - 0 * count)',
-      caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
     },
     {
       name: 'overload-keeps-timeouts',
@@ -248,7 +248,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/common/peers/peers.ts',
       find: 'const OVERLOAD_TIMEOUT_FACTOR = 3',
       put: 'const OVERLOAD_TIMEOUT_FACTOR = 1',
-      caughtBy: { tests: ['test/cluster/busy-leader.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
     },
     {
       name: 'heartbeat-later-than-announced',
@@ -304,7 +304,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/store/lifecycle/replica-lifecycle.ts',
       find: '      if (raftLog.minReplicaId(shard) > member.replica) continue\n',
       put: '',
-      caughtBy: { tests: ['test/cluster/replica-ids.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/replica-ids.test.ts'] },
     },
     {
       name: 'wiped-initial-member-votes',
@@ -312,7 +312,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/control/membership/bootstrapper.ts',
       find: "if (response.identity !== '' && response.identity !== identity) {",
       put: "if (response.identity !== '' && response.identity === 'another') {",
-      caughtBy: { tests: ['test/cluster/bootstrap.test.ts'] },
+      caughtBy: { tests: ['test/cluster/membership/bootstrap.test.ts'] },
     },
     {
       name: 'message-for-another-replica',
@@ -336,7 +336,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/common/peers/failure-detector.ts',
       find: 'const restarted = known.bootId !== bootId',
       put: 'const restarted = false',
-      caughtBy: { tests: ['test/cluster/hibernation.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/hibernation.test.ts'] },
     },
     {
       name: 'returning-member-never-catches-up',
@@ -384,7 +384,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/store/placement/placement-replica.ts',
       find: 'roleChanged(): void {\n',
       put: 'roleChanged(): void {\n    for (const { done } of this.proposals.values()) if (!this.raft.isLeader) done(undefined)\n',
-      caughtBy: { tests: ['test/cluster/placement-commands.test.ts'] },
+      caughtBy: { tests: ['test/cluster/placement/placement-commands.test.ts'] },
     },
     {
       name: 'two-nodes-at-one-address',
@@ -392,7 +392,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/control/controller.ts',
       find: 'if (holder?.isConfirmed !== true) return undefined',
       put: 'if (holder?.isConfirmed !== null) return undefined',
-      caughtBy: { tests: ['test/cluster/changed-addresses.test.ts'] },
+      caughtBy: { tests: ['test/cluster/membership/changed-addresses.test.ts'] },
     },
     {
       name: 'call-for-another-node-served',

@@ -2,8 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const COMMANDS = { tests: ['test/placement/commands/apply-collections.test.ts'] }
-const RULES = { tests: ['test/cluster/stored-rules.test.ts'] }
-const CLUSTER = { tests: ['test/cluster/collection-definitions.test.ts'] }
+const RULES = { tests: ['test/cluster/conflicts/stored-rules.test.ts'] }
+const CLUSTER = { tests: ['test/cluster/data-model/collection-definitions.test.ts'] }
 const BACKUP = { tests: ['test/backup/collections.test.ts'] }
 
 export const DEFINITIONS: MutantGroup = {

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const INSPECTOR = 'src/server/services/admin/diagnostics/inspector.ts'
-const caughtBy = { tests: ['test/cluster/diagnostics.test.ts'] }
+const caughtBy = { tests: ['test/cluster/admin/diagnostics.test.ts'] }
 
 export const DIAGNOSTICS: MutantGroup = {
   title: 'Diagnostics',

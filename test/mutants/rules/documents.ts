@@ -3,12 +3,12 @@ import type { MutantGroup } from '../mutant.ts'
 
 const MERGE = 'test/versions/json/merge.test.ts'
 const RULES = 'test/versions/json/merge-rules.test.ts'
-const LWW = 'test/cluster/offline-lww.test.ts'
+const LWW = 'test/cluster/conflicts/offline-lww.test.ts'
 const PATCH = 'test/versions/json/patch.test.ts'
 const SHARD = 'test/shard/documents.test.ts'
 const PUMP = 'test/server/store/multiraft/apply-parse-budget.test.ts'
-const CLUSTER = 'test/cluster/documents.test.ts'
-const EDIT_LOOP = 'test/cluster/edit-loop.test.ts'
+const CLUSTER = 'test/cluster/data-model/documents.test.ts'
+const EDIT_LOOP = 'test/cluster/conflicts/edit-loop.test.ts'
 
 export const DOCUMENTS_GROUP: MutantGroup = {
   title: 'Documents',
@@ -75,7 +75,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       where: 'src/shard/evaluation/operations.ts',
       find: 'tag = `${operation.op}-if-exists`',
       put: 'tag = operation.op',
-      caughtBy: { tests: ['test/cluster/existing-patches.test.ts'] },
+      caughtBy: { tests: ['test/cluster/data-model/existing-patches.test.ts'] },
     },
     {
       name: 'patch-depth-unchecked',

@@ -3,7 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const GARBAGE = 'test/shard/garbage.test.ts'
 const MACHINE = 'test/shard/machine.test.ts'
-const CLUSTER = 'test/cluster/garbage.test.ts'
+const CLUSTER = 'test/cluster/data-model/garbage.test.ts'
 
 export const GARBAGE_GROUP: MutantGroup = {
   title: 'MVCC garbage collection',

@@ -108,6 +108,6 @@ export const GROUPS: readonly MutantGroup[] = [
 
 export const WITHOUT_MUTANT: readonly string[] = [
   'A replica keeps the id in its Raft log until it is destroyed, regardless of its descriptor. The two differ only if a replaced voter learns of its replacement from a leader that does not know of it yet, and no simulator run reaches that state.',
-  'A single-shard transaction whose keys are separated by a concurrent split is recovered rather than prepared. Anything logged under the old epoch was either applied before the split, so that both halves know the outcome, or never takes effect. Preparing it would therefore give the same result. test/cluster/split.test.ts checks the response.',
-  'A node with a wiped disk does not recreate its key-value replicas. Two independent checks enforce this, at node startup and in the replica lifecycle, so no single patch breaks the rule. test/cluster/replica-ids.test.ts covers it.',
+  'A single-shard transaction whose keys are separated by a concurrent split is recovered rather than prepared. Anything logged under the old epoch was either applied before the split, so that both halves know the outcome, or never takes effect. Preparing it would therefore give the same result. test/cluster/placement/split.test.ts checks the response.',
+  'A node with a wiped disk does not recreate its key-value replicas. Two independent checks enforce this, at node startup and in the replica lifecycle, so no single patch breaks the rule. test/cluster/replication/replica-ids.test.ts covers it.',
 ]

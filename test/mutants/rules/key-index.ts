@@ -29,7 +29,7 @@ export const KEY_INDEX: MutantGroup = {
       where: 'src/shard/state/head-cache.ts',
       find: '    entry.loadHead(packed, valueBytes)\n    entry.isNew = true\n',
       put: '    entry.loadHead(packed, valueBytes)\n',
-      caughtBy: { tests: ['test/cluster/backup.test.ts'] },
+      caughtBy: { tests: ['test/cluster/admin/backup.test.ts'] },
     },
     {
       name: 'installed-head-not-indexed',

@@ -3,8 +3,8 @@ import type { MutantGroup } from '../mutant.ts'
 
 const DELETE_RANGE = 'test/shard/delete-range.test.ts'
 const DROPPED = 'test/shard/state/dropped-keyspaces.test.ts'
-const FENCES = 'test/cluster/name-fences.test.ts'
-const NAMES = 'test/cluster/keyspace-names.test.ts'
+const FENCES = 'test/cluster/data-model/name-fences.test.ts'
+const NAMES = 'test/cluster/data-model/keyspace-names.test.ts'
 const QUOTA = 'test/shard/quota.test.ts'
 const USAGE = 'test/shard/state/usage.test.ts'
 
@@ -177,7 +177,7 @@ export const KEYSPACES: MutantGroup = {
       where: 'src/server/gateway/codec/transaction-codec.ts',
       find: 'if (!keyspaceId || keyspaceOf(context, keyspace).id === keyspaceId) continue',
       put: 'if (keyspaceOf(context, keyspace).id >= 0) continue',
-      caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
+      caughtBy: { tests: ['test/cluster/transactions/transaction-keyspaces.test.ts'] },
     },
     {
       name: 'scan-continues-in-recreated-keyspace',
@@ -185,7 +185,7 @@ export const KEYSPACES: MutantGroup = {
       where: 'src/server/gateway/codec/read-codec.ts',
       find: 'if (version !== CURSOR_VERSION_BARE && reader.varint() !== keyspace) {',
       put: 'if (version !== CURSOR_VERSION_BARE && reader.varint() < 0) {',
-      caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
+      caughtBy: { tests: ['test/cluster/transactions/transaction-keyspaces.test.ts'] },
     },
     {
       name: 'same-key-puts-run-concurrently',
@@ -193,7 +193,7 @@ export const KEYSPACES: MutantGroup = {
       where: 'src/server/gateway/write/writes.ts',
       find: 'if (queue === undefined) this.start(id, send)',
       put: 'if (queue === undefined || send !== undefined) this.start(id, send)',
-      caughtBy: { tests: ['test/cluster/batch-puts.test.ts'] },
+      caughtBy: { tests: ['test/cluster/data-model/batch-puts.test.ts'] },
     },
   ],
 }

@@ -1,8 +1,8 @@
 /** Nodes that lack the newest cluster map, or an index. */
 import type { MutantGroup } from '../mutant.ts'
 
-const tests = ['test/cluster/lagging-nodes.test.ts']
-const FENCES = ['test/cluster/name-fences.test.ts']
+const tests = ['test/cluster/replication/lagging-nodes.test.ts']
+const FENCES = ['test/cluster/data-model/name-fences.test.ts']
 const RUN = { nodes: 3, shards: 4, seconds: 25, workloads: ['available'] }
 const LINK_DOWN = { ...RUN, faults: ['link-down'] }
 const DISK_LOW = { ...RUN, faults: ['disk-low'] }

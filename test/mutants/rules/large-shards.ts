@@ -5,7 +5,7 @@ const SENDER = 'test/server/store/snapshot/sender.test.ts'
 const TRANSFER_LOG = 'test/server/store/snapshot/transfer-log.test.ts'
 const TRUNCATOR = 'test/server/store/multiraft/log-truncator.test.ts'
 const SCHEDULER = 'test/placement/scheduler/large-clusters.test.ts'
-const RESUME = 'test/cluster/replica-check-resume.test.ts'
+const RESUME = 'test/cluster/recovery/replica-check-resume.test.ts'
 
 export const LARGE_SHARDS: MutantGroup = {
   title: 'Large shards',
@@ -32,7 +32,7 @@ export const LARGE_SHARDS: MutantGroup = {
       where: 'src/server/store/replica/proposals.ts',
       find: ' ?? this.slowdownOf(call)',
       put: '',
-      caughtBy: { tests: ['test/cluster/long-transfers.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/long-transfers.test.ts'] },
     },
     {
       name: 'retries-outrun-transfer',
@@ -40,7 +40,7 @@ export const LARGE_SHARDS: MutantGroup = {
       where: 'src/server/store/replica/proposals.ts',
       find: ' ?? this.slowdownOf(call)',
       put: ' ?? (call.mustLog ? undefined : this.slowdownOf(call))',
-      caughtBy: { tests: ['test/cluster/long-transfers.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/long-transfers.test.ts'] },
     },
     {
       name: 'transfer-log-unbounded',

@@ -93,7 +93,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
       where: 'src/server/common/cluster/cluster-state.ts',
       find: 'features.largeBytes',
       put: 'featuresAt(this.release, Infinity).largeBytes',
-      caughtBy: { tests: ['test/cluster/large-values.test.ts'] },
+      caughtBy: { tests: ['test/cluster/data-model/large-values.test.ts'] },
     },
   ],
 }

@@ -4,7 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const CHUNKS = 'test/versions/list-chunks.test.ts'
 const DELTAS = 'test/shard/list-deltas.test.ts'
 const MODEL = 'test/shard/list-deltas-model.test.ts'
-const CLUSTER = 'test/cluster/list-deltas.test.ts'
+const CLUSTER = 'test/cluster/data-model/list-deltas.test.ts'
 
 export const LIST_DELTAS_GROUP: MutantGroup = {
   title: 'List deltas',

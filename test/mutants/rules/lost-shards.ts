@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const MAP = 'test/placement/state/lost-shards.test.ts'
-const CLUSTER = 'test/cluster/shard-recovery.test.ts'
+const CLUSTER = 'test/cluster/recovery/shard-recovery.test.ts'
 
 export const LOST_SHARDS: MutantGroup = {
   title: 'Lost quorum',
@@ -73,7 +73,7 @@ export const LOST_SHARDS: MutantGroup = {
       caughtBy: {
         tests: [
           'test/placement/state/recovery-epoch.test.ts',
-          'test/cluster/recovery-procedures.test.ts',
+          'test/cluster/recovery/recovery-procedures.test.ts',
         ],
       },
     },

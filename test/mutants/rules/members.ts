@@ -4,8 +4,8 @@ import type { MutantGroup } from '../mutant.ts'
 const CHANGES = 'test/server/store/replica/member-changes.test.ts'
 const DESCRIPTOR = 'test/shard/membership.test.ts'
 const REMOVAL = 'test/server/store/lifecycle/replica-removal.test.ts'
-const CLUSTER = 'test/cluster/replace.test.ts'
-const GROUP = 'test/cluster/placement-group.test.ts'
+const CLUSTER = 'test/cluster/membership/replace.test.ts'
+const GROUP = 'test/cluster/placement/placement-group.test.ts'
 
 export const MEMBERS: MutantGroup = {
   title: 'Shard membership changes',

@@ -1,8 +1,8 @@
 /** What an acknowledgment or a resolved outcome says about the write that the client asked for. */
 import type { MutantGroup } from '../mutant.ts'
 
-const CONDITIONAL = 'test/cluster/conditional-outcomes.test.ts'
-const REUSED = 'test/cluster/reused-ids.test.ts'
+const CONDITIONAL = 'test/cluster/requests/conditional-outcomes.test.ts'
+const REUSED = 'test/cluster/requests/reused-ids.test.ts'
 const HTTP = 'test/server/services/http/operation-ids.test.ts'
 
 export const OUTCOMES_GROUP: MutantGroup = {

@@ -41,7 +41,7 @@ export const PLACEMENT: MutantGroup = {
       where: 'src/server/store/check/replica-checks.ts',
       find: 'node === 0 || this.hasSameReplica(check, node)',
       put: 'node >= 0',
-      caughtBy: { tests: ['test/cluster/replica-check.test.ts'] },
+      caughtBy: { tests: ['test/cluster/recovery/replica-check.test.ts'] },
     },
     {
       name: 'old-recovery-epoch-continues',
@@ -49,7 +49,7 @@ export const PLACEMENT: MutantGroup = {
       where: 'src/server/store/lifecycle/placement-lifecycle.ts',
       find: 'if (placement === undefined || recoveryEpoch <= recoveryEpochOf(placement.descriptor)) return',
       put: 'if (placement === undefined || recoveryEpoch >= 0) return',
-      caughtBy: { tests: ['test/cluster/placement-recovery.test.ts'] },
+      caughtBy: { tests: ['test/cluster/recovery/placement-recovery.test.ts'] },
     },
     {
       name: 'ids-reused-after-recovery',

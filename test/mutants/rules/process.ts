@@ -18,7 +18,7 @@ export const PROCESS_GROUP: MutantGroup = {
       where: 'src/server/store/replica/environment.ts',
       find: 'if (error instanceof AssertionError) environment.fatal(error)',
       put: 'if (error instanceof RingKvError) environment.fatal(error)',
-      caughtBy: { tests: ['test/cluster/request-failures.test.ts'] },
+      caughtBy: { tests: ['test/cluster/requests/request-failures.test.ts'] },
     },
     {
       name: 'clients-take-every-descriptor',

@@ -54,7 +54,7 @@ export const READ_INTERVALS: MutantGroup = {
       where: INTERVAL,
       find: 'live > voters.length / 2',
       put: 'true',
-      caughtBy: { tests: ['test/cluster/recent-timestamps.test.ts'] },
+      caughtBy: { tests: ['test/cluster/clocks/recent-timestamps.test.ts'] },
     },
     {
       name: 'snapshot-transaction-after-begin',
@@ -62,7 +62,7 @@ export const READ_INTERVALS: MutantGroup = {
       where: SNAPSHOT,
       find: ' && !this.context.isSnapshot',
       put: '',
-      caughtBy: { tests: ['test/cluster/recent-timestamps.test.ts'] },
+      caughtBy: { tests: ['test/cluster/clocks/recent-timestamps.test.ts'] },
     },
     {
       name: 'interval-of-one-shard',

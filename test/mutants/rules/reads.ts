@@ -5,8 +5,8 @@ const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const READS = 'test/server/store/replica/leader-reads.test.ts'
 const IN_FLIGHT = 'test/server/store/replica/entry-writes.test.ts'
 const QUERIES = 'test/server/gateway/read/query-timestamps.test.ts'
-const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
-const SUSPEND = 'test/cluster/suspend.test.ts'
+const FOLLOWERS = 'test/cluster/replication/follower-reads.test.ts'
+const SUSPEND = 'test/cluster/clocks/suspend.test.ts'
 const READ_ONLY = 'test/server/gateway/txn/read-only-transactions.test.ts'
 
 export const READS_GROUP: MutantGroup = {
@@ -313,7 +313,7 @@ export const READS_GROUP: MutantGroup = {
       where: 'src/server/gateway/txn/transaction-plan.ts',
       find: 'timestamp: latestTimestampOf(reads, ranges)',
       put: 'timestamp: timestamp(0 * latestTimestampOf(reads, ranges))',
-      caughtBy: { tests: ['test/cluster/confirmation-time.test.ts'] },
+      caughtBy: { tests: ['test/cluster/clocks/confirmation-time.test.ts'] },
     },
     {
       name: 'confirmation-does-not-wait',

@@ -137,7 +137,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       where: 'src/server/gateway/txn/reservations.ts',
       find: "      if (!permissions.coversKey('write', keyspace, bytes)) return undefined\n",
       put: '',
-      caughtBy: { tests: ['test/cluster/reservation-access.test.ts'] },
+      caughtBy: { tests: ['test/cluster/access/reservation-access.test.ts'] },
     },
     {
       name: 'grant-without-read-permission',
@@ -145,7 +145,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       where: 'src/server/gateway/txn/reservations.ts',
       find: "permissions.coversKey('read', keyspace, bytes) ? key : { ...key, withRow: false }",
       put: 'key',
-      caughtBy: { tests: ['test/cluster/reservation-access.test.ts'] },
+      caughtBy: { tests: ['test/cluster/access/reservation-access.test.ts'] },
     },
   ],
 }

@@ -44,7 +44,7 @@ export const ROLLING_GROUP: MutantGroup = {
       where: 'src/cli/kvctl/nodes/drain.ts',
       find: 'nodes.filter((other) => other !== node)',
       put: 'nodes.slice(0, 0)',
-      caughtBy: { tests: ['test/cluster/host-drain.test.ts'] },
+      caughtBy: { tests: ['test/cluster/membership/host-drain.test.ts'] },
     },
   ],
 }

@@ -2,9 +2,9 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const SPLIT = 'test/shard/split.test.ts'
-const CLUSTER = 'test/cluster/split.test.ts'
+const CLUSTER = 'test/cluster/placement/split.test.ts'
 const READS = 'test/server/store/replica/leader-reads.test.ts'
-const HOST = 'test/cluster/split-crashes.test.ts'
+const HOST = 'test/cluster/placement/split-crashes.test.ts'
 const PLACEMENT = 'test/placement/commands/apply-shards.test.ts'
 
 export const SPLITS: MutantGroup = {

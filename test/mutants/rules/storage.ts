@@ -26,7 +26,7 @@ export const STORAGE: MutantGroup = {
       where: 'src/server/store/lifecycle/store.ts',
       find: '    await checkLogEnd(engine, raftLog)\n',
       put: '',
-      caughtBy: { tests: ['test/cluster/lost-log.test.ts'] },
+      caughtBy: { tests: ['test/cluster/recovery/lost-log.test.ts'] },
     },
     {
       name: 'newer-log-file-freed-first',
@@ -137,7 +137,7 @@ export const STORAGE: MutantGroup = {
       find: `metaUnder(meta, targetSegment)))
       await engine.flush()`,
       put: 'metaUnder(meta, targetSegment)))',
-      caughtBy: { tests: ['test/cluster/snapshots.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/snapshots.test.ts'] },
     },
     {
       name: 'snapshot-acknowledged-before-installed',
@@ -150,7 +150,7 @@ export const STORAGE: MutantGroup = {
         }`,
       caughtBy: {
         tests: [
-          'test/cluster/snapshots.test.ts',
+          'test/cluster/replication/snapshots.test.ts',
           'test/server/store/multiraft/snapshot-installer.test.ts',
         ],
       },
@@ -161,7 +161,7 @@ export const STORAGE: MutantGroup = {
       where: 'src/server/store/snapshot/receiver.ts',
       find: 'if (!isInstalled && indexOf(staged) === mark.index) await this.activate(shard, true)',
       put: 'void isInstalled',
-      caughtBy: { tests: ['test/cluster/snapshots.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/snapshots.test.ts'] },
     },
     {
       name: 'snapshot-redone-over-newer-state',
@@ -177,7 +177,7 @@ export const STORAGE: MutantGroup = {
       where: 'src/server/store/snapshot/incoming.ts',
       find: "    if (this.isSuperseded || replica.raft.term > message.term) return 'the leader has changed'\n",
       put: '    void message\n',
-      caughtBy: { tests: ['test/cluster/snapshot-leader-change.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/snapshot-leader-change.test.ts'] },
     },
     {
       name: 'ignored-snapshot-blocks-replica',
@@ -185,7 +185,7 @@ export const STORAGE: MutantGroup = {
       where: 'src/server/store/snapshot/receiver.ts',
       find: 'if (isLastChance && !staged.accepted) return this.discardStaged(shard)',
       put: 'void isLastChance',
-      caughtBy: { tests: ['test/cluster/snapshot-leader-change.test.ts'] },
+      caughtBy: { tests: ['test/cluster/replication/snapshot-leader-change.test.ts'] },
     },
     {
       name: 'deposed-leader-keeps-transfer-slot',

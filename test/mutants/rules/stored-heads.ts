@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const SHARD = 'test/shard/stored-heads.test.ts'
-const CLUSTER = 'test/cluster/stored-heads.test.ts'
+const CLUSTER = 'test/cluster/replication/stored-heads.test.ts'
 
 export const STORED_HEADS: MutantGroup = {
   title: 'Stored heads',

@@ -3,7 +3,7 @@
  */
 import type { MutantGroup } from '../mutant.ts'
 
-const CLUSTER = 'test/cluster/versions.test.ts'
+const CLUSTER = 'test/cluster/admin/versions.test.ts'
 const MACHINE = 'test/placement/commands/cluster-version.test.ts'
 
 export const VERSIONS: MutantGroup = {

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const WATCH = 'test/server/gateway/watch/watch.test.ts'
-const CHANGES = 'test/cluster/changes.test.ts'
+const CHANGES = 'test/cluster/changes/changes.test.ts'
 const DUPLICATES = 'test/server/gateway/watch/watch-duplicates.test.ts'
 const MANY = 'test/server/gateway/watch/watch-many.test.ts'
 const SYNCED = 'test/net/wire/synced-watch.test.ts'
@@ -49,7 +49,7 @@ export const WATCHES_GROUP: MutantGroup = {
       where: 'src/net/wire/synced-watch.ts',
       find: 'retentionMs: page.retentionMs ?? 0',
       put: 'retentionMs: 0',
-      caughtBy: { tests: ['test/cluster/synced-watch.test.ts'] },
+      caughtBy: { tests: ['test/cluster/changes/synced-watch.test.ts'] },
     },
     {
       name: 'change-older-than-its-row',

@@ -5,7 +5,7 @@ import { tokenOf } from '../../../../src/base/token.ts'
 import { ShardWatches } from '../../../../src/server/store/replica/shard-watches.ts'
 import type { ShardWatcher } from '../../../../src/server/store/replica/shard-watcher.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
-import { Watching } from '../../../cluster/watching.ts'
+import { Watching } from '../../../cluster/rig/watching.ts'
 
 const PREFIX = Buffer.from('p:')
 const tokenOfKey = (key: string): number =>

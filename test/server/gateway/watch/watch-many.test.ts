@@ -11,7 +11,7 @@ import type { WatchedShards } from '../../../../src/server/store/replica/watched
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
-import { Watching } from '../../../cluster/watching.ts'
+import { Watching } from '../../../cluster/rig/watching.ts'
 
 const DEFAULT_LIMITS = { ...SOURCE_LIMITS }
 const SHARDS = 4

@@ -6,7 +6,7 @@ import { SOURCE_LIMITS } from '../../../../src/server/gateway/watch/watch-source
 import { SECOND } from '../../../shard/replica.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
-import { Watching } from '../../../cluster/watching.ts'
+import { Watching } from '../../../cluster/rig/watching.ts'
 
 const DEFAULT_LIMITS = { ...SOURCE_LIMITS }
 const bytes = (text: string): Buffer => Buffer.from(text)

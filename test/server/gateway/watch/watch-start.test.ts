@@ -6,7 +6,7 @@ import type { ShardId } from '../../../../src/base/ids.ts'
 import type { WatchEvent } from '../../../../src/client/index.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
-import { Watching } from '../../../cluster/watching.ts'
+import { Watching } from '../../../cluster/rig/watching.ts'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
 

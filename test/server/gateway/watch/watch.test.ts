@@ -6,7 +6,7 @@ import type { Command } from '../../../../src/shard/messages/command.ts'
 import type { CommandReply } from '../../../../src/shard/messages/request.ts'
 import { operationId, prepare, put, SECOND, T0 } from '../../../shard/replica.ts'
 import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
-import { Watching } from '../../../cluster/watching.ts'
+import { Watching } from '../../../cluster/rig/watching.ts'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
 

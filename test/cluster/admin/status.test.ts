@@ -1,0 +1,115 @@
+/** What `status` and `node list` report about nodes whose liveness is uncertain. */
+import assert from 'node:assert/strict'
+import type { wire } from '../../../src/net/wire/protobuf.ts'
+import { adminService } from '../../../src/server/services/admin/admin-service.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { KEYSPACES } from '../../../src/cli/kvctl/layouts/keyspace.ts'
+import { LOADS, loadsOf } from '../../../src/cli/kvctl/layouts/load.ts'
+import { SHARDS } from '../../../src/cli/kvctl/layouts/shard.ts'
+import type { Layout } from '../../../src/cli/kvctl/output/output.ts'
+import { nodeRowsOf } from '../../../src/console/server/cluster/nodes.ts'
+import { overviewOf } from '../../../src/console/server/cluster/overview.ts'
+import { readMap, snapshotOf } from '../../../src/console/server/cluster/snapshot.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
+
+describe('the status of a cluster', () => {
+  it('counts only responsive nodes if placement has no leader', async () => {
+    const cluster = await RigCluster.started({ nodes: 3 })
+    cluster.crash(1)
+    cluster.crash(2)
+    await cluster.time.pass(10_000)
+    const { node, time } = cluster.node(3)
+    const service = adminService(node, { clock: time, scheduler: time })
+    const call = { request: {}, getDeadline: () => Infinity } as never
+    const nodes = new Promise<wire.NodeInfo.$Properties[]>((resolve) => {
+      const responded = (_: unknown, response: wire.ListNodesResponse.$Properties): void =>
+        resolve(response.nodes ?? [])
+      service.ListNodes(call, responded as never)
+    })
+    const states = (await cluster.waitFor(nodes)).map(({ id, liveness }) => [id, liveness])
+    assert.deepEqual(states, [
+      [1, 'unknown'],
+      [2, 'unknown'],
+      [3, 'up'],
+    ])
+    const status = new Promise<wire.StatusResponse.$Properties>((resolve) => {
+      service.Status(call, ((_: unknown, response: never) => resolve(response)) as never)
+    })
+    assert.equal((await cluster.waitFor(status)).nodesUp, 1)
+    cluster.assertHealthy()
+  })
+
+  it('does not count a hibernating leader that has lost its quorum', async () => {
+    const cluster = await RigCluster.started({
+      nodes: 3,
+      settings: { initialShards: 1, raftHibernateAfter: 1_000 },
+    })
+    await cluster.time.pass(10_000)
+    const survivor = cluster.leader(cluster.shards[0]!).node
+    for (const { id } of cluster.all) if (id !== survivor.id) cluster.crash(id)
+    await cluster.time.pass(25_000)
+    const status = await cluster.waitFor(new RigAdmin(cluster, survivor).call('Status'))
+    assert.equal(status.shardsWithLeader, 0)
+  })
+
+  it('shows sizes as unknown without placement, and as 0 in an empty cluster', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+    const admin = new RigAdmin(cluster, cluster.node(3))
+    const sizeIn = <Row>({ columns }: Layout<Row>, rows: readonly Row[]) =>
+      columns.find(({ title }) => title === 'size')!.text(rows[0]!)
+    const shown = async () => {
+      await cluster.time.pass(10_000)
+      const map = await cluster.waitFor(readMap(admin))
+      const snapshot = snapshotOf(map)
+      const { bytes, replicationFactor } = overviewOf(snapshot, [])
+      return {
+        kvctl: [
+          sizeIn(SHARDS, map.shards),
+          sizeIn(LOADS, loadsOf(map.nodes, map.shards)),
+          sizeIn(KEYSPACES, await cluster.waitFor(admin.list('keyspaces'))),
+        ],
+        console: [bytes, replicationFactor],
+        knowsDisk: nodeRowsOf(snapshot, [])[2]!.diskFreeBytes !== null,
+      }
+    }
+    assert.deepEqual(await shown(), {
+      kvctl: ['0 B', '0 B', '0 B'],
+      console: [0, 3],
+      knowsDisk: true,
+    })
+    cluster.crash(1)
+    cluster.crash(2)
+    assert.deepEqual(await shown(), {
+      kvctl: ['?', '?', '?'],
+      console: [null, null],
+      knowsDisk: false,
+    })
+  })
+
+  it('does not show a size of 0 for data that is too small to be measured', async () => {
+    const cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
+    await cluster.time.pass(3_000)
+    await cluster.waitFor(cluster.client(1).put('key', 'x'.repeat(1000)))
+    await cluster.time.pass(3_000)
+    const map = await cluster.waitFor(readMap(new RigAdmin(cluster, cluster.node(1))))
+    assert(overviewOf(snapshotOf(map), []).bytes! >= 1000)
+  })
+
+  it('does not report a node as up after two seconds of silence, through any node', async () => {
+    const cluster = await RigCluster.started({ nodes: 3 })
+    await cluster.time.pass(3_000)
+    const upAs = async (id: number): Promise<number | null | undefined> => {
+      const { node, time } = cluster.node(id)
+      const service = adminService(node, { clock: time, scheduler: time })
+      const call = { request: {}, getDeadline: () => Infinity } as never
+      const status = new Promise<wire.StatusResponse.$Properties>((resolve) => {
+        service.Status(call, ((_: unknown, response: never) => resolve(response)) as never)
+      })
+      return (await cluster.waitFor(status)).nodesUp
+    }
+    assert.deepEqual([await upAs(1), await upAs(2), await upAs(3)], [3, 3, 3])
+    cluster.crash(3)
+    await cluster.time.pass(2_200)
+    assert.deepEqual([await upAs(1), await upAs(2)], [2, 2])
+  })
+})

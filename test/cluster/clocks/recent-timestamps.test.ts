@@ -1,0 +1,85 @@
+/** The timestamps that reads choose for themselves are recent enough for what callers do next. */
+import assert from 'node:assert/strict'
+import type { Transaction } from '../../../src/client/index.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
+import { OrderedData } from '../rig/ordered-data.ts'
+import { releaseAt } from '../rig/releases.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+describe('the timestamp of a snapshot transaction', () => {
+  const lengths = (tx: Transaction) => Promise.all([tx.listLength('a'), tx.listLength('b')])
+  const values = async (tx: Transaction) => (await tx.getMany(['a', 'b'])).map((e) => (e ? 1 : 0))
+
+  for (const [version, body] of [
+    [11, lengths],
+    [10, values],
+  ] as const) {
+    it(`does not come from a clock that has missed a suspend, at version ${version}`, async () => {
+      const settings = { initialShards: 1 }
+      const cluster = await RigCluster.started({ nodes: 3, settings, release: releaseAt(version) })
+      const sdk = new RigSdk(cluster)
+      const [reader, writer] = [await sdk.connect('reader'), await sdk.connect('writer')]
+      const { node: leader } = cluster.leader(cluster.shards[0]!)
+      const sleeper = cluster.all.find((node) => node !== leader)!
+      // Any node may get a request that has no key.
+      const { dispatcher } = reader.core
+      const submit = dispatcher.submit.bind(dispatcher)
+      dispatcher.submit = (call) => submit({ ...call, node: sleeper.address })
+      await cluster.waitFor(reader.transact(lengths))
+      for (const { id } of cluster.all) cluster.network.cut(id, sleeper.id)
+      sleeper.time.suspend()
+      await cluster.time.pass(3_000)
+      await cluster.waitFor(writer.listAppend('a', ['x']))
+      await cluster.time.pass(3_000)
+      sleeper.time.wake()
+      const report = reader.transact<number[]>(body, { consistency: 'snapshot' })
+      assert.deepEqual(await cluster.waitFor(report), [1, 0])
+    })
+  }
+})
+
+describe('the timestamp of a query of an unchanged collection', () => {
+  it('is readable in a keyspace with a shorter retention', async () => {
+    const data = await OrderedData.started({ settings: { initialShards: 2 } })
+    const [reader, writer] = [await data.sdk.connect('reader'), await data.sdk.connect('writer')]
+    const { node } = data.cluster.node(1)
+    const { placement } = node.membership
+    await data.run(
+      placement.propose({ kind: 'set-settings', changes: { transactionLifetimeMs: 2_000 } }),
+    )
+    await data.run(
+      createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'brief', retentionMs: 2_000 })),
+    )
+    await data.run(writer.defineCollection('docs', { prefix: 'doc:', indexes: { byN: ['/n'] } }))
+    const query = async (): Promise<number> => {
+      const request = { query: { collection: 'docs', index: 'byN' } }
+      return (await data.run(data.cluster.client(1).ask(request))).query!.readAt!
+    }
+    await data.cluster.time.pass(3_000)
+    await query()
+    for (const price of [1n, 2n, 3n]) {
+      await data.run(writer.put('price', price, { keyspace: 'brief' }))
+      await data.cluster.time.pass(30_000)
+    }
+    const at = await query()
+    assert.equal(await data.run(reader.getInt('price', { keyspace: 'brief', at })), 3n)
+  })
+})
+
+describe('the first read of a transaction', () => {
+  it('gets no rows from a hibernating leader that has been cut off and replaced', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+    await cluster.time.pass(8_000)
+    const { id } = cluster.leader(cluster.shards[0]!).node
+    const batchGet = { keys: [Buffer.from('a')], inTransaction: true }
+    const read = () => cluster.waitFor(cluster.client(id).exchange({ batchGet, timeoutMs: 100 }))
+    cluster.network.isolate(id)
+    await cluster.time.pass(1_500)
+    assert.ok((await read()).error)
+    cluster.network.heal()
+    await cluster.time.pass(3_000)
+    assert.ok((await read()).batchGet)
+  })
+})

@@ -1,0 +1,445 @@
+/** Offline sessions: edits made without a connection and committed to a cluster later. */
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import { Client } from '../../../src/client/api/client.ts'
+import { OfflineSession } from '../../../src/client/offline/offline-session.ts'
+import type { Value } from '../../../src/client/wire/values.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
+import { runDemo } from '../../../examples/offline-shopping-list.ts'
+import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+let cluster: RigCluster
+let sdk: RigSdk
+let home: Client
+let line: Client
+
+const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
+
+async function start(nodes = 3): Promise<void> {
+  cluster = await RigCluster.started({ nodes, seed: 9 })
+  sdk = new RigSdk(cluster)
+  home = await sdk.connect('home')
+  line = await sdk.connect('tablet')
+}
+
+const wallMicros = (): number => cluster.time.nowMs * 1000
+
+async function session(...keys: string[]): Promise<OfflineSession> {
+  const made = new OfflineSession({ actor: 'tablet', wallMicros })
+  await waitFor(made.fetch(line, keys))
+  return made
+}
+
+const stored = async (key: string): Promise<Value | undefined> =>
+  (await waitFor(home.get(key)))?.value
+
+/**
+ * Commits, but loses the session before the response arrives. Returns a session restored from an
+ * earlier export.
+ */
+async function commitWithLostResponse(edits: OfflineSession): Promise<void> {
+  await waitFor(edits.commit(line))
+}
+
+describe('an offline session', () => {
+  it('checks out more data than fits in one response', async () => {
+    await start()
+    const keys = Array.from({ length: 20 }, (_, index) => `large:${index}`)
+    const value = 'x'.repeat(1_000_000)
+    for (const key of keys) await waitFor(home.put(key, value))
+    const edits = await session(...keys)
+    for (const key of keys) assert.equal((edits.get(key) as string).length, value.length)
+  })
+
+  it('checks out more keys than fit in one request', async () => {
+    await start()
+    await waitFor(home.put('11000', 'last'))
+    const edits = await session(...Array.from({ length: 11_001 }, (_, index) => `${index}`))
+    assert.equal(edits.get('11000'), 'last')
+  })
+
+  it('commits edits of many keys atomically, merged with concurrent writes', async () => {
+    await start()
+    const [first, second, third] = [...keysOfShards(cluster).values()]
+    await waitFor(home.put(first!, ['milk', 'eggs']))
+    await waitFor(home.put(second!, 10n))
+    const edits = await session(first!, second!, third!)
+    edits.listAppend(first!, ['flour'])
+    edits.increment(second!, -2n)
+    edits.put(third!, 'new')
+    assert.deepEqual(edits.get(first!), ['milk', 'eggs', 'flour'])
+    await waitFor(home.listRemove(first!, ['milk']))
+    await waitFor(home.increment(second!, 5n))
+    const results = await waitFor(edits.commit(line))
+    assert.deepEqual(
+      results.map(({ key, outcome, value }) => [key, outcome, value]),
+      [
+        [first, 'MERGED', ['eggs', 'flour']],
+        [second, 'MERGED', 13n],
+        [third, 'APPLIED', 'new'],
+      ],
+    )
+    assert.deepEqual(await stored(first!), ['eggs', 'flour'])
+    assert.equal(await stored(second!), 13n)
+    assert.deepEqual(edits.pending, [])
+    assert.deepEqual(await waitFor(edits.commit(line)), [])
+    cluster.assertHealthy()
+  })
+
+  it('keeps its edits if their merges parse more than a transaction may', async () => {
+    await start(1)
+    // One shard parses three versions of each: 9 MB, for a commit of 3 MB.
+    const keys = ['{large}:1', '{large}:2', '{large}:3']
+    const pad = 'x'.repeat(1_000_000)
+    for (const key of keys) await waitFor(home.put(key, { pad }))
+    const edits = await session(...keys)
+    for (const key of keys) {
+      edits.mergePatch(key, { mine: 1 })
+      await waitFor(home.mergePatch(key, { theirs: 1 }, { omitValue: true }))
+    }
+    assert.equal((await sdk.errorOf(edits.commit(line))).code, 'TXN_TOO_LARGE')
+    assert.equal(edits.pending.length, 3)
+    await waitFor(edits.redo(line, keys))
+    await waitFor(edits.commit(line))
+    for (const key of keys) assert.deepEqual(await stored(key), { pad, mine: 1, theirs: 1 })
+  })
+
+  it('aborts entirely if a key cannot be merged, and explains each such key', async () => {
+    await start()
+    const [first, second, third] = [...keysOfShards(cluster).values()]
+    for (const key of [first!, second!]) await waitFor(home.put(key, 'base'))
+    await waitFor(home.put(third!, 1n))
+    const edits = await session(first!, second!, third!)
+    edits.put(first!, 'mine')
+    edits.put(second!, 'mine')
+    edits.increment(third!)
+    for (const key of [first!, second!]) await waitFor(home.put(key, 'theirs'))
+    const conflicts = await sdk.conflictsOf(edits.commit(line))
+    assert.deepEqual(conflicts.map(({ key }) => key).sort(), [first, second].sort())
+    for (const { relation, reason, base, theirs, mine } of conflicts) {
+      assert.deepEqual([relation, reason], ['CONCURRENT', 'INCOMPATIBLE'])
+      assert.deepEqual([base?.value, theirs?.value, mine.value], ['base', 'theirs', 'mine'])
+      assert.equal(mine.author, 'tablet')
+      assert.ok('tablet' in mine.clock)
+    }
+    assert.equal(await stored(third!), 1n)
+    assert.equal(edits.pending.length, 3)
+    assert.ok(edits.pending.every(({ inDoubt }) => !inDoubt))
+    // One key takes the stored value; the other is decided by the edit times.
+    await waitFor(edits.takeTheirs(line, [first!]))
+    const results = await waitFor(edits.commit(line, { onConflict: 'lww' }))
+    assert.deepEqual(
+      results.map(({ key, outcome, value }) => [key, outcome, value]),
+      [
+        [second, 'LOST', 'theirs'],
+        [third, 'APPLIED', 2n],
+      ],
+    )
+    assert.equal(edits.get(second!), 'theirs')
+  })
+
+  it('redoes its edits on top of the stored values', async () => {
+    await start(1)
+    await waitFor(home.put('list', ['a', 'b']))
+    const edits = await session('list')
+    edits.put('list', ['a', 'mine'])
+    edits.listAppend('list', ['c'])
+    await waitFor(home.put('list', ['a', 'theirs']))
+    await sdk.conflictsOf(edits.commit(line))
+    await waitFor(edits.redo(line, ['list']))
+    assert.deepEqual(edits.get('list'), ['a', 'mine', 'c'])
+    const [result] = await waitFor(edits.commit(line))
+    assert.equal(result?.outcome, 'APPLIED')
+    assert.deepEqual(await stored('list'), ['a', 'mine', 'c'])
+  })
+
+  it('survives a program restart with its uncommitted edits', async () => {
+    await start(1)
+    await waitFor(home.put('n', 5n))
+    await waitFor(home.put('list', ['x', Uint8Array.of(1, 255), 7n]))
+    const before = await session('n', 'list')
+    before.increment('n', 3n)
+    before.listPrepend('list', ['y'])
+    before.put('note', 'brand new', { onConflict: 'text' })
+    const after = OfflineSession.import(before.export(), { wallMicros })
+    assert.equal(after.export(), before.export())
+    assert.deepEqual(after.pending, before.pending)
+    after.increment('n', 1n)
+    await waitFor(home.increment('n', 10n))
+    const results = await waitFor(after.commit(line))
+    assert.deepEqual(
+      results.map(({ outcome }) => outcome),
+      ['MERGED', 'APPLIED', 'APPLIED'],
+    )
+    assert.equal(await stored('n'), 19n)
+    assert.deepEqual(await stored('list'), ['y', 'x', Uint8Array.of(1, 255), 7n])
+  })
+
+  it('can be committed again after an unknown outcome without applying anything twice', async () => {
+    await start(3)
+    const [first, second] = [...keysOfShards(cluster).values()]
+    await waitFor(home.put(first!, 10n))
+    await waitFor(home.put(second!, ['a']))
+    const edits = await session(first!, second!)
+    edits.increment(first!, 5n)
+    edits.listAppend(second!, ['b'])
+    const kept = edits.export()
+    await waitFor(home.increment(first!, 100n))
+    await commitWithLostResponse(edits)
+    // The program crashed before the response. It restarts from its saved session, after other
+    // clients have written.
+    await waitFor(home.increment(first!, 1000n))
+    const again = OfflineSession.import(kept, { wallMicros })
+    const results = await waitFor(again.commit(line))
+    assert.deepEqual(
+      results.map(({ value }) => value),
+      [1115n, ['a', 'b']],
+    )
+    assert.equal(await stored(first!), 1115n)
+    assert.deepEqual(await stored(second!), ['a', 'b'])
+  })
+
+  it('continues without a gap after a commit whose response was lost', async () => {
+    await start(1)
+    await waitFor(home.put('n', 10n))
+    const edits = await session('n')
+    edits.increment('n', 5n)
+    const kept = edits.export()
+    await commitWithLostResponse(edits)
+    const again = OfflineSession.import(kept, { wallMicros })
+    cluster.crash(1)
+    const lost = await sdk.errorOf(again.commit(line, { timeoutMs: 500 }))
+    assert.equal(lost.code, 'OUTCOME_UNKNOWN')
+    assert.equal(again.pending[0]?.inDoubt, true)
+    await cluster.start(1)
+    await cluster.ready()
+    again.increment('n', 2n)
+    const [result] = await waitFor(again.commit(line))
+    assert.deepEqual([result?.outcome, result?.value], ['APPLIED', 17n])
+    assert.equal(await stored('n'), 17n)
+  })
+
+  it('fails with BASE_GONE after a merge it has not seen, and redo applies only what is missing', async () => {
+    await start(1)
+    await waitFor(home.put('n', 10n))
+    const edits = await session('n')
+    edits.increment('n', 5n)
+    const kept = edits.export()
+    await waitFor(home.increment('n', 100n))
+    await commitWithLostResponse(edits)
+    const again = OfflineSession.import(kept, { wallMicros })
+    cluster.crash(1)
+    await sdk.errorOf(again.commit(line, { timeoutMs: 500 }))
+    await cluster.start(1)
+    await cluster.ready()
+    again.increment('n', 2n)
+    const [conflict] = await sdk.conflictsOf(again.commit(line))
+    assert.deepEqual([conflict?.reason, conflict?.theirs?.value], ['BASE_GONE', 115n])
+    await waitFor(again.redo(line, ['n']))
+    assert.equal(again.get('n'), 117n, 'the five are in it already')
+    await waitFor(again.commit(line))
+    assert.equal(await stored('n'), 117n)
+  })
+
+  it('recognizes its redone edits in a commit that arrives late', async () => {
+    await start(1)
+    await waitFor(home.put('n', 10n))
+    const edits = await session('n')
+    edits.increment('n', 5n)
+    const inFlight = edits.export()
+    // The commit's outcome is unknown; the edit is redone on top of later writes.
+    await waitFor(home.increment('n', 100n))
+    await waitFor(edits.redo(line, ['n']))
+    const kept = edits.export()
+    await commitWithLostResponse(OfflineSession.import(inFlight, { wallMicros }))
+    const again = OfflineSession.import(kept, { wallMicros })
+    again.increment('n', 2n)
+    await sdk.conflictsOf(again.commit(line))
+    await waitFor(again.redo(line, ['n']))
+    await waitFor(again.commit(line))
+    assert.equal(await stored('n'), 117n, 'the five once')
+  })
+
+  it('redates edits that a fast clock dated in the future', async () => {
+    await start(1)
+    await waitFor(home.put('n', 1n))
+    let ahead = 0
+    const edits = new OfflineSession({ actor: 'tablet', wallMicros: () => wallMicros() + ahead })
+    await waitFor(edits.fetch(line, ['n']))
+    ahead = 3_600_000_000
+    edits.increment('n', 1n)
+    await assert.rejects(waitFor(edits.commit(line)), { code: 'CLOCK_AHEAD' })
+    const [result] = await waitFor(edits.commit(line))
+    assert.deepEqual([result?.outcome, result?.value], ['APPLIED', 2n])
+    edits.increment('n', 1n)
+    assert.equal((await waitFor(edits.commit(line)))[0]?.value, 3n)
+  })
+
+  it('commits edits with their saved dates, so that none is applied twice', async () => {
+    await start(1)
+    const keys = ['from', 'to']
+    for (const key of keys) await waitFor(home.put(key, 100n))
+    const edits = await session(...keys)
+    // Within one microsecond, so the second edit is dated after cluster time.
+    edits.increment('from', -7n)
+    edits.increment('to', 7n)
+    const kept = edits.export()
+    await commitWithLostResponse(edits)
+    for (const key of keys) await waitFor(home.put(key, 0n))
+    const next = OfflineSession.import(kept, { wallMicros })
+    next.increment('from', -1n)
+    next.increment('to', 1n)
+    await waitFor(next.redo(line, keys))
+    await waitFor(next.commit(line))
+    assert.deepEqual(await Promise.all(keys.map(stored)), [-1n, 1n])
+  })
+
+  it('tracks a deleted key, and can delete and recreate it', async () => {
+    await start(1)
+    await waitFor(home.put('k', 'x'))
+    await waitFor(home.delete('k'))
+    const edits = await session('k')
+    assert.equal(edits.get('k'), undefined)
+    edits.put('k', 'again')
+    assert.equal((await waitFor(edits.commit(line)))[0]?.outcome, 'APPLIED')
+    edits.delete('k')
+    assert.equal((await waitFor(edits.commit(line)))[0]?.outcome, 'APPLIED')
+    assert.equal(await stored('k'), undefined)
+  })
+
+  it("takes the keyspace of the client that creates it, and warns if it ignores a client's", async () => {
+    await start(1)
+    const { node } = cluster.node(1)
+    const clientIn = async (keyspace: string): Promise<Client> => {
+      await waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: keyspace })))
+      return new Client(line.core.dispatcher, { ...line.core.defaults, keyspace })
+    }
+    const [shop, depot] = [await clientIn('shop'), await clientIn('depot')]
+    const warnings: string[] = []
+    const emitWarning = sinon
+      .stub(process, 'emitWarning')
+      .callsFake((warning) => void warnings.push(String(warning)))
+    try {
+      const commit = async (edits: OfflineSession, kv: Client): Promise<string> => {
+        edits.put(`key-${cluster.time.nowMs}`, 1n)
+        const restored = OfflineSession.import(edits.export(), { wallMicros })
+        return (await waitFor(restored.commit(kv)))[0]!.keyspace
+      }
+      const unnamed = () => new OfflineSession({ actor: 'tablet', wallMicros })
+      const named = new OfflineSession({ actor: 'tablet', keyspace: 'default', wallMicros })
+      assert.equal(await commit(shop.offlineSession({ wallMicros }), shop), 'shop')
+      assert.equal(await commit(named, shop), 'default')
+      assert.equal(await commit(unnamed(), line), 'default')
+      await waitFor(unnamed().fetch(shop, ['a'], { keyspace: 'shop' }))
+      assert.equal(warnings.length, 0)
+      await waitFor(unnamed().fetch(shop, ['a']))
+      assert.equal(await commit(unnamed(), shop), 'default')
+      assert.equal(await commit(unnamed(), depot), 'default')
+    } finally {
+      emitWarning.restore()
+    }
+    const named = warnings.map((text) => /client uses "(.*)".*kv\.offlineSession/.exec(text)?.[1])
+    assert.deepEqual(named, ['shop', 'depot'])
+  })
+
+  it('shares no object with the program', () => {
+    const edits = new OfflineSession({ actor: 'tablet', wallMicros: () => 1 })
+    const [bytes, merge] = [Buffer.of(1), { '/n': 'max' } as Record<string, 'max'>]
+    edits.put('bytes', bytes)
+    edits.put('list', [bytes])
+    edits.listAppend('list', [bytes])
+    edits.put('document', { n: 1 }, { merge })
+    const before = edits.export()
+    const read = [edits.get('bytes'), edits.get('list'), edits.pending[0]!.value]
+    for (const each of [bytes, ...read.flat()]) (each as Uint8Array).fill(9)
+    delete merge['/n']
+    assert.equal(edits.export(), before)
+  })
+
+  it('works in a given keyspace, also across restarts', async () => {
+    await start(1)
+    const { node } = cluster.node(1)
+    await waitFor(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'notes' })))
+    const keyspace = 'notes'
+    await waitFor(home.put('n', 1n, { keyspace }))
+    const first = new OfflineSession({ actor: 'tablet', keyspace, wallMicros })
+    await waitFor(first.fetch(line, ['n']))
+    const edits = OfflineSession.import(first.export(), { wallMicros })
+    edits.increment('n', 1n)
+    edits.put('n', 'elsewhere', { keyspace: 'default' })
+    const results = await waitFor(edits.commit(line))
+    assert.deepEqual(
+      results.map((result) => [result.keyspace, result.outcome, result.value]),
+      [
+        ['notes', 'APPLIED', 2n],
+        ['default', 'APPLIED', 'elsewhere'],
+      ],
+    )
+    assert.equal((await waitFor(home.get('n', { keyspace })))?.value, 2n)
+  })
+
+  it('keeps edits made during a commit for the next commit', async () => {
+    await start(1)
+    await waitFor(home.put('n', 1n))
+    const edits = await session('n')
+    edits.increment('n', 1n)
+    const committing = edits.commit(line)
+    edits.increment('n', 10n)
+    await waitFor(committing)
+    assert.equal(await stored('n'), 2n)
+    assert.equal(edits.pending.length, 1)
+    await waitFor(edits.commit(line))
+    assert.equal(await stored('n'), 12n)
+  })
+
+  it('rejects another actor, a key that was not checked out, and malformed input', async () => {
+    await start(1)
+    await waitFor(home.put('n', 1n))
+    const edits = await session('n')
+    edits.increment('n')
+    assert.match(
+      (await sdk.errorOf(edits.commit(home))).message,
+      /has actor "home": connect with actor/,
+    )
+    assert.throws(() => edits.increment('other'), /was not fetched/)
+    assert.throws(() => edits.listAppend('n', ['a']), { code: 'TYPE_MISMATCH' })
+    assert.throws(() => edits.increment('n', 2n ** 63n - 1n), { code: 'OVERFLOW' })
+    assert.throws(() => new OfflineSession({ actor: '@store' }), { code: 'INVALID_ARGUMENT' })
+    const text = edits.export()
+    const damages = [
+      ...['', '{}', text.slice(0, -5), text.replace('"2"', '"2.5"')],
+      text.replace('"2"', `"${2n ** 63n}"`),
+      text.replace('"int": "2"', '"string": "\\ud800"'),
+    ]
+    for (const damaged of damages) {
+      assert.notEqual(damaged, text)
+      assert.throws(() => OfflineSession.import(damaged), { code: 'INVALID_ARGUMENT' })
+    }
+    assert.equal(edits.get('n'), 2n)
+    assert.equal(await stored('n'), 1n)
+  })
+})
+
+describe('the example of two tablets and one shopping list', () => {
+  it('ends as documented: merged, rejected as a whole, resolved', async () => {
+    await start(3)
+    const lines: string[] = []
+    await waitFor(
+      runDemo(
+        (actor) => sdk.dial(actor),
+        (said) => lines.push(said),
+      ),
+    )
+    const output = lines.join('\n')
+    assert.match(
+      output,
+      /hall +shopping:list MERGED, shopping:stock:oats MERGED\n +list: candles, eggs, bread, flour +stock of oats: 14/,
+    )
+    assert.match(output, /rejected: the write of key "shopping:list" conflicts with what is stored/)
+    assert.match(output, /OVERLAPPING_EDITS: both sides changed the same part/)
+    assert.deepEqual(await stored('shopping:list'), ['candles', 'ten eggs', 'bread', 'flour'])
+    assert.equal(await stored('shopping:stock:oats'), 17n)
+  })
+})

@@ -1,0 +1,139 @@
+/** `kvctl rebalance` executes exactly the plan that it showed, or nothing. */
+import assert from 'node:assert/strict'
+import { nodeId } from '../../../src/base/ids.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { Rebalancing } from '../../../src/server/services/admin/rebalancing.ts'
+import { changeSettings } from '../../../src/server/services/admin/settings.ts'
+import { listTasks } from '../../../src/server/services/admin/tasks.ts'
+import { replicaOn } from '../../../src/shard/descriptor.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { callAdmin } from '../rig/rig-admin.ts'
+
+describe('a rebalancing plan', () => {
+  let cluster: RigCluster
+
+  /** Three nodes have all shards, a fourth is empty, and automatic balancing is off. */
+  beforeEach(async () => {
+    cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 8 }, seed: 3 })
+    await cluster.time.pass(2_000)
+    const settings = [{ name: 'balance', value: 0 }]
+    const request = new wire.ChangeSettingsRequest({ settings })
+    await cluster.waitFor(changeSettings(cluster.node(1).node, request))
+    await join('127.0.0.1:7404')
+  })
+
+  afterEach(() => cluster.assertHealthy())
+
+  async function join(address: string): Promise<void> {
+    const node = cluster.addJoiningNode(address, ['127.0.0.1:7401'])
+    await cluster.time.waitFor(node.start(), 'the joining node')
+    await cluster.time.pass(5_000)
+  }
+
+  const ask = (through: Rebalancing, apply = '') =>
+    cluster.waitFor(through.handle(new wire.RebalanceRequest({ apply, by: 'ada' })))
+  const at = (id: number) => new Rebalancing(cluster.node(id).node)
+  const tasks = () => cluster.waitFor(listTasks(cluster.node(1).node))
+  const heldBy = (id: number): number => {
+    const { shards } = cluster.node(1).node.cluster.view
+    return [...shards.descriptors()].filter((one) => replicaOn(one, nodeId(id))).length
+  }
+
+  it('names the replication factor if scatterWidth is below what it allows', async () => {
+    const request = new wire.ChangeSettingsRequest({
+      settings: [{ name: 'scatterWidth', value: 1 }],
+    })
+    await cluster.waitFor(changeSettings(cluster.node(1).node, request))
+    const { planned } = await ask(at(1))
+    assert.match(planned!.warnings!.join(), /with 3 replicas of each shard, .* at least 2 peers/)
+  })
+
+  it('is executed exactly, through any node, and only once', async () => {
+    const { planned } = await ask(at(1))
+    const { plan = '', moves = [] } = planned ?? {}
+    assert.equal(moves?.length, 6)
+    assert.ok(moves.every(({ to }) => to === 4))
+    assert.deepEqual(await tasks(), [])
+    const begun = await ask(at(2), plan!)
+    const again = await ask(at(3), plan!)
+    assert.deepEqual(
+      [again.planned?.task?.id, again.planned?.existed],
+      [begun.planned?.task?.id, true],
+    )
+    await cluster.time.pass(1_000)
+    assert.equal((await ask(at(3), plan!)).planned?.existed, true)
+    while ((await tasks())[0]?.state === 'running') await cluster.time.pass(1_000)
+    assert.equal(heldBy(4), 6)
+    assert.deepEqual(
+      (await tasks()).map(({ state }) => state),
+      ['done'],
+    )
+    assert.match((await ask(at(2), plan!)).planned?.nothing ?? '', /has already been applied/)
+    assert.match((await ask(at(2))).planned?.nothing ?? '', /already balanced/)
+    assert.equal((await tasks()).length, 1)
+  })
+
+  for (const silentMs of [2_500, 15_000]) {
+    it(`has only moves that finish when a node has been dead for ${silentMs} ms`, async () => {
+      cluster.crash(3)
+      await cluster.time.pass(silentMs)
+      const { plan, moves, warnings } = (await ask(at(1))).planned!
+      assert.deepEqual([...new Set(moves!.map(({ from }) => from))], [3])
+      assert.match(warnings!.join(), /^node 3 is not responding/)
+      await ask(at(1), plan!)
+      await cluster.time.pass(30_000)
+      assert.equal((await tasks())[0]?.state, 'done')
+    })
+  }
+
+  it('does not call replicas balanced when the empty node is dead', async () => {
+    cluster.crash(4)
+    await cluster.time.pass(15_000)
+    assert.equal((await ask(at(1))).planned?.nothing, 'no replicas can be moved now')
+  })
+
+  const dryRun = (name: Parameters<typeof callAdmin>[2], request: object) => {
+    const node = cluster.node(1)
+    return cluster.waitFor(
+      callAdmin<wire.PlannedTask>(node, node.time, name, { ...request, plan: true }),
+    )
+  }
+
+  for (const dead of [3, 4]) {
+    it(`of a drain, move or higher factor has no duration if it needs dead node ${dead}`, async () => {
+      assert.ok((await dryRun('DrainNode', { node: 2 })).seconds > 0)
+      cluster.crash(dead)
+      await cluster.time.pass(15_000)
+      const plans = [
+        await dryRun('DrainNode', { node: 2 }),
+        await dryRun('SetReplicas', { replicas: 4 }),
+      ]
+      if (dead === 3) {
+        plans.push(await dryRun('MoveReplica', { shard: 1, from: 2, to: 4 }))
+        assert.ok((await dryRun('DrainNode', { node: 3 })).seconds > 0)
+        await assert.rejects(dryRun('TransferLeader', { shard: 1, to: 3 }), /not responding/)
+      }
+      for (const { seconds, warnings } of plans) {
+        assert.equal(seconds, 0)
+        assert.match(warnings.join(), new RegExp(`^node ${dead} is not responding, so shard`))
+      }
+    })
+  }
+
+  it('does nothing when the cluster has changed, and shows the difference', async () => {
+    const gateway = at(1)
+    const { planned } = await ask(gateway)
+    const plan = planned!.plan!
+    await join('127.0.0.1:7405')
+    const rejected = await ask(gateway, plan)
+    assert.equal(rejected.changed, true)
+    assert.notEqual(rejected.planned?.plan, plan)
+    assert.ok(rejected.added?.some(({ to }) => to === 5))
+    assert.ok(rejected.gone?.every(({ to }) => to === 4))
+    // A node that did not produce the plan cannot show a difference, but also does nothing.
+    const elsewhere = await ask(at(2), plan)
+    assert.deepEqual([elsewhere.changed, elsewhere.gone], [true, []])
+    assert.deepEqual(await tasks(), [])
+    assert.equal((await ask(at(2), rejected.planned!.plan!)).planned?.task?.state, 'running')
+  })
+})

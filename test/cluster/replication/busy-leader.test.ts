@@ -1,0 +1,56 @@
+/** Nodes under overload, whose event-loop turns are long. */
+import assert from 'node:assert/strict'
+import { RigCluster } from '../rig/rig-cluster.ts'
+
+describe('a cluster under overload', () => {
+  let cluster: RigCluster
+  const leader = () => cluster.leader(cluster.shards[0]!).node
+  const terms = () => cluster.shards.map((shard) => cluster.leader(shard).replica.raft.term)
+  const reportOverload = (nodes = cluster.all) => {
+    for (const { node } of nodes) for (let i = 0; i < 100; i++) node.load.recordRefusal()
+  }
+
+  async function longTurn(ms: number): Promise<void> {
+    const { time } = leader()
+    time.pause()
+    await cluster.time.pass(ms)
+    time.resume()
+    await cluster.time.pass(1)
+  }
+
+  beforeEach(async () => {
+    const settings = { initialShards: 5, raftHibernateAfter: 0 }
+    cluster = await RigCluster.started({ nodes: 3, seed: 1, settings })
+  })
+
+  it('keeps a leader whose turns take most of an election timeout', async () => {
+    const before = terms()
+    for (let turn = 0; turn < 50; turn++) await longTurn(400)
+    assert.deepEqual(terms(), before)
+  })
+
+  it('keeps a leader that is silent for two election timeouts, but only during overload', async () => {
+    const before = terms()
+    for (let turn = 0; turn < 20; turn++) {
+      reportOverload()
+      await longTurn(1100)
+    }
+    await cluster.time.pass(2000)
+    assert.deepEqual(terms(), before)
+    await longTurn(1100)
+    await cluster.time.pass(2000)
+    assert.notDeepEqual(terms(), before)
+  })
+
+  it('replaces a dead leader within three times the usual bound', async () => {
+    const [shard] = cluster.shards
+    const dead = leader()
+    const others = cluster.all.filter((node) => node !== dead)
+    cluster.crash(dead.id)
+    for (let ms = 0; ms < 4500; ms += 500) {
+      reportOverload(others)
+      await cluster.time.pass(500)
+    }
+    assert.ok(others.some(({ node }) => node.store.replica(shard!)?.raft.isLeader))
+  })
+})

@@ -1,0 +1,276 @@
+/**
+ * Raft snapshots for followers behind the truncated log: from the offer to a converged replica,
+ * with crashes at every step.
+ */
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import type { Settings } from '../../../src/config/load.ts'
+import { SEGMENT_OFFSET, TABLE } from '../../../src/shard/rows/keys.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import type { RigNode } from '../rig/rig-node.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
+
+/** Small enough that a second of writes exceeds the log's budget. */
+const SMALL_LOG = {
+  logFileSize: 2 ** 16,
+  logMax: 2 ** 17,
+  checkpointInterval: '500ms',
+  initialShards: 1,
+}
+
+/** Time for a leader to abandon a stalled transfer and offer another. */
+const PATIENCE_MS = 120_000
+
+/** Keeps a follower down while the others write and truncate the log past its position. */
+async function laggingCluster(seed: number, settings: Settings = {}) {
+  const cluster = await RigCluster.started({
+    nodes: 3,
+    seed,
+    settings: { ...SMALL_LOG, ...settings },
+  })
+  const [shard] = cluster.shards
+  assert(shard !== undefined)
+  const { node: leader } = cluster.leader(shard)
+  const follower = cluster.running.find(({ id }) => id !== leader.id && id !== 1) ?? cluster.node(1)
+  await cluster.waitFor(cluster.client(leader.id).put('first', 'of all'))
+  const last = follower.directory.raftLog.shard(shard).lastIndex()
+  cluster.crash(follower.id)
+  await write(cluster, leader, 'while down')
+  const log = leader.directory.raftLog.shard(shard)
+  await cluster.time.until(() => log.firstIndex() > last + 1, 'the log is behind the follower')
+  return { cluster, shard, leader, follower, last }
+}
+
+async function write(cluster: RigCluster, gateway: RigNode, what: string): Promise<void> {
+  const client = cluster.client(gateway.id)
+  const filler = what.padEnd(2_000, '.')
+  for (let round = 0; round < 20; round++) {
+    const puts = Array.from({ length: 10 }, (_, i) => client.put(`key-${i}`, `${round} ${filler}`))
+    for (const put of puts) await cluster.waitFor(put)
+  }
+}
+
+/** Segments under which the node stores version rows. */
+async function segmentsOf({ directory }: RigNode): Promise<Set<number>> {
+  const rows = await directory.engine.iterate({
+    gte: Buffer.from([TABLE.heads]),
+    lt: Buffer.from([TABLE.heads + 1]),
+  })
+  return new Set(rows.map(({ key }) => key.readUInt32BE(SEGMENT_OFFSET)))
+}
+
+describe('a follower far behind', () => {
+  it('gets a snapshot, and then equals the others', async () => {
+    const { cluster, shard, leader, follower, last } = await laggingCluster(1)
+    await cluster.start(follower.id)
+    await cluster.assertEqualReplicas(shard)
+    assert(follower.directory.raftLog.shard(shard).firstIndex() > last + 1, 'it came by a snapshot')
+    const [sender, receiver] = [leader.node.stats.meters, follower.node.stats.meters]
+    assert.deepEqual([sender.snapshots.sent, receiver.snapshots.received], [1, 1])
+    assert.equal(receiver.snapshotBytes.received, sender.snapshotBytes.sent)
+    assert(sender.snapshotBytes.sent > 20_000, 'its bytes are counted')
+    // It continues from the log, and can lead.
+    await cluster.waitFor(cluster.client(leader.id).put('later', 'by log'))
+    cluster.crash(leader.id)
+    await cluster.ready()
+    assert.equal(await cluster.waitFor(cluster.client(follower.id).get('later')), 'by log')
+    assert.equal(await cluster.waitFor(cluster.client(follower.id).get('first')), 'of all')
+    cluster.assertHealthy()
+  })
+
+  it('is offered another snapshot if the first transfer was interrupted', async () => {
+    const { cluster, shard, follower } = await laggingCluster(2)
+    let dropped = 0
+    cluster.network.tap = ({ kind }) => {
+      if (kind !== 'snapshot-chunk' || dropped > 0) return 'pass'
+      dropped++
+      return 'drop'
+    }
+    await cluster.start(follower.id)
+    await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+    assert.equal(dropped, 1)
+    cluster.assertHealthy()
+  })
+
+  it('is offered another snapshot if it crashed between the offer and the first row', async () => {
+    const { cluster, shard, follower } = await laggingCluster(3)
+    let offered = false
+    cluster.network.tap = ({ kind }) => {
+      if (kind !== 'snapshot-chunk') return 'pass'
+      offered = true
+      return 'hold'
+    }
+    await cluster.start(follower.id)
+    await cluster.time.until(() => offered, 'a snapshot on its way')
+    cluster.crash(follower.id)
+    cluster.network.tap = () => 'pass'
+    await cluster.start(follower.id)
+    await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+    cluster.assertHealthy()
+  })
+
+  it('in many shards retries promptly while the sender is busy with its other shards', async () => {
+    const { cluster, follower } = await laggingCluster(4, { initialShards: 8 })
+    // One transfer takes longer than the retry interval.
+    cluster.network.latencyMs = ({ kind }) => (kind === 'snapshot-chunk' ? 300 : 1)
+    await cluster.start(follower.id)
+    for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard, 8_000)
+    cluster.assertHealthy()
+  })
+
+  it('is a problem in the status from its return until it has the snapshot', async () => {
+    const { cluster, shard, leader, follower } = await laggingCluster(9, { snapshotRate: 2 ** 16 })
+    const admin = new RigAdmin(cluster, leader)
+    const status = () => cluster.waitFor(admin.call('Status'))
+    const lagging = async () =>
+      (await status()).problems.filter(({ kind }) => kind === 'catching-up').map(({ node }) => node)
+    await cluster.time.pass(10_000)
+    assert.deepEqual(await lagging(), [])
+    await cluster.start(follower.id)
+    while ((await status()).nodesUp < 3) await cluster.time.pass(50)
+    assert.deepEqual(await lagging(), [follower.id])
+    await cluster.time.pass(3_000)
+    assert.deepEqual(await lagging(), [follower.id])
+    assert.deepEqual(await cluster.waitFor(admin.list('operators')), [])
+    await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+    await cluster.time.pass(2_000)
+    assert.deepEqual(await lagging(), [])
+    cluster.assertHealthy()
+  })
+
+  it('has an alarm while it needs a snapshot of the placement group', async () => {
+    const { cluster, leader, follower } = await laggingCluster(9)
+    const { placement } = leader.node.membership
+    const alarms = async () => {
+      await cluster.time.pass(5_000)
+      const { nodes } = await cluster.waitFor(placement.reports())
+      return nodes.flatMap((node) => node.alarms.map(({ text }) => text)).join()
+    }
+    await cluster.waitFor(placement.propose({ kind: 'set-settings', changes: { keyBytes: 100 } }))
+    await write(cluster, leader, 'to truncate the log of placement')
+    assert.match(await alarms(), /waits for a snapshot of .*the placement group/)
+    await cluster.start(follower.id)
+    assert.equal(await alarms(), '')
+  })
+
+  it('receives its snapshot no faster than the rate limit of the sender', async () => {
+    const { cluster, shard, follower } = await laggingCluster(9, { snapshotRate: 100_000 })
+    let begun: number | undefined
+    cluster.network.tap = ({ kind }) => {
+      if (kind === 'snapshot-chunk') begun ??= cluster.time.nowMs
+      return 'pass'
+    }
+    await cluster.start(follower.id)
+    await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+    // 200 versions of 2000 bytes; the last chunk adds no delay.
+    assert.ok(cluster.time.nowMs - begun! > 2_000, `${cluster.time.nowMs - begun!} ms`)
+    cluster.assertHealthy()
+  })
+
+  describe('whose transfer was interrupted', () => {
+    /** Starts a transfer that stalls after `chunks` chunks. */
+    async function broken(seed: number, chunks: number) {
+      const lagging = await laggingCluster(seed)
+      const { cluster, leader, follower } = lagging
+      const asked = sinon.spy(leader.node.store.snapshots, 'send')
+      let requests = 0
+      cluster.network.tap = ({ kind, from }) =>
+        kind === 'snapshot-chunk' && from === follower.id && ++requests === chunks + 1
+          ? 'drop'
+          : 'pass'
+      await cluster.start(follower.id)
+      await cluster.time.until(() => requests > chunks, 'the break')
+      return { ...lagging, asked }
+    }
+
+    it('resumes with the missing chunks', async () => {
+      const { cluster, shard, asked } = await broken(5, 2)
+      await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+      assert.equal(asked.callCount, 2)
+      const [first, second] = asked.args.map(([request]) => request)
+      assert.equal(first!.resume, undefined)
+      assert.equal(second!.resume?.chunks, 2)
+      const { header } = await asked.lastCall.returnValue
+      assert.deepEqual([header.index, header.firstChunk], [second!.resume.index, 2])
+      cluster.assertHealthy()
+    })
+
+    it('starts over if the log no longer reaches back to the snapshot', async () => {
+      const { cluster, shard, leader, asked } = await broken(6, 2)
+      await write(cluster, leader, 'meanwhile')
+      // The log is kept for a transfer only while the disk has room to spare.
+      leader.leaveFree(2 ** 17)
+      await cluster.time.pass(3_000)
+      leader.capacityBytes = Infinity
+      await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+      const { header } = await asked.lastCall.returnValue
+      assert.ok(asked.lastCall.args[0].resume !== undefined)
+      assert.equal(header.firstChunk, 0)
+      cluster.assertHealthy()
+    })
+
+    it('starts over after a power failure, and leaves no rows of the first attempt', async () => {
+      const { cluster, shard, follower, asked } = await broken(7, 2)
+      await cluster.time.pass(10)
+      cluster.crash(follower.id)
+      await cluster.start(follower.id)
+      await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+      const { header } = await asked.lastCall.returnValue
+      assert.equal(header.firstChunk, 0)
+      assert.equal((await cluster.waitFor(segmentsOf(follower))).size, 1)
+      cluster.assertHealthy()
+    })
+
+    it('discards the chunks of a crashed leader, and takes the snapshot of the next', async () => {
+      const { cluster, shard, follower, leader } = await broken(8, 2)
+      cluster.crash(leader.id)
+      await cluster.ready()
+      await cluster.assertEqualReplicas(shard, PATIENCE_MS)
+      assert.equal((await cluster.waitFor(segmentsOf(follower))).size, 1)
+    })
+  })
+
+  // Every disk and engine operation between the offer and the running replica is a crash point.
+  for (const [medium, steps] of [
+    ['engine', [1, 2, 3, 4, 5, 6, 8, 10]],
+    ['disk', [1, 2]],
+  ] as const) {
+    for (const step of steps) {
+      it(`converges after a power failure at ${medium} operation ${step} of the install`, async () => {
+        const { cluster, shard, leader, follower } = await laggingCluster(100 + step)
+        let chunks = 0
+        cluster.network.tap = ({ kind, to }) => {
+          if (kind === 'snapshot-chunk' && to !== follower.id) chunks++
+          return 'pass'
+        }
+        let operations = 0
+        let crashed = false
+        const dieAt = (operation: string): void => {
+          if (chunks === 0 || crashed || (operation !== 'write' && operation !== 'flush')) return
+          if (++operations < step) return
+          crashed = true
+          follower.crash()
+        }
+        if (medium === 'engine') follower.engineTap = dieAt
+        else {
+          follower.diskFault = (operation) => {
+            dieAt(operation)
+            return undefined
+          }
+        }
+        await cluster.start(follower.id)
+        await cluster.time.until(() => chunks > 0, 'a snapshot on its way')
+        // Entries after the snapshot arrive too.
+        await cluster.waitFor(cluster.client(leader.id).put('later', 'by log'))
+        await cluster.time.until(() => crashed, 'the crash')
+        await cluster.start(follower.id)
+        await cluster.assertEqualReplicas(shard)
+        // Restart again, so that startup also sees any leftovers.
+        cluster.crash(follower.id)
+        await cluster.start(follower.id)
+        await cluster.assertEqualReplicas(shard)
+        cluster.assertHealthy()
+      })
+    }
+  }
+})

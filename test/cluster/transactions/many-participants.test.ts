@@ -1,0 +1,117 @@
+/** Transactions on more shards than the 64 that releases before 0.11.0 allow by default. */
+import assert from 'node:assert/strict'
+import { FEATURES } from '../../../src/base/features.ts'
+import { RELEASE } from '../../../src/base/release.ts'
+import { releaseAt } from '../rig/releases.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
+import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+const SHARDS = 192
+const OLDER = releaseAt(FEATURES.manyParticipants.since - 1)
+/** The first bytes of three commands. */
+const [PREPARE, COMMIT, RESOLVE] = [2, 3, 5]
+
+describe('a transaction on many shards', () => {
+  let cluster: RigCluster
+  let keys: string[]
+
+  async function start(nodes: number, settings = {}, release = RELEASE): Promise<void> {
+    cluster = await RigCluster.started({
+      nodes,
+      release,
+      settings: { initialShards: SHARDS, ...settings },
+    })
+    keys = [...keysOfShards(cluster).values()]
+  }
+
+  /** Increments every key, as a new client. */
+  async function incrementAll(gateway = 1): Promise<void> {
+    const client = cluster.client(gateway)
+    const header = { id: { sequence: 1, expiry: cluster.node(gateway).node.clock.peek() + 60e6 } }
+    const then = keys.map((key) => ({ increment: { key: Buffer.from(key), by: 1n } }))
+    await client.ask({ transact: { header, then } })
+  }
+
+  async function distinctValues(): Promise<string[]> {
+    const kv = await new RigSdk(cluster).connect('reader')
+    const entries = await cluster.waitFor(Promise.all(keys.map((key) => kv.get(key))))
+    return [...new Set(entries.map((entry) => String(entry?.value as bigint | undefined)))]
+  }
+
+  async function upgrade(): Promise<void> {
+    await cluster.install(1, RELEASE)
+    const { cluster: state } = cluster.node(1).node
+    const isRaised = () => state.view.clusterVersion.number === RELEASE.supported.newest
+    await cluster.time.until(isRaised, 'the new cluster version', 120_000)
+    await cluster.ready()
+  }
+
+  it('commits by default, and does not fill the outcome tables with its lists', async () => {
+    await start(1, { outcomesMax: SHARDS * 12_000 })
+    for (let i = 0; i < 4; i++) {
+      await cluster.waitFor(incrementAll())
+      await cluster.time.pass(50)
+    }
+    assert.deepEqual(await distinctValues(), ['4'])
+  })
+
+  it('commits beside others that read and write the same keys', async () => {
+    await start(3)
+    const kv = await new RigSdk(cluster).connect('writer')
+    const add = () =>
+      kv.transact(async (tx) => {
+        const entries = await Promise.all(keys.map((key) => tx.get(key)))
+        keys.forEach((key, at) => tx.put(key, ((entries[at]?.value ?? 0n) as bigint) + 1n))
+      })
+    await cluster.waitFor(Promise.all([add(), add(), add()]))
+    assert.deepEqual(await distinctValues(), ['3'])
+  })
+
+  it('commits in a cluster of an older release once that is upgraded', async () => {
+    await start(1, { initialShards: 65 }, OLDER)
+    await assert.rejects(cluster.waitFor(incrementAll()), { code: 'TXN_TOO_LARGE' })
+    await upgrade()
+    await cluster.waitFor(incrementAll())
+  })
+
+  it('stays above a limit that an administrator set before the upgrade', async () => {
+    await start(1, { initialShards: 3 }, OLDER)
+    const settings = [{ name: 'transactionParticipants', value: 2 }]
+    await cluster.waitFor(new RigAdmin(cluster).call('ChangeSettings', { settings }))
+    await upgrade()
+    await assert.rejects(cluster.waitFor(incrementAll()), { code: 'TXN_TOO_LARGE' })
+  })
+
+  for (const [lost, expected] of [
+    ['the commits', '1'],
+    ['half of the prepares', 'undefined'],
+  ]) {
+    it(`is recovered by few nodes if ${lost} die with its gateway`, async () => {
+      await start(9)
+      let [prepares, resolves] = [0, 0]
+      cluster.network.tap = ({ from, request }) => {
+        const kind = request?.command?.[0]
+        if (kind === RESOLVE) resolves++
+        const isLost = expected === '1' ? kind === COMMIT : kind === PREPARE && prepares++ % 2 === 0
+        return from === 9 && isLost ? 'drop' : 'pass'
+      }
+      incrementAll(9).catch(() => undefined)
+      await cluster.time.pass(500)
+      cluster.crash(9)
+      const recordsOn = ({ node }: (typeof cluster.running)[number]) =>
+        cluster.shards.flatMap((shard) => [
+          ...(node.store.replica(shard)?.machine.preparedRecords() ?? []),
+        ])
+      const records = recordsOn(cluster.node(1))
+      assert.ok(records.length > 10)
+      assert.equal(new Set(records.map(({ participants }) => participants)).size, 1)
+      await cluster.time.pass(8000)
+      assert.equal(cluster.running.flatMap(recordsOn).length, 0)
+      assert.ok(resolves <= 2 * SHARDS, `${resolves} resolves`)
+      await cluster.start(9)
+      assert.deepEqual(await distinctValues(), [expected])
+      cluster.assertHealthy()
+    })
+  }
+})

@@ -1,0 +1,210 @@
+/** Calls that the function of a transaction does not await. */
+import assert from 'node:assert/strict'
+import type { Client } from '../../../src/client/api/client.ts'
+import { isLeaseLost, Lock, WorkQueue, type Transaction } from '../../../src/client/index.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+/* eslint-disable @typescript-eslint/no-misused-promises -- the subject of these tests */
+
+describe('the commit of a transaction', () => {
+  let cluster: RigCluster
+  let kv: Client
+
+  const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
+  const sleep = (ms: number) => new Promise<void>((wake) => void cluster.time.after(ms, wake))
+  const ignore = (): void => undefined
+
+  before(async () => {
+    cluster = await RigCluster.started({ nodes: 3, seed: 61 })
+    kv = await new RigSdk(cluster).connect('ada')
+    await run(kv.put('text', 'not a number'))
+  })
+  afterEach(() => cluster.assertHealthy())
+
+  it('waits for chains of calls that are not awaited, and for their writes', async () => {
+    await run(kv.listAppend('{chain}list', ['a', 'b']))
+    const helper = async (tx: Transaction, key: string): Promise<void> => {
+      for (let hops = 0; hops < 50; hops++) await Promise.resolve()
+      const before = (await tx.getInt(key)) ?? 0n
+      const rows = await tx.scan({ partitionOf: '{chain}' })
+      tx.put(key, before + BigInt(rows.length))
+    }
+    await run(
+      kv.transact((tx) => {
+        ;['x', 'y'].forEach(async (key) => helper(tx, key))
+        void tx.listPop('{chain}list')
+      }),
+    )
+    const entries = await run(kv.getMany(['x', 'y', '{chain}list']))
+    assert.deepEqual(
+      entries.map((entry) => entry?.value),
+      [1n, 1n, ['b']],
+    )
+  })
+
+  // The test runner fails on an unhandled rejection.
+  const forgotten: Record<string, (tx: Transaction) => void> = {
+    'a read': (tx) => void tx.getInt('text'),
+    'a pop': (tx) => void tx.listPop('text'),
+    'a scan': (tx) => void tx.scan({ partitionOf: 'text', limit: 0 }),
+    'a read with then': (tx) => void tx.getInt('text').then(ignore).then(ignore),
+    'a read with catch': (tx) => void tx.getInt('text').catch(ignore),
+    'a read with finally': (tx) => void tx.getInt('text').finally(ignore),
+    'an async callback': (tx) => ['text', 'x'].forEach(async (key) => await tx.getInt(key)),
+  }
+  const afterwards: Record<string, (tx: Transaction) => Promise<unknown> | undefined> = {
+    'returns at once': () => undefined,
+    'goes on reading': async (tx) => [await tx.get('x'), await tx.get('y'), await tx.get('z')],
+    'waits for something else': () => sleep(100),
+  }
+  for (const [what, forget] of Object.entries(forgotten)) {
+    for (const [rest, go] of Object.entries(afterwards)) {
+      // That cannot be told from a function that has caught the error.
+      if (what === 'an async callback' && rest === 'waits for something else') continue
+      it(`fails if ${what} fails without await, and the function ${rest}`, async () => {
+        const attempt = kv.transact((tx) => {
+          tx.put('half', 1n)
+          forget(tx)
+          return go(tx)
+        })
+        await assert.rejects(run(attempt), { code: /TYPE_MISMATCH|INVALID_ARGUMENT/ })
+        assert.equal(await run(kv.get('half')), undefined)
+      })
+    }
+  }
+
+  it('rejects the promise of a helper whose failure it has reported', async () => {
+    let helper: Promise<unknown> | undefined
+    const attempt = kv.transact((tx) => {
+      helper = (async () => [await tx.getInt('text')])()
+    })
+    await assert.rejects(run(attempt), { code: 'TYPE_MISMATCH' })
+    await assert.rejects(run(helper!), { code: 'TYPE_MISMATCH' })
+  })
+
+  it('fails if a helper that it has not awaited makes an invalid write', async () => {
+    let helper: Promise<void> | undefined
+    const attempt = kv.transact((tx) => {
+      tx.put('half', 1n)
+      helper = tx.get('x').then(() => tx.put('total', { sum: NaN }))
+      helper.catch(ignore)
+    })
+    await assert.rejects(run(attempt), { code: 'INVALID_ARGUMENT', message: /NaN/ })
+    await assert.rejects(run(helper!), { code: 'INVALID_ARGUMENT' })
+    assert.equal(await run(kv.get('half')), undefined)
+  })
+
+  describe('with a helper that is not awaited and throws an error of its own', () => {
+    const soldOut = new Error('sold out')
+    const logged: unknown[] = []
+    let listeners: NodeJS.UnhandledRejectionListener[]
+    const failAfter = async (tx: Transaction, reads: number): Promise<void> => {
+      for (let i = 0; i < reads; i++) await tx.get(`stock${i}`)
+      throw soldOut
+    }
+    const logRejections = () => process.on('unhandledRejection', (reason) => logged.push(reason))
+
+    beforeEach(() => {
+      logged.length = 0
+      listeners = process.listeners('unhandledRejection')
+      process.removeAllListeners('unhandledRejection')
+    })
+    afterEach(() => {
+      process.removeAllListeners('unhandledRejection')
+      for (const listener of listeners) process.on('unhandledRejection', listener)
+    })
+
+    const helpers: Record<string, (tx: Transaction) => unknown> = {
+      'after a read': (tx) => failAfter(tx, 1),
+      'after several reads': (tx) => failAfter(tx, 3),
+      'beside others': (tx) => Promise.all([tx.get('x'), failAfter(tx, 2), failAfter(tx, 1)]),
+      'after a scan': (tx) => tx.scan({ partitionOf: 'x' }).then(() => failAfter(tx, 0)),
+    }
+    for (const [when, helper] of Object.entries(helpers)) {
+      it(`fails if it throws ${when}, whether or not the program logs rejections`, async () => {
+        for (const count of [0, 1]) {
+          const attempt = kv.transact((tx) => (tx.put('half', 1n), void helper(tx)))
+          await assert.rejects(run(attempt), soldOut)
+          assert.equal(await run(kv.get('half')), undefined)
+          assert.equal(process.listenerCount('unhandledRejection'), count)
+          logRejections()
+        }
+      })
+    }
+
+    it('succeeds if the error is handled, or belongs to other work', async () => {
+      logRejections()
+      const failing = kv.transact((tx) => void failAfter(tx, 2))
+      const handling = kv.transact((tx) => {
+        failAfter(tx, 2).catch(() => tx.put('handled', 1n))
+        void tx.get('x').then(() => cluster.time.after(0, () => void failAfter(tx, 0)))
+      })
+      await run(Promise.all([assert.rejects(failing, soldOut), handling]))
+      assert.deepEqual([await run(kv.getInt('handled')), logged.length], [1n, 2])
+    })
+  })
+
+  it('succeeds after failures that the function has awaited and caught', async () => {
+    await run(
+      kv.transact(async (tx) => {
+        const late = tx.getInt('text')
+        await assert.rejects(async () => await tx.getInt('text'))
+        await tx.getList('text').catch(ignore)
+        await Promise.allSettled([tx.getInt('text')])
+        await tx.getInt('text').finally(ignore).catch(ignore)
+        await late.then(ignore).catch(ignore)
+        assert.throws(() => tx.put('total', { sum: NaN }))
+        tx.put('caught', 1n)
+        await Promise.all([tx.get(''), tx.listLength('text')]).catch(ignore)
+      }),
+    )
+    assert.equal(await run(kv.getInt('caught')), 1n)
+  })
+
+  it('runs the function again if a read that it has not awaited is out of date', async () => {
+    let attempts = 0
+    await run(
+      kv.transact(async (tx) => {
+        await tx.get('x')
+        if (attempts++ === 0) await kv.put('source', 7n)
+        void tx.getInt('source').then((value) => tx.put('copy', value ?? 0n))
+      }),
+    )
+    assert.deepEqual([attempts, await run(kv.getInt('copy'))], [2, 7n])
+  })
+
+  it('is fenced by a guard that is not awaited', async () => {
+    const held = await run(new Lock(kv, 'lock', { ttlMs: 600_000 }).acquire())
+    const write = (value: string, waitMs: number) =>
+      kv.transact(async (tx) => {
+        tx.put('report', value)
+        held.guard(tx).catch(ignore)
+        if (waitMs > 0) await sleep(waitMs)
+      })
+    await run(write('held', 0))
+    await run(kv.delete('lock'))
+    for (const waitMs of [0, 100]) await assert.rejects(run(write('lost', waitMs)), isLeaseLost)
+    assert.equal(await run(kv.getString('report')), 'held')
+    await run(held.release())
+  })
+
+  it('includes an enqueue and an ack that are not awaited, or fails with them', async () => {
+    const queue = new WorkQueue<unknown>(kv, 'mail')
+    await run(kv.transact((tx) => void queue.enqueue({}, { tx })))
+    const job = (await run(queue.receive()))!
+    const handle = () => kv.transact((tx) => (tx.increment('sent'), void job.ack(tx)))
+    await run(handle())
+    await assert.rejects(run(handle()), isLeaseLost)
+    const invalid = kv.transact((tx) => (tx.increment('sent'), void queue.enqueue(NaN, { tx })))
+    await assert.rejects(run(invalid), { code: 'INVALID_ARGUMENT' })
+    assert.equal(await run(kv.getInt('sent')), 1n)
+  })
+
+  it('ends the transaction, so that a later call fails', async () => {
+    const tx = await run(kv.transact((handle) => handle))
+    assert.throws(() => tx.put('late', 1n), /this transaction has ended/)
+    await assert.rejects(tx.get('late'), /this transaction has ended/)
+    await assert.rejects(new WorkQueue(kv, 'mail').enqueue({}, { tx }), /has ended/)
+  })
+})
