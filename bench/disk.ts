@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process'
 import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { inTurns, runBlock, titleOf, type Block, type Measure } from './compare/measure.ts'
-import { startRingKv } from './compare/ringkv.ts'
+import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
 import { VALUE_BYTES_MAX, type LoadableSystem } from './compare/system.ts'
 import { Cgroup } from './lib/cgroup.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
@@ -22,9 +22,10 @@ const flags = parseFlags('disk', {
   mib: [512, 'memory and page cache per server'],
   rounds: [3, 'runs per store and workload'],
   seconds: [5, 'measured duration of each run'],
+  against: ['', 'another built checkout to compare with, instead of etcd'],
 })
 if (flags.valueBytes > VALUE_BYTES_MAX) refuse(`--value-bytes must be at most ${VALUE_BYTES_MAX}`)
-if (installedEtcd() === undefined) refuse(ETCD_NEEDED)
+if (flags.against === '' && installedEtcd() === undefined) refuse(ETCD_NEEDED)
 
 const MIB = 2 ** 20
 const WARM_UP_MS = 10_000
@@ -91,17 +92,21 @@ async function compare(systems: readonly LoadableSystem[], measure: Measure): Pr
   ]
 }
 
+const options = { flags: ['--memory', `${flags.mib}MiB`] }
+const startPeer =
+  flags.against === '' ? startEtcd : () => startOtherBuild(flags.against, false, options)
 const systems: LoadableSystem[] = []
 try {
-  for (const start of [() => startRingKv({ flags: ['--memory', `${flags.mib}MiB`] }), startEtcd]) {
+  for (const start of [() => startRingKv(options), startPeer]) {
     systems.push((await start())!)
     await prepare(systems.at(-1)!)
   }
   const rows = [await compare(systems, PUTS), await compare(systems, GETS)]
   const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB`
-  console.log(`etcd ${systems[1]!.version}; ${size}; ${machineText()}\n`)
+  const { name, version } = systems[1]!
+  console.log(`${name} ${version}; ${size}; ${machineText()}\n`)
   const titles = ['ops/s', 'ratio', 'p99 ms', 'server CPU µs/op', 'KiB read from disk per op']
-  console.log(table(['RingKV / etcd', ...titles], rows))
+  console.log(table([`RingKV / ${name}`, ...titles], rows))
 } finally {
   for (const system of systems) await system.stop()
 }

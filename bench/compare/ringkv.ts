@@ -57,10 +57,15 @@ export const PLAN: BenchPlan = {
 /**
  * Starts the nodes of another checkout, which must be built. The client comes from this checkout.
  */
-export async function startOtherBuild(checkout: string, pinLeaders = false): Promise<RingKvSystem> {
+export async function startOtherBuild(
+  checkout: string,
+  pinLeaders = false,
+  options: ClusterOptions = {},
+): Promise<RingKvSystem> {
   const program = resolve(checkout, 'dist', 'cli', 'kvd.js')
-  const system = await startRingKv({ program }, pinLeaders)
-  return { ...system, name: 'other build', version: `in ${checkout}` }
+  const system = await startRingKv({ ...options, program }, pinLeaders)
+  // A copy would keep the process ids from before a restart.
+  return Object.assign(system, { name: 'other build', version: `in ${checkout}` })
 }
 
 /**
