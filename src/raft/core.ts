@@ -18,10 +18,9 @@ import {
 } from './election.ts'
 import { dataBytes, entriesBytes } from './entry-size.ts'
 import { stepFollower } from './follower.ts'
-import { appendAccepted } from './frequent-messages.ts'
 import { stepLeader, tickLeader } from './leader.ts'
 import { allVoters } from './membership.ts'
-import { NONE, type Message, type Snapshot } from './messages.ts'
+import { message, NONE, type Message, type Snapshot } from './messages.ts'
 import { proposeEntries } from './proposals.ts'
 import { appliedTo } from './reconfigure.ts'
 import { becomeFollower } from './roles.ts'
@@ -135,7 +134,7 @@ function handleLowerTerm(state: RaftState, incoming: Message): void {
     // The leader's followers ignore vote requests, so this replica's campaigns would never tell the
     // leader about the higher term. This response does: the leader steps down, and one election
     // brings all replicas to the same term.
-    state.sendAfterAppend(appendAccepted(state.id, from, state.term, 0))
+    state.sendAfterAppend(message('MsgAppResp', { from: state.id, to: from, term: state.term }))
   } else if (isVoteRequest(incoming)) {
     handleStaleVoteRequest(state, incoming)
   } else if ((type === 'MsgVoteResp' || type === 'MsgPreVoteResp') && incoming.reject) {

@@ -3,7 +3,6 @@
  * leader (Raft, figures 2 and 13).
  */
 import { hexId } from './describe.ts'
-import { appendAccepted, heartbeatMessage } from './frequent-messages.ts'
 import { message, NONE, type Message, type Snapshot } from './messages.ts'
 import { restoreMembership } from './reconfigure.ts'
 import { becomeFollower } from './roles.ts'
@@ -45,7 +44,9 @@ export function handleAppend(state: RaftState, incoming: Message): void {
 export function handleHeartbeat(state: RaftState, incoming: Message): void {
   const { from, commit, context } = incoming
   acceptHeartbeat(state, commit)
-  state.sendNow(heartbeatMessage('MsgHeartbeatResp', state.id, from, state.term, 0, context))
+  state.sendNow(
+    message('MsgHeartbeatResp', { from: state.id, to: from, term: state.term, context }),
+  )
 }
 
 /** Processes a leader's heartbeat. The caller must send the response. */
@@ -129,5 +130,7 @@ function restore(state: RaftState, snapshot: Snapshot): boolean {
 }
 
 function acknowledge(state: RaftState, incoming: Message, index: number): void {
-  state.sendAfterAppend(appendAccepted(state.id, incoming.from, state.term, index))
+  state.sendAfterAppend(
+    message('MsgAppResp', { from: state.id, to: incoming.from, term: state.term, index }),
+  )
 }

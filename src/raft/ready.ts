@@ -19,12 +19,9 @@
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import {
-  storageAppendResponse,
-  storageAppendMessage,
-  storageApplyMessage,
-} from './frequent-messages.ts'
-import {
+  APPEND_THREAD,
   APPLY_THREAD,
+  message,
   type Entry,
   type HardState,
   type Message,
@@ -154,12 +151,26 @@ export class ReadyAssembler {
     if (needsAppend) {
       const stored = this.appendResponse(snapshot)
       if (stored !== undefined) queueAfterAppend.push(stored)
-      queueNow.push(storageAppendMessage(id, hardState, entries, snapshot, queueAfterAppend))
+      queueNow.push(
+        message('MsgStorageAppend', {
+          from: id,
+          to: APPEND_THREAD,
+          entries,
+          snapshot,
+          responses: queueAfterAppend,
+          ...hardState,
+        }),
+      )
     }
     const applied = this.applyResponse(committedEntries)
     if (applied !== undefined) {
       queueNow.push(
-        storageApplyMessage('MsgStorageApply', id, APPLY_THREAD, committedEntries, [applied]),
+        message('MsgStorageApply', {
+          from: id,
+          to: APPLY_THREAD,
+          entries: committedEntries,
+          responses: [applied],
+        }),
       )
     }
     return queueNow
@@ -215,19 +226,20 @@ export class ReadyAssembler {
     if (!hasEntries && snapshot === undefined) return undefined
     // The term lets the core recognize a response that predates another leader's entries (the ABA
     // problem).
-    return storageAppendResponse(
-      id,
+    return message('MsgStorageAppendResp', {
+      from: APPEND_THREAD,
+      to: id,
       term,
-      hasEntries ? log.lastTerm : 0,
-      hasEntries ? log.lastIndex : 0,
+      logTerm: hasEntries ? log.lastTerm : 0,
+      index: hasEntries ? log.lastIndex : 0,
       snapshot,
-    )
+    })
   }
 
   private applyResponse(committedEntries: readonly Entry[]): Message | undefined {
     if (committedEntries.length === 0) return undefined
     const { id } = this.state
-    return storageApplyMessage('MsgStorageApplyResp', APPLY_THREAD, id, committedEntries, [])
+    return message('MsgStorageApplyResp', { from: APPLY_THREAD, to: id, entries: committedEntries })
   }
 
   private accept(committedEntries: readonly Entry[]): void {

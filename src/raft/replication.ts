@@ -4,8 +4,7 @@
  */
 import { dataBytes } from './entry-size.ts'
 import { describeProgress, hexId } from './describe.ts'
-import { appendAccepted, appendMessage, heartbeatMessage } from './frequent-messages.ts'
-import type { Entry, EntryType } from './messages.ts'
+import { message, type Entry, type EntryType } from './messages.ts'
 import type { Progress } from './progress.ts'
 import type { RaftState } from './state.ts'
 
@@ -37,7 +36,9 @@ export function appendOwn(state: RaftState, proposals: readonly Proposal[]): boo
   log.append(entries)
   // The leader's own acknowledgment counts only once the entries are on its disk (thesis, section
   // 10.2.1).
-  state.sendAfterAppend(appendAccepted(state.id, state.id, state.term, index))
+  state.sendAfterAppend(
+    message('MsgAppResp', { from: state.id, to: state.id, term: state.term, index }),
+  )
   return true
 }
 
@@ -85,7 +86,15 @@ export function sendAppend(state: RaftState, peer: Progress, allowEmpty: boolean
   if (entries.length === 0 && !allowEmpty) return false
   const { committed } = log
   state.sendNow(
-    appendMessage(state.id, peer.id, state.term, prevIndex, prevTerm, entries, committed),
+    message('MsgApp', {
+      from: state.id,
+      to: peer.id,
+      term: state.term,
+      index: prevIndex,
+      logTerm: prevTerm,
+      entries,
+      commit: committed,
+    }),
   )
   peer.sent(entries.length, dataBytes(entries))
   peer.sentCommit = committed
@@ -97,7 +106,15 @@ export function broadcastHeartbeat(state: RaftState, round: number): void {
   for (const peer of state.peers) {
     if (peer.id === state.id) continue
     const commit = heartbeatCommit(state, peer)
-    state.sendNow(heartbeatMessage('MsgHeartbeat', state.id, peer.id, state.term, commit, round))
+    state.sendNow(
+      message('MsgHeartbeat', {
+        from: state.id,
+        to: peer.id,
+        term: state.term,
+        commit,
+        context: round,
+      }),
+    )
   }
 }
 
