@@ -23,6 +23,7 @@ import {
   type Header,
   type Attempt,
 } from './call.ts'
+import { OwnWrites } from './own-writes.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import {
   closedError,
@@ -101,7 +102,7 @@ export class Dispatcher implements CallOwner {
     },
   })
   private newest = 0
-  private newestWrite = 0
+  readonly ownWrites = new OwnWrites()
   private watches = 0
   private closed = false
   private readonly openWaiters: (() => void)[] = []
@@ -146,7 +147,7 @@ export class Dispatcher implements CallOwner {
 
   /** The newest timestamp of this client's own writes. A read at or above it sees them. */
   get newestWriteTimestamp(): number {
-    return this.newestWrite
+    return this.ownWrites.newest
   }
 
   /** Calls back when the first session opens; immediately if one is open. */
@@ -249,7 +250,7 @@ export class Dispatcher implements CallOwner {
       if (call.header !== undefined) this.ids.acknowledge(call.header.id)
       const at = timestampOf(response)
       this.newest = Math.max(this.newest, at)
-      if (call.header !== undefined) this.newestWrite = Math.max(this.newestWrite, at)
+      if (call.header !== undefined || response.resolve) this.ownWrites.add(call, at)
       this.finish(call, undefined, response)
     } else {
       this.onRejected(call, decodeError(error), slot?.address)

@@ -1,9 +1,10 @@
 /** The timestamps that reads choose for themselves are recent enough for what callers do next. */
 import assert from 'node:assert/strict'
+import type { Client } from '../../../src/client/api/client.ts'
 import type { Transaction } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
-import { OrderedData } from '../rig/ordered-data.ts'
+import { keysFrom, OrderedData } from '../rig/ordered-data.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -40,7 +41,7 @@ describe('the timestamp of a snapshot transaction', () => {
   }
 })
 
-describe('the timestamp of a query of an unchanged collection', () => {
+describe('the timestamp of a query of unchanged data', () => {
   it('is readable in a keyspace with a shorter retention', async () => {
     const data = await OrderedData.started({ settings: { initialShards: 2 } })
     const [reader, writer] = [await data.sdk.connect('reader'), await data.sdk.connect('writer')]
@@ -69,6 +70,45 @@ describe('the timestamp of a query of an unchanged collection', () => {
 })
 
 describe('the first read of a transaction', () => {
+  const KEY = '{p}a'
+  const WRITES: Record<string, (kv: Client) => Promise<unknown>> = {
+    put: (kv) => kv.put(KEY, 'new'),
+    transaction: (kv) => kv.transact((tx) => ['b', KEY].forEach((key) => tx.put(key, 'new'))),
+    'one-shot transaction': (kv) =>
+      kv.transactOnce({ then: ['b', KEY].map((key) => ({ op: 'delete', key })) }),
+    'prefix deletion': (kv) => kv.deletePrefix('{p}'),
+    'put before many others': async (kv) => {
+      await kv.put(KEY, 'new')
+      await kv.batchPut(keysFrom('other', 1100).map((key) => ({ key, value: 'v' })))
+    },
+  }
+
+  for (const [name, write] of Object.entries(WRITES)) {
+    it(`sees the client's own ${name}, also if it reaches a deposed leader`, async () => {
+      const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+      const kv = await new RigSdk(cluster).connect('ada')
+      await cluster.waitFor(kv.put(KEY, 'old'))
+      await cluster.time.pass(8_000)
+      const { node: deposed } = cluster.leader(cluster.shards[0]!)
+      const others = cluster.all.filter((node) => node !== deposed)
+      let gateway = others[0]!
+      const { dispatcher } = kv.core
+      const submit = dispatcher.submit.bind(dispatcher)
+      dispatcher.submit = (call) => submit({ ...call, node: gateway.address })
+      for (const { id } of others) cluster.network.cut(id, deposed.id)
+      deposed.time.pause()
+      await cluster.time.pass(2_000)
+      await cluster.waitFor(write(kv))
+      const expected = (await cluster.waitFor(kv.get(KEY)))?.value
+      deposed.time.resume()
+      gateway = deposed
+      cluster.time.after(300, () => cluster.network.heal())
+      const seen = new Set<unknown>()
+      await cluster.waitFor(kv.transact(async (tx) => seen.add(await tx.getString(KEY))))
+      assert.deepEqual([...seen], [expected])
+    })
+  }
+
   it('gets no rows from a hibernating leader that has been cut off and replaced', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
     await cluster.time.pass(8_000)

@@ -17,6 +17,14 @@ export const READ_INTERVALS: MutantGroup = {
   title: 'Read intervals',
   mutants: [
     {
+      name: 'interval-before-own-write',
+      rule: "rows must be valid up to the client's last write of their keys",
+      where: SNAPSHOT,
+      find: 'Math.max(at, ownWrites.lastOf(key))',
+      put: 'at',
+      caughtBy: { tests: ['test/cluster/clocks/recent-timestamps.test.ts'] },
+    },
+    {
       name: 'interval-beyond-read-bound',
       rule: 'rows are valid only up to the applied read-timestamp bound',
       where: INTERVAL,

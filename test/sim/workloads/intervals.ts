@@ -26,6 +26,8 @@ export class Intervals implements Workload {
   readonly name = 'intervals'
   private readonly world: World
   private acknowledged = 0
+  /** The value of the last acknowledged turn; 0 if it found that stored already. */
+  private written = 0n
 
   constructor(world: World) {
     this.world = world
@@ -51,14 +53,19 @@ export class Intervals implements Workload {
     const value = BigInt(Math.floor(turn / KEYS.length) + 1)
     const [previous, key] = [-1, 0].map((offset) => KEYS.at((turn % KEYS.length) + offset)!)
     const timeoutMs = worker.timeoutMs()
-    const increment = async (tx: Transaction): Promise<void> => {
-      const [stored = 0n] = await Promise.all([tx.getInt(key!), tx.get(previous!)])
-      if (stored < value) tx.put(key!, value)
+    const increment = async (tx: Transaction): Promise<bigint> => {
+      const [stored = 0n, last = 0n] = await Promise.all([tx.getInt(key!), tx.getInt(previous!)])
+      if (last < this.written) this.world.violation(new Error('an attempt missed its own write'))
+      if (stored >= value) return 0n
+      tx.put(key!, value)
+      return value
     }
     const ended = await worker.ask(`write ${turn}`, timeoutMs, () =>
       worker.client.transact(increment, { timeoutMs }),
     )
-    if (ended.type === 'ok') this.acknowledged++
+    if (ended.type !== 'ok') return
+    this.acknowledged++
+    this.written = ended.response
   }
 
   private async read(worker: Worker): Promise<void> {

@@ -200,7 +200,9 @@ export class Snapshot {
     return (await Promise.all(fetching)).flat()
   }
 
-  private fetch(reads: readonly PointRead[], minValidUntil: number): Promise<Part> {
+  private fetch(reads: readonly PointRead[], least: number): Promise<Part> {
+    const { ownWrites } = this.context.core.dispatcher
+    const minValidUntil = reads.reduce((at, { key }) => Math.max(at, ownWrites.lastOf(key)), least)
     const { keyspace } = reads[0]!
     const keys = reads.map(({ key }) => keyBytes(key))
     const time = this.readTime(this.context.isSnapshot)
