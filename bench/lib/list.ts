@@ -13,7 +13,7 @@ export const BENCHMARKS = {
   failover: 'the outage when a node is killed, paused or isolated',
   grow: 'latency and moved replicas while a cluster grows and shrinks',
   http: "puts and gets over the HTTP API beside etcd's JSON gateway",
-  'idle-queries': 'log entries for repeated queries of an unchanged collection, simulated',
+  'idle-queries': 'log entries for repeated queries of unchanged data, simulated',
   keys: 'reads, CPU time and memory of a node with millions of small keys',
   'large-shard': 'memory and write latency while a large shard is moved, checked and split',
   'live-queries': 'queries and memory of a client with 100 live queries on 100,000 documents',

@@ -73,7 +73,7 @@ export const FEATURES = {
   pausedIndexAlarms: gated(11, 'alarms for paused index builds'),
   typedIndexes: gated(11, 'index fields with types, and the corrected order of index rows'),
   readIntervals: gated(11, 'reads in transactions without a Begin request or a log entry'),
-  unloggedQueries: gated(11, 'queries of an unchanged collection without log entries'),
+  unloggedQueries: gated(11, 'queries of unchanged data without log entries'),
   manyParticipants: gated(11, 'transactions on up to 1,024 shards by default'),
 }
 

@@ -81,7 +81,6 @@ import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
-import type { KeyspaceKeys } from './state/range-changes.ts'
 import { stageRows } from './state/stage-rows.ts'
 import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
@@ -646,9 +645,9 @@ export class ShardMachine {
     return planScan(this.state, read, at, denseRanges)
   }
 
-  /** See `ShardState.lastChangeIn`. */
-  lastChangeIn(range: KeyspaceKeys): number {
-    return this.state.lastChangeIn(range)
+  /** See `ShardState.lastChangeBy`. */
+  lastChangeBy(now: Timestamp): number {
+    return this.state.lastChangeBy(now)
   }
 
   /** Why a scan in key order cannot read this shard yet, or at all. */

@@ -67,7 +67,7 @@ export interface OrderedRead {
   readonly query?: IndexQuery | undefined
   /**
    * For a query: the current time, if `at` is earlier. The read gets `SNAPSHOT_TOO_OLD` unless the
-   * collection has not been written since `at`. Needs cluster version 11.
+   * shard is unchanged since `at`. Needs cluster version 11.
    */
   readonly currentAt?: Timestamp | undefined
 }

@@ -66,10 +66,10 @@ export function orderedObstacle(
 ): ReadLocked | ReadTooOld | undefined {
   const gcPoint = state.gcPoint(read.keyspace)
   if (read.at < gcPoint) return { kind: 'too-old', gcPoint }
-  // Any query starts the tracking of its collection, for the next one.
-  const isUnchanged = read.query !== undefined && state.lastChangeIn(read) <= read.at
-  if (read.currentAt !== undefined)
+  if (read.currentAt !== undefined) {
+    const isUnchanged = state.lastChangeBy(read.currentAt) <= read.at
     return isUnchanged ? undefined : { kind: 'too-old', gcPoint: read.currentAt }
+  }
   // The old index rows of keys that changed since are gone, and only the change index names them.
   if (read.query !== undefined && state.storedUpTo > read.at && !isListedSince(state, read.at))
     return { kind: 'too-old', gcPoint: state.storedUpTo }

@@ -96,8 +96,6 @@ interface Changes {
 export class QueryPlan {
   /** The rows of expired documents that the page has passed. */
   readonly expired: IndexRow[] = []
-  /** A row has expired between T and `currentAt`. The page is void, and must be read again. */
-  isOutdated = false
   private expiredBytes = 0
   private readonly read: OrderedRead
   private readonly prefix: Key
@@ -148,7 +146,7 @@ export class QueryPlan {
           if (position !== undefined) this.dirtyCandidates.push(placedAt(head, position))
         }
     }
-    // With `currentAt`, the collection has no changes above T.
+    // With `currentAt`, the shard has no changes above T.
     if (state.storedUpTo > at && read.currentAt === undefined) {
       const above = (due: Timestamp): Buffer =>
         garbageKey(state.segment, state.shard, keyspace, timestamp(due + 1), 0)
@@ -205,9 +203,6 @@ export class QueryPlan {
   private *candidatesOf(owners: Owners, rows: IndexRow[], hasMore: boolean): EngineReads<Listed> {
     const { read, dirty } = this
     const { layout } = this.filter
-    const { at, currentAt = at } = read
-    this.isOutdated = rows.some((row) => hasExpired(row, currentAt) && !hasExpired(row, at))
-    if (this.isOutdated) return { candidates: [], last: undefined }
     const positionOfRow = ({ fields, key }: IndexRow): Key =>
       (layout.truncatedPartOf(fields) as Key | undefined) ?? positionOf(fields, key)
     const isTruncated = ({ fields }: IndexRow): boolean =>

@@ -11,7 +11,6 @@ import {
   type Timestamp,
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
-import { insideRange, type LockKey } from '../../txn/locks.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { plainClock } from '../../versions/version-codec.ts'
@@ -31,7 +30,6 @@ import { PENDING, type HeadEntry } from './head-entry.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import type { MetaRow } from './meta-row.ts'
 import { OutcomeTable } from './outcomes.ts'
-import { RangeChanges, type KeyspaceKeys } from './range-changes.ts'
 import { KeyspaceUsage } from './usage.ts'
 
 export class ShardState {
@@ -85,8 +83,6 @@ export class ShardState {
   storesDeltas = false
   /** Like `newestTimestamp`, but entries that write nothing do not advance it. */
   private lastChange: number
-  /** Undefined until the first query. */
-  private rangeChanges: RangeChanges | undefined = undefined
   /** Called for every new head; undefined while the shard has no watcher. */
   watcher: ((entry: HeadEntry, version: Version) => void) | undefined
 
@@ -145,15 +141,14 @@ export class ShardState {
   }
 
   /**
-   * No version in the range is above the result. It is Infinity while a transaction is prepared to
-   * write there, since that may be committed already.
+   * No key has been written above the result, or expires between it and `now`. It is Infinity while
+   * a transaction is prepared, since that may be committed already.
    */
-  lastChangeIn(range: KeyspaceKeys): number {
-    this.rangeChanges ??= new RangeChanges()
-    const changedAt = this.rangeChanges.lastIn(range, this.lastChange)
-    const isInside = ({ key }: LockKey): boolean => insideRange(range, key)
-    const lock = this.prepared.locks.exclusiveInside(range.keyspace, isInside, Infinity)
-    return lock === undefined ? changedAt : Infinity
+  lastChangeBy(now: Timestamp): number {
+    if (!this.prepared.locks.isEmpty) return Infinity
+    let last = this.lastChange
+    for (const usage of this.usage.values()) last = Math.max(last, usage.lastExpiryBy(now))
+    return last
   }
 
   meta(): MetaRow {
@@ -234,7 +229,6 @@ export class ShardState {
       usage.valueWritten(keyBytes + entry.valueBytes, version.expiry, gcPoint)
     }
     if (version.timestamp > this.lastChange) this.lastChange = version.timestamp
-    this.rangeChanges?.written(entry, version.timestamp)
     if (this.watcher !== undefined) this.watcher(entry, version)
   }
 

@@ -87,6 +87,12 @@ export class TimedCounts {
     return passed
   }
 
+  /** No item is between the result and `now`. It ignores counts, which a split only estimates. */
+  lastBy(now: number): number {
+    const span = this.spans.findLast(({ start }) => start * CELL_MICROS <= now)
+    return span === undefined ? 0 : Math.min(span.end * CELL_MICROS, this.#latest, now)
+  }
+
   /**
    * Removes an item that was added and is not collected. Returns false if a count became negative.
    */
@@ -122,7 +128,9 @@ export class TimedCounts {
       this.bytes -= bytes
       return { ...span, count, bytes }
     })
-    return new TimedCounts(parts)
+    const other = new TimedCounts(parts)
+    other.#latest = this.#latest
+    return other
   }
 
   write(writer: ByteWriter): void {
@@ -223,6 +231,11 @@ export class KeyspaceUsage {
   /** The lowest GC point that would reduce these counts; Infinity if none would. */
   get nextPoint(): number {
     return Math.min(this.expiring.nextPoint, this.history.nextPoint)
+  }
+
+  /** No value expires between the result and `now`. */
+  lastExpiryBy(now: Timestamp): number {
+    return this.expiring.lastBy(now)
   }
 
   /**

@@ -17,6 +17,7 @@ import { startWorkers, type Worker, type Workload } from './workload.ts'
 const COLLECTION = { keyspace: 'default', name: 'current', prefix: 'current:' }
 const LASTING = ['current:1', 'current:2', 'current:3']
 const EXPIRING = 'current:4'
+const OUTSIDE = 'not-current'
 const KEYS = [...LASTING, EXPIRING]
 const TTL_MS = 600
 const WRITER_PAUSE_MS = 1_500
@@ -60,7 +61,7 @@ export class Current implements Workload {
 
   private async write(worker: Worker): Promise<void> {
     const { random } = worker
-    const keys = choose(random, [LASTING, [choose(random, LASTING)], [EXPIRING]])
+    const keys = choose(random, [LASTING, [choose(random, LASTING)], [OUTSIDE], [EXPIRING]])
     const ttl = keys.includes(EXPIRING) ? { ttlMs: TTL_MS } : {}
     const then = keys.map((key) => ({ op: 'put', key, value: { n: 1 }, ...ttl }) as const)
     const ended = await worker.ask(`put ${keys.join()}`, 3 * TIMEOUT_MS, () =>
@@ -101,8 +102,10 @@ export class Current implements Workload {
     const visible = acknowledged.filter(({ at }) => at <= now)
     const what = `a query of node ${gateway.id} at ${now}, read at ${page.readAt!},`
     const rows = new Map(page.rows!.map((row) => [Buffer.from(row.key!).toString(), row]))
-    for (const { key, at } of visible)
-      assert((rows.get(key)?.timestamp ?? 0) >= at, `${what} misses ${key}@${at}`)
+    for (const { key, at } of visible) {
+      const seenAt = key === OUTSIDE ? page.readAt : rows.get(key)?.timestamp
+      assert((seenAt ?? 0) >= at, `${what} misses ${key}@${at}`)
+    }
     assert((rows.get(EXPIRING)?.expiry ?? Infinity) > now, `${what} has an expired row`)
     const stored = await worker.ask('read the keys of a page', TIMEOUT_MS, () =>
       worker.client.getMany(KEYS, { at: page.readAt!, timeoutMs: TIMEOUT_MS }),

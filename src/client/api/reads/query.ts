@@ -79,7 +79,7 @@ export interface QueryPage<V = KeyedEntry['value']> {
   readonly cursor: string | undefined
   /**
    * The timestamp at which the rows were read, in microseconds since 1970. It can be minutes old if
-   * the collection has not changed since.
+   * no key has changed since.
    */
   readonly readAt: number
   /**

@@ -15,7 +15,7 @@ export interface LocalShards {
    */
   closedUpTo(shard: ShardId): Timestamp
   /** The applied state of the local replica, if there is one. It may lag. */
-  machineOf(shard: ShardId): Pick<ShardMachine, 'lastChangeIn' | 'lastTimestamp'> | undefined
+  machineOf(shard: ShardId): Pick<ShardMachine, 'lastChangeBy' | 'lastTimestamp'> | undefined
   /** The leader according to the local replica, if there is one. */
   leaderOf(shard: ShardId): KnownLeader | undefined
   /**

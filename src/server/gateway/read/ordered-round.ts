@@ -245,7 +245,7 @@ function indexBuilding(title: string, progress: number | undefined): RingKvError
   return rejectionError('INDEX_BUILDING', message, { retryAfterMs: BUILDING_RETRY_MS })
 }
 
-/** Expiry is the one change that leaves no version for a leader to find. */
+/** A leader of release 0.11.0 leaves this check to the gateway. */
 function hasExpired(rows: readonly ReadRow[], at: number): boolean {
   return rows.some(({ expiry }) => expiry !== 0 && expiry <= at)
 }

@@ -18,7 +18,7 @@ import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
 import { WaitingPool } from '../../common/memory/pool.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { QueryHistory } from './query-timestamps.ts'
+import type { QueryTimestamps } from './query-timestamps.ts'
 import { PAGE_BYTES, scanError } from './scan-cursors.ts'
 
 /** The size of a row until it is known, in bytes. */
@@ -45,7 +45,7 @@ export class PageReads {
   /** Set if the page may start again at a later timestamp, which this returns. */
   newTimestamp: (() => Timestamp) | undefined
   /** Set if the page reads at an earlier timestamp, expecting no change up to `currentAt`. */
-  prediction: { readonly currentAt: Timestamp; readonly history: QueryHistory } | undefined
+  prediction: { readonly currentAt: Timestamp; readonly source: QueryTimestamps } | undefined
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
@@ -156,7 +156,7 @@ export class PageReads {
   respond(response: wire.Response.$Properties): void {
     if (this.isFinished) return
     this.finish()
-    this.prediction?.history.predicted()
+    this.prediction?.source.predicted()
     const retentionMicros = this.context.cluster.rules(this.page.keyspace)?.retentionMicros ?? 0
     if (response.scan) response.scan.retentionMs = Math.floor(retentionMicros / 1000)
     this.from.respond(this.request.id, response)
@@ -173,7 +173,7 @@ export class PageReads {
   abandonPrediction(): void {
     if (this.isFinished) return
     const at = this.newTimestamp!()
-    this.prediction!.history.mispredicted(at)
+    this.prediction!.source.mispredicted(at)
     this.prediction = undefined
     this.restartAs({ ...this.page, at })
   }

@@ -1,8 +1,8 @@
 /**
- * Finds an earlier timestamp for a query of a collection that seems unchanged, so that idle shards
+ * Finds an earlier timestamp for a query while the cluster seems unchanged, so that idle shards
  * need not raise their read-timestamp bounds. The choice is only a prediction: each leader checks
  * it, and the page starts again at the current time if it was wrong. See
- * docs/internals/transactions.md "Queries of an unchanged collection".
+ * docs/internals/transactions.md "Queries of unchanged data".
  */
 import { hasFeature } from '../../../base/features.ts'
 import { timestamp, TOKEN_END, type Timestamp } from '../../../base/ids.ts'
@@ -20,14 +20,35 @@ const RETENTION_SHARE = 1 / 16
  */
 const PAUSE_MICROS_MIN = 250_000
 const PAUSE_MICROS_MAX = 16_000_000
-const COLLECTIONS_MAX = 1024
 
-/** What a gateway remembers of the queries, or of the counts, of one collection. */
-export class QueryHistory {
-  /** The last current time that they read at. All their shards have raised their bounds to it. */
-  lastAt = 0
-  pausedUntil = 0
+export class QueryTimestamps {
+  private readonly context: GatewayContext
+  /** The last current time that a query read at. All shards have raised their bounds to it. */
+  private lastAt = 0
+  private pausedUntil = 0
   private pauseMicros = PAUSE_MICROS_MIN
+
+  constructor(context: GatewayContext) {
+    this.context = context
+  }
+
+  /**
+   * @param page has the current time
+   * @param floor the least timestamp that the client accepts
+   * @returns undefined to read at the current time
+   */
+  earlier(page: ScanPage, floor: Timestamp): Timestamp | undefined {
+    if (!hasFeature(this.context.cluster.view, 'unloggedQueries')) return undefined
+    // The query of one partition would not notice the changes of other shards.
+    if (page.query === undefined || page.token !== undefined) return undefined
+    const now = page.at
+    const { changedAt, loggedUpTo } = this.localState(now)
+    const at = timestamp(Math.max(this.lastAt, loggedUpTo))
+    const least = Math.max(floor, changedAt, this.oldestFor(page))
+    if (least <= at && at < now && now >= this.pausedUntil) return at
+    this.lastAt = now
+    return undefined
+  }
 
   predicted(): void {
     this.pauseMicros = PAUSE_MICROS_MIN
@@ -39,46 +60,6 @@ export class QueryHistory {
     this.pausedUntil = now + this.pauseMicros
     this.pauseMicros = Math.min(2 * this.pauseMicros, PAUSE_MICROS_MAX)
   }
-}
-
-export class QueryTimestamps {
-  private readonly context: GatewayContext
-  private readonly histories = new Map<string, QueryHistory>()
-
-  constructor(context: GatewayContext) {
-    this.context = context
-  }
-
-  /**
-   * @param page has the current time
-   * @param floor the least timestamp that the client accepts
-   * @returns undefined to read at the current time
-   */
-  earlier(
-    page: ScanPage,
-    floor: Timestamp,
-  ): { readonly at: Timestamp; readonly history: QueryHistory } | undefined {
-    if (page.query === undefined || !hasFeature(this.context.cluster.view, 'unloggedQueries'))
-      return undefined
-    const now = page.at
-    const history = this.historyOf(page)
-    const { changedAt, loggedUpTo } = this.localState(page)
-    const at = timestamp(Math.max(history.lastAt, loggedUpTo))
-    const least = Math.max(floor, changedAt, this.oldestFor(page))
-    if (least <= at && at < now && now >= history.pausedUntil) return { at, history }
-    history.lastAt = now
-    return undefined
-  }
-
-  private historyOf({ keyspace, start }: ScanPage): QueryHistory {
-    const { histories } = this
-    const name = `${keyspace}/${start}`
-    if (!histories.has(name)) {
-      if (histories.size >= COLLECTIONS_MAX) histories.clear()
-      histories.set(name, new QueryHistory())
-    }
-    return histories.get(name)!
-  }
 
   private oldestFor({ keyspace, at }: ScanPage): number {
     const { view, lastRestoredAt, leastRetentionMs } = this.context.cluster
@@ -86,16 +67,14 @@ export class QueryTimestamps {
     return Math.max(createdAt, lastRestoredAt, at - leastRetentionMs * 1000 * RETENTION_SHARE)
   }
 
-  /** The collection's last change in any local replica, and the least of their shard times. */
-  private localState(page: ScanPage): { changedAt: number; loggedUpTo: number } {
+  /** The last change in any local replica, and the least of their shard times. */
+  private localState(now: Timestamp): { changedAt: number; loggedUpTo: number } {
     const { shards, router } = this.context
-    const { token } = page
-    const tokens = { start: token ?? 0, end: token === undefined ? TOKEN_END : token + 1 }
     let [changedAt, least] = [0, Infinity]
-    for (const slot of shards.overlapping(tokens)) {
+    for (const slot of shards.overlapping({ start: 0, end: TOKEN_END })) {
       const machine = router.options.local.machineOf(shards.shardAt(slot))
       if (machine === undefined) continue
-      changedAt = Math.max(changedAt, machine.lastChangeIn(page))
+      changedAt = Math.max(changedAt, machine.lastChangeBy(now))
       least = Math.min(least, machine.lastTimestamp)
     }
     return { changedAt, loggedUpTo: least === Infinity ? 0 : least }

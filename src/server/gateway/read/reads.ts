@@ -146,9 +146,10 @@ export class GatewayReads {
       run(new PageReads(context, from, request, { ...current, at: floor }, run))
       return
     }
-    const earlier = this.timestamps[request.count ? 'count' : 'query'].earlier(current, floor)
-    const reads = new PageReads(context, from, request, { ...current, at: earlier?.at ?? at }, run)
-    reads.prediction = earlier && { currentAt: at, history: earlier.history }
+    const source = this.timestamps[request.count ? 'count' : 'query']
+    const earlier = source.earlier(current, floor)
+    const reads = new PageReads(context, from, request, { ...current, at: earlier ?? at }, run)
+    if (earlier !== undefined) reads.prediction = { currentAt: at, source }
     reads.newTimestamp = () => timestamp(Math.max(context.options.clock.now(), at))
     run(reads)
   }

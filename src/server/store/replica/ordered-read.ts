@@ -122,7 +122,6 @@ export function serveOrdered(
         isolated(() => {
           if (known && page?.completeTo !== undefined) environment.openCounts.keep(read, known)
           if (call.isAbandoned === true) call.onReadOutcome(abandoned())
-          else if (plan?.isOutdated === true) call.onReadOutcome(snapshotTooOld(read.at, currentAt))
           else respond(page)
           if (complete === undefined || plan!.expired.length === 0) return
           expired

@@ -18,7 +18,7 @@
  * The rows as of T are then immutable under any leader, so no lease is needed. If T is closed, only
  * step 4 applies. With `minValidUntil`, step 2 waits only for that bound (valid-interval.ts).
  *
- * A query with `currentAt` performs steps 1 and 3 for that later time, and fails if its collection
+ * A query with `currentAt` performs steps 1 and 3 for that later time, and fails if the shard
  * has changed since T. It checks the lease instead of raising the bound that far.
  *
  * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing

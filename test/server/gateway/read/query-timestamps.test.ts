@@ -1,7 +1,8 @@
-/** Queries of an unchanged collection log nothing, and every kind of change is noticed. */
+/** Queries of unchanged data log nothing, and every kind of change is noticed. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Client } from '../../../../src/client/api/client.ts'
+import { KeyspaceUsage } from '../../../../src/shard/state/usage.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
 import type { RigOptions } from '../../../cluster/rig/rig-cluster.ts'
@@ -57,8 +58,9 @@ describe('repeated queries', () => {
       sinon.stub(node.requests.router.options.local, 'machineOf')
   }
 
-  it('leave out a document that expires before its index row is stored', async () => {
+  it('leave out a document whose expiry a leader of release 0.11.0 misses', async () => {
     await start()
+    sinon.stub(KeyspaceUsage.prototype, 'lastExpiryBy').returns(0)
     await data.run(writer.put('doc:brief', { n: 2 }, { ttlMs: 700 }))
     for (let round = 0; round < 3; round++) {
       await data.cluster.time.pass(150)
@@ -69,12 +71,11 @@ describe('repeated queries', () => {
   })
 
   for (const reads of ['lease', 'read-index']) {
-    it(`log nothing on any gateway, also beside puts of other keys, with ${reads}`, async () => {
+    it(`log nothing on any gateway, with ${reads}`, async () => {
       await start({ settings: { reads } })
       for (const node of [2, 3]) await query(node)
       await count()
       for (const [at, pauseMs] of [150, 150, 150, 3_000, 150, 10_000].entries()) {
-        if (at % 2 === 1) await data.run(writer.put(`other:${at}`, 'v'))
         await data.cluster.time.pass(pauseMs)
         const entries = await entriesOf(async () => {
           assert.deepEqual((await query(1 + (at % 3))).keys, KEYS)
@@ -117,9 +118,32 @@ describe('repeated queries', () => {
         )
       }
       await data.cluster.time.pass(1_000)
-      assert.equal(await entriesOf(query), 0, name)
+      // A leader knows only roughly when a key will expire.
+      if (name !== 'put') assert.equal(await entriesOf(query), 0, name)
     }
   })
+
+  for (const prefix of ['new:', '{new}:']) {
+    it(`of ${prefix} report a timestamp at which all other keys are current`, async () => {
+      await start()
+      await data.run(writer.defineCollection('new', { prefix, indexes: { byN: ['/n'] } }))
+      hideLocalReplicas()
+      const others = keysFrom('other:', 4)
+      const request = { query: { collection: 'new', index: 'byN' } }
+      const check = async (pauseMs: number): Promise<void> => {
+        await data.cluster.time.pass(pauseMs)
+        const at = (await data.run(data.cluster.client(1).ask(request))).query!.readAt!
+        const read = async (options: object) =>
+          (await data.run(writer.getMany(others, options))).map((entry) => entry?.timestamp)
+        assert.deepEqual(await read({ at }), await read({}))
+      }
+      await check(3_000)
+      for (const key of others) {
+        await data.run(writer.put(key, 'v', { ttlMs: 3_000 }))
+        for (const pauseMs of [0, 5_000, 3_000]) await check(pauseMs)
+      }
+    })
+  }
 
   it('count more than one round of rows at the current time', async () => {
     await start()
@@ -144,7 +168,7 @@ describe('repeated queries', () => {
   it('read at or above the floor, and well within the retention', async () => {
     await start()
     await data.cluster.time.pass(1_000)
-    const { timestamp } = await data.run(writer.put('other', 'v'))
+    const timestamp = data.cluster.node(1).node.clock.now()
     assert((await query(1, timestamp)).readAt >= timestamp)
     await data.retain(16_000)
     await data.cluster.time.pass(1_500)
