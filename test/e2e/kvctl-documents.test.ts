@@ -8,6 +8,8 @@ import { splitWords } from '../../src/cli/kvctl/keys/shell-words.ts'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { json } from '../../src/client/index.ts'
+import { Child } from './harness/child.ts'
+import { kvctlProgram } from './harness/program.ts'
 import { useCluster } from './harness/cluster.ts'
 
 const LARGE = '{"__proto__":{"a":1},"double":1e+300,"id":9007199254740993}'
@@ -274,6 +276,23 @@ describe('kvctl with documents', () => {
     await tracker('collection drop issues')
     assert.equal(await tracker('collection list'), 'no collections')
     assert.equal(await tracker('count'), '5')
+  })
+
+  it('suggests --file for a path in place of a name, but accepts a collection of that name', async () => {
+    for (const path of ['o.yaml', 'o.JSON', './o', '-'])
+      assert.match(await kvctl(`collection define ${path}`, 2), /put --file before its path/)
+    assert.doesNotMatch(await kvctl('collection define o', 2), /--file/)
+    await kvctl('collection define o.yaml --prefix o:')
+    await kvctl('collection define o.yaml')
+    await kvctl('collection drop o.yaml')
+  })
+
+  it('shows how to name the collection of a count or a query', async () => {
+    for (const command of ['count', 'query']) {
+      const child = new Child(kvctlProgram(), [command, '--collection', 'o'])
+      assert.equal((await child.exit()).code, 2)
+      assert.ok(child.stderr.includes(`as in "kvctl ${command} issues`), child.stderr)
+    }
   })
 
   it('defines a collection from a file, and from what it shows', async () => {

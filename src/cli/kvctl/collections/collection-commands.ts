@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
 import { indexSpec, type FieldType } from '../../../base/collections.ts'
+import { hasCode } from '../../../base/errors.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'
 import { encodeIndex, explainRefusal } from '../../../net/wire/index-definitions.ts'
@@ -115,6 +116,10 @@ Examples:
         .admin()
         .call('DefineCollection', request)
         .catch((error: unknown) => {
+          // A collection may have such a name, so only a refusal shows that a file was meant.
+          const isPath = flags.file === undefined && /\/|^-$|\.(ya?ml|json)$/i.test(request.name!)
+          if (isPath && hasCode(error, 'INVALID_ARGUMENT'))
+            error.message += '; to read the definition from a file, put --file before its path'
           throw explainRefusal(error, request.indexes!)
         })
       defined.warnings.forEach(printWarning)

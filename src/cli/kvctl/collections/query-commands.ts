@@ -36,6 +36,7 @@ export function addQueryCommand(program: KvctlCommand): void {
   const query = program
     .command('query <collection> <index>')
     .description('list the documents of a collection in the order of an index')
+    .showHelpAfterError('name the collection and its index as in "kvctl query issues mine"')
   addFilterFlags(query)
     .option('--reverse', 'descending order')
     .option('--limit <rows>', 'maximum number of rows')
@@ -82,6 +83,7 @@ export function addCountCommand(program: KvctlCommand): void {
   const count = program
     .command('count [collection] [index]')
     .description('count the documents that a query selects, or the keys of a collection or prefix')
+    .showHelpAfterError('name a collection as in "kvctl count issues"')
     .option('--prefix <prefix>', 'without an index: count only the keys with this prefix')
   addFilterFlags(count)
     .option('--limit <rows>', 'stop counting at this number')
