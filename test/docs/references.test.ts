@@ -136,6 +136,15 @@ describe('references', () => {
     assert.deepEqual(problems, [])
   })
 
+  it('in the index of the manual cover every page', () => {
+    const { markdown } = PAGES.get('docs/README.md')!
+    const missing = [...PAGES.keys()]
+      .filter((path) => path.startsWith('docs/') && dirname(path) !== DECISIONS)
+      .map((path) => path.slice('docs/'.length))
+      .filter((name) => name !== 'README.md' && !markdown.includes(`(${name})`))
+    assert.deepEqual(missing, [])
+  })
+
   it('in the index of decisions cover every decision record', () => {
     const { markdown } = PAGES.get(`${DECISIONS}/README.md`)!
     const records = [...PAGES.keys()]

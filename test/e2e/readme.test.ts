@@ -6,7 +6,6 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import type { Command } from 'commander'
 import { transform } from 'esbuild'
 import { describeError } from '../../src/cli/kvctl/output/describe-error.ts'
@@ -14,12 +13,14 @@ import { exitCodeOf } from '../../src/base/exit.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { splitWords } from '../../src/cli/kvctl/keys/shell-words.ts'
 import { PROJECT } from '../docs/command-lines.ts'
+import { forCluster, shapeOf } from '../docs/shown-output.ts'
 import { Child } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freeBasePort } from './harness/ports.ts'
 import { kvctlProgram } from './harness/program.ts'
 
 const GUIDES = [
+  'client',
   'transactions',
   'data-model',
   'modeling',
@@ -35,8 +36,6 @@ const GUIDES = [
 const PAGES = ['README.md', ...GUIDES.map((name) => `docs/guide/${name}.md`)].map((path) => {
   return { path, markdown: readFileSync(join(PROJECT, path), 'utf8') }
 })
-const SDK = pathToFileURL(join(PROJECT, 'dist', 'client', 'index.js')).href
-const TESTING = pathToFileURL(join(PROJECT, 'dist', 'local-cluster', 'testing.js')).href
 
 interface Step {
   readonly command: string
@@ -108,20 +107,6 @@ function stepsOf(markdown: string): Step[] {
 function examplesOf(markdown: string): { code: string; shown: string | undefined }[] {
   const blocks = markdown.matchAll(/^```ts\n(import [^]*?)^```$(?:\n\n```text\n([^]*?)^```$)?/gm)
   return [...blocks].map(([, code, shown]) => ({ code: code!, shown }))
-}
-
-/** Normalizes the parts of an output that differ between runs. */
-function shapeOf(text: string): string {
-  return text
-    .replaceAll(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?/g, 'TIME')
-    .replaceAll(/\b\d{12,}\b/g, 'VERSION')
-    .replaceAll(/\b(?:[0-9a-f]{16}|[0-9a-f]{32})\b/g, 'ID')
-    .replaceAll(/^(placement|growth) .*$/gm, '$1')
-    .replaceAll(/(--context) [\w+/=-]+…?/g, '$1 CONTEXT')
-    .replaceAll(/─+/g, '─')
-    .replaceAll(/[^\S\n]+/g, ' ')
-    .replaceAll(/ $/gm, '')
-    .trim()
 }
 
 /** `…` on a line of its own stands for the rest. */
@@ -215,12 +200,11 @@ describe('the README and the guides', () => {
   for (const { path, markdown } of PAGES) {
     for (const [index, { code, shown }] of examplesOf(markdown).entries()) {
       it(`show the output of example ${index + 1} in ${path}`, async () => {
-        const source = code
-          .replace(/'ringkv(-client)?'/, `'${SDK}'`)
-          .replace("'ringkv/testing'", `'${TESTING}'`)
-          .replaceAll(/(?<=127\.0\.0\.1:)740(\d)/g, (_, node) => `${basePort + Number(node)}`)
+        const source = forCluster(code, basePort)
         const file = join(directory, 'example.mjs')
-        writeFileSync(file, (await transform(source, { loader: 'ts' })).code)
+        // The README tells its reader to run the programs as JavaScript.
+        const loader = path === 'README.md' ? 'js' : 'ts'
+        writeFileSync(file, (await transform(source, { loader })).code)
         const example = new Child(file, [])
         assert.equal((await example.exit()).code, 0, example.stderr)
         assert.equal(example.stdout, shown)

@@ -55,7 +55,7 @@ describe('installing the npm packages', () => {
   }
 
   /** A page's first program that contains `text`, adapted to this cluster and package `name`. */
-  function exampleOf(page: string, name: string, text = ''): string {
+  function exampleOf(page: string, name: string, text: string): string {
     const programs = readFileSync(join(ROOT, page), 'utf8').matchAll(
       /^```[jt]s\n(import \{ RingKv \}[^]*?)^```$/gm,
     )
@@ -66,8 +66,8 @@ describe('installing the npm packages', () => {
   }
 
   async function assertReadmeRuns(project: string, name: string): Promise<void> {
-    writeFileSync(join(project, 'readme.mjs'), exampleOf('README.md', name, 'user:1:name'))
-    assert.match(await run(project, process.execPath, 'readme.mjs'), /^user:1:name Ada$/m)
+    writeFileSync(join(project, 'readme.mjs'), exampleOf('README.md', name, 'transact'))
+    assert.equal(await run(project, process.execPath, 'readme.mjs'), '90n 10n\n')
   }
 
   function assertReadmeLinksWork(project: string, name: string): void {
@@ -100,7 +100,10 @@ describe('installing the npm packages', () => {
 
     it('runs the examples of the README and the client guide', async () => {
       await assertReadmeRuns(project, 'ringkv-client')
-      writeFileSync(join(project, 'own.mjs'), exampleOf('docs/guide/client.md', 'ringkv-client'))
+      writeFileSync(
+        join(project, 'own.mjs'),
+        exampleOf('docs/guide/client.md', 'ringkv-client', 'takeHold'),
+      )
       assert.equal(await run(project, process.execPath, 'own.mjs'), 'ada signed in\n')
     })
 
