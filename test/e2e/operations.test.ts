@@ -39,14 +39,13 @@ const SCENES: readonly Scene[] = [
   { command: /^shard recover/, exit: 4 },
 ]
 
-/** Commands that need a stopped node or a secure cluster, and the tests that run them. */
+/** Commands that need a stopped node, and the tests that run them. */
 const ELSEWHERE = [
   { command: /^kvd placement-recover/, test: 'test/operations/placement-recovery.test.ts' },
   {
     command: /^kvctl node remove \d+ --lost --wait/,
     test: 'test/operations/runbook-recovery.test.ts',
   },
-  { command: /^kvctl node invite/, test: 'test/e2e/invitations.test.ts' },
 ]
 
 const COMMANDS = [...RUNBOOK.matchAll(/^ *```\w*\n([^]*?)^ *```$/gm)]
