@@ -82,7 +82,7 @@ const LAYERS = {
     cluster: ['calls'],
     context: ['cluster', 'indexes', 'memory'],
     peers: ['context'],
-    routing: ['calls', 'cluster'],
+    routing: ['calls', 'cluster', 'memory'],
   },
   'server/store': {
     engine: [],

@@ -12,25 +12,25 @@ import { FatalError } from './errors.ts'
 import type { OperationId } from './ids.ts'
 import type { RequestTiming } from './request-timing.ts'
 
+/** Calls `start` later, when there is room. Returns a function that leaves the queue. */
+export type MemoryQueue = (start: () => void) => () => void
+
 /** Charges the rows that a client request reads to its ticket. All sizes are in bytes. */
 export interface ReadAccount {
   /** Whether nobody waits for the response, and nothing has been written. */
   readonly isAbandoned: boolean
   /** Returns false, and charges nothing, if the rows do not fit and `mayWait` is set. */
   takeRows(bytes: number, mayWait: boolean): boolean
-  /** Calls `done` once the bytes are charged, or after `waitMs` without them. */
-  awaitRows(bytes: number, waitMs: number, done: (hasRoom: boolean) => void): void
+  /** For rows that did not fit. The queue charges them in their turn. */
+  queueForRows(bytes: number): MemoryQueue
   /** The request now has `bytes` of rows, and is charged at least `expected`. */
   keepRows(bytes: number, expected: number): void
 }
 
 export interface RequestScope {
   readonly account?: ReadAccount | undefined
-  /**
-   * For a forwarded request: whether its stream has room for a reply of this many bytes. If not,
-   * `resume` is called when it has.
-   */
-  admitsReply?(bytes: number, resume: () => void): boolean
+  /** For a forwarded request whose stream has no room for a reply of this many bytes. */
+  queueForReply?(bytes: number): MemoryQueue | undefined
   /** Where the router records the request's routes; set on its gateway. */
   readonly timing?: RequestTiming
   /**

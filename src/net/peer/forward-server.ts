@@ -111,14 +111,17 @@ export class ForwardServer {
     }
     const scope: RequestScope = {
       commandSent: () => undefined,
-      admitsReply: (bytes, resume) => {
-        if (bytes <= SMALL_BYTES || reserved > 0 || this.hasRoom) return true
-        this.waiting.add(() => {
-          if (hasResponded) return
-          this.reservedBytes += reserved = bytes
-          runInScope(scope, resume)
-        })
-        return false
+      queueForReply: (bytes) => {
+        if (bytes <= SMALL_BYTES || reserved > 0 || this.hasRoom) return undefined
+        return (start) => {
+          const reserve = (): void => {
+            if (hasResponded) return
+            this.reservedBytes += reserved = bytes
+            start()
+          }
+          this.waiting.add(reserve)
+          return () => this.waiting.delete(reserve)
+        }
       },
       failed: (error) => {
         this.options.log({ kind: 'handler-failed', where: 'forwarded request', error })

@@ -138,13 +138,6 @@ describe('the reads of scans', () => {
     assert.deepEqual([failed.callCount, page?.rows?.length], [1, 10])
   })
 
-  it('get OVERLOADED if their turn does not come in time', async () => {
-    const empty = fill(gateway().pools.responses)
-    const { error } = await data.run(scan({}, 500).response)
-    empty()
-    assert.equal(error?.name, 'OVERLOADED')
-  })
-
   for (const pool of ['responses', 'reads'] as const) {
     it(`get OVERLOADED rather than start too late, behind a full \`${pool}\` pool`, async () => {
       const filled = data.cluster.running.map(({ node }) => fill(node.pools[pool]))
@@ -153,6 +146,13 @@ describe('the reads of scans', () => {
       for (const empty of filled) empty()
       for (const { error } of await data.run(Promise.all(responses)))
         assert.equal(error?.name, 'OVERLOADED', error?.message ?? '')
+    })
+
+    it(`get OVERLOADED if their turn in \`${pool}\` never comes`, async () => {
+      const filled = data.cluster.running.map(({ node }) => fill(node.pools[pool]))
+      const { error } = await data.run(scan({}, 500).response)
+      for (const empty of filled) empty()
+      assert.equal(error?.name, 'OVERLOADED')
     })
   }
 

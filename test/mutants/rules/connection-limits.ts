@@ -2,6 +2,8 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const POOLS = { tests: ['test/server/common/memory/pool.test.ts'] }
+const ACQUIRE = { tests: ['test/server/common/memory/acquire.test.ts'] }
+const EXPORTS = { tests: ['test/server/services/backup/export-rows.test.ts'] }
 const SCANS = { tests: ['test/cluster/requests/scan-memory.test.ts'] }
 
 export const CONNECTION_LIMITS: MutantGroup = {
@@ -118,6 +120,38 @@ export const CONNECTION_LIMITS: MutantGroup = {
       find: 'account!.takeRows(bytes, isRepeatable(this.read))',
       put: 'bytes > 0',
       caughtBy: SCANS,
+    },
+    {
+      name: 'read-waits-until-its-deadline',
+      rule: 'a read waits for memory for at most half of its time',
+      where: 'src/server/common/memory/acquire.ts',
+      find: '((call.startMs ?? nowMs) + call.deadlineMs) / 2',
+      put: 'call.deadlineMs',
+      caughtBy: ACQUIRE,
+    },
+    {
+      name: 'refused-read-starts',
+      rule: 'a read that was refused does not start',
+      where: 'src/server/common/memory/acquire.ts',
+      find: 'if (!isWaiting) return',
+      put: '',
+      caughtBy: ACQUIRE,
+    },
+    {
+      name: 'exports-unbounded',
+      rule: 'a gateway reads only as many pages of exports at once as their pool allows',
+      where: 'src/server/services/backup/shard-calls.ts',
+      find: 'if (refusal === undefined) pool.hold(this, bytes)',
+      put: '',
+      caughtBy: EXPORTS,
+    },
+    {
+      name: 'clients-lower-export-pool',
+      rule: 'clients cannot take the memory of backups',
+      where: 'src/server/common/memory/pools.ts',
+      find: 'if (pool !== pools.exports) ',
+      put: '',
+      caughtBy: EXPORTS,
     },
     {
       name: 'change-without-audit-record',

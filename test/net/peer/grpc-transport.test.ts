@@ -693,7 +693,9 @@ describe('grpc transport', () => {
       two.handlers.onForward = ({ read }, respond) => {
         const reply = Buffer.alloc(read!.length === 1 ? 1 << 20 : 1)
         const send = (): void => respond({ kind: 'read-reply', reply, leaderTerm: 3 })
-        if (currentScope()!.admitsReply!(reply.length, () => turns.push(send))) send()
+        const queue = currentScope()!.queueForReply!(reply.length)
+        if (queue === undefined) send()
+        else queue(() => turns.push(send))
       }
       const read = (text: string) => ask(one, two, { command: undefined, read: Buffer.from(text) })
       const large = Array.from({ length: 12 }, () => read('l'))

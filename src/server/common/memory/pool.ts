@@ -3,6 +3,7 @@
  * is refused, it waits, or a holder is evicted. All sizes are estimates, in bytes.
  */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
+import type { MemoryQueue } from '../../../base/request-scope.ts'
 
 /** Memory that several pools borrow from, beyond their own. */
 export interface Common {
@@ -90,7 +91,13 @@ export class WaitingPool extends BasePool {
     return this.held.size
   }
 
-  /** Whether `holder` may start now. If not, `resume` is called when it is its turn. */
+  /** For `acquire`, while there is no room. What starts must hold its bytes at once. */
+  readonly queue: MemoryQueue = (start) => {
+    this.waiting.set(start, start)
+    return () => this.waiting.delete(start)
+  }
+
+  /** Whether a long poll may start now. If not, `resume` is called when it is its turn. */
   admits(holder: object, resume: () => void): boolean {
     if (this.hasRoom) return true
     this.waiting.set(holder, resume)
@@ -120,7 +127,7 @@ export class WaitingPool extends BasePool {
   }
 
   /** Work starts while half of the pool is free. The rest is for what exceeds its estimate. */
-  private get hasRoom(): boolean {
+  get hasRoom(): boolean {
     return this.fits(this.used)
   }
 

@@ -13,6 +13,8 @@ import { ResponsePool } from './response-pool.ts'
 export const REQUEST_BYTES = 2048
 /** An unread message of up to this many bytes takes less memory than its call does anyway. */
 export const UNCOUNTED_BYTES = 4096
+/** The largest page of an export, in bytes. Every page is charged this much. */
+export const EXPORT_PAGE_BYTES_MAX = 4 << 20
 
 /** Room for about 65,000 watchers at any `memory`, in bytes. */
 const COMMON_BYTES_MIN = 64 << 20
@@ -48,6 +50,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     feeds: new Pool(...size(1 / 32, 1 / 4)),
     /** Responses to watches, until the client acknowledges them. */
     deliveries: new WaitingPool(...size(1 / 32, 1 / 2)),
+    /** Pages that a gateway reads for backups. Clients neither share nor lower this pool. */
+    exports: new WaitingPool(2 * EXPORT_PAGE_BYTES_MAX),
   } satisfies Record<string, BasePool>
 }
 
@@ -60,7 +64,7 @@ export function bytesInTransit(pools: Pools): number {
 
 /** Scales the limits by `share`. Long polls stay, so they must not fill a lowered `requests`. */
 export function limitPools(pools: Pools, share: number): void {
-  for (const pool of Object.values(pools)) pool.limitTo(share)
+  for (const pool of Object.values(pools)) if (pool !== pools.exports) pool.limitTo(share)
   pools.requests.limitTo(Math.min(1, share + longPollBytes(pools) / pools.requests.bytesMax))
 }
 

@@ -16,12 +16,6 @@ export interface Reader {
   readonly peer: string
 }
 
-export interface Waiter {
-  readonly reader: Reader
-  /** Must hold its bytes. */
-  start(): void
-}
-
 export class ResponsePool extends EvictingPool<Evictable & Reader> {
   /** The bytes of the requests that are gathering rows, oldest first. */
   private readonly rows = new Map<Reader, number>()
@@ -30,7 +24,7 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   /** A queue for each connection, and one for each request that holds rows and needs more. */
   private readonly waiting = new Map<unknown, Set<Reader>>()
   /** The waiting reads of each request in those queues. */
-  private readonly waiters = new Map<Reader, Set<Waiter>>()
+  private readonly waiters = new Map<Reader, Set<() => void>>()
 
   /**
    * The size of a read does not matter, or small ones would starve large ones. The oldest request
@@ -52,12 +46,11 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     this.changed(reader, change)
   }
 
-  /** Returns a function that ends the wait. */
-  wait(waiter: Waiter): () => void {
-    const { reader } = waiter
-    this.waiters.set(reader, (this.waiters.get(reader) ?? new Set<Waiter>()).add(waiter))
+  /** `start` must hold its bytes. Returns a function that ends the wait. */
+  wait(reader: Reader, start: () => void): () => void {
+    this.waiters.set(reader, (this.waiters.get(reader) ?? new Set<() => void>()).add(start))
     this.enqueue(reader)
-    return () => this.remove(waiter)
+    return () => this.remove(reader, start)
   }
 
   override evictStalled(checks: number): void {
@@ -88,10 +81,9 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     this.waiting.set(key, (this.waiting.get(key) ?? new Set<Reader>()).add(reader))
   }
 
-  private remove(waiter: Waiter): void {
-    const { reader } = waiter
+  private remove(reader: Reader, start: () => void): void {
     const waiters = this.waiters.get(reader)
-    if (waiters?.delete(waiter) !== true || waiters.size > 0) return
+    if (waiters?.delete(start) !== true || waiters.size > 0) return
     this.waiters.delete(reader)
     for (const key of [reader, reader.peer]) this.waiting.get(key)?.delete(reader)
   }
@@ -105,8 +97,8 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
       if (reader === undefined) continue
       const [first] = this.waiters.get(reader)!
       this.waiting.set(key, queue)
-      this.remove(first!)
-      first!.start()
+      this.remove(reader, first!)
+      first!()
     }
   }
 }

@@ -23,9 +23,10 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { Deadlines, type Expiring } from '../calls/deadlines.ts'
-import { isRepeatable, noRoom, replyBytes } from '../calls/read-replies.ts'
+import { isRepeatable, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
+import { acquire, type Refusal } from '../memory/acquire.ts'
 import type { LocalShards } from './local-shards.ts'
 
 export interface ForwardHandlerOptions {
@@ -115,7 +116,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   readonly age: number | undefined
   readonly marks: StageMark[] = []
   hasResponded = false
-  private readonly startMs: number
+  readonly startMs: number
   private readonly isTraced: boolean
   private readonly scope = currentScope()
   private readonly request: Command | Read
@@ -193,13 +194,14 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   /** A reply that the stream has no room for is dropped, and read again in its turn. */
   private hasRoomFor(reply: ReadReply): boolean {
     if (!isRepeatable(this.read)) return true
-    return this.scope?.admitsReply?.(replyBytes(reply), () => this.readAgain()) !== false
+    const queue = this.scope?.queueForReply?.(replyBytes(reply))
+    if (queue !== undefined) acquire(queue, this.options, this, this.readAgain.bind(this))
+    return queue === undefined
   }
 
-  private readAgain(): void {
-    const { clock, shards } = this.options
-    if (clock.monotonicMs() > (this.startMs + this.deadlineMs) / 2) this.reject(noRoom())
-    else shards.read(this.shard, this)
+  private readAgain(refusal?: Refusal): void {
+    if (refusal) this.reject(rejected(refusal.code, refusal.message, refusal.details))
+    else runInScope(this.scope, () => this.options.shards.read(this.shard, this))
   }
 
   private ownTerm(): number {

@@ -54,10 +54,11 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { keyspacesOfCommand, keyspacesOfRead } from '../calls/named-keyspaces.ts'
-import { isRepeatable, noRoomError, replyBytes } from '../calls/read-replies.ts'
+import { isRepeatable, replyBytes } from '../calls/read-replies.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { withCurrentRules } from '../cluster/stored-rules.ts'
+import { acquire } from '../memory/acquire.ts'
 import type { LocalShards } from './local-shards.ts'
 import type { RoutedRequest } from './routed-request.ts'
 import type { RequestClass, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
@@ -459,11 +460,10 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.account = this.target = undefined
     this.timer?.cancel()
     this.setSearching(false)
-    const lateMs = (this.route.startMs + this.deadlineMs) / 2
-    const waitMs = this.isAbandoned ? 0 : lateMs - this.routing.options.clock.monotonicMs()
-    account.awaitRows(bytes, waitMs, (hasRoom) => {
-      if (hasRoom || this.isAbandoned) this.resume(true)
-      else this.finish(noRoomError())
+    const call = { startMs: this.route.startMs, deadlineMs: this.isAbandoned ? 0 : this.deadlineMs }
+    acquire(account.queueForRows(bytes), this.routing.options, call, (refusal) => {
+      if (refusal === undefined || this.isAbandoned) this.resume(true)
+      else this.finish(refusal)
     })
   }
 

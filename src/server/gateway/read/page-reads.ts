@@ -13,8 +13,9 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
-import { rowsMemory, noRoomError } from '../../common/calls/read-replies.ts'
+import { rowsMemory } from '../../common/calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
+import { acquire, type Refusal } from '../../common/memory/acquire.ts'
 import { WaitingPool } from '../../common/memory/pool.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
@@ -34,11 +35,12 @@ const NO_INDEX =
   'a node is still building its key index, so a scan in key order reads all keys: ' +
   '"kvctl status" shows the progress'
 const NO_TURN = `other scans are ahead of this one: retry with backoff; ${NO_INDEX}`
-const RETRY = { retryAfterMs: 250 }
 
 export class PageReads {
   readonly context: GatewayContext
   readonly page: ScanPage
+  readonly startMs: number
+  readonly deadlineMs: number
   isFinished = false
   /** Why the page may be slow, for the error at its deadline. */
   timeoutAdvice: string | undefined
@@ -50,12 +52,10 @@ export class PageReads {
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
   private readonly account = currentScope()?.account
-  private readonly deadlineMs: number
-  private readonly lateMs: number
   private readonly routeOptions = { isAbandoned: () => this.isFinished }
   private timer: Timer | undefined
   private turns: WaitingPool | undefined
-  private turnTimer: Timer | undefined
+  private cancelWait: (() => void) | undefined
   private estimate = 0
   private bytes = 0
 
@@ -76,16 +76,12 @@ export class PageReads {
     this.newTimestamp = earlier?.newTimestamp
     this.prediction = earlier?.prediction
     this.deadlineMs = earlier?.deadlineMs ?? context.deadlineOf(request)
-    this.lateMs = earlier?.lateMs ?? (this.nowMs + this.deadlineMs) / 2
+    this.startMs = earlier?.startMs ?? context.options.monotonic.monotonicMs()
   }
 
   /** Whether half of the request's time has passed, so that the page should end soon. */
   get isLate(): boolean {
-    return this.nowMs >= this.lateMs
-  }
-
-  private get nowMs(): number {
-    return this.context.options.monotonic.monotonicMs()
+    return this.context.options.monotonic.monotonicMs() >= (this.startMs + this.deadlineMs) / 2
   }
 
   /** Calls `start` once there is room for this many full replies. */
@@ -94,17 +90,17 @@ export class PageReads {
     const { limit } = this.page
     const bytes =
       replies * (Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES)
-    const begin = bindToScope(() => {
+    const begin = (): void => {
       account?.keepRows(0, (this.estimate = bytes))
       this.timer = this.context.router.options.scheduler.after(ESTIMATE_MS, () => {
         account?.keepRows(this.bytes, (this.estimate = 0))
       })
       start()
-    })
+    }
     if (account === undefined || account.takeRows(bytes, true)) begin()
     else {
-      const done = (hasRoom: boolean): void => (hasRoom ? begin() : this.fail(noRoomError()))
-      account.awaitRows(bytes, this.lateMs - this.nowMs, done)
+      const done = (refusal?: Refusal): void => (refusal ? this.fail(refusal) : begin())
+      acquire(account.queueForRows(bytes), this.context.router.options, this, done)
     }
   }
 
@@ -114,29 +110,29 @@ export class PageReads {
    */
   whenTurnToWalk(start: () => void): void {
     const { walks, router } = this.context
-    const { scheduler } = router.options
-    const waitMs = (this.turns === undefined ? this.lateMs : this.deadlineMs) - this.nowMs
+    const { deadlineMs } = this
+    const call = this.turns === undefined ? this : { startMs: deadlineMs, deadlineMs }
     const turns = (this.turns = walks.get(this.page.keyspace) ?? new WaitingPool(1))
     walks.set(this.page.keyspace, turns)
     this.timeoutAdvice = NO_INDEX
     currentScope()?.onFailure?.(() => this.finish())
-    const inScope = bindToScope(start)
-    const begin = (): void => {
-      this.turnTimer?.cancel()
-      turns.hold(this, 1)
-      // Not within the response of another request.
-      scheduler.endOfTurn(inScope)
+    const done = (refusal?: Refusal): void => {
+      if (refusal) this.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
+      else {
+        turns.hold(this, 1)
+        // Not within the response of another request.
+        router.options.scheduler.endOfTurn(bindToScope(start))
+      }
     }
-    const refuse = bindToScope(() => this.fail(rejectionError('OVERLOADED', NO_TURN, RETRY)))
-    if (turns.admits(this, begin)) begin()
-    else this.turnTimer = scheduler.after(Math.max(0, waitMs), refuse)
+    if (turns.hasRoom) done()
+    else this.cancelWait = acquire(turns.queue, router.options, call, done)
   }
 
   endTurn(): void {
     if (this.turns === undefined) return
     const { walks } = this.context
-    this.turnTimer?.cancel()
-    this.turns.forget(this)
+    this.cancelWait?.()
+    this.turns.release(this)
     if (walks.get(this.page.keyspace)?.holders === 0) walks.delete(this.page.keyspace)
   }
 

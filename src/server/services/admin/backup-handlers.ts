@@ -4,7 +4,6 @@ import { requireFeature } from '../../../base/features.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { digestRows } from '../backup/digest-rows.ts'
 import { exportRows } from '../backup/export-rows.ts'
-import { ExportThrottle } from '../backup/export-throttle.ts'
 import { finishImport } from '../backup/finish-import.ts'
 import { importRows } from '../backup/import-rows.ts'
 import { ShardCalls } from '../backup/shard-calls.ts'
@@ -36,7 +35,6 @@ const SHARD_TIME_SHARE = 0.9
 /** The handlers as plain functions, by method name. */
 export function backupMethods(node: Node) {
   const { cluster, requests } = node
-  const throttle = new ExportThrottle(node.pacer)
   const gated =
     <In>(handle: Handle<In>): Handle<In> =>
     async (request, timeoutMs) => {
@@ -61,7 +59,7 @@ export function backupMethods(node: Node) {
     ExportRows: onShards((calls, request: wire.ExportRowsRequest) =>
       request.digestOnly
         ? digestRows(cluster.view, calls, request)
-        : exportRows(cluster.view, throttle, calls, request),
+        : exportRows(cluster.view, node, calls, request),
     ),
     BeginImport: onNode(beginImport),
     NoteImport: onNode(noteImport),

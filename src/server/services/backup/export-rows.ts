@@ -6,17 +6,21 @@ import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ExportPosition } from '../../../shard/messages/request.ts'
 import { ROW_FORMAT, RowTally } from '../../../versions/row-block.ts'
+import type { NodeContext } from '../../common/context/node-context.ts'
+import { EXPORT_PAGE_BYTES_MAX as PAGE_BYTES_MAX } from '../../common/memory/pools.ts'
 import { decodeExportCursor, encodeExportCursor } from './cursors.ts'
-import type { ExportThrottle } from './export-throttle.ts'
 import type { ShardCalls } from './shard-calls.ts'
 
 export const PAGE_BYTES = 1 << 20
-const PAGE_BYTES_MAX = 4 << 20
+/** On a busy node a page has this many milliseconds of the export rate, to delay clients little. */
+const PAGE_MS = 4
+/** The least share of the export rate, so that a continuous backup keeps up with heavy writes. */
+const SHARE_MIN = 1 / 2
 
 /** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, SNAPSHOT_TOO_OLD and routing errors */
 export async function exportRows(
   view: ClusterView,
-  throttle: ExportThrottle,
+  { pools, pacer }: Pick<NodeContext, 'pools' | 'pacer'>,
   calls: ShardCalls,
   request: wire.ExportRowsRequest,
 ): Promise<wire.ExportRowsResponse.$Properties> {
@@ -32,15 +36,23 @@ export async function exportRows(
   let from = cursor.length === 0 ? startOf(start) : decodeExportCursor(query, cursor)
   if (from.token < start || from.token >= end) throw invalid('the cursor is outside the range')
   let bytes = 0
+  const first = from
   do {
-    const page = await throttle.run(wanted - bytes, (maxBytes) =>
-      calls.read({ ...read, from, maxBytes }),
-    )
-    from = page.next
-    if (totalsOnly) tally.addBlock(page.block)
-    else {
-      blocks.push(page.block)
-      bytes += page.block.length
+    const refusal = await calls.hold(pools.exports, PAGE_BYTES_MAX)
+    if (refusal && from === first) throw refusal
+    if (refusal) break
+    try {
+      const maxBytes = pacer.stepOf('export', wanted - bytes, PAGE_MS, SHARE_MIN)
+      const page = await calls.read({ ...read, from, maxBytes })
+      await pacer.pace('export', page.block.length, SHARE_MIN)
+      from = page.next
+      if (totalsOnly) tally.addBlock(page.block)
+      else {
+        blocks.push(page.block)
+        bytes += page.block.length
+      }
+    } finally {
+      pools.exports.release(calls)
     }
     // A short remainder is not worth another engine scan.
   } while (from.token < end && bytes < wanted * 0.75 && calls.hasTime)

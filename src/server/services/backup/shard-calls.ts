@@ -3,6 +3,8 @@ import { RingKvError } from '../../../base/errors.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, ExportRead, Read, ReadReply } from '../../../shard/messages/request.ts'
 import type { ScanPage, ScanRead } from '../../../shard/reads/scan.ts'
+import { acquire, type Refusal } from '../../common/memory/acquire.ts'
+import type { WaitingPool } from '../../common/memory/pool.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { ResultOf, RoutingError } from '../../common/routing/replies.ts'
 
@@ -10,8 +12,8 @@ export type ExportReply = Extract<ReadReply, { kind: 'export' }>
 
 /** The calls of one Admin request, which share its deadline. */
 export class ShardCalls {
+  readonly deadlineMs: number
   private readonly router: ShardRouter
-  private readonly deadlineMs: number
   private readonly halfTimeMs: number
 
   constructor(router: ShardRouter, timeoutMs: number) {
@@ -24,6 +26,18 @@ export class ShardCalls {
   /** Whether there is time for another page before the request must respond. */
   get hasTime(): boolean {
     return this.router.options.clock.monotonicMs() < this.halfTimeMs
+  }
+
+  /** Resolves once this request holds `bytes` of the pool, or is refused. */
+  hold(pool: WaitingPool, bytes: number): Promise<Refusal | undefined> {
+    return new Promise((resolve) => {
+      const done = (refusal?: Refusal): void => {
+        if (refusal === undefined) pool.hold(this, bytes)
+        resolve(refusal)
+      }
+      if (pool.hasRoom) done()
+      else acquire(pool.queue, this.router.options, this, done)
+    })
   }
 
   /** @throws RingKvError */

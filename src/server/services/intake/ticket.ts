@@ -6,7 +6,12 @@
 import type { Scheduler } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { OperationId } from '../../../base/ids.ts'
-import { runInScope, type ReadAccount, type RequestScope } from '../../../base/request-scope.ts'
+import {
+  runInScope,
+  type MemoryQueue,
+  type ReadAccount,
+  type RequestScope,
+} from '../../../base/request-scope.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { Requester, RequestHandler } from '../../../net/session/request-handler.ts'
 import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
@@ -91,20 +96,14 @@ export class Ticket implements RequestScope, ReadAccount {
     return true
   }
 
-  awaitRows(bytes: number, waitMs: number, done: (hasRoom: boolean) => void): void {
-    const { pools, options } = this.intake
+  queueForRows(bytes: number): MemoryQueue {
     this.hasWaited = true
-    const timer = options.scheduler.after(Math.max(0, waitMs), () => {
-      cancel()
-      runInScope(this, () => done(false))
-    })
-    const start = (): void => {
-      timer.cancel()
-      if (!this.isAbandoned) this.takeRows(bytes, false)
-      // Not within the response of another request.
-      options.scheduler.endOfTurn(() => done(true))
-    }
-    const cancel = pools.responses.wait({ reader: this, start })
+    return (start) =>
+      this.intake.pools.responses.wait(this, () => {
+        if (!this.isAbandoned) this.takeRows(bytes, false)
+        // Not within the response of another request.
+        this.intake.options.scheduler.endOfTurn(start)
+      })
   }
 
   keepRows(bytes: number, expected: number): void {

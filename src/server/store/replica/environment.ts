@@ -1,5 +1,5 @@
 /** The services that a node provides to its key-value replicas. All replicas share one instance. */
-import type { Clock } from '../../../base/clock.ts'
+import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { hasCode } from '../../../base/errors.ts'
 import type { HybridClock } from '../../../base/hybrid-clock.ts'
 import type { NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
@@ -43,6 +43,7 @@ export interface ReplicaEnvironment {
   readonly keyIndex: KeyIndex
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
+  readonly scheduler: Scheduler
   readonly readMode: 'lease' | 'read-index'
   readonly batchBytesMax: number
   /** The newest version of the command evaluation rules that this release supports. */

@@ -1,9 +1,9 @@
 /** Reads one page of a scan (shard/reads/page-rows.ts) from an engine snapshot. */
 import type { EngineReads, EngineRequest } from '../../../shard/reads/page-rows.ts'
 import type { EngineReader, Row, ScanRange } from '../../../storage/engine.ts'
-import type { ReadCall } from '../../common/calls/calls.ts'
-import { noRoom } from '../../common/calls/read-replies.ts'
+import { rejected, type ReadCall } from '../../common/calls/calls.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
+import { acquire } from '../../common/memory/acquire.ts'
 import type { ReplicaEnvironment } from './environment.ts'
 
 /** The least charge for an engine read, in bytes, because its rows may be larger than the mean. */
@@ -19,23 +19,18 @@ export function readBytes(
   )
 }
 
-/**
- * Whether the `reads` pool has room for the call now. If not, `resume` runs when it is its turn.
- * A call that has then waited for half of its time gets `OVERLOADED` instead.
- */
+/** Whether the `reads` pool has room now. If not, the call is resumed in its turn, or refused. */
 export function admitRead(
   call: ReadCall,
-  { pools, monotonic }: Pick<ReplicaEnvironment, 'pools' | 'monotonic'>,
+  { pools, monotonic: clock, scheduler }: ReplicaEnvironment,
   isolated: (run: () => void) => void,
   resume: () => void,
 ): boolean {
-  let lateMs = Infinity
-  const onTurn = (): void => {
-    if (monotonic.monotonicMs() < lateMs) resume()
-    else call.onReadOutcome(noRoom())
-  }
-  if (pools.reads.admits(onTurn, () => isolated(onTurn))) return true
-  lateMs = (monotonic.monotonicMs() + call.deadlineMs) / 2
+  if (pools.reads.hasRoom) return true
+  acquire(pools.reads.queue, { clock, scheduler }, { deadlineMs: call.deadlineMs }, (error) => {
+    if (error === undefined) isolated(resume)
+    else isolated(() => call.onReadOutcome(rejected(error.code, error.message, error.details)))
+  })
   return false
 }
 

@@ -24,7 +24,7 @@ describe('the pool of responses', () => {
       events.push(reader.peer)
       pool.holdRows(reader, size * MIB)
     }
-    return pool.wait({ reader, start })
+    return pool.wait(reader, start)
   }
 
   it('keeps room for other connections beside one that hoards', () => {

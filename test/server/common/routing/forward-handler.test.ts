@@ -77,7 +77,10 @@ describe('the handler for forwarded requests', () => {
     const scope = {
       commandSent: () => undefined,
       failed: assert.ifError,
-      admitsReply: (_bytes: number, resume: () => void) => turns.push(resume) === 0,
+      queueForReply: () => (start: () => void) => {
+        turns.push(start)
+        return () => undefined
+      },
     }
     for (let i = 0; i < 2; i++) runInScope(scope, () => ask({ command: undefined, read }))
     const reply = { kind: 'rows', rows: [], readAt: timestamp(1) } as const

@@ -181,6 +181,7 @@ export class TestReplicaContext implements ReplicaContext {
       keyIndex: new KeyIndex(this.engine, () => undefined),
       clock: this.clock,
       monotonic: this.time,
+      scheduler: this.time,
       readMode: 'lease',
       batchBytesMax: 1_000,
       newestEvaluation: EVALUATION_VERSION,
