@@ -135,7 +135,6 @@ const LAYERS = {
     wire: [],
     dispatch: ['wire'],
     api: ['wire', 'dispatch'],
-    offline: ['wire', 'api'],
     recipes: ['wire', 'api'],
   },
 }
@@ -145,9 +144,6 @@ function pathOf(folder, layer) {
   if (layer === '') return `^src/${folder}/[^/]+$`
   return layer.includes('.') ? `^src/${folder}/${layer}$` : `^src/${folder}/${layer}/`
 }
-
-/** `Client.offlineSession` creates a session, which is otherwise a layer above the client. */
-const OFFLINE_SESSION = '^src/client/offline/offline-session[.]ts$'
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
@@ -165,10 +161,7 @@ module.exports = {
         from: { path: pathOf(folder, layer) },
         to: {
           path: `^src/${folder}/`,
-          pathNot: [
-            ...[layer, ...allowed].map((each) => pathOf(folder, each)),
-            ...(folder === 'client' && layer === 'api' ? [OFFLINE_SESSION] : []),
-          ],
+          pathNot: [layer, ...allowed].map((each) => pathOf(folder, each)),
         },
       })),
     ),
@@ -188,14 +181,7 @@ module.exports = {
       name: 'no-cycles',
       severity: 'error',
       from: {},
-      to: { circular: true, viaOnly: { pathNot: OFFLINE_SESSION } },
-    },
-    {
-      // The client creates offline sessions, whose public methods take a client.
-      name: 'only-a-cycle-of-types-through-the-offline-session',
-      severity: 'error',
-      from: { path: OFFLINE_SESSION },
-      to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
+      to: { circular: true },
     },
   ],
   options: {

@@ -134,6 +134,8 @@ class SdkWriter {
   private addMentionedTypes(node: ts.Node): void {
     if (ts.isBlock(node) || (ts.isClassElement(node) && !this.isDocumented(node))) return
     if (ts.isTypeReferenceNode(node)) this.addType(node.typeName)
+    if (ts.isClassDeclaration(node))
+      this.inheritedBy(node).forEach((each) => this.addMentionedTypes(each))
     node.forEachChild((child) => this.addMentionedTypes(child))
   }
 
@@ -145,6 +147,13 @@ class SdkWriter {
     const { name } = symbol
     if (OPAQUE_TYPES.has(name) || this.exportedNames.has(name) || this.symbols.has(name)) return
     this.symbols.set(name, symbol)
+  }
+
+  /** The members of a base class that has no section of its own. */
+  private inheritedBy(declaration: ts.ClassDeclaration): readonly ts.ClassElement[] {
+    const base = this.checker.getTypeAtLocation(declaration).getBaseTypes()?.[0]?.symbol
+    if (!isOwn(base) || this.exportedNames.has(base.name)) return []
+    return base.declarations!.find(ts.isClassDeclaration)?.members ?? []
   }
 
   private isDocumented(element: ts.ClassElement): boolean {
@@ -172,11 +181,12 @@ class SdkWriter {
       return properties.map((each) => ({ symbol: each, heading: `${name}.${each.name}` }))
     }
     if (!ts.isClassDeclaration(declaration)) return []
-    return declaration.members
+    return [...this.inheritedBy(declaration), ...declaration.members]
       .filter((element) => this.isDocumented(element))
       .flatMap((element): Member[] => {
         if (ts.isConstructorDeclaration(element)) {
-          const constructor = symbol.members!.get(ts.InternalSymbolName.Constructor)!
+          const owner = this.checker.getTypeAtLocation(element.parent).symbol
+          const constructor = owner.members!.get(ts.InternalSymbolName.Constructor)!
           return name === 'RingKvError' ? [] : [{ symbol: constructor, heading: `new ${name}` }]
         }
         const member = this.checker.getSymbolAtLocation(element.name!)!

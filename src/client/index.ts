@@ -155,16 +155,16 @@ export type {
   WriteOptions,
 } from './api/options/options.ts'
 export type { Resolution } from './api/writes/resolve.ts'
-export {
-  OfflineSession,
-  type FetchOptions,
-  type OfflineCommitOptions,
-  type OfflineEditOptions,
-  type OfflineOptions,
-  type OfflinePutOptions,
-  type OfflineResult,
-  type PendingEdit,
-} from './offline/offline-session.ts'
+export { OfflineSession } from './api/client.ts'
+export type {
+  FetchOptions,
+  OfflineCommitOptions,
+  OfflineEditOptions,
+  OfflineOptions,
+  OfflinePutOptions,
+  OfflineResult,
+  PendingEdit,
+} from './api/offline/offline-session.ts'
 export {
   describeConflict,
   type Conflict,

@@ -4,9 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
-import type { Client } from '../../src/client/api/client.ts'
+import { OfflineSession, type Client } from '../../src/client/api/client.ts'
 import { resolveConnectOptions } from '../../src/client/api/options/options.ts'
-import { OfflineSession } from '../../src/client/offline/offline-session.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf } from './fake-cluster.ts'
 

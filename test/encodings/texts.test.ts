@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { quoted } from '../../src/base/printable.ts'
 import { decodeText } from '../../src/base/text-encoding.ts'
-import { fromJson, toJson } from '../../src/client/offline/offline-json.ts'
+import { fromJson, toJson } from '../../src/client/api/offline/offline-json.ts'
 import { dataOf, documentText, stringifyExactly } from '../../src/client/wire/documents.ts'
 import { decodeToken, encodeToken } from '../../src/security/invitation.ts'
 import { fieldValueOf } from '../../src/syntax/field-values.ts'

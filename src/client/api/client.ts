@@ -112,7 +112,8 @@ import {
   type OneShotResult,
 } from './transactions/transact-once.ts'
 import type { Transaction } from './transactions/transaction.ts'
-import { OfflineSession, type OfflineOptions } from '../offline/offline-session.ts'
+import { fromJson } from './offline/offline-json.ts'
+import { OfflineSessionBase, type OfflineOptions } from './offline/offline-session.ts'
 import type {
   AnyValueInput,
   Scalar,
@@ -866,6 +867,28 @@ export class Client implements AsyncDisposable {
       options.signal,
       decodeWrittenResponse,
     )
+  }
+}
+
+// The signatures of the client and the session name each other, so one module declares both.
+
+/**
+ * Edits keys without a connection, and commits the edits later: `fetch` the keys while connected,
+ * edit them locally, then `commit`. Concurrent changes by other clients are resolved by the
+ * conflict policy. Use `export` and `import` to keep a session across restarts.
+ *
+ * An actor may have only one session at a time. A session is bound to the first cluster that it is
+ * used with; with a client of another cluster, its methods throw `WRONG_CLUSTER`.
+ */
+export class OfflineSession extends OfflineSessionBase<Client> {
+  /**
+   * Restores a session from the result of `export`. Needs no connection.
+   * @throws `INVALID_ARGUMENT` if `text` is not a valid export.
+   */
+  static import(text: string, options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
+    const state = fromJson(text)
+    const { actor, keyspace } = state
+    return new OfflineSession({ ...options, actor, ...(keyspace !== '' && { keyspace }) }, state)
   }
 }
 

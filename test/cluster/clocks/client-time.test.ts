@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { WRITE_TIMEOUT_MS_MAX } from '../../../src/base/operation-ids.ts'
-import { OfflineSession } from '../../../src/client/offline/offline-session.ts'
+import { OfflineSession } from '../../../src/client/api/client.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'

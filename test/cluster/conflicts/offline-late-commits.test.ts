@@ -1,7 +1,6 @@
 /** Offline edits that are committed after the key's clock was pruned, or its expiry changed. */
 import assert from 'node:assert/strict'
-import type { Client } from '../../../src/client/api/client.ts'
-import { OfflineSession } from '../../../src/client/offline/offline-session.ts'
+import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import { releaseAt } from '../rig/releases.ts'

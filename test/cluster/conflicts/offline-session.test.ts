@@ -1,8 +1,7 @@
 /** Offline sessions: edits made without a connection and committed to a cluster later. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { Client } from '../../../src/client/api/client.ts'
-import { OfflineSession } from '../../../src/client/offline/offline-session.ts'
+import { Client, OfflineSession } from '../../../src/client/api/client.ts'
 import type { Value } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'

@@ -87,7 +87,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'dots-in-doubt-forgotten',
       rule: 'a dot that may have reached the store is sent with every later edit',
-      where: 'src/client/offline/offline-session.ts',
+      where: 'src/client/api/offline/offline-session.ts',
       find: 'if (error instanceof RingKvError && !isOutcomeUnknown(error)) {',
       put: 'if (error instanceof RingKvError) {',
       caughtBy: { tests: [OFFLINE] },
@@ -95,7 +95,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'unsaved-date-sent',
       rule: 'an offline edit is sent with the date that the application has saved',
-      where: 'src/client/offline/offline-session.ts',
+      where: 'src/client/api/offline/offline-session.ts',
       find: 'state: markSent(state) }))',
       put: 'state: markSent(withClampedDates(state, kv.core.dispatcher.clusterClock.now())) }))',
       caughtBy: { tests: [OFFLINE] },
@@ -103,7 +103,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'redone-twice',
       rule: 'operations of an edit that the store already has are not applied again',
-      where: 'src/client/offline/offline-key.ts',
+      where: 'src/client/api/offline/offline-key.ts',
       find: 'filter((operation) => firstDateOf(operation) > known)',
       put: 'filter((operation) => firstDateOf(operation) > known - known)',
       caughtBy: { tests: [OFFLINE] },
@@ -111,7 +111,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'first-date-forgotten',
       rule: 'a redone edit is also identified by its original date, because an earlier commit may still deliver it',
-      where: 'src/client/offline/offline-key.ts',
+      where: 'src/client/api/offline/offline-key.ts',
       find: 'return firstDate ?? date',
       put: 'return firstDate === undefined ? date : date',
       caughtBy: { tests: [OFFLINE] },
@@ -119,7 +119,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'imported-edit-taken-as-unsent',
       rule: 'an imported edit may have been sent',
-      where: 'src/client/offline/offline-session.ts',
+      where: 'src/client/api/offline/offline-session.ts',
       find: 'byIdentity(keys.map(imported))',
       put: 'byIdentity(keys)',
       caughtBy: { tests: [LATE] },
@@ -127,7 +127,7 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'redo-forgets-doubt',
       rule: 'an edit that may have been sent remains in doubt after a redo',
-      where: 'src/client/offline/offline-key.ts',
+      where: 'src/client/api/offline/offline-key.ts',
       find: 'maybeSentThrough: newestMaybeSent(before)',
       put: 'maybeSentThrough: 0',
       caughtBy: { tests: [LATE] },

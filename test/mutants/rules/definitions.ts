@@ -116,7 +116,7 @@ export const DEFINITIONS: MutantGroup = {
     {
       name: 'stored-rules-not-ordered-offline',
       rule: 'an offline commit orders the fields that have a stored rule lww',
-      where: 'src/client/offline/offline-commit.ts',
+      where: 'src/client/api/offline/offline-commit.ts',
       find: 'stored: stored[at]!',
       put: 'stored: {}',
       caughtBy: RULES,

@@ -272,7 +272,7 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     {
       name: 'oldest-retained-version-dates-a-field',
       rule: 'collected history leaves the order of a field unknown',
-      where: 'src/client/offline/offline-order.ts',
+      where: 'src/client/api/offline/offline-order.ts',
       find: ' && (await history.startsWith(newer))',
       put: '',
       caughtBy: { tests: [LWW] },

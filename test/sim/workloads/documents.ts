@@ -5,8 +5,7 @@
  * change every few seconds, so that writers also race to create them.
  */
 import assert from 'node:assert/strict'
-import type { Client } from '../../../src/client/api/client.ts'
-import type { OfflineSession } from '../../../src/client/offline/offline-session.ts'
+import type { Client, OfflineSession } from '../../../src/client/api/client.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import { choose } from '../faults.ts'
 import type { World } from '../world.ts'

@@ -3,8 +3,8 @@
  * last changed, which the rule `lww` needs. The operations do not, because a put replaces those
  * before it.
  */
-import { isCanonical } from '../../versions/json/canonicalize.ts'
-import type { Value } from '../../versions/value.ts'
+import { isCanonical } from '../../../versions/json/canonicalize.ts'
+import type { Value } from '../../../versions/value.ts'
 
 /** Gives the document as it was after the edit at `date`: `text` replaces `[start, end)`. */
 interface Undo {

@@ -1,9 +1,9 @@
 /** Looks up the merge rules that the gateway will attach to the edits of an offline session. */
-import { keyBytes, keyOfBytes } from '../../base/ids.ts'
-import type { ClientCore } from '../api/client-core.ts'
-import { decodeRules } from '../api/options/document-options.ts'
-import type { CallOptions, MergeRules } from '../api/options/options.ts'
-import type { KeyName } from '../api/transactions/wanted-keys.ts'
+import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
+import type { ClientCore } from '../client-core.ts'
+import { decodeRules } from '../options/document-options.ts'
+import type { CallOptions, MergeRules } from '../options/options.ts'
+import type { KeyName } from '../transactions/wanted-keys.ts'
 
 /** The stored rules of each key; none outside a collection, and none from an older node. */
 export function readStoredRules(

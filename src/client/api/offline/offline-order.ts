@@ -3,8 +3,8 @@
  * own edits, and the key's history has those of the others. A field whose order stays unknown is
  * left out, and the store then reports a conflict for it.
  */
-import { hasCode } from '../../base/errors.ts'
-import { hasFeature } from '../../base/features.ts'
+import { hasCode } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
   fieldsBytes,
@@ -15,13 +15,13 @@ import {
   type OrderedField,
   type Side,
   type TimeSpan,
-} from '../../versions/json/field-order.ts'
-import { LastChanges } from '../../versions/json/last-changes.ts'
-import { parseRules } from '../../versions/json/rules.ts'
-import { mergeValues } from '../../versions/merge.ts'
-import { EMPTY_CLOCK, greatestCounter } from '../../versions/vector-clock.ts'
-import type { ClientCore } from '../api/client-core.ts'
-import type { CallOptions, MergeRules } from '../api/options/options.ts'
+} from '../../../versions/json/field-order.ts'
+import { LastChanges } from '../../../versions/json/last-changes.ts'
+import { parseRules } from '../../../versions/json/rules.ts'
+import { mergeValues } from '../../../versions/merge.ts'
+import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
+import type { ClientCore } from '../client-core.ts'
+import type { CallOptions, MergeRules } from '../options/options.ts'
 import { readVersions } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import {

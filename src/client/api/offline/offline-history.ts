@@ -1,12 +1,12 @@
 /** Reads the history of a key, with the clock of each version. */
-import { hasCode } from '../../base/errors.ts'
-import { keyBytes, type Key } from '../../base/ids.ts'
-import type { wire } from '../../net/wire/protobuf.ts'
-import { peekContext } from '../../versions/context.ts'
-import { toUtf8 } from '../../versions/json/text.ts'
-import type { Version } from '../../versions/version.ts'
-import type { ClientCore } from '../api/client-core.ts'
-import type { CallOptions } from '../api/options/options.ts'
+import { hasCode } from '../../../base/errors.ts'
+import { keyBytes, type Key } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { peekContext } from '../../../versions/context.ts'
+import { toUtf8 } from '../../../versions/json/text.ts'
+import type { Version } from '../../../versions/version.ts'
+import type { ClientCore } from '../client-core.ts'
+import type { CallOptions } from '../options/options.ts'
 
 const VERSIONS_PER_PAGE = 100
 

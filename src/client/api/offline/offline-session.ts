@@ -12,24 +12,24 @@
  * An actor may have only one session at a time, so two devices need two actors. A session is bound
  * to the first cluster that it is used with.
  */
-import { systemClock } from '../../base/clock.ts'
-import { invalid, RingKvError } from '../../base/errors.ts'
-import { keyString, keyText } from '../../base/ids.ts'
-import { quoted } from '../../base/printable.ts'
-import { actorProblem } from '../../versions/actor.ts'
-import type { Value as TypedValue } from '../../versions/value.ts'
-import type { Policy, WriteOutcome } from '../../versions/version.ts'
-import type { Client } from '../api/client.ts'
-import { isOutcomeUnknown } from '../wire/errors.ts'
-import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../wire/keys.ts'
-import { documentEdit, encodeRules, type PatchOperation } from '../api/options/document-options.ts'
-import type { JsonData } from '../wire/documents.ts'
-import { expectJson } from '../wire/entries.ts'
-import { KnownKeys } from '../api/options/known-keys.ts'
-import { refuseTransaction } from '../api/options/transaction-option.ts'
-import { expiryAfter } from '../api/writes/operations.ts'
-import { encodePolicy, type CallOptions, type MergeRules } from '../api/options/options.ts'
-import type { OneShotResult } from '../api/transactions/transact-once.ts'
+import { systemClock } from '../../../base/clock.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { keyString, keyText } from '../../../base/ids.ts'
+import { quoted } from '../../../base/printable.ts'
+import { actorProblem } from '../../../versions/actor.ts'
+import type { Value as TypedValue } from '../../../versions/value.ts'
+import type { Policy, WriteOutcome } from '../../../versions/version.ts'
+import type { ClientCore } from '../client-core.ts'
+import { isOutcomeUnknown } from '../../wire/errors.ts'
+import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../../wire/keys.ts'
+import { documentEdit, encodeRules, type PatchOperation } from '../options/document-options.ts'
+import type { JsonData } from '../../wire/documents.ts'
+import { expectJson } from '../../wire/entries.ts'
+import { KnownKeys } from '../options/known-keys.ts'
+import { refuseTransaction } from '../options/transaction-option.ts'
+import { expiryAfter } from '../writes/operations.ts'
+import { encodePolicy, type CallOptions, type MergeRules } from '../options/options.ts'
+import type { OneShotResult } from '../transactions/transact-once.ts'
 import {
   checkElements,
   checkTexts,
@@ -40,11 +40,11 @@ import {
   type AnyValueInput,
   type ScalarInput,
   type Value,
-} from '../wire/values.ts'
+} from '../../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { sendEdits } from './offline-commit.ts'
 import { readVersions } from './offline-fetch.ts'
-import { fromJson, toJson, type OfflineState } from './offline-json.ts'
+import { toJson, type OfflineState } from './offline-json.ts'
 import {
   greatestDot,
   edited,
@@ -166,15 +166,8 @@ const COMMIT_KEYS = new KnownKeys<OfflineCommitOptions>('the options of commit',
   merge: 1,
 })
 
-/**
- * Edits keys without a connection, and commits the edits later: `fetch` the keys while connected,
- * edit them locally, then `commit`. Concurrent changes by other clients are resolved by the
- * conflict policy. Use `export` and `import` to keep a session across restarts.
- *
- * An actor may have only one session at a time. A session is bound to the first cluster that it is
- * used with; with a client of another cluster, its methods throw `WRONG_CLUSTER`.
- */
-export class OfflineSession {
+/** The state and methods of `OfflineSession`, for any client that has a core. */
+export abstract class OfflineSessionBase<Client extends { readonly core: ClientCore }> {
   /** The name under which this session edits. */
   readonly actor: string
   private readonly keyspace: string
@@ -201,16 +194,6 @@ export class OfflineSession {
     const keys = state?.keys ?? []
     this.keys = byIdentity(keys.map(imported))
     this.clusterId = state?.clusterId
-  }
-
-  /**
-   * Restores a session from the result of `export`. Needs no connection.
-   * @throws `INVALID_ARGUMENT` if `text` is not a valid export.
-   */
-  static import(text: string, options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
-    const state = fromJson(text)
-    const { actor, keyspace } = state
-    return new OfflineSession({ ...options, actor, ...(keyspace !== '' && { keyspace }) }, state)
   }
 
   /**
@@ -538,7 +521,7 @@ export class OfflineSession {
 
   private bindTo(kv: Client): void {
     kv.core.checkCluster('the offline session', this.clusterId)
-    this.clusterId ??= kv.clusterId
+    this.clusterId ??= kv.core.dispatcher.clusterId
   }
 
   /** Only warns, because programs may rely on the session's default. */

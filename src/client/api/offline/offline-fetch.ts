@@ -1,15 +1,15 @@
 /**
  * Reads the newest versions of many keys from one snapshot, including the contexts of deleted keys.
  */
-import { keyBytes } from '../../base/ids.ts'
-import { slicesOf } from '../../base/iterators.ts'
-import { addTo } from '../../base/maps.ts'
-import type { KeyName } from '../api/transactions/wanted-keys.ts'
-import { inParts, KEYS_PER_REQUEST } from '../api/writes/batch.ts'
-import type { ClientCore } from '../api/client-core.ts'
-import type { WireRow } from '../wire/entries.ts'
-import type { CallOptions } from '../api/options/options.ts'
-import { decodeValue, typedValue } from '../wire/values.ts'
+import { keyBytes } from '../../../base/ids.ts'
+import { slicesOf } from '../../../base/iterators.ts'
+import { addTo } from '../../../base/maps.ts'
+import type { KeyName } from '../transactions/wanted-keys.ts'
+import { inParts, KEYS_PER_REQUEST } from '../writes/batch.ts'
+import type { ClientCore } from '../client-core.ts'
+import type { WireRow } from '../../wire/entries.ts'
+import type { CallOptions } from '../options/options.ts'
+import { decodeValue, typedValue } from '../../wire/values.ts'
 import type { OfflineVersion } from './offline-key.ts'
 
 export interface FetchedVersion extends KeyName {

@@ -2,12 +2,12 @@
  * Determines which pending operations of a key an earlier commit has stored. The key's vector clock
  * normally tells. If the actor's entry may have been pruned, the clocks in the key's history tell.
  */
-import { RingKvError } from '../../base/errors.ts'
-import { keyText } from '../../base/ids.ts'
-import { counterOf } from '../../versions/vector-clock.ts'
-import type { VectorClock } from '../../versions/version.ts'
-import type { ClientCore } from '../api/client-core.ts'
-import type { CallOptions } from '../api/options/options.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { keyText } from '../../../base/ids.ts'
+import { counterOf } from '../../../versions/vector-clock.ts'
+import type { VectorClock } from '../../../versions/version.ts'
+import type { ClientCore } from '../client-core.ts'
+import type { CallOptions } from '../options/options.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import { clockOf, doubtfulDates, type OfflineKeyState, type OfflineVersion } from './offline-key.ts'
 

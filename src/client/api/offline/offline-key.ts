@@ -8,14 +8,14 @@
  * client can have seen the intermediate states. Dots that were sent accompany every later edit
  * until the key is read again, so that the store can verify that the chain has no gap.
  */
-import { keyText, type Key } from '../../base/ids.ts'
-import { EMPTY_CLOCK, greatestCounter } from '../../versions/vector-clock.ts'
-import { peekContext } from '../../versions/context.ts'
-import type { Edit } from '../../versions/edit.ts'
-import type { Value } from '../../versions/value.ts'
-import type { Policy, VectorClock } from '../../versions/version.ts'
-import type { MergeRules } from '../api/options/options.ts'
-import { edited as editedValue } from '../api/transactions/overlay.ts'
+import { keyText, type Key } from '../../../base/ids.ts'
+import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
+import { peekContext } from '../../../versions/context.ts'
+import type { Edit } from '../../../versions/edit.ts'
+import type { Value } from '../../../versions/value.ts'
+import type { Policy, VectorClock } from '../../../versions/version.ts'
+import type { MergeRules } from '../options/options.ts'
+import { edited as editedValue } from '../transactions/overlay.ts'
 import { extended, textOf, type Trail } from './offline-trail.ts'
 
 /** The version of a key as it was read. */

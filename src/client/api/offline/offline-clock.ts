@@ -3,7 +3,7 @@
  * clock. A device whose clock is wrong by years still produces good timestamps, as long as the
  * clock runs evenly. Timestamps strictly increase, also across export and import.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { RingKvError } from '../../../base/errors.ts'
 
 export interface OfflineClockState {
   /** The last known cluster time, in microseconds; 0 = none. */
