@@ -109,6 +109,14 @@ export function keyString(key: Key): string {
   return isUtf8(bytes) ? bytes.toString('utf8') : keyText(key)
 }
 
+/** The least key above every key that starts with `prefix`; empty if there is none. */
+export function endOfPrefix(prefix: Key): Key {
+  let last = prefix.length - 1
+  while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--
+  if (last < 0) return '' as Key
+  return (prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)) as Key
+}
+
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes

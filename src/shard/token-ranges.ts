@@ -1,4 +1,5 @@
 /** Sets of tokens, as lists of disjoint ranges in ascending order. */
+import { partitionPoint } from '../base/binary-search.ts'
 import type { TokenRange } from './descriptor.ts'
 
 /** Sorts disjoint ranges, and joins those that touch. */
@@ -13,13 +14,7 @@ export function joinRanges(ranges: readonly TokenRange[]): TokenRange[] {
 
 /** The index of the first range that ends above `token`; the length of the list if none does. */
 export function firstOverlapping(ranges: readonly TokenRange[], token: number): number {
-  let [low, high] = [0, ranges.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (ranges[middle]!.end <= token) low = middle + 1
-    else high = middle
-  }
-  return low
+  return partitionPoint(ranges.length, (at) => ranges[at]!.end <= token)
 }
 
 /** The parts of `ranges` that are inside `within`. */

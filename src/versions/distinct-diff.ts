@@ -3,6 +3,7 @@
  * much they differ. Their longest common subsequence is the longest increasing subsequence of one's
  * positions in the other (Hunt and Szymanski, 1977).
  */
+import { partitionPoint } from '../base/binary-search.ts'
 import { diffSequences, type Hunk, type WorkBudget } from './sequence-diff.ts'
 
 /** Myers' algorithm is faster for a few edits. It gets this many steps, plus some per element. */
@@ -46,14 +47,9 @@ function longestIncreasing(numbers: readonly number[]): number[] {
   const previous = new Int32Array(numbers.length)
   numbers.forEach((number, index) => {
     if (number < 0) return
-    let [low, high] = [0, ends.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (numbers[ends[middle]!]! < number) low = middle + 1
-      else high = middle
-    }
-    previous[index] = ends[low - 1] ?? -1
-    ends[low] = index
+    const length = partitionPoint(ends.length, (at) => numbers[ends[at]!]! < number)
+    previous[index] = ends[length - 1] ?? -1
+    ends[length] = index
   })
   const indexes: number[] = []
   for (let index = ends.at(-1) ?? -1; index >= 0; index = previous[index]!) indexes.push(index)

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { directoryOf, parsePath } from '../../src/backup/repository/paths.ts'
-import type { Key } from '../../src/base/ids.ts'
+import { endOfPrefix, type Key } from '../../src/base/ids.ts'
 import { QueueKeys } from '../../src/client/recipes/queue-keys.ts'
-import { endOfPrefix as clientEndOfPrefix } from '../../src/client/wire/keys.ts'
-import { endOfPrefix, scanBounds } from '../../src/server/gateway/access/scan-bounds.ts'
+import { scanBounds } from '../../src/server/gateway/access/scan-bounds.ts'
 import type { TokenRange } from '../../src/shard/descriptor.ts'
 import { evaluateCompare } from '../../src/shard/evaluation/compare.ts'
 import { successorOf } from '../../src/versions/indexes/index-query.ts'
@@ -137,8 +136,7 @@ describe('a range', () => {
     holds(
       fc.property(anyBound, anyBound, anyBound, (shared, a, b) => {
         const [prefix, key] = [(shared + a) as Key, shared + b]
-        for (const end of [endOfPrefix(prefix), clientEndOfPrefix(prefix)])
-          assert.equal(isIn(key, prefix, end), key.startsWith(prefix))
+        assert.equal(isIn(key, prefix, endOfPrefix(prefix)), key.startsWith(prefix))
         // Engine keys and index positions start with a tag.
         const tagged = `\x01${prefix}`
         for (const end of [

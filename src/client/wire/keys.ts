@@ -1,7 +1,7 @@
 /** Validates and normalizes the keys, key ranges and keyspace names that programs pass. */
 import { types } from 'node:util'
 import { invalid, RingKvError } from '../../base/errors.ts'
-import { keyOfBytes, keyOfText, keyText, type Key } from '../../base/ids.ts'
+import { endOfPrefix, keyOfBytes, keyOfText, keyText, type Key } from '../../base/ids.ts'
 import { checkText } from './texts.ts'
 
 /**
@@ -79,13 +79,4 @@ export function boundsOf({ prefix, start, end }: KeyRange): { start: Key; end: K
   }
   const first = toKeyBound(prefix, 'the prefix')
   return { start: first, end: endOfPrefix(first) }
-}
-
-/** The least key that is above every key with this prefix; empty = there is no bound. */
-export function endOfPrefix(prefix: Key): Key {
-  for (let length = prefix.length; length > 0; length--) {
-    const last = prefix.charCodeAt(length - 1)
-    if (last < 0xff) return (prefix.slice(0, length - 1) + String.fromCharCode(last + 1)) as Key
-  }
-  return '' as Key
 }

@@ -1,4 +1,5 @@
 /** Compares and merges the positions of watches. */
+import { partitionPoint } from '../../base/binary-search.ts'
 import type { ResolvedRange } from './watch-token-mark.ts'
 
 /** The range that contains `token`. `ranges` must be sorted and cover it. */
@@ -6,14 +7,8 @@ export function rangeAt<Range extends ResolvedRange>(
   ranges: readonly Range[],
   token: number,
 ): Range {
-  let low = 0
-  let high = ranges.length - 1
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (ranges[middle]!.end <= token) low = middle + 1
-    else high = middle
-  }
-  return ranges[low]!
+  const index = partitionPoint(ranges.length - 1, (at) => ranges[at]!.end <= token)
+  return ranges[index]!
 }
 
 /** Whether `a` is at or after `b` everywhere. Both cover the whole ring. */

@@ -8,6 +8,7 @@
  *
  * When a node joins, the only moves are to that node, and their number is about its target.
  */
+import { partitionPoint } from '../../base/binary-search.ts'
 import type { Layout } from './layout.ts'
 import type { Slices } from './slices.ts'
 
@@ -135,14 +136,8 @@ function* shardsBefore(
  * index.
  */
 function lastAtOrBefore(starts: readonly number[], token: number): number {
-  let low = 0
-  let high = starts.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (starts[middle]! <= token) low = middle + 1
-    else high = middle
-  }
-  return low === 0 ? starts.length - 1 : low - 1
+  const next = partitionPoint(starts.length, (at) => starts[at]! <= token)
+  return next === 0 ? starts.length - 1 : next - 1
 }
 
 function* shed(layout: Layout): Slices<void> {

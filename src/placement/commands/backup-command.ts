@@ -4,6 +4,7 @@
  */
 import { describeValue } from '../../base/describe-value.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
+import { isInteger } from '../../base/is-integer.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { definitionProblem, type Definition } from '../state/collections.ts'
 import type { KeyspaceSpec } from '../state/keyspaces.ts'
@@ -69,10 +70,7 @@ const KEYSPACES_MAX = 1024
 const SOURCE_ID_MAX = 2 ** 30
 
 function integer(min: number, max = Number.MAX_SAFE_INTEGER): Check {
-  return (value) =>
-    Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max
-      ? undefined
-      : `an integer from ${min} to ${max}`
+  return (value) => (isInteger(value, min, max) ? undefined : `an integer from ${min} to ${max}`)
 }
 
 const text: Check = (value) =>

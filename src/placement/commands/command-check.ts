@@ -4,6 +4,7 @@
  * contain. Semantic checks (whether the node exists, whether the name is free) happen where the
  * command is applied.
  */
+import { isInteger } from '../../base/is-integer.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { unreachable } from '../../base/assert.ts'
 import { TOKEN_END } from '../../base/ids.ts'
@@ -288,13 +289,10 @@ function windowProblem(what: string, forMs: unknown): string | undefined {
 function reportProblem(report: unknown): string | undefined {
   if (!isRecord(report) || !isRecord(report['progress'])) return 'the report is not an object'
   const { step, result, note, progress } = report
-  if (!isInteger(step, 0, Number.MAX_SAFE_INTEGER)) return 'the step is not a number'
+  if (!isInteger(step, 0)) return 'the step is not a number'
   if (!REPORT_RESULTS.includes(result)) return `invalid step result ${describeValue(result)}`
   const { done, total } = progress
-  if (
-    !isInteger(done, 0, Number.MAX_SAFE_INTEGER) ||
-    !isInteger(total, 0, Number.MAX_SAFE_INTEGER)
-  ) {
+  if (!isInteger(done, 0) || !isInteger(total, 0)) {
     return 'progress must be non-negative integers'
   }
   return textProblem('note', note)
@@ -350,7 +348,7 @@ function timeoutProblem(timeoutMs: unknown): string | undefined {
 }
 
 function timeProblem(at: unknown): string | undefined {
-  return isInteger(at, 0, Number.MAX_SAFE_INTEGER) ? undefined : 'the time is not a timestamp'
+  return isInteger(at, 0) ? undefined : 'the time is not a timestamp'
 }
 
 function idProblem(what: string, id: unknown, min: number): string | undefined {
@@ -363,11 +361,7 @@ function textProblem(what: string, text: unknown): string | undefined {
     : `the ${what} must be a string of at most ${NOTE_MAX} characters`
 }
 
-function isInteger(value: unknown, min: number, max: number): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max
-}
-
 function byteCountProblem(bytes: unknown): string | undefined {
-  if (isInteger(bytes, 0, Number.MAX_SAFE_INTEGER)) return undefined
+  if (isInteger(bytes, 0)) return undefined
   return `invalid byte count ${describeValue(bytes)}`
 }

@@ -9,6 +9,7 @@
  * computes the same ring.
  */
 import { assert } from '../../base/assert.ts'
+import { partitionPoint } from '../../base/binary-search.ts'
 import { TOKEN_END, type NodeId } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
 import { FailureDomains, type PlacementNode } from '../balance/failure-domains.ts'
@@ -48,14 +49,8 @@ export class Ring {
   /** Index of the first point at or clockwise after `token`. */
   firstPoint(token: number): number {
     const { pointTokens } = this
-    let low = 0
-    let high = pointTokens.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (pointTokens[middle]! < token) low = middle + 1
-      else high = middle
-    }
-    return low === pointTokens.length ? 0 : low
+    const point = partitionPoint(pointTokens.length, (at) => pointTokens[at]! < token)
+    return point === pointTokens.length ? 0 : point
   }
 
   /**

@@ -9,6 +9,7 @@
  */
 import type { Collection } from '../../base/collections.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
+import { isInteger } from '../../base/is-integer.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import { describeValue } from '../../base/describe-value.ts'
 
@@ -141,7 +142,7 @@ function partitionProblem(rule: PartitionRule | null | undefined): string | unde
   if (kind === 'key' || kind === 'all') return undefined
   if (kind !== 'first') return "a partition rule must be 'key', 'first' or 'all'"
   const { parts, separator } = rule as Extract<PartitionRule, { kind: 'first' }>
-  if (!Number.isSafeInteger(parts) || parts < 1 || parts > PARTS_MAX) {
+  if (!isInteger(parts, 1, PARTS_MAX)) {
     return `a partition rule must use 1 to ${PARTS_MAX} parts, not ${describeValue(parts)}`
   }
   if (typeof separator !== 'string' || !SEPARATOR.test(separator)) {
@@ -160,17 +161,13 @@ function policyProblem(policy: unknown): string | undefined {
 }
 
 function retentionProblem(retentionMs: unknown, min: number): string | undefined {
-  return isWithin(retentionMs, min, RETENTION_MS_MAX)
+  return isInteger(retentionMs, min, RETENTION_MS_MAX)
     ? undefined
     : `retention must be ${min} ms (the transaction lifetime) or more, not ${describeValue(retentionMs)}`
 }
 
 function quotaProblem(quotaBytes: unknown): string | undefined {
-  return isWithin(quotaBytes, 0, Number.MAX_SAFE_INTEGER)
+  return isInteger(quotaBytes, 0, Number.MAX_SAFE_INTEGER)
     ? undefined
     : `a quota must be a number of bytes (0 for none), not ${describeValue(quotaBytes)}`
-}
-
-function isWithin(value: unknown, min: number, max: number): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max
 }

@@ -11,6 +11,7 @@
  */
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
+import { isInteger } from '../../base/is-integer.ts'
 
 export interface ProtectedTimestamp {
   readonly id: number
@@ -63,7 +64,7 @@ export function purposeProblem(purpose: unknown): string | undefined {
 }
 
 export function ttlProblem(ttlMs: unknown): string | undefined {
-  return Number.isSafeInteger(ttlMs) && Number(ttlMs) >= 1 && Number(ttlMs) <= TTL_MS_MAX
+  return isInteger(ttlMs, 1, TTL_MS_MAX)
     ? undefined
     : `the lifetime of a protected timestamp must be 1 to ${TTL_MS_MAX} ms, not ${describeValue(ttlMs)}`
 }

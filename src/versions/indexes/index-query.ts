@@ -5,7 +5,7 @@
  * its escaped key. Positions compare as strings. They may lack the end of a value, so a range of
  * them only names candidates, and the whole values decide.
  */
-import type { Key } from '../../base/ids.ts'
+import { endOfPrefix, type Key } from '../../base/ids.ts'
 import type { Value } from '../value.ts'
 import type { IndexQuery, ValueBound } from './types.ts'
 import { escapeKey } from '../../base/escape-key.ts'
@@ -162,10 +162,7 @@ function fieldRange(
 
 /** The least string above all that start with `prefix`. */
 export function successorOf(prefix: string): string {
-  let last = prefix.length - 1
-  while (prefix.charCodeAt(last) === 0xff) last--
-  if (last < 0) return ABOVE_VALUES
-  return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)
+  return endOfPrefix(prefix as Key) || ABOVE_VALUES
 }
 
 function lesser(a: string, b: string): string {

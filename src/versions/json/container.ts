@@ -2,6 +2,7 @@
  * An object or array that a patch is editing. Children that it has not touched stay in the original
  * text, and are copied from there in runs.
  */
+import { partitionPoint } from '../../base/binary-search.ts'
 import type { Children, JsonNode } from './node.ts'
 import { arrayText, memberText, objectText } from './text.ts'
 
@@ -35,13 +36,7 @@ export class Container {
   /** The index that a child has, or would have if it were added; NaN if there can be none. */
   indexOf(name: string): number {
     if (!this.isObject) return name === '-' ? this.size : INDEX.test(name) ? Number(name) : NaN
-    let [low, high] = [0, this.size]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.nameOf(this.slots[middle]!) < name) low = middle + 1
-      else high = middle
-    }
-    return low
+    return partitionPoint(this.size, (at) => this.nameOf(this.slots[at]!) < name)
   }
 
   get(name: string): Draft | undefined {

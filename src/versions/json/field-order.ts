@@ -3,6 +3,7 @@
  * of a field"). Versions have no time per field, so an offline session finds the order in its own
  * edits and the key's history, and sends it with its write.
  */
+import { partitionPoint } from '../../base/binary-search.ts'
 import { isStoreActor } from '../actor.ts'
 import { CHECKSUM_START, checksumOf, sumLatin1 } from '../checksum.ts'
 import { counterOf } from '../vector-clock.ts'
@@ -134,11 +135,6 @@ export function givenOrder(fields: readonly OrderedField[]): FieldOrder {
 }
 
 function hasPrefix(sorted: readonly string[], prefix: string): boolean {
-  let [low, high] = [0, sorted.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (sorted[middle]! < prefix) low = middle + 1
-    else high = middle
-  }
-  return sorted[low]?.startsWith(prefix) === true
+  const first = partitionPoint(sorted.length, (at) => sorted[at]! < prefix)
+  return sorted[first]?.startsWith(prefix) === true
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { decodeValue, encodeValue, type Value } from '../../../src/client/wire/values.ts'
-import { endOfPrefix, toKey } from '../../../src/client/wire/keys.ts'
-import { keyOfBytes, keyOfText } from '../../../src/base/ids.ts'
+import { toKey } from '../../../src/client/wire/keys.ts'
+import { endOfPrefix, keyOfBytes, keyOfText } from '../../../src/base/ids.ts'
 import { plainReason } from '../../../src/client/wire/reasons.ts'
 import { readTime, resolveConnectOptions } from '../../../src/client/api/options/options.ts'
 

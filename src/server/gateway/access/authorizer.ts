@@ -5,10 +5,9 @@
  */
 import type { Collection } from '../../../base/collections.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
-import { keyBytes, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
+import { endOfPrefix, keyBytes, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
 import { truncated } from '../../../base/text.ts'
 import { bytesOf } from '../../../net/wire/request-context.ts'
-import { endOfPrefix } from './scan-bounds.ts'
 import {
   EVERY_KEYSPACE,
   type ClusterPermission,

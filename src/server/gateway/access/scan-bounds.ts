@@ -1,5 +1,5 @@
 /** The keys that a scan request selects. Authorization and reading use the same range. */
-import { keyOfBytes, type Key } from '../../../base/ids.ts'
+import { endOfPrefix, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOf } from '../../../net/wire/request-context.ts'
 
@@ -29,14 +29,6 @@ export function rangeAfterKey(range: KeyRange, key: Key, reverse: boolean): KeyR
     range,
     reverse ? { start: none, end: key } : { start: `${key}\0` as Key, end: none },
   )
-}
-
-/** The least key above every key that starts with `prefix`; empty if there is none. */
-export function endOfPrefix(prefix: Key): Key {
-  let last = prefix.length - 1
-  while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--
-  if (last < 0) return '' as Key
-  return (prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)) as Key
 }
 
 function intersect(a: KeyRange, b: KeyRange): KeyRange {

@@ -1,9 +1,8 @@
 /** Decodes and validates range deletes. */
 import { invalid } from '../../../base/errors.ts'
-import type { Key, KeyspaceId, Token } from '../../../base/ids.ts'
+import { endOfPrefix, type Key, type KeyspaceId, type Token } from '../../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { endOfPrefix } from '../access/scan-bounds.ts'
 import {
   boundOf,
   keyOf,

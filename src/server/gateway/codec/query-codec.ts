@@ -4,7 +4,7 @@
  */
 import type { Collection, FieldType, Index } from '../../../base/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { keyOfText, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { endOfPrefix, keyOfText, timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   bytesOf,
@@ -25,7 +25,6 @@ import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { describePointer, pathOf } from '../../../versions/json/text.ts'
 import type { Authorizer } from '../access/authorizer.ts'
-import { endOfPrefix } from '../access/scan-bounds.ts'
 import { decodeKeyCursor, type CursorScope } from './key-cursor.ts'
 import { decodeScan, SCAN_ROWS_MAX, type ScanPage } from './read-codec.ts'
 

@@ -1,10 +1,9 @@
 /** Decodes watch requests. */
-import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
+import { endOfPrefix, timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../../base/token.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { PROGRESS_INTERVAL_MS_MAX } from '../../common/calls/watch-protocol.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { endOfPrefix } from '../access/scan-bounds.ts'
 import {
   boundOf,
   bytesOf,

@@ -1,0 +1,14 @@
+/**
+ * The first index below `length` for which `isBefore` is false; `length` if there is none.
+ * `isBefore` must be false for every index after that one too.
+ */
+export function partitionPoint(length: number, isBefore: (index: number) => boolean): number {
+  let low = 0
+  let high = length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (isBefore(middle)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
