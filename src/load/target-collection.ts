@@ -9,6 +9,7 @@ import { addTo } from '../base/maps.ts'
 import { quoted } from '../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
 import { isJson } from '../syntax/exact-json.ts'
+import { valuesAt } from '../syntax/field-values.ts'
 import { pathOf } from '../versions/json/text.ts'
 
 /** A name and its JSON text. */
@@ -132,6 +133,7 @@ export class TargetCollection {
   check(document: unknown, isCsv: boolean): void {
     for (const { pointer, steps, type } of this.fields) {
       for (const value of valuesAt(document, steps)) {
+        if (value === null) continue
         this.unseen.delete(pointer)
         if (type !== undefined && !hasType(value, type)) {
           this.warn(
@@ -157,15 +159,6 @@ export class TargetCollection {
 
 export function objectText(members: readonly Member[]): string {
   return `{${members.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`
-}
-
-/** Without nulls. */
-function valuesAt(value: unknown, [step, ...rest]: readonly string[]): unknown[] {
-  if (value === null) return []
-  if (step === undefined) return [value]
-  if (typeof value !== 'object') return step === '*' ? valuesAt(value, rest) : []
-  if (step === '*') return Object.values(value).flatMap((child) => valuesAt(child, rest))
-  return Object.hasOwn(value, step) ? valuesAt((value as Record<string, unknown>)[step], rest) : []
 }
 
 function hasType(value: unknown, type: FieldType): boolean {

@@ -38,8 +38,7 @@ export function filterOf(texts: FilterTexts, reader: FilterReader): QueryFilter 
 
 /** A field for a table; empty if it is missing. A string that looks like JSON gets quotes. */
 export function fieldCell(document: unknown, pointer: string): string {
-  let values = isDocument(document) ? [rootOf(document)] : []
-  for (const step of pathOf(pointer)!) values = values.flatMap((value) => childrenOf(value, step))
+  const values = isDocument(document) ? valuesAt(rootOf(document), pathOf(pointer)!) : []
   const texts = values
     .slice(0, CELL_WIDTH)
     .map((value) =>
@@ -50,11 +49,14 @@ export function fieldCell(document: unknown, pointer: string): string {
   return truncated(texts.join(', '), CELL_WIDTH)
 }
 
-function childrenOf(value: JsonData, step: string): JsonData[] {
-  if (typeof value !== 'object' || value === null) return step === '*' ? [value] : []
-  return Object.entries(value)
-    .filter(([name]) => step === '*' || step === name)
-    .map(([, child]) => child)
+/** The values at a path of a decoded document. For `*`, a scalar is its own only element. */
+export function valuesAt(value: unknown, [step, ...rest]: readonly string[]): unknown[] {
+  if (step === undefined) return [value]
+  if (typeof value !== 'object' || value === null) return step === '*' ? valuesAt(value, rest) : []
+  if (step === '*') return Object.values(value).flatMap((child) => valuesAt(child, rest))
+  // The length of an array is a property, but no element.
+  const child = Object.getOwnPropertyDescriptor(value, step)
+  return child?.enumerable === true ? valuesAt(child.value, rest) : []
 }
 
 /** JSON, or else a string. Text that starts like a JSON string, array or object must be one. */

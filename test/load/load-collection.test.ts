@@ -29,6 +29,17 @@ async function load(input: string, options = {}) {
 }
 
 describe('a load into a collection', () => {
+  it('warns of an index on the length of an array, which is no field', () => {
+    const warnings: string[] = []
+    const indexes = [{ name: 'size', fields: ['/tags/length', '/tags/0', '/box/length'] }]
+    const collection = { name: 'c', prefix: keyOfText('c:'), merge: [], indexes }
+    const target = new TargetCollection(collection, (text) => warnings.push(text))
+    target.check({ tags: ['a'], box: { length: 2 } }, false)
+    target.warnOfUnseenFields()
+    assert.equal(warnings.length, 1)
+    assert.match(warnings[0]!, /no record has a value .* "\/tags\/length"/)
+  })
+
   it('converts CSV cells by the declared types, and leaves the others strings', async () => {
     const { documents, errors, warnings } = await load(
       'ID;zip;price;sold;at;views;place.lon;place.name;sizes;a.b\r\n' +
