@@ -2,7 +2,7 @@
  * Reads and changes the RBAC rules, on behalf of the Admin RPCs for users, roles, invitations and
  * revocations.
  */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import {
   accessChangeProblem,
@@ -13,7 +13,7 @@ import {
 import type { PlacementReply } from '../../../placement/commands/command.ts'
 import { isAdmissionChange } from '../../../placement/state/invitations.ts'
 import type { Node } from '../../node/node.ts'
-import { proposeWithRetry } from './propose.ts'
+import { expectReply, proposeWithRetry } from './propose.ts'
 
 const PROPAGATION_TIMEOUT_MS = 1000
 
@@ -44,9 +44,7 @@ export async function changeRules(
   const reply = isAdmissionChange(change)
     ? await proposeWithRetry(node, command)
     : await node.membership.placement.propose(command)
-  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  if (reply.kind !== 'access')
-    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'access')
   const isApplied = () => (node.cluster.view.access?.revision ?? 0) >= reply.revision
   await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
   return reply

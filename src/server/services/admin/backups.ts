@@ -12,7 +12,7 @@ import {
 import type { PlacementReply } from '../../../placement/commands/command.ts'
 import type { ProtectedTimestamp } from '../../../placement/state/protected-timestamps.ts'
 import type { Node } from '../../node/node.ts'
-import { proposeWithRetry } from './propose.ts'
+import { expectReply, proposeWithRetry } from './propose.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 
 type Info = wire.BackupInfo.$Properties
@@ -101,8 +101,8 @@ export async function proposeFor<Kind extends PlacementReply['kind']>(
   const problem = backupCommandProblem(command)
   if (problem !== undefined) throw invalid(problem)
   const reply = await proposeWithRetry(node, command)
-  if (reply.kind === kind) return reply as Extract<PlacementReply, { kind: Kind }>
-  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, kind)
+  return reply
 }
 
 function infoOf(node: Node, { purpose, readAt, expiresAt, backup }: ProtectedTimestamp): Info {

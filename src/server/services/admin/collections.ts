@@ -20,7 +20,7 @@ import { authorizerOf, describeCollections, visibleTo } from './collection-info.
 import { definitionWarnings } from './definition-warnings.ts'
 import { acceptChange } from './guard.ts'
 import { fenceKeyspaces } from './name-changes.ts'
-import { proposeWithRetry } from './propose.ts'
+import { expectReply, proposeWithRetry } from './propose.ts'
 
 interface Defined {
   readonly keyspace: Keyspace
@@ -170,9 +170,8 @@ function covers(keyspace: Keyspace | undefined, definition: Definition): boolean
 }
 
 function resultOf(reply: PlacementReply): Defined {
-  if (reply.kind === 'keyspace') return reply
-  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'keyspace')
+  return reply
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */

@@ -3,7 +3,7 @@
  * response waits briefly until the change has reached this node, so that the caller's next request
  * here sees it. A rename or a drop also waits for the shards (name-changes.ts).
  */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { invalid } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
 import type { PartitionRule } from '../../../base/token.ts'
@@ -22,6 +22,7 @@ import type { Node } from '../../node/node.ts'
 import { completeNameChange } from './name-changes.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { formerHolders } from '../../../placement/map/name-history.ts'
+import { expectReply } from './propose.ts'
 
 /**
  * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
@@ -174,9 +175,8 @@ async function change(
   command: PlacementCommand,
 ): Promise<{ readonly keyspace: Keyspace; readonly existed: boolean }> {
   const reply = await node.membership.placement.propose(command)
-  if (reply.kind === 'keyspace') return reply
-  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'keyspace')
+  return reply
 }
 
 function keyspaceInfo(keyspace: Keyspace): Info {

@@ -48,7 +48,16 @@ export async function proposeTask(
   command: Extract<PlacementCommand, { kind: 'task-add' | 'task-end' }>,
 ): Promise<Task> {
   const reply = await proposeWithRetry(node, command)
-  if (reply.kind !== 'task')
-    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'task')
   return reply.task
+}
+
+/** @throws RingKvError placement's rejection, or INTERNAL for a reply of another kind */
+export function expectReply<Kind extends PlacementReply['kind']>(
+  reply: PlacementReply,
+  kind: Kind,
+): asserts reply is Extract<PlacementReply, { kind: Kind }> {
+  if (reply.kind === kind) return
+  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
+  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
 }

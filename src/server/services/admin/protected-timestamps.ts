@@ -10,6 +10,7 @@ import type { PlacementCommand } from '../../../placement/commands/command.ts'
 import type { ProtectedTimestamp } from '../../../placement/state/protected-timestamps.ts'
 import type { Node } from '../../node/node.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
+import { expectReply } from './propose.ts'
 
 /**
  * @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT, SNAPSHOT_TOO_OLD, CLOCK_AHEAD, OVERLOADED
@@ -68,9 +69,8 @@ async function proposeChange(
   command: PlacementCommand,
 ): Promise<wire.HoldInfo.$Properties> {
   const reply = await node.membership.placement.propose(command)
-  if (reply.kind === 'hold') return infoOf(node, reply.hold)
-  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'hold')
+  return infoOf(node, reply.hold)
 }
 
 function infoOf(node: Node, record: ProtectedTimestamp): wire.HoldInfo.$Properties {

@@ -10,6 +10,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { isLost, majorityProblem, type LostShard } from '../../../placement/state/lost-shards.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
+import { expectReply } from './propose.ts'
 
 /**
  * How long to wait for the committed change to reach this node's view. The RPC succeeds either way.
@@ -41,9 +42,7 @@ export async function recoverShard(
     shard,
     replica: chosen.replica,
   })
-  if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  if (reply.kind !== 'lost-shard')
-    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'lost-shard')
   await node.membership.placement.waitForMap(
     () => view.lostShard(shard) !== undefined,
     PROPAGATION_TIMEOUT_MS,

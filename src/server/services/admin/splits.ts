@@ -10,7 +10,7 @@ import { unknownKeyspace } from '../../../net/wire/request-context.ts'
 import { operatorSteps, requestProblem, type Operator } from '../../../placement/state/operator.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
-import { proposeWithRetry } from './propose.ts'
+import { expectReply, proposeWithRetry } from './propose.ts'
 
 /** Time after which an unfinished split operator times out. */
 const TIMEOUT_MS = 60_000
@@ -39,8 +39,7 @@ export async function splitShard(
     reason: 'asked',
     timeoutMs: TIMEOUT_MS,
   })
-  if (reply.kind !== 'operator')
-    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
+  expectReply(reply, 'operator')
   return { ...plan, operator: operatorInfo(reply.operator) }
 }
 
