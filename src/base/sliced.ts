@@ -28,3 +28,11 @@ export function runSliced<Result>(
 export function resultOfSliced<Result>(scheduler: Turns, work: Sliced<Result>): Promise<Result> {
   return new Promise((resolve, reject) => runSliced(scheduler, work, resolve, reject))
 }
+
+/** Runs all slices without pausing. */
+export function runToCompletion<Result>(work: Sliced<Result>): Result {
+  for (;;) {
+    const { done, value } = work.next()
+    if (done === true) return value
+  }
+}

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer'
 import { usageError } from '../base/exit.ts'
 import { keyBytes } from '../base/ids.ts'
 import { messageOf } from '../base/message-of.ts'
-import type { Sliced } from '../base/sliced.ts'
+import { runToCompletion } from '../base/sliced.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
 import * as notation from '../versions/json/notation.ts'
 import { JsonReader, parseLeaf } from '../versions/json/reader.ts'
@@ -21,12 +21,6 @@ export function orUsageError<Result>(read: () => Result): Result {
   } catch (error) {
     throw usageError(messageOf(error))
   }
-}
-
-export function resultOf<Result>(work: Sliced<Result>): Result {
-  let step = work.next()
-  while (step.done !== true) step = work.next()
-  return step.value
 }
 
 /** Throws unless the text is JSON. `JSON.parse` would take gigabytes for millions of brackets. */
@@ -62,7 +56,7 @@ export function membersOfJson(text: string): [name: string, text: string][] {
   const reader = new JsonReader(text)
   const members: [string, string][] = []
   for (let more = reader.open('}'); more; more = reader.next('}'))
-    members.push([reader.name(), resultOf(reader.raw())])
+    members.push([reader.name(), runToCompletion(reader.raw())])
   return members
 }
 

@@ -1,5 +1,6 @@
 /** Converts values from and to their command-line and JSON forms. */
 import { printableJson } from '../base/printable.ts'
+import { runToCompletion } from '../base/sliced.ts'
 import { textPrefix } from '../base/text.ts'
 import { messageOf } from '../base/message-of.ts'
 import {
@@ -15,7 +16,7 @@ import { decodeValue, isList, type AnyValue, type Scalar } from '../client/wire/
 import { parseJson } from '../versions/json/canonicalize.ts'
 import { NotationReader } from '../versions/json/notation.ts'
 import { fromUtf8 } from '../versions/json/text.ts'
-import { bytesOfBase64, checkJson, intOfText, orUsageError, resultOf } from './exact-json.ts'
+import { bytesOfBase64, checkJson, intOfText, orUsageError } from './exact-json.ts'
 import { usageError } from '../base/exit.ts'
 
 type JsonScalar = string | number | { readonly int: string } | { readonly bytes: string }
@@ -103,7 +104,7 @@ const NOTATION = { valueBytes: Infinity, transactionBytes: Infinity, lastTagWins
 
 /** Reads valid, trimmed JSON in the notation. Throws a usage error for an invalid value. */
 export function valueOfJson(text: string): AnyValue {
-  return orUsageError(() => decodeValue(resultOf(new NotationReader(NOTATION).value(text)))!)
+  return orUsageError(() => decodeValue(runToCompletion(new NotationReader(NOTATION).value(text)))!)
 }
 
 /** Parses any JSON as a document. Throws a usage error that names the path of a problem. */

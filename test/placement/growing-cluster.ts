@@ -7,7 +7,7 @@ import { nodeId, replicaId, shardId, timestamp, token, TOKEN_END } from '../../s
 import type { NodeId, ShardId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { RELEASE } from '../../src/base/release.ts'
-import { runToCompletion } from '../../src/placement/balance/slices.ts'
+import { runToCompletion } from '../../src/base/sliced.ts'
 import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView, type MapDelta } from '../../src/placement/map/cluster-view.ts'

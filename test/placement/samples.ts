@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import type { NodeId, ShardId } from '../../src/base/ids.ts'
 import { nodeId, shardId, timestamp, TOKEN_END } from '../../src/base/ids.ts'
+import { runToCompletion } from '../../src/base/sliced.ts'
 import { ReplicaHosts } from '../../src/placement/scheduler/replica-hosts.ts'
 import { NOTHING_OBSERVED } from '../../src/placement/scheduler/observations.ts'
 import { TargetSelector } from '../../src/placement/scheduler/target-selector.ts'
@@ -10,7 +11,6 @@ import { initialPlacement } from '../../src/placement/balance/initial-placement.
 import type { NodeRecord } from '../../src/placement/state/nodes.ts'
 import type { PlanShard, ReplicaMove } from '../../src/placement/balance/plan.ts'
 import { planSlices } from '../../src/placement/balance/plan.ts'
-import { runToCompletion } from '../../src/placement/balance/slices.ts'
 import { profile } from './sample-commands.ts'
 
 /** Node count, shards, replicas, zones: from a developer's three nodes to a thousand. */

@@ -4,9 +4,9 @@
  * that replica counts stay balanced. Small absolute differences are ignored: a few mebibytes do not
  * justify a move, however uneven the ratio.
  */
+import type { Sliced } from '../../base/sliced.ts'
 import type { Layout } from './layout.ts'
 import type { PeerCounts } from './peer-counts.ts'
-import type { Slices } from './slices.ts'
 
 /** A node counts as balanced while it exceeds its share by less than this many bytes. */
 const WORTH_MOVING_BYTES = 256 * 1024 * 1024
@@ -22,7 +22,7 @@ export function* balanceBytes(
   layout: Layout,
   sizes: readonly number[],
   tolerance: number,
-): Slices<void> {
+): Sliced<void> {
   const nodeBytes = new Float64Array(layout.loads.length)
   let total = 0
   layout.members.forEach((members, shard) => {
@@ -83,7 +83,7 @@ class ByteExchange {
   }
 
   /** Moves replicas off `node` until it is at its share or no move helps. */
-  *offload(node: number): Slices<void> {
+  *offload(node: number): Sliced<void> {
     const { sizes, layout } = this
     const own = [...this.shardsOf[node]!].sort((a, b) => sizes[b]! - sizes[a]! || a - b)
     const underloaded = Array.from(this.nodeBytes.keys())
@@ -106,7 +106,7 @@ class ByteExchange {
     own: readonly number[],
     underloaded: readonly number[],
     peers: PeerCounts,
-  ): Slices<void> {
+  ): Sliced<void> {
     const { layout } = this
     const near = new Set(own.flatMap((shard) => layout.members[shard]!))
     const receivers = underloaded.filter((other, rank) => {

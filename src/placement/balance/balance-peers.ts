@@ -3,9 +3,9 @@
  * the fewest new peers (peer-counts.ts). A new node thus takes many replicas from few replica sets,
  * and nodes that join together take over whole shards. balance.ts finishes whatever is left.
  */
+import type { Sliced } from '../../base/sliced.ts'
 import type { Layout } from './layout.ts'
 import type { PeerCounts } from './peer-counts.ts'
-import type { Slices } from './slices.ts'
 
 /** Number of donors whose best shard a search of all shards keeps as a candidate. */
 const DONORS_MAX = 32
@@ -21,7 +21,7 @@ interface Choice {
   readonly cost: number
 }
 
-export function* balanceAmongPeers(layout: Layout, peers: PeerCounts): Slices<void> {
+export function* balanceAmongPeers(layout: Layout, peers: PeerCounts): Sliced<void> {
   const nodes = Array.from(layout.loads.keys())
   const receivers = nodes
     .filter((node) => layout.isUnderloaded(node))
@@ -64,7 +64,7 @@ class PeerBalancer {
   }
 
   /** Gives the node replicas up to its target. */
-  *fill(node: number): Slices<void> {
+  *fill(node: number): Sliced<void> {
     const { layout } = this
     let candidates = new Set<number>()
     while (layout.hasCapacity(node)) {
@@ -85,7 +85,7 @@ class PeerBalancer {
   }
 
   /** Moves replicas off the node until it is no longer overloaded. */
-  *shed(donor: number): Slices<void> {
+  *shed(donor: number): Sliced<void> {
     const { layout, peers } = this
     while (layout.isOverloaded(donor)) {
       const open = Array.from(layout.loads.keys())
@@ -113,7 +113,7 @@ class PeerBalancer {
   }
 
   /** Searches all shards for the cheapest ones to move to `node`, one per donor. */
-  private *search(node: number): Slices<Set<number>> {
+  private *search(node: number): Sliced<Set<number>> {
     const { layout } = this
     const byDonor = new Map<number, Choice>()
     for (let shard = 0; shard < layout.members.length; shard++) {
@@ -127,7 +127,7 @@ class PeerBalancer {
     return new Set(best.map(({ shard }) => shard))
   }
 
-  private *bestOffer(shards: Iterable<number>, node: number): Slices<Choice | undefined> {
+  private *bestOffer(shards: Iterable<number>, node: number): Sliced<Choice | undefined> {
     let best: Choice | undefined
     for (const shard of shards) {
       const choice = this.offer(shard, node)

@@ -9,8 +9,8 @@
  * When a node joins, the only moves are to that node, and their number is about its target.
  */
 import { partitionPoint } from '../../base/binary-search.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import type { Layout } from './layout.ts'
-import type { Slices } from './slices.ts'
 
 /**
  * One pass does nearly all the work. Further passes correct small imbalances that shedding causes.
@@ -23,7 +23,7 @@ const STEPS_PER_MEMBER = 5
  * Moves replicas until every node is balanced, or no move that the failure domains allow would
  * help.
  */
-export function* balance(layout: Layout): Slices<void> {
+export function* balance(layout: Layout): Sliced<void> {
   // Every move brings the loads closer to their targets, so this converges. The bound is a
   // safeguard.
   for (let pass = 0; pass < PASSES_MAX; pass++) {
@@ -32,7 +32,7 @@ export function* balance(layout: Layout): Slices<void> {
 }
 
 /** Returns whether anything moved. */
-function* balanceOnce(layout: Layout): Slices<boolean> {
+function* balanceOnce(layout: Layout): Sliced<boolean> {
   const before = layout.moves
   const seen = { marks: new Uint32Array(layout.starts.length), enumeration: 0 }
   for (const [node, tokens] of pointsOfUnderloaded(layout)) {
@@ -73,7 +73,7 @@ function* fill(
   node: number,
   tokens: readonly number[],
   seen: SeenShards,
-): Slices<void> {
+): Sliced<void> {
   for (const donates of DONORS) {
     for (const shard of shardsBefore(layout.starts, tokens, seen)) {
       if (!layout.hasCapacity(node)) return
@@ -140,7 +140,7 @@ function lastAtOrBefore(starts: readonly number[], token: number): number {
   return next === 0 ? starts.length - 1 : next - 1
 }
 
-function* shed(layout: Layout): Slices<void> {
+function* shed(layout: Layout): Sliced<void> {
   for (let shard = 0; shard < layout.members.length; shard++) {
     const members = layout.members[shard]!
     for (let position = 0; position < members.length; position++) {

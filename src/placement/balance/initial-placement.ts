@@ -3,13 +3,13 @@
  * deterministic across releases, because replaying the placement log computes it again.
  */
 import type { NodeId } from '../../base/ids.ts'
+import { runToCompletion } from '../../base/sliced.ts'
 import { balance } from './balance.ts'
 import { copysetsOf } from './copysets.ts'
 import type { DomainRule } from './domain-rule.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { Layout } from './layout.ts'
 import { Ring } from '../map/ring.ts'
-import { runToCompletion } from './slices.ts'
 
 /**
  * Allowed deviation from a node's target, as a fraction. Rebalancing has a wider tolerance, so it

@@ -4,9 +4,9 @@
  * that is narrow enough. If that needs more moves than one plan may have, the plan takes a step
  * toward the copysets of a new cluster. Those depend only on the nodes, so later plans continue it.
  */
+import type { Sliced } from '../../base/sliced.ts'
 import type { Layout } from './layout.ts'
 import { regrouped, regroupedAnew } from './regroup.ts'
-import type { Slices } from './slices.ts'
 
 /** If the bound is out of reach, regrouping must lower the scatter width to this fraction. */
 const WORTH_REGROUPING = 0.75
@@ -30,11 +30,11 @@ export interface NarrowingGoal {
   readonly scatterWidth: number
   readonly movesMax: number
   /** Balances a layout with these members, and counts its peers. */
-  readonly balanced: (members: number[][]) => Slices<Layout>
+  readonly balanced: (members: number[][]) => Sliced<Layout>
 }
 
 /** The members after the plan; those of the balanced `layout` if regrouping is of no use. */
-export function* narrowed(layout: Layout, goal: NarrowingGoal): Slices<Members> {
+export function* narrowed(layout: Layout, goal: NarrowingGoal): Sliced<Members> {
   const { original, scatterWidth: bound, movesMax, balanced } = goal
   const sizes = goal.sizes.map((bytes) => Math.round(bytes / SIZE_UNIT_BYTES))
   const widthOf = ({ peers }: Layout): number => peers!.scatterWidth
@@ -64,7 +64,7 @@ function without(nodes: readonly number[], others: readonly number[]): number[] 
 }
 
 /** Gives shards their target members within `moves`, while the replica counts stay about equal. */
-function* stepToward(target: Members, layout: Layout, moves: number): Slices<Members> {
+function* stepToward(target: Members, layout: Layout, moves: number): Sliced<Members> {
   const members: (readonly number[])[] = [...layout.members]
   const changes = new Int32Array(layout.loads.length)
   const mayChange = (by: number) => (node: number) =>

@@ -8,6 +8,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import { balanceBytes } from './balance-bytes.ts'
 import { balanceAmongPeers } from './balance-peers.ts'
 import { balance } from './balance.ts'
@@ -18,7 +19,6 @@ import { Layout } from './layout.ts'
 import { Ring } from '../map/ring.ts'
 import { PeerCounts } from './peer-counts.ts'
 import { narrowed } from './narrow.ts'
-import type { Slices } from './slices.ts'
 
 /** Allowed deviation from a node's target, as a fraction. Nothing moves within it. */
 const TOLERANCE = 0.1
@@ -65,7 +65,7 @@ export function* planSlices(
   nodes: readonly PlacementNode[],
   replicas: number,
   options: PlanOptions = {},
-): Slices<readonly ReplicaMove[]> {
+): Sliced<readonly ReplicaMove[]> {
   const { takes = () => true, freeBytes = () => Infinity, rule, scatterWidth = 0 } = options
   const ring = new Ring(nodes)
   yield
@@ -80,7 +80,7 @@ export function* planSlices(
   const sizes = ordered.map(({ bytes }) => bytes)
   const needs = ordered.map(({ bytes, copyBytes = bytes }) => copyBytes)
   const free = ring.nodes.map(({ id }) => freeBytes(id))
-  function* balanced(from: number[][]): Slices<Layout> {
+  function* balanced(from: number[][]): Sliced<Layout> {
     yield
     const layout = new Layout(ring, starts, from, replicas, TOLERANCE, takes, rule)
     layout.space = new DiskSpace(needs, free)
@@ -111,7 +111,7 @@ export function* planSlices(
   return moves.sort((a, b) => a.shard - b.shard)
 }
 
-function* peersOf({ loads, members }: Layout): Slices<PeerCounts> {
+function* peersOf({ loads, members }: Layout): Sliced<PeerCounts> {
   const peers = new PeerCounts(loads.length)
   for (const [shard, nodes] of members.entries()) {
     if (shard % SHARDS_PER_SLICE === 0) yield

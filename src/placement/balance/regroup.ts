@@ -4,10 +4,10 @@
  * preferably to one in which they already have replicas. Every node keeps its replica count.
  */
 import { addTo } from '../../base/maps.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import { copysetsOf, type Copyset } from './copysets.ts'
 import type { Layout } from './layout.ts'
 import { PeerCounts } from './peer-counts.ts'
-import type { Slices } from './slices.ts'
 
 /** Fraction of an average node's bytes by which a new copyset may exceed its share. */
 const BYTES_TOLERANCE = 0.03
@@ -31,7 +31,7 @@ export function* regrouped(
   layout: Layout,
   sizes: readonly number[],
   keptPeers: number,
-): Slices<number[][]> {
+): Sliced<number[][]> {
   const members = layout.members.map((nodes) => [...nodes])
   const moving = yield* shardsToMove(layout, keptPeers)
   // These counts come from valid replica sets, so they respect the limits of the domains.
@@ -46,14 +46,14 @@ export function* regrouped(
 }
 
 /** The members of every shard in the copysets that a new cluster of these nodes would have. */
-export function* regroupedAnew(layout: Layout, sizes: readonly number[]): Slices<number[][]> {
+export function* regroupedAnew(layout: Layout, sizes: readonly number[]): Sliced<number[][]> {
   const shards = [...layout.members.keys()]
   const sets = copysetsOf(layout.domains, layout.targets, shards.length)
   const assigned = yield* assign(layout, sizes, shards, sets)
   return shards.map((shard) => [...assigned.get(shard)!])
 }
 
-function* shardsToMove(layout: Layout, keptPeers: number): Slices<number[]> {
+function* shardsToMove(layout: Layout, keptPeers: number): Sliced<number[]> {
   const bySet = new Map<string, number[]>()
   for (const [shard, members] of layout.members.entries()) {
     const set = members.toSorted((a, b) => a - b).join()
@@ -87,7 +87,7 @@ function* assign(
   sizes: readonly number[],
   shards: readonly number[],
   sets: readonly Copyset[],
-): Slices<Map<number, readonly number[]>> {
+): Sliced<Map<number, readonly number[]>> {
   let bytesLeft = shards.reduce((sum, shard) => sum + sizes[shard]!, 0)
   const bins = sets.map((set): Bin => ({ ...set, bytes: (bytesLeft * set.shards) / shards.length }))
   const binsOf = Array.from(layout.loads, (): Bin[] => [])
@@ -129,7 +129,7 @@ function* assign(
   return assigned
 }
 
-function* spend({ effort }: Layout, steps: number): Slices<void> {
+function* spend({ effort }: Layout, steps: number): Sliced<void> {
   effort.add(steps)
   if (effort.isSpent()) yield
 }

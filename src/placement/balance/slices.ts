@@ -1,18 +1,7 @@
 /**
- * Cooperative time slicing for long computations. The generator yields every few milliseconds at
- * most, and the caller may then run other work. The result does not depend on when it is resumed.
+ * Decides when sliced work yields by counting steps, since deterministic code has no clock. The
+ * result of the work does not depend on when it is resumed.
  */
-export type Slices<Result> = Generator<undefined, Result, undefined>
-
-/** Runs all slices without pausing. */
-export function runToCompletion<Result>(work: Slices<Result>): Result {
-  for (;;) {
-    const { done, value } = work.next()
-    if (done === true) return value
-  }
-}
-
-/** Decides when to yield by counting steps, since deterministic code has no clock. */
 export class WorkBudget {
   private readonly stepsPerSlice: number
   private steps = 0

@@ -6,11 +6,11 @@
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
+import type { Sliced } from '../../base/sliced.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
 import { PeerCounts } from '../balance/peer-counts.ts'
 import { planSlices, type PlanShard, type ReplicaMove } from '../balance/plan.ts'
-import type { Slices } from '../balance/slices.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { isCrowded } from './scan-shards.ts'
@@ -40,7 +40,7 @@ export interface BalanceInput {
 }
 
 export class BalanceScheduler {
-  private work: Slices<readonly ReplicaMove[]> | undefined
+  private work: Sliced<readonly ReplicaMove[]> | undefined
   private movesLeft: readonly ReplicaMove[] = []
   /** The inputs and the time of the last plan. */
   private hostsFingerprint = ''
@@ -114,7 +114,7 @@ export class BalanceScheduler {
 }
 
 /** Computes the moves that balance replicas, except those that an unresponsive node holds up. */
-export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[]> {
+export function* balanceMoves(input: BalanceInput): Sliced<readonly ReplicaMove[]> {
   const { hosts, replicas } = input
   const { list, rule } = hosts
   const count = Math.min(hosts.wanted, rule?.capacity ?? Infinity)
@@ -147,7 +147,7 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
 export function* scatterWidths(
   input: BalanceInput,
   moves: readonly ReplicaMove[],
-): Slices<{ readonly before: number; readonly after: number }> {
+): Sliced<{ readonly before: number; readonly after: number }> {
   const { hosts } = input
   const movesOf = new Map<ShardId, ReplicaMove[]>()
   for (const move of moves) addTo(movesOf, move.shard, move)
@@ -181,7 +181,7 @@ function isWellPlaced(nodes: readonly NodeId[], hosts: ReplicaHosts): boolean {
  */
 export function* planShards(
   input: Pick<BalanceInput, 'shards' | 'running' | 'observed'>,
-): Slices<PlanShard[]> {
+): Sliced<PlanShard[]> {
   const { shards, observed } = input
   const changing = new Map(input.running.map((operator) => [operator.shard, operator.action]))
   const planned: PlanShard[] = []

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
+import { runToCompletion } from '../../../src/base/sliced.ts'
 import { DomainRule } from '../../../src/placement/balance/domain-rule.ts'
 import { FailureDomains } from '../../../src/placement/balance/failure-domains.ts'
 import {
@@ -8,7 +9,6 @@ import {
   initialPlacement,
 } from '../../../src/placement/balance/initial-placement.ts'
 import { planSlices } from '../../../src/placement/balance/plan.ts'
-import { runToCompletion } from '../../../src/placement/balance/slices.ts'
 import { runs } from '../../properties.ts'
 import {
   afterMoves,

@@ -5,8 +5,8 @@
  * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
  */
 import { sleep } from '../../../base/sleep.ts'
+import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Slices } from '../../../placement/balance/slices.ts'
 import { balanceMoves, scatterWidths } from '../../../placement/scheduler/balance-scheduler.ts'
 import { scatterBound } from '../../../placement/state/scatter-width.ts'
 import { planDifference, planId } from '../../../placement/scheduler/plan-id.ts'
@@ -106,7 +106,7 @@ export class Rebalancing {
   }
 
   /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
-  private async resultOf<Result>(slices: Slices<Result>): Promise<Result> {
+  private async resultOf<Result>(slices: Sliced<Result>): Promise<Result> {
     for (;;) {
       const step = slices.next()
       if (step.done === true) return step.value
