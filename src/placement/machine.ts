@@ -220,12 +220,12 @@ export class PlacementMachine {
       nodes: [...names.nodes].map((node) => view.node(node)).filter(isDefined),
       keyspaces: keyspaces.map((id) => view.keyspace(id)).filter(isDefined),
       droppedKeyspaces: keyspaces.map((id) => view.dropped(id)).filter(isDefined),
-      ...(names.hasSettings ? { settings: view.settings } : {}),
-      ...(names.hasProtectedTimestamps ? { holds: view.protectedTimestamps } : {}),
-      ...(names.hasPlacement ? { placement: view.placement } : {}),
-      ...(names.hasLostShards ? { lostShards: view.lostShards } : {}),
-      ...(names.hasClusterVersion ? { clusterVersion: view.clusterVersion } : {}),
-      ...(names.hasAccess ? { access: view.access } : {}),
+      ...(names.parts.has('settings') ? { settings: view.settings } : {}),
+      ...(names.parts.has('holds') ? { holds: view.protectedTimestamps } : {}),
+      ...(names.parts.has('placement') ? { placement: view.placement } : {}),
+      ...(names.parts.has('lostShards') ? { lostShards: view.lostShards } : {}),
+      ...(names.parts.has('clusterVersion') ? { clusterVersion: view.clusterVersion } : {}),
+      ...(names.parts.has('access') ? { access: view.access } : {}),
     })
   }
 

@@ -9,30 +9,31 @@ import type { EntityChanges } from '../state/placement-state.ts'
 /** Maximum number of entity ids in the log. Beyond it the oldest versions are dropped. */
 const IDS_MAX = 16_384
 
+/** The parts of the map that a delta carries whole. */
+const WHOLE_PARTS = [
+  'settings',
+  'holds',
+  'placement',
+  'lostShards',
+  'clusterVersion',
+  'access',
+] as const
+type WholePart = (typeof WHOLE_PARTS)[number]
+
 interface LoggedChange {
   readonly version: number
   readonly shards: readonly ShardId[]
   readonly nodes: readonly NodeId[]
   /** Keyspaces that were created, altered or dropped. */
   readonly keyspaces: readonly KeyspaceId[]
-  readonly hasSettings: boolean
-  readonly hasProtectedTimestamps: boolean
-  readonly hasPlacement: boolean
-  readonly hasLostShards: boolean
-  readonly hasClusterVersion: boolean
-  readonly hasAccess: boolean
+  readonly parts: readonly WholePart[]
 }
 
 export interface ChangedEntities {
   readonly shards: ReadonlySet<ShardId>
   readonly nodes: ReadonlySet<NodeId>
   readonly keyspaces: ReadonlySet<KeyspaceId>
-  readonly hasSettings: boolean
-  readonly hasProtectedTimestamps: boolean
-  readonly hasPlacement: boolean
-  readonly hasLostShards: boolean
-  readonly hasClusterVersion: boolean
-  readonly hasAccess: boolean
+  readonly parts: ReadonlySet<WholePart>
 }
 
 export class ChangeLog {
@@ -54,12 +55,7 @@ export class ChangeLog {
         ...(changes.keyspaces?.map(({ id }) => id) ?? []),
         ...(changes.droppedKeyspaces?.map(({ id }) => id) ?? []),
       ],
-      hasSettings: changes.settings !== undefined,
-      hasProtectedTimestamps: changes.holds !== undefined,
-      hasPlacement: changes.placement !== undefined,
-      hasLostShards: changes.lostShards !== undefined,
-      hasClusterVersion: changes.clusterVersion !== undefined,
-      hasAccess: changes.access !== undefined,
+      parts: WHOLE_PARTS.filter((part) => changes[part] !== undefined),
     }
     this.changes.push(logged)
     this.names += weightOf(logged)
@@ -81,12 +77,7 @@ export class ChangeLog {
       shards: new Set(later.flatMap(({ shards }) => shards)),
       nodes: new Set(later.flatMap(({ nodes }) => nodes)),
       keyspaces: new Set(later.flatMap(({ keyspaces }) => keyspaces)),
-      hasSettings: later.some(({ hasSettings }) => hasSettings),
-      hasProtectedTimestamps: later.some(({ hasProtectedTimestamps }) => hasProtectedTimestamps),
-      hasPlacement: later.some(({ hasPlacement }) => hasPlacement),
-      hasLostShards: later.some(({ hasLostShards }) => hasLostShards),
-      hasClusterVersion: later.some(({ hasClusterVersion }) => hasClusterVersion),
-      hasAccess: later.some(({ hasAccess }) => hasAccess),
+      parts: new Set(later.flatMap(({ parts }) => parts)),
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Which keyspaces a name has belonged to. A rename, a drop or a restore can pass a name on. */
 import { hasFeature } from '../../base/features.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import type { PartitionRule } from '../../base/token.ts'
 import type { DroppedKeyspace, Keyspace } from '../state/keyspaces.ts'
 import type { ClusterView } from './cluster-view.ts'
@@ -48,9 +49,7 @@ export function formerHolders(view: ClusterView): Map<string, FormerHolder[]> {
   const byName = new Map<string, FormerHolder[]>()
   for (const { id, partition, formerNames = [] } of [...dropped, ...view.keyspaces()]) {
     for (const { name, until } of formerNames) {
-      const holders = byName.get(name) ?? []
-      holders.push({ id, partition, until })
-      byName.set(name, holders)
+      addTo(byName, name, { id, partition, until })
     }
   }
   for (const holders of byName.values()) holders.sort((a, b) => a.until - b.until)

@@ -3,6 +3,7 @@
  * whose repair it blocks.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { addTo } from '../../base/maps.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { DomainRule } from '../balance/domain-rule.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
@@ -68,8 +69,5 @@ export function recordShard(
   label: string | undefined,
   shard: ShardId,
 ): void {
-  if (label === undefined) return
-  const shards = found.get(label)
-  if (shards === undefined) found.set(label, [shard])
-  else shards.push(shard)
+  if (label !== undefined) addTo(found, label, shard)
 }
