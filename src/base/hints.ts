@@ -70,7 +70,8 @@ export function quotedWord(text: string): string {
   return `"$(printf %b ${singleQuoted(escaped)})"${end === '' ? '' : singleQuoted(end)}`
 }
 
-function singleQuoted(text: string): string {
+/** Quotes any text as one shell word. */
+export function singleQuoted(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`
 }
 

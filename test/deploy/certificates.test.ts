@@ -11,13 +11,14 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CertificateFolder, type HostCertificate } from '../../src/deploy/certificates/folder.ts'
+import { CertificateFolder } from '../../src/deploy/certificates/folder.ts'
 import { previewCertificates } from '../../src/deploy/certificates/preview.ts'
 import type { AuthorityFiles } from '../../src/deploy/certificates/rotation.ts'
 import { planCertificates, type CertificateOf } from '../../src/deploy/plan/certificate-plan.ts'
 import { nextStep, rotateAuthority } from '../../src/deploy/plan/rotate-authority.ts'
 import { isIssuedBy } from '../../src/security/chain.ts'
 import { certificatesIn } from '../../src/security/pem.ts'
+import type { TlsMaterial } from '../../src/security/tls-options.ts'
 import { CA, CompanyPki, HAS_OPENSSL, NODE, USER, type Issued } from '../security/company-pki.ts'
 import { Hosts, topologyOf } from './support.ts'
 
@@ -29,7 +30,7 @@ describe('the certificates of a cluster on hosts', () => {
   let folder: CertificateFolder
   let hosts: Hosts
   /** The certificates that nodes have loaded, which may be older than the files on their hosts. */
-  let used: Map<string, HostCertificate>
+  let used: Map<string, TlsMaterial>
   /** Hosts whose nodes do not reload their files. */
   let stuck: Set<string>
   /** Pairs of a certificate and a CA file that need not be verified again. */

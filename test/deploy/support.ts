@@ -1,6 +1,5 @@
 /** In-memory hosts that simulate the effects of the scripts in `deploy/host/`. */
 import { parse } from 'yaml'
-import type { HostCertificate } from '../../src/deploy/certificates/folder.ts'
 import { isBootstrapped, planDeploy } from '../../src/deploy/plan/deploy-plan.ts'
 import { execute } from '../../src/deploy/plan/execute.ts'
 import { readHostState, type States } from '../../src/deploy/plan/host-state.ts'
@@ -8,6 +7,7 @@ import type { Plan } from '../../src/deploy/plan/step.ts'
 import type { Remote } from '../../src/deploy/remote/ssh.ts'
 import { readTopology } from '../../src/deploy/topology/read.ts'
 import type { Host, Topology } from '../../src/deploy/topology/topology.ts'
+import type { TlsMaterial } from '../../src/security/tls-options.ts'
 
 export const PACKAGE = { file: 'p.tar.gz', sha256: '00' }
 
@@ -69,7 +69,7 @@ export class Hosts {
     )
   }
 
-  readonly certificateOf = ({ address }: Host): HostCertificate => ({
+  readonly certificateOf = ({ address }: Host): TlsMaterial => ({
     ca: `${this.authority}-----END CERTIFICATE-----\n`,
     certificate: `${address} by ${this.authority}`,
     key: 'secret',

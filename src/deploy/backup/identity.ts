@@ -8,11 +8,8 @@ import { readCredentials, type CredentialFiles } from '../../security/credential
 import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
 import { lifetimeOf } from '../../security/lifetime.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
-import {
-  CERTIFICATE_VALIDITY_MS,
-  type CertificateFolder,
-  type HostCertificate,
-} from '../certificates/folder.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
+import { CERTIFICATE_VALIDITY_MS, type CertificateFolder } from '../certificates/folder.ts'
 import { withRetries } from '../cluster/admin.ts'
 import { until, type Waiter } from '../cluster/waiting.ts'
 import { PlanError } from '../plan/deploy-plan.ts'
@@ -25,7 +22,7 @@ export const BACKUP_CERTIFICATE = fileOf({ user: BACKUP_USER })
 const PROPAGATION_TIMEOUT_MS = 20_000
 
 /** Returns undefined if the certificate does not exist yet. */
-export function backupCertificateIn(folder: CertificateFolder): HostCertificate | undefined {
+export function backupCertificateIn(folder: CertificateFolder): TlsMaterial | undefined {
   const files = filesIn(folder)
   if (![files.ca, files.certificate, files.key].every((file) => existsSync(file))) return undefined
   return {

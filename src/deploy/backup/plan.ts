@@ -1,6 +1,6 @@
 /** Plans the steps from the installed backup services to the one that the topology describes. */
 import { isDeepStrictEqual } from 'node:util'
-import type { HostCertificate } from '../certificates/folder.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
 import { PlanError } from '../plan/deploy-plan.ts'
 import type { Difference } from '../plan/differences.ts'
 import type { Plan, Step } from '../plan/step.ts'
@@ -21,7 +21,7 @@ export interface WantedBackup {
   readonly section: BackupSection
   readonly files: BackupFiles
   /** Undefined in an insecure cluster, and before the certificate is created. */
-  readonly certificate: HostCertificate | undefined
+  readonly certificate: TlsMaterial | undefined
   /** Whether to start the service even if an administrator has stopped it. */
   readonly startsStopped: boolean
 }
@@ -139,7 +139,7 @@ export function planBackupRefresh(topology: Topology, service: InstalledBackup):
 export function planBackupCertificate(
   topology: Topology,
   { host, ca, certificate }: Pick<InstalledBackup, 'host' | 'ca' | 'certificate'>,
-  wanted: HostCertificate | undefined,
+  wanted: TlsMaterial | undefined,
 ): readonly Step[] {
   if (topology.cluster.security === 'insecure') return []
   if (ca === wanted?.ca && certificate === wanted.certificate) return []

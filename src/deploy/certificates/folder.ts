@@ -21,6 +21,7 @@ import { expiresSoon, lifetimeOf } from '../../security/lifetime.ts'
 import { certificatesIn } from '../../security/pem.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { CertificateStore, StoredCertificate } from '../../security/store.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
 import { checkTrustedBy } from './older-releases.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 
@@ -29,14 +30,6 @@ export const CERTIFICATE_VALIDITY_MS = 365 * DAY_MS
 export const AUTHORITY_VALIDITY_MS = 3650 * DAY_MS
 /** The user created for the administrator who deploys the cluster. */
 const FIRST_USER = 'admin'
-
-/** The TLS files of a host, as PEM. */
-export interface HostCertificate {
-  /** The trusted CAs. */
-  readonly ca: string
-  readonly certificate: string
-  readonly key: string
-}
 
 export class CertificateFolder {
   readonly path: string
@@ -112,7 +105,7 @@ export class CertificateFolder {
   }
 
   /** Returns undefined if the host's certificate does not exist yet. */
-  of(host: Host): HostCertificate | undefined {
+  of(host: Host): TlsMaterial | undefined {
     const files = this.filesOf(hostFileOf(host))
     if (!allExist(files)) return undefined
     return {

@@ -1,11 +1,11 @@
 /** Plans the installation of certificates on hosts whose files are missing or outdated. */
-import type { HostCertificate } from '../certificates/folder.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import type { States } from './host-state.ts'
 import type { Step } from './step.ts'
 
 /** Returns a host's desired certificate; undefined if it does not exist yet, as in a dry run. */
-export type CertificateOf = (host: Host) => HostCertificate | undefined
+export type CertificateOf = (host: Host) => TlsMaterial | undefined
 
 /** Returns one step for each host on which a node's certificate or CAs differ. */
 export function planCertificates(

@@ -1,5 +1,6 @@
 /** Runs one step of a CA rotation; see certificates/rotation.ts. */
-import type { CertificateFolder, HostCertificate } from '../certificates/folder.ts'
+import type { TlsMaterial } from '../../security/tls-options.ts'
+import type { CertificateFolder } from '../certificates/folder.ts'
 import { checkTrustedBy } from '../certificates/older-releases.ts'
 import { Rotation, type AuthorityFiles } from '../certificates/rotation.ts'
 import type { Host, Topology } from '../topology/topology.ts'
@@ -70,7 +71,7 @@ function trustingSigner(
   folder: CertificateFolder,
   rotation: Rotation,
   host: Host,
-): HostCertificate | undefined {
+): TlsMaterial | undefined {
   const certificate = folder.of(host)
   return certificate === undefined ? undefined : { ...certificate, ca: rotation.finalAuthorities() }
 }

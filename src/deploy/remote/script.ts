@@ -1,5 +1,6 @@
 /** Assembles the scripts of `deploy/host/` for execution on a host. */
 import { readFileSync } from 'node:fs'
+import { singleQuoted } from '../../base/hints.ts'
 
 export type ScriptName =
   | 'backup'
@@ -33,7 +34,7 @@ const FOLDER = new URL('../../../deploy/host/', import.meta.url)
 export function hostScript({ name, variables }: Script): string {
   const body =
     typeof name === 'string' ? readFileSync(new URL(`${name}.sh`, FOLDER), 'utf8') : name.command
-  const assigned = Object.entries(variables).map(([key, value]) => `${key}=${shellQuoted(value)}`)
+  const assigned = Object.entries(variables).map(([key, value]) => `${key}=${singleQuoted(value)}`)
   return [
     ...assigned,
     // Nodes run as another user, and must read what is installed.
@@ -46,9 +47,4 @@ export function hostScript({ name, variables }: Script): string {
     '} </dev/null',
     '',
   ].join('\n')
-}
-
-/** Quotes any text as one shell word. */
-export function shellQuoted(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`
 }
