@@ -6,6 +6,8 @@ import type { KeyList } from '../../src/console/api/data.ts'
 import { changedFields } from '../../src/console/server/keys/changed-fields.ts'
 import { readKey } from '../../src/console/server/keys/keys.ts'
 import { listKeys, type PageRequest } from '../../src/console/server/keys/listing.ts'
+import { shownValue } from '../../src/console/server/keys/values.ts'
+import { shortened } from '../../src/console/server/replies.ts'
 import { releaseAt } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../cluster/rig/rig-sdk.ts'
@@ -124,5 +126,12 @@ describe('console: documents', () => {
     const { fields, hasMore } = changedFields(json([]), json(Array(9).fill('x'.repeat(999))))!
     assert.deepEqual([fields.length, hasMore, fields[0]!.after!.length], [5, true, 81])
     assert.equal(changedFields('text', {}), null)
+  })
+})
+
+describe('console: long text', () => {
+  it('is never cut within a surrogate pair', () => {
+    assert.equal(shortened('😀😀😀', 3), '😀…')
+    assert.equal(shownValue('😀😀😀', 3).text, '😀')
   })
 })

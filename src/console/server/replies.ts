@@ -2,6 +2,7 @@
 import { messageOf } from '../../base/message-of.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
+import { truncated } from '../../base/text.ts'
 import type { Failure, Reply } from '../api/routes.ts'
 
 /** Maximum length of an error message, which may list every node. */
@@ -24,5 +25,5 @@ export async function mapReply<From, To>(
 
 /** Untrusted text as one line of limited length. */
 export function shortened(text: string, lengthMax = 200): string {
-  return text.length > lengthMax ? `${printable(text.slice(0, lengthMax))}…` : printable(text)
+  return printable(truncated(text, lengthMax))
 }

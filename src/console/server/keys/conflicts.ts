@@ -9,12 +9,13 @@ import type {
 } from '../../../client/index.ts'
 import { explanationOf } from '../../../client/wire/conflicts.ts'
 import { stringifyExactly } from '../../../client/wire/documents.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
 import { summarizeConflict } from '../../../versions/describe-conflict.ts'
 import type * as api from '../../api/data.ts'
 import { shortened } from '../replies.ts'
 import type { AdminReader, KeyReader, Source } from '../source.ts'
 import { diffSides } from './diff.ts'
-import { bytesOfName, keyRefOf } from './keys.ts'
+import { keyRefOf } from './keys.ts'
 import { clockEntries, shownValue, textOf, typeOf } from './values.ts'
 
 const KEYS_SHOWN = 50

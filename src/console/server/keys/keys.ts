@@ -1,8 +1,9 @@
 /** The Data page: keyspaces, one key, and hot keys. */
 import type { Hints } from '../../../base/hints.ts'
-import { keyBytes, keyOfBytes, keyOfName, keyText } from '../../../base/ids.ts'
+import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { Entry, KeyVersion } from '../../../client/index.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
 import { peekContext } from '../../../versions/context.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type * as api from '../../api/data.ts'
@@ -16,10 +17,6 @@ import { clockEntries, previewOf, shownValue } from './values.ts'
 const VALUE_LENGTH = 16_384
 const VERSIONS_SHOWN = 20
 const HOT_KEYS_SHOWN = 10
-
-export function bytesOfName(name: string): Uint8Array {
-  return keyBytes(keyOfName(name))
-}
 
 /** Null if the key is hidden from the user, or its keyspace has been dropped. */
 export function keyRefOf(seen: wire.ObservedKey.$Properties | null | undefined): api.KeyRef | null {

@@ -5,9 +5,9 @@
 import { hasCode, invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { KeyedEntry } from '../../../client/index.ts'
+import { bytesOfName } from '../../../syntax/key-names.ts'
 import type { KeyList, KeyRow } from '../../api/data.ts'
 import type { KeyReader } from '../source.ts'
-import { bytesOfName } from './keys.ts'
 import { bytesOf, previewOf } from './values.ts'
 
 /** A sample ends early once it has fetched this many bytes of values. */

@@ -1,5 +1,6 @@
 /** Converts values and vector clocks to text of limited length. */
 import { printable, printableJson, printableLines, quoted } from '../../../base/printable.ts'
+import { textPrefix } from '../../../base/text.ts'
 import { isDocument, stringifyExactly } from '../../../client/wire/documents.ts'
 import { isList, typedValue, type AnyValue, type Scalar } from '../../../client/wire/values.ts'
 import { describeActor } from '../../../versions/describe.ts'
@@ -53,7 +54,7 @@ export function previewOf(value: AnyValue | undefined): ShownValue {
 }
 
 function cutText(text: string, lengthMax: number): Pick<ShownValue, 'text' | 'isCut'> {
-  return { text: printableLines(text.slice(0, lengthMax)), isCut: text.length > lengthMax }
+  return { text: printableLines(textPrefix(text, lengthMax)), isCut: text.length > lengthMax }
 }
 
 /** Newest first. */
