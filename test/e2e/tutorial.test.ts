@@ -23,14 +23,15 @@ const TIMEOUT_MS = 150_000
 function normalized(text: string): string {
   return shapeOf(text)
     .replaceAll(/\bpid \d+/g, 'PID')
-    .replaceAll(/\b[\d.]+ ?(B|KiB|ms|m \d+s|\/?s)\b/g, 'AMOUNT')
+    .replaceAll(/\b[\d.]+ ?(m \d+s|\/?s)\b/g, 'AMOUNT')
 }
 
-/** `…` on a line of its own stands for any lines. */
+/** `…` on a line of its own stands for any lines, and elsewhere for a part of its line. */
 function assertShown(printed: string, shown: string): true {
   const pattern = `${normalized(shown)}\n`
     .replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')
     .replaceAll(/^…\n/gm, '(.*\n)*')
+    .replaceAll('…', '.*')
   const matches = new RegExp(`^${pattern}$`).test(`${normalized(printed)}\n`)
   assert.ok(matches, `the page shows\n${shown}but the output is\n${printed}`)
   return true
