@@ -40,6 +40,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/replication/cluster.test.ts',
   'test/cluster/data-model/collection-definitions.test.ts',
   'test/cluster/requests/conditional-outcomes.test.ts',
+  'test/cluster/transactions/contention.test.ts',
+  'test/cluster/requests/deadlines.test.ts',
   'test/cluster/placement/copysets.test.ts',
   'test/cluster/admin/diagnostics.test.ts',
   'test/cluster/data-model/documents.test.ts',

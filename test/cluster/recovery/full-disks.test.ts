@@ -114,6 +114,9 @@ describe('disks that are nearly full on most nodes', () => {
         const both = client.putAll({ [one]: 'no', [two]: 'no' })
         assert.equal(await rejectionOf(cluster, both), 'DISK_FULL')
       }
+      const kv = await new RigSdk(cluster).connect('writer')
+      for (const key of keys)
+        assert.equal(await rejectionOf(cluster, kv.put(key, 'no')), 'DISK_FULL')
       const deleted = cluster.client(3).ask({
         delete: { header: cluster.client(3).header(), key: Buffer.from(keys[0]!) },
       })

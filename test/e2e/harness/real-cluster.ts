@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { WRITE_TIMEOUT_MS_MAX } from '../../../src/base/operation-ids.ts'
 import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { RingKv, type ConnectOptions, type RingKvClient } from '../../../src/client/index.ts'
 import type { CredentialFiles } from '../../../src/security/credentials.ts'
@@ -40,6 +41,9 @@ export interface ClusterOptions {
   /** One certificate shared by all nodes, and one for the client. Default: an insecure cluster. */
   readonly tls?: { readonly node: CredentialFiles; readonly client: CredentialFiles }
 }
+
+/** Options for a client whose calls never time out, because the test would count as hung first. */
+export const NO_TIMEOUT = { timeoutMs: WRITE_TIMEOUT_MS_MAX } as const
 
 const LOG_LINES_SHOWN = 40
 const ADMIN_TIMEOUT_MS = 2000

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { Workload } from './workload.ts'
+import { Workload, type Time } from './workload.ts'
 
 const OPENING = 100n
 
@@ -17,8 +17,14 @@ export class Bank extends Workload {
   sums = 0
   transfers = 0
 
-  private constructor(kv: RingKvClient, prefix: string, accounts: number, seed: number) {
-    super(kv)
+  private constructor(
+    kv: RingKvClient,
+    prefix: string,
+    accounts: number,
+    seed: number,
+    time?: Time,
+  ) {
+    super(kv, time)
     this.prefix = prefix
     this.accounts = Array.from({ length: accounts }, (_, index) => `${prefix}${index}`)
     this.random = new SeededRandom(seed)
@@ -31,8 +37,9 @@ export class Bank extends Workload {
     accounts: number,
     seed: number,
     auditors = true,
+    time?: Time,
   ): Promise<Bank> {
-    const bank = new Bank(kv, prefix, accounts, seed)
+    const bank = new Bank(kv, prefix, accounts, seed, time)
     await kv.transactOnce({
       then: bank.accounts.map((key) => ({ op: 'put', key, value: OPENING })),
     })

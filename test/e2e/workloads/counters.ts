@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
-import { Workload } from './workload.ts'
+import { Workload, type Time } from './workload.ts'
 
 export class Counters extends Workload {
   private readonly keys: readonly string[]
@@ -11,8 +11,14 @@ export class Counters extends Workload {
   /** The values that increments returned, per counter. No two may be equal. */
   private readonly returned: Set<bigint>[]
 
-  constructor(kv: RingKvClient, prefix: string, counters: number, writersEach: number) {
-    super(kv)
+  constructor(
+    kv: RingKvClient,
+    prefix: string,
+    counters: number,
+    writersEach: number,
+    time?: Time,
+  ) {
+    super(kv, time)
     this.keys = Array.from({ length: counters }, (_, index) => `${prefix}${index}`)
     this.sums = this.keys.map(() => 0)
     this.returned = this.keys.map(() => new Set())

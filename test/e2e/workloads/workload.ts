@@ -7,14 +7,23 @@ import { Outcomes } from './outcomes.ts'
 /** The pause between two operations of a writer, which leaves CPU time for the nodes. */
 const PACE_MS = 20
 
+/** The clock that paces the writers. */
+export interface Time {
+  after(delayMs: number, run: () => void): unknown
+}
+
+export const REAL_TIME: Time = { after: (delayMs, run) => setTimeout(run, delayMs) }
+
 export abstract class Workload {
   readonly outcomes = new Outcomes()
   protected readonly kv: RingKvClient
+  private readonly time: Time
   private running = true
   private readonly writers: Promise<void>[] = []
 
-  constructor(kv: RingKvClient) {
+  constructor(kv: RingKvClient, time = REAL_TIME) {
     this.kv = kv
+    this.time = time
   }
 
   /** Repeats `step` until `stop`. An error ends this writer, and `stop` rethrows it. */
@@ -22,7 +31,7 @@ export abstract class Workload {
     const writer = (async () => {
       while (this.running) {
         await step()
-        await new Promise((wake) => setTimeout(wake, PACE_MS))
+        await new Promise<void>((wake) => this.time.after(PACE_MS, wake))
       }
     })()
     writer.catch(() => undefined)
