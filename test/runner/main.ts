@@ -1,6 +1,7 @@
 /** `npm test`: runs test files in parallel with Mocha. */
-import { readFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { kvdProgram } from '../e2e/harness/program.ts'
 import { runJobs } from './pool.ts'
@@ -59,6 +60,11 @@ if (values.properties) {
 }
 // Rebuilds stale programs now, because workers would do so concurrently.
 if (jobs.some(({ isolated }) => isolated)) kvdProgram()
+// The files of a run share the release packages that they build; see harness/host-package.ts.
+const packages = mkdtempSync(join(tmpdir(), 'ringkv-packages-'))
+chmodSync(packages, 0o755)
+process.env['TEST_PACKAGES_DIR'] = packages
+process.on('exit', () => rmSync(packages, { recursive: true, force: true }))
 
 const silence = setInterval(() => report.printRunning(), SILENCE_MS)
 const print = (line: string) => {

@@ -1,8 +1,16 @@
-/** Builds the release package with the project's own script, once for all tests of this process. */
+/** Builds the release package with the project's own script, once for all tests of a run. */
 import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { canAddNode } from '../../../scripts/package/node-runtime.ts'
 import { VERSION } from '../../../src/base/version.ts'
 import { engineGlibc } from '../../../src/deploy/check/glibc.ts'
@@ -10,7 +18,8 @@ import { kvdProgram } from './program.ts'
 
 const ENGINE = 'node_modules/rocksdb-native/prebuilds/linux-x64/rocksdb-native.node'
 
-const built = new Map<boolean, string>()
+/** Set by the test runner. Under Mocha alone, the packages belong to this process. */
+let packages = process.env['TEST_PACKAGES_DIR']
 let forNewerGlibc: string | undefined
 let parent: string | undefined
 
@@ -24,8 +33,17 @@ export function packageName(version = VERSION): string {
  * @param withNode whether it bundles Node.js; by default, wherever that can be downloaded
  */
 export function releasePackage(withNode = canAddNode()): string {
-  if (!built.has(withNode)) built.set(withNode, buildPackage(withNode))
-  return built.get(withNode)!
+  const folder = join((packages ??= temporaryFolder()), withNode ? 'with-node' : 'without-node')
+  if (!existsSync(folder)) {
+    const built = dirname(buildPackage(withNode))
+    try {
+      renameSync(built, folder)
+    } catch (error) {
+      // Another worker may have finished the same build first.
+      if (!existsSync(folder)) throw error
+    }
+  }
+  return join(folder, packageName())
 }
 
 /** Builds a further package, and returns its path. */
