@@ -1,5 +1,5 @@
 /** Runs test files in worker processes, each of which takes the next file when it is free. */
-import { fork } from 'node:child_process'
+import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import type { Job, Result } from './job.ts'
@@ -12,6 +12,10 @@ const EXEC_ARGV = [
   // Simulated clusters allocate many short-lived objects.
   '--max-semi-space-size=64',
 ]
+/** Unlike `os.setPriority` on Linux, this applies to every thread of the process. */
+const LOW_PRIORITY = { execPath: 'nice', execArgv: ['-n', '19', process.execPath, ...EXEC_ARGV] }
+/** A worker at low priority may be starved for minutes, so its limits are multiplied. */
+const LOW_PRIORITY_PATIENCE = 10
 
 const failure = (text: string): Result => ({
   passed: 0,
@@ -21,16 +25,18 @@ const failure = (text: string): Result => ({
 })
 
 class Worker {
-  private readonly child = fork(join(import.meta.dirname, 'worker.ts'), {
-    execArgv: EXEC_ARGV,
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-  })
-  private readonly exited = once(this.child, 'exit').then(([code, signal]) => `${code ?? signal}`)
+  private readonly child: ChildProcess
+  private readonly exited: Promise<string>
   private readonly kill = () => this.child.kill()
   /** What the current file has printed. */
   output = ''
 
-  constructor() {
+  constructor(hasLowPriority: boolean) {
+    this.child = fork(join(import.meta.dirname, 'worker.ts'), {
+      ...(hasLowPriority ? LOW_PRIORITY : { execArgv: EXEC_ARGV }),
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    })
+    this.exited = once(this.child, 'exit').then(([code, signal]) => `${code ?? signal}`)
     for (const stream of [this.child.stdout!, this.child.stderr!]) {
       stream.setEncoding('utf8').on('data', (text: string) => (this.output += text))
     }
@@ -58,25 +64,36 @@ class Worker {
   }
 }
 
-/** Starts the jobs in their order, `workers` at a time. */
+/**
+ * Starts the jobs in their order, `workers` at a time. Tests of real processes often wait, but more
+ * of them at once would overload the machine. While any are queued, a further worker uses the idle
+ * time for simulated files, at low priority.
+ */
 export async function runJobs(
   jobs: readonly Job[],
   workers: number,
   report: Report,
 ): Promise<void> {
   const queue = [...jobs]
-  const work = async () => {
+  const takeSimulated = (): Job | undefined => {
+    const index = queue.findIndex(({ simulated }) => simulated)
+    if (index < 0 || !queue.some(({ isolated }) => isolated)) return undefined
+    return queue.splice(index, 1)[0]
+  }
+  const work = async (hasLowPriority: boolean) => {
+    const take = hasLowPriority ? takeSimulated : () => queue.shift()
+    const patience = hasLowPriority ? LOW_PRIORITY_PATIENCE : 1
     let worker: Worker | undefined
-    for (let job = queue.shift(); job !== undefined;) {
-      const current = (worker ??= new Worker())
+    for (let job = take(); job !== undefined;) {
+      const current = (worker ??= new Worker(hasLowPriority))
       report.started(job.file)
-      const result = await current.run(job)
-      const next = queue.shift()
+      const result = await current.run({ ...job, testTimeoutMs: patience * job.testTimeoutMs })
+      const next = take()
       // A failed test may leave state behind that would fail later files.
       const failed = result.failures.length > 0
       if (failed || job.isolated || next?.isolated !== false) {
         worker = undefined
-        if (!(await current.stop(failed ? 0 : EXIT_LIMIT_MS)) && !failed) {
+        if (!(await current.stop(failed ? 0 : patience * EXIT_LIMIT_MS)) && !failed) {
           result.failures.push('this or an earlier file kept the worker from exiting cleanly')
         }
       }
@@ -84,5 +101,5 @@ export async function runJobs(
       job = next
     }
   }
-  await Promise.all(Array.from({ length: workers }, work))
+  await Promise.all([...Array.from({ length: workers }, () => work(false)), work(true)])
 }

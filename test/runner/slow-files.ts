@@ -119,6 +119,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/placement/scheduler/model.test.ts',
   'test/raft/replacement/replacement.test.ts',
   'test/raft/simulation.test.ts',
+  'test/runner/pool.test.ts',
   'test/security/certificates.test.ts',
   'test/security/company-certificates.test.ts',
   'test/server/gateway/access/ordinary-users.test.ts',

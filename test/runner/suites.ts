@@ -34,6 +34,12 @@ const FIRST = [
   'test/cluster/',
 ]
 
+/** The slow files in these directories must not depend on real time: they may run starved. */
+const SIMULATED = [
+  ...['checkers', 'cluster', 'placement', 'raft', 'shard', 'sim', 'txn', 'versions'],
+  ...['client/api', 'client/recipes', 'server/common', 'server/gateway', 'server/store'],
+].map((name) => `test/${name}/`)
+
 function kindOf(file: string): 'unit' | 'smoke' | 'e2e' | 'operations' {
   if (SMOKE.includes(file)) return 'smoke'
   if (file.startsWith('test/e2e/')) return 'e2e'
@@ -68,5 +74,6 @@ export function selectFiles(selectors: readonly string[]): string[] {
 
 /** Timeouts only end a test that hangs, so they leave room for a busy machine. */
 export function jobOf(file: string): Job {
-  return { file, testTimeoutMs: 180_000, isolated: kindOf(file) !== 'unit' }
+  const simulated = SLOW_FILES.includes(file) && SIMULATED.some((path) => file.startsWith(path))
+  return { file, testTimeoutMs: 180_000, isolated: kindOf(file) !== 'unit', simulated }
 }

@@ -222,9 +222,7 @@ class Run {
   }
 }
 
-describe('replicas that store list deltas', function () {
-  this.timeout(SEEDS * 10_000)
-
+describe('replicas that store list deltas', () => {
   it('return what a replica without deltas returns, and agree with each other', async () => {
     const seen = { deltas: 0, merges: 0, checks: 0 }
     for (let seed = 1; seed <= SEEDS; seed++) {

@@ -52,10 +52,7 @@ class Probes {
   }
 }
 
-describe('a graceful shutdown', function () {
-  // CPU-bound, and CI runs the checks at the same time.
-  this.timeout(60_000)
-
+describe('a graceful shutdown', () => {
   for (const id of [1, 2, 3]) {
     it(`of node ${id} delays no write over ${LONGEST_MS} ms, nor does moving leaders back`, async () => {
       const cluster = await started(id)

@@ -18,8 +18,7 @@ const SHARDS = 12
 const ROUND_TRIP_MS = 80
 const SAMPLES = 11
 
-describe('the median latency in network round trips', function () {
-  this.timeout(120_000)
+describe('the median latency in network round trips', () => {
   let cluster: RigCluster
   let sdk: RigSdk
   let link: Link

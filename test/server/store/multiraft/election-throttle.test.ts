@@ -58,10 +58,7 @@ describe('a campaign', () => {
   })
 })
 
-describe('a node with many shards', function () {
-  // CPU-bound, and CI runs the checks at the same time.
-  this.timeout(60_000)
-
+describe('a node with many shards', () => {
   const SHARDS = MANY_REPLICAS + 200
   const leaders = (cluster: HeartbeatCluster, ...ids: number[]) =>
     ids

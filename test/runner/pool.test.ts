@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { getPriority, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { runJobs } from './pool.ts'
+import { Report } from './report.ts'
+import { jobOf } from './suites.ts'
+
+describe('the pool of test workers', () => {
+  it('runs simulated files at low priority while a test of real processes waits for a worker', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'ringkv-runner-'))
+    let text = ''
+    try {
+      const jobs = [{}, { isolated: true }, { simulated: true }].map((kind, index) => {
+        const file = join(directory, `${index}.mjs`)
+        const source = `import assert from 'node:assert'; import os from 'node:os'
+          it('has its priority', () => assert.equal(os.getPriority(), ${kind.simulated ? Math.min(19, getPriority() + 19) : getPriority()}))`
+        writeFileSync(file, source)
+        return { ...jobOf(file), ...kind }
+      })
+      const report = new Report(
+        jobs.length,
+        (line) => (text += `${line}\n`),
+        () => false,
+      )
+      await runJobs(jobs, 1, report)
+      report.end()
+    } finally {
+      rmSync(directory, { recursive: true })
+    }
+    assert.match(text, /\n3 passed, 0 failed/)
+  })
+})
