@@ -29,10 +29,14 @@ const TEST_TIMEOUT_MS = 120_000
  */
 const DEFAULT_SEEDS = 100
 const DEFAULT_SECONDS = 10
+/** It caches by content, so a new workspace compiles only the mutated file. */
+const LOADER = './test/runner/typescript.mjs'
+/** Simulated clusters allocate many short-lived objects. */
+const YOUNG_HEAP = 'max-semi-space-size=64'
 
 /** Matches errors that show that the mutated code is not a valid program. */
 const BROKEN =
-  /^.*(?:SyntaxError|TransformError|ERR_MODULE_NOT_FOUND|does not provide an export|ReferenceError: \S+ is not defined).*$/m
+  /^.*(?:SyntaxError|TransformError|Transform failed|ERR_MODULE_NOT_FOUND|does not provide an export|ReferenceError: \S+ is not defined).*$/m
 
 export class Trials {
   private readonly workspace: Workspace
@@ -136,7 +140,7 @@ export class Trials {
     return runNode(
       this.workspace.directory,
       [
-        ...['scripts/run-compiled.mjs', 'test/sim/main.ts', '--trace', '0', ...args],
+        ...['--import', LOADER, `--${YOUNG_HEAP}`, 'test/sim/main.ts', '--trace', '0', ...args],
         ...['--first', String(first), '--seeds', String(seeds)],
         ...['--seconds', String(seconds), '--real-minutes', String(SIM_MINUTES)],
       ],
@@ -155,7 +159,7 @@ export class Trials {
         [
           ...['node_modules/mocha/bin/mocha.js', '--no-config', '--bail', '--exit'],
           ...['--timeout', String(TEST_TIMEOUT_MS), '--require', 'test/properties.ts'],
-          ...['--node-option', 'import=tsx,no-experimental-require-module'],
+          ...['--node-option', `import=tsx,${YOUNG_HEAP},no-experimental-require-module`],
           ...['--reporter', 'json', '--reporter-option', `output=${report}`],
           ...files,
         ],
