@@ -250,7 +250,7 @@ export class Dispatcher implements CallOwner {
       if (call.header !== undefined) this.ids.acknowledge(call.header.id)
       const at = timestampOf(response)
       this.newest = Math.max(this.newest, at)
-      if (call.header !== undefined || response.resolve) this.ownWrites.add(call, at)
+      if (call.header !== undefined || response.resolve?.timestamp) this.ownWrites.add(call, at)
       this.finish(call, undefined, response)
     } else {
       this.onRejected(call, decodeError(error), slot?.address)
@@ -492,7 +492,7 @@ function timestampOf(response: WireResponse): number {
   if (get) return get.readAt ?? 0
   if (transact) return transact.timestamp ?? 0
   const read = response.batchGet ?? response.scan ?? response.listRange
-  return read?.readAt ?? response.resolve?.timestamp ?? 0
+  return read?.readAt ?? (response.resolve ?? response.rangeDeleted)?.timestamp ?? 0
 }
 
 function deadlineError(call: Call, connectionFailures: readonly string[]): RingKvError {

@@ -76,6 +76,7 @@ describe('the first read of a transaction', () => {
     transaction: (kv) => kv.transact((tx) => ['b', KEY].forEach((key) => tx.put(key, 'new'))),
     'one-shot transaction': (kv) =>
       kv.transactOnce({ then: ['b', KEY].map((key) => ({ op: 'delete', key })) }),
+    'range deletion': (kv) => kv.deleteRange({ partitionOf: KEY, prefix: '{p}' }),
     'prefix deletion': (kv) => kv.deletePrefix('{p}'),
     'put before many others': async (kv) => {
       await kv.put(KEY, 'new')
