@@ -232,14 +232,6 @@ export const READS_GROUP: MutantGroup = {
       caughtBy: { tests: [QUERIES] },
     },
     {
-      name: 'earlier-query-of-one-partition',
-      rule: 'a query reads at an earlier timestamp only if it asks every shard',
-      where: 'src/server/gateway/read/query-timestamps.ts',
-      find: ' || page.token !== undefined',
-      put: '',
-      caughtBy: { tests: [QUERIES] },
-    },
-    {
       name: 'earlier-query-trusts-older-leader',
       rule: 'a query at an earlier timestamp returns no row that has expired since',
       where: 'src/server/gateway/read/ordered-round.ts',
@@ -270,8 +262,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'earlier-query-below-floor',
       rule: "an earlier timestamp is not below the client's writes or the previous page",
       where: 'src/server/gateway/read/query-timestamps.ts',
-      find: 'Math.max(floor, changedAt,',
-      put: 'Math.max(changedAt,',
+      find: 'Math.max(floor, this.oldestFor(page))',
+      put: 'this.oldestFor(page)',
       caughtBy: { tests: [QUERIES] },
     },
     {

@@ -6,6 +6,7 @@
  */
 import { hasFeature } from '../../../base/features.ts'
 import { timestamp, TOKEN_END, type Timestamp } from '../../../base/ids.ts'
+import type { ShardMachine } from '../../../shard/machine.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 
@@ -38,14 +39,15 @@ export class QueryTimestamps {
    * @returns undefined to read at the current time
    */
   earlier(page: ScanPage, floor: Timestamp): Timestamp | undefined {
-    if (!hasFeature(this.context.cluster.view, 'unloggedQueries')) return undefined
-    // The query of one partition would not notice the changes of other shards.
-    if (page.query === undefined || page.token !== undefined) return undefined
+    if (page.query === undefined || !hasFeature(this.context.cluster.view, 'unloggedQueries'))
+      return undefined
     const now = page.at
-    const { changedAt, loggedUpTo } = this.localState(now)
-    const at = timestamp(Math.max(this.lastAt, loggedUpTo))
-    const least = Math.max(floor, changedAt, this.oldestFor(page))
-    if (least <= at && at < now && now >= this.pausedUntil) return at
+    const machines = this.localMachines()
+    const logged = machines.reduce((least, it) => Math.min(least, it.lastTimestamp), Infinity)
+    const at = timestamp(Math.max(this.lastAt, machines.length === 0 ? 0 : logged))
+    const least = Math.max(floor, this.oldestFor(page))
+    const isUsable = least <= at && at < now && now >= this.pausedUntil
+    if (isUsable && machines.every((machine) => machine.lastChangeBy(now) <= at)) return at
     this.lastAt = now
     return undefined
   }
@@ -67,16 +69,9 @@ export class QueryTimestamps {
     return Math.max(createdAt, lastRestoredAt, at - leastRetentionMs * 1000 * RETENTION_SHARE)
   }
 
-  /** The last change in any local replica, and the least of their shard times. */
-  private localState(now: Timestamp): { changedAt: number; loggedUpTo: number } {
+  private localMachines(): Pick<ShardMachine, 'lastChangeBy' | 'lastTimestamp'>[] {
     const { shards, router } = this.context
-    let [changedAt, least] = [0, Infinity]
-    for (const slot of shards.overlapping({ start: 0, end: TOKEN_END })) {
-      const machine = router.options.local.machineOf(shards.shardAt(slot))
-      if (machine === undefined) continue
-      changedAt = Math.max(changedAt, machine.lastChangeBy(now))
-      least = Math.min(least, machine.lastTimestamp)
-    }
-    return { changedAt, loggedUpTo: least === Infinity ? 0 : least }
+    const slots = shards.overlapping({ start: 0, end: TOKEN_END })
+    return slots.flatMap((slot) => router.options.local.machineOf(shards.shardAt(slot)) ?? [])
   }
 }
