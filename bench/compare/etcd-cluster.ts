@@ -11,7 +11,7 @@ import { refuse } from '../lib/flags.ts'
 import { GrpcUnary } from './grpc-unary.ts'
 
 export const ETCD_NEEDED =
-  'the comparison needs etcd 3.5 or newer on the PATH: see docs/performance.md#comparison-with-etcd'
+  'the comparison needs etcd 3.5 or newer on the PATH: see docs/internals/benchmarks.md'
 const QUOTA_BYTES = 8 * 2 ** 30
 /** A member rebuilds its index of all keys before it serves. */
 const START_TIMEOUT_MS = 120_000
