@@ -23,7 +23,7 @@ describe('call deadlines at a node that cannot reach its peers', () => {
   let raw: RawClient
   let session: RawSession
   const client: CutOffNode['client'] = {
-    call: (method, request, timeoutMs = Infinity) => raw.call(method, request, timeoutMs),
+    call: (method, request, ms?: number) => raw.call(method, request, ms ?? Infinity),
     readStream: (method, request) => raw.readStream(method, request, Infinity),
     request: (body) => session.request({ ...body, timeoutMs: TIMEOUT_MS }),
   }
