@@ -336,7 +336,7 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, Needed>> = {
   CreateKeyspace: 'admin',
   AlterKeyspace: 'admin',
   DropKeyspace: 'admin',
-  // test/cluster/data-model/collection-definitions.test.ts has the checks that the handlers of these add.
+  // The handlers of these add checks: test/cluster/data-model/collection-definitions.test.ts.
   DefineCollection: 'observe',
   ShowCollection: 'observe',
   ListCollections: 'observe',
