@@ -25,7 +25,7 @@ export interface FrameQueueOptions {
   readonly frameBytes: number
   /** Adds the frame's own fields (a clock, a name) when it is closed. */
   readonly finish?: (frame: FrameBuilder) => void
-  /** Runs after every flush. Any remaining frames are waiting for capacity. */
+  /** Runs after every flush, and when no frame is in flight any more. */
   readonly flushed?: () => void
 }
 
@@ -44,7 +44,7 @@ export class FrameQueue {
 
   constructor(stream: FrameStream, options: FrameQueueOptions) {
     this.options = options
-    this.sender = new FrameSender(stream, () => this.flush())
+    this.sender = new FrameSender(stream, () => this.flush(), options.flushed)
   }
 
   /** Bytes that have not been handed to the stream yet. */

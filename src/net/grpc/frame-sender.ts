@@ -15,16 +15,21 @@ const BYTES_IN_FLIGHT_MAX = 1 << 20
 export class FrameSender {
   private readonly stream: FrameStream
   private readonly onCapacity: () => void
+  private readonly onDrained: (() => void) | undefined
   private frames = 0
   private bytes = 0
   private blocked = false
   private stopped = false
   private acceptedCount = 0
 
-  /** `onCapacity` runs when capacity is available again after `hasCapacity` was false. */
-  constructor(stream: FrameStream, onCapacity: () => void) {
+  /**
+   * @param onCapacity runs when capacity is available again after `hasCapacity` was false
+   * @param onDrained runs when the stream has accepted every frame
+   */
+  constructor(stream: FrameStream, onCapacity: () => void, onDrained?: () => void) {
     this.stream = stream
     this.onCapacity = onCapacity
+    this.onDrained = onDrained
   }
 
   /**
@@ -62,8 +67,10 @@ export class FrameSender {
     this.frames--
     this.acceptedCount++
     this.bytes -= size
-    if (this.stopped || !this.blocked || !this.hasCapacity) return
-    this.blocked = false
-    this.onCapacity()
+    if (this.blocked && this.hasCapacity) {
+      this.blocked = false
+      this.onCapacity()
+    }
+    if (this.frames === 0 && !this.stopped) this.onDrained?.()
   }
 }

@@ -138,6 +138,14 @@ export const CONNECTION_LIMITS: MutantGroup = {
       caughtBy: ACQUIRE,
     },
     {
+      name: 'sent-responses-stay-charged',
+      rule: 'a session that has read its responses holds no memory, and is not evicted',
+      where: 'src/net/grpc/frame-queue.ts',
+      find: ', options.flushed)',
+      put: ')',
+      caughtBy: { tests: ['test/server/services/intake/misbehaving-clients.test.ts'] },
+    },
+    {
       name: 'exports-unbounded',
       rule: 'a gateway reads only as many pages of exports at once as their pool allows',
       where: 'src/server/services/backup/shard-calls.ts',

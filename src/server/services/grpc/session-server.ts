@@ -425,7 +425,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     }
   }
 
-  /** Runs after each flush. Ends a draining call once its last response has been sent. */
+  /** Ends a draining call once its last response has been sent. */
   private flushed(): void {
     const { unsentBytes, pendingBytes } = this.responses
     this.intake.pools.responses.hold(this, pendingBytes)

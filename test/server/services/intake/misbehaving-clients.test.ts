@@ -298,9 +298,9 @@ describe('a server with misbehaving clients', () => {
     assert.match(decodeURIComponent(trailers['grpc-message']!), /must carry a hello/)
   })
 
-  it('cuts off a session that does not read its responses in time', async () => {
+  function sessionWithGets(count: number): ClientHttp2Stream {
     const stream = open(http2(), 'Session')
-    const requests = Array.from({ length: 6 }, (_, at) => ({
+    const requests = Array.from({ length: count }, (_, at) => ({
       id: at + 1,
       get: { key: Buffer.from('k') },
     }))
@@ -309,6 +309,19 @@ describe('a server with misbehaving clients', () => {
     const prefix = Buffer.alloc(5)
     prefix.writeUInt32BE(frame.length, 1)
     stream.write(Buffer.concat([prefix, frame]))
+    return stream
+  }
+
+  it('holds no memory for a session that has read its responses', async () => {
+    for (const count of [1, 3, 6]) {
+      let bytes = 0
+      sessionWithGets(count).on('data', ({ length }) => (bytes += length))
+      await until(() => bytes > count * VALUE.length && unsent.usedBytes === 0)
+    }
+  })
+
+  it('cuts off a session that does not read its responses in time', async () => {
+    const stream = sessionWithGets(6)
     await until(() => unsent.usedBytes > MIB)
     await until(() => (timeouts.pass(SESSION_LIMITS.slowReaderMs), stream.closed))
     assert(wasCutOff(stream))
