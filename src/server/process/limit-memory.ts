@@ -4,7 +4,7 @@ import type { NodeLog } from '../../base/node-log.ts'
 import { bytesInTransit, limitPools } from '../common/memory/pools.ts'
 import type { Node } from '../node/node.ts'
 import { limitGarbage } from './heap-tuning.ts'
-import { MemoryLimiter } from '../common/memory/memory-limiter.ts'
+import { CACHE_SHARE_MIN, MemoryLimiter } from '../common/memory/memory-limiter.ts'
 import { residentBytes } from './resource-monitor.ts'
 
 /** While the pools are lowered, a write buffer is flushed at this share of its size. */
@@ -18,11 +18,14 @@ export function limitMemory(node: Node, log: NodeLog): void {
   let flushing: Promise<unknown> | undefined
   const limiter = new MemoryLimiter(
     config.memory,
-    (share) => node.limitCachesTo(share),
+    (share) => {
+      node.limitCachesTo(share)
+      // This outlasts the lowered pools, whose waiting reads all start when they recover.
+      limitGarbage(share === CACHE_SHARE_MIN, config.memory)
+    },
     (share) => {
       poolShare = share
       limitPools(pools, share)
-      limitGarbage(share < 1, config.memory)
     },
   )
   const flushEarly = async (): Promise<void> => {
