@@ -29,7 +29,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'silent-calls-stay-open',
       rule: 'a call whose first message never arrives is closed',
       where: 'src/server/services/grpc/grpc-streams.ts',
-      find: 'if (hasStalled) cutOff(call.stream)',
+      find: 'if (hasStalled) call.evict()',
       put: 'if (hasStalled) continue',
       caughtBy: { tests: ['test/server/services/intake/misbehaving-clients.test.ts'] },
     },

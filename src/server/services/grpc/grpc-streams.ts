@@ -125,11 +125,11 @@ export class GrpcStreams {
     }
   }
 
-  /** Each stalled call costs memory, and a client can open very many. */
+  /** A stalled call costs memory. It may just be behind other uploads, so it can retry. */
   private cutOffStalled(): void {
     this.intake.pools.uploads.evictStalled(2)
     for (const [call, hasStalled] of this.incomplete) {
-      if (hasStalled) cutOff(call.stream)
+      if (hasStalled) call.evict()
       else this.incomplete.set(call, true)
     }
   }

@@ -291,6 +291,15 @@ describe('a server with misbehaving clients', () => {
     assert.deepEqual(streams.map(wasCutOff), [true, true, false, false])
   })
 
+  it('refuses a unary call whose message is late with OVERLOADED', async () => {
+    const response = once(open(http2(), 'Get'), 'response')
+    let headers: Record<string, string> | undefined
+    void response.then(([received]) => (headers = received))
+    await until(() => (timeouts.pass(SILENT_MS), headers !== undefined))
+    const error = wire.Error.decode(Buffer.from(headers![ERROR_TRAILER]!, 'base64'))
+    assert.equal(error.name, 'OVERLOADED')
+  })
+
   it('ends a session whose first frame has no hello', async () => {
     const stream = open(http2(), 'Session')
     stream.write(Buffer.alloc(5))
