@@ -14,6 +14,8 @@ const RUNBOOK = readFileSync(join(PROJECT, 'docs', 'operations', 'recovery.md'),
 /** The data directory in the runbook's commands. */
 export const DATA = '/var/lib/ringkv'
 export const STEP_MS = 120_000
+/** Each poll starts a process, so polling without a pause would occupy a core. */
+const POLL_MS = 1_000
 /** Settings that shorten the waits; every node gets them, so that commands stay as printed. */
 const ENVIRONMENT = { RINGKV_NODE_DOWN_AFTER: '10s', RINGKV_CHECKPOINT_INTERVAL: '1s' }
 
@@ -95,7 +97,7 @@ export class RunbookCluster {
       assert.equal(result.code, 0, result.text)
       return result
     }
-    return eventually(words.join(' '), attempt, STEP_MS)
+    return eventually(words.join(' '), attempt, STEP_MS, POLL_MS)
   }
 
   async json<Data>(command: string, via?: string): Promise<Data> {
@@ -111,7 +113,7 @@ export class RunbookCluster {
       assert.ok(found, JSON.stringify(all))
       return found
     }
-    return eventually(`doctor reports ${kind}`, attempt, STEP_MS)
+    return eventually(`doctor reports ${kind}`, attempt, STEP_MS, POLL_MS)
   }
 
   /** Waits until all machines run, and doctor has no error and no warning about replicas. */
@@ -125,7 +127,7 @@ export class RunbookCluster {
       assert.deepEqual(left, [])
       return true
     }
-    await eventually('the cluster is healthy', attempt, STEP_MS)
+    await eventually('the cluster is healthy', attempt, STEP_MS, POLL_MS)
   }
 
   async destroy(): Promise<void> {
