@@ -14,6 +14,7 @@ import {
   type AdminResponse,
 } from '../../../net/wire/admin-calls.ts'
 import type { AdminConnections, SharedAccess } from './admin-connections.ts'
+import { withCallerStack } from '../caller-stack.ts'
 import type { LoginOptions } from '../connection/login-options.ts'
 import type { ClientFiles } from '../connection/tls.ts'
 
@@ -150,7 +151,7 @@ export class AdminClient {
         if (hasCode(error, 'UNIMPLEMENTED')) rejection = error
         else if (error instanceof Unreachable) rejection = error.preferredTo(rejection)
         // A transient error means that nothing happened, but only on this node.
-        else if (!mayHaveApplied || !isTransient(error)) throw error
+        else if (!mayHaveApplied || !isTransient(error)) throw withCallerStack(error)
         mayHaveApplied ||= !isRead && error instanceof NoResponse
         failures.push(`${address}: ${error.message}`)
       }
@@ -163,7 +164,7 @@ export class AdminClient {
       )
     }
     if (connections.isClosed) throw closedError()
-    if (rejection !== undefined) throw rejection
+    if (rejection !== undefined) throw withCallerStack(rejection)
     const noResponse = new RingKvError(
       'NO_QUORUM',
       `no node responded (${reasons}). Check that the cluster is running at these addresses`,

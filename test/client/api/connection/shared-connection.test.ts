@@ -27,7 +27,8 @@ describe("a client's calls of the Admin service", () => {
     node.token = 'second'
     await kv.collection('a')
     node.token = undefined
-    await assert.rejects(kv.collection('a'), { code: 'UNAUTHENTICATED' })
+    const awaitsCall = async () => void (await kv.collection('a'))
+    await assert.rejects(awaitsCall(), { code: 'UNAUTHENTICATED', stack: /awaitsCall/ })
   })
 
   it('leave the connection open when they are aborted, and end with the client', async () => {
