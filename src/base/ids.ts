@@ -55,6 +55,7 @@ export const PLACEMENT_SHARD = shardId(0)
 export const DEFAULT_KEYSPACE = keyspaceId(1)
 /** End of the token space: exclusive upper bound of the last shard's range. */
 export const TOKEN_END = 2 ** 32
+export const NEVER = timestamp(0)
 
 /** Pure ASCII is its own UTF-8, and nearly every key is. */
 const ASCII = /^[\x00-\x7f]*$/

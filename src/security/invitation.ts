@@ -6,13 +6,10 @@
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import { invalid, RingKvError } from '../base/errors.ts'
+import type { TlsMaterial } from './tls-options.ts'
 
 /** The TLS files for a new node, as PEM. */
-export interface Packet {
-  readonly ca: string
-  readonly certificate: string
-  readonly key: string
-}
+export type Packet = TlsMaterial
 
 /** The secret of a token, which is the encryption key of its packet. */
 type Secret = Buffer

@@ -21,6 +21,7 @@
 import { assert } from '../base/assert.ts'
 import { FEATURES } from '../base/features.ts'
 import {
+  NEVER,
   timestamp,
   type KeyspaceId,
   type OperationId,
@@ -55,7 +56,7 @@ import type { HeadCacheBudget } from './state/head-cache-budget.ts'
 import { newestAtOrBelow } from './rows/history-rows.ts'
 import { decodeHeadKey, shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
-import { decodeMeta, encodeMeta, type MetaRow } from './state/meta-row.ts'
+import { decodeMeta, encodeMeta, type MetaRow, type NewShard } from './state/meta-row.ts'
 import type { NameFences } from './state/name-fences.ts'
 import { missingHeads, missingRows } from './entries/needed-rows.ts'
 import { HeadsToSend, type StoredHeads } from './entries/stored-heads.ts'
@@ -106,16 +107,6 @@ export type ApplyResult =
   /** Nothing has changed. `fill` this fetch, then apply the entry again. */
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
-/** The initial state of a new shard. */
-export interface NewShard {
-  readonly segment: Segment
-  readonly descriptor: Descriptor
-  readonly confState: ConfState
-  readonly appliedIndex: number
-  readonly appliedTerm: number
-}
-
-const NEVER = timestamp(0)
 const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [], conflicts: [] }
 const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 

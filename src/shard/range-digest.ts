@@ -22,6 +22,7 @@ import { timestamp, type Key, type KeyspaceId, type ShardId, type Timestamp } fr
 import type { Row } from '../storage/engine.ts'
 import type { Version } from '../versions/version.ts'
 import type { ShardMachine } from './machine.ts'
+import { byPosition } from './reads/page-rows.ts'
 import { decodeDelta, isDelta, type Delta } from './rows/delta-rows.ts'
 import { decodeHistoryRow } from './rows/history-rows.ts'
 import {
@@ -224,16 +225,9 @@ export class RangeDigest {
     const seed = xxh64(Buffer.from(key, 'latin1'), BigInt(token))
     this.sum = BigInt.asUintN(64, this.sum + xxh64(bytes, seed ^ BigInt(supersededAt)))
     this.versions += 1
-    if (this.first === undefined || comparePlaces(place, this.first) < 0)
-      this.first = { token, key }
-    if (this.last === undefined || comparePlaces(place, this.last) > 0) this.last = { token, key }
+    if (this.first === undefined || byPosition(place, this.first) < 0) this.first = { token, key }
+    if (this.last === undefined || byPosition(place, this.last) > 0) this.last = { token, key }
   }
-}
-
-/** Negative if `a` sorts before `b`. */
-export function comparePlaces(a: KeyPlace, b: KeyPlace): number {
-  if (a.token !== b.token) return a.token - b.token
-  return a.key < b.key ? -1 : a.key > b.key ? 1 : 0
 }
 
 const NEWEST = timestamp(Number.MAX_SAFE_INTEGER)

@@ -11,7 +11,7 @@
  * txn/stored-messages.ts).
  */
 import { assert, unreachable } from '../base/assert.ts'
-import { timestamp, type Timestamp } from '../base/ids.ts'
+import { NEVER, type Timestamp } from '../base/ids.ts'
 import { actorProblem, storeActor } from './actor.ts'
 import {
   compareWithHead,
@@ -72,8 +72,6 @@ export type Evaluation =
       readonly code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT'
       readonly message: string
     }
-
-const NEVER = timestamp(0)
 
 /**
  * Evaluates one put or delete. The order of the checks matters: the first one that applies decides.

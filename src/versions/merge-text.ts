@@ -12,6 +12,7 @@ import { diff3MergeRegions } from 'node-diff3'
 import { moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import {
+  areSame,
   diffSequences,
   Interner,
   WORK_STEPS_MAX,
@@ -88,7 +89,7 @@ function mergeStretch(
   mine: string[],
   budget: WorkBudget,
 ): MergeResult | undefined {
-  const onlyChanged = sameLines(base, theirs) ? mine : sameLines(base, mine) ? theirs : undefined
+  const onlyChanged = areSame(base, theirs) ? mine : areSame(base, mine) ? theirs : undefined
   if (onlyChanged !== undefined) {
     append(result, onlyChanged, 0, onlyChanged.length)
     return undefined
@@ -96,7 +97,7 @@ function mergeStretch(
   budget.steps -= libraryCost(base, theirs) + libraryCost(base, mine)
   if (budget.steps < 0) return unmergeable('WORK_BOUND')
   for (const region of diff3MergeRegions(theirs, base, mine)) {
-    if (!region.stable && !sameLines(region.aContent, region.bContent)) {
+    if (!region.stable && !areSame(region.aContent, region.bContent)) {
       const from = start + region.oStart
       const detail = { kind: 'overlap', start: from, end: from + region.oLength } as const
       return unmergeable('OVERLAPPING_EDITS', detail)
@@ -159,10 +160,6 @@ function libraryCost(base: readonly string[], side: readonly string[]): number {
 
 function slice(lines: readonly string[], { start, end }: Range): string[] {
   return lines.slice(start, end)
-}
-
-function sameLines(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((line, at) => line === b[at])
 }
 
 function append(result: string[], lines: readonly string[], start: number, end: number): void {

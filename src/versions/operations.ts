@@ -7,14 +7,12 @@
  * (see txn/stored-messages.ts).
  */
 import { assert } from '../base/assert.ts'
-import { timestamp, type Timestamp } from '../base/ids.ts'
+import { NEVER, type Timestamp } from '../base/ids.ts'
 import { INITIAL_VALUES, type Edit, type EditResult } from './edit.ts'
 import { storeVersion } from './store-version.ts'
 import { typeOf } from './types/index.ts'
 import type { Value } from './value.ts'
 import type { Version } from './version.ts'
-
-const NEVER = timestamp(0)
 
 /**
  * Applies `edit` to `before`.

@@ -227,3 +227,7 @@ function everySecond(all: Int32Array, start: number, count: number): Int32Array 
 function pointOn(taken: Int32Array, edits: number, diagonal: number): number {
   return taken[(diagonal + edits - 1) / 2]!
 }
+
+export function areSame<Item>(a: readonly Item[], b: readonly Item[]): boolean {
+  return a.length === b.length && a.every((item, at) => item === b[at])
+}

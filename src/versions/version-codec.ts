@@ -24,7 +24,7 @@
  * that it contains (context.ts).
  */
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../base/bytes.ts'
-import { timestamp, type Timestamp } from '../base/ids.ts'
+import { NEVER, timestamp, type Timestamp } from '../base/ids.ts'
 import { storeActor } from './actor.ts'
 import { StoreEvent } from './store-event.ts'
 import { readValue, writeValue } from './value-codec.ts'
@@ -41,8 +41,6 @@ const FLAGS_ALL = 15 | FLAG_EDITED_SINCE
 
 /** Offset of the first byte after the flags and the timestamp. */
 export const TIMESTAMP_END = 9
-
-const NEVER = timestamp(0)
 
 /** Whether a version with these flags is plain, has a value and never expires. */
 export function areSimpleFlags(flags: number): boolean {

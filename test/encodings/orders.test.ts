@@ -8,7 +8,6 @@ import { scanBounds } from '../../src/server/gateway/access/scan-bounds.ts'
 import type { TokenRange } from '../../src/shard/descriptor.ts'
 import { evaluateCompare } from '../../src/shard/evaluation/compare.ts'
 import { successorOf } from '../../src/versions/indexes/index-query.ts'
-import { comparePlaces } from '../../src/shard/range-digest.ts'
 import { isBefore } from '../../src/shard/reads/changes.ts'
 import { byPosition } from '../../src/shard/reads/page-rows.ts'
 import { decodeIndexRow, indexBounds, IndexTable } from '../../src/shard/rows/index-rows.ts'
@@ -71,8 +70,7 @@ describe('the order of', () => {
   it('positions on the ring is by token and key', () => {
     const places = fc.tuple(anyUint32, anyKey)
     const placeOf = ([token, key]: [number, Key]) => ({ token, key })
-    for (const compare of [comparePlaces, byPosition])
-      orders(places, (a, b) => compare(placeOf(a), placeOf(b)))
+    orders(places, (a, b) => byPosition(placeOf(a), placeOf(b)))
     orders(places, (a, b) => +isBefore(...b, placeOf(a)) - +isBefore(...a, placeOf(b)))
   })
 

@@ -143,17 +143,19 @@ export class Call implements Attempt {
   }
 }
 
-export interface CallInit {
-  readonly kind: CallKind
-  readonly request: WireRequest
-  readonly header: Header | undefined
-  readonly keyspace: string
-  readonly key: Key
-  readonly node: string | undefined
-  readonly anyReplica: boolean
-  readonly deadlineMs: number
-  readonly done: Done
-  readonly keys: readonly OperationKey[] | undefined
+export interface CallInit extends Pick<
+  Call,
+  | 'kind'
+  | 'request'
+  | 'header'
+  | 'keyspace'
+  | 'key'
+  | 'node'
+  | 'anyReplica'
+  | 'deadlineMs'
+  | 'done'
+  | 'keys'
+> {
   /** The header's id was sent in an earlier call. */
   readonly sentBefore: boolean
   /**

@@ -1,5 +1,4 @@
 /** The identity of the backup service in a secure cluster: a user, its role and its certificate. */
-import { existsSync } from 'node:fs'
 import { systemClock } from '../../base/clock.ts'
 import { ignoring, RingKvError } from '../../base/errors.ts'
 import { wallMs } from '../../base/real-time.ts'
@@ -7,9 +6,12 @@ import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { readCredentials, type CredentialFiles } from '../../security/credentials.ts'
 import { AUTHORITY_FILE, fileOf, keyFileOf } from '../../security/file-names.ts'
 import { lifetimeOf } from '../../security/lifetime.ts'
-import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { TlsMaterial } from '../../security/tls-options.ts'
-import { CERTIFICATE_VALIDITY_MS, type CertificateFolder } from '../certificates/folder.ts'
+import {
+  CERTIFICATE_VALIDITY_MS,
+  readMaterial,
+  type CertificateFolder,
+} from '../certificates/folder.ts'
 import { withRetries } from '../cluster/admin.ts'
 import { until, type Waiter } from '../cluster/waiting.ts'
 import { PlanError } from '../plan/deploy-plan.ts'
@@ -23,13 +25,7 @@ const PROPAGATION_TIMEOUT_MS = 20_000
 
 /** Returns undefined if the certificate does not exist yet. */
 export function backupCertificateIn(folder: CertificateFolder): TlsMaterial | undefined {
-  const files = filesIn(folder)
-  if (![files.ca, files.certificate, files.key].every((file) => existsSync(file))) return undefined
-  return {
-    ca: readPublic(files.ca, 'the CA certificate'),
-    certificate: readPublic(files.certificate, 'the certificate'),
-    key: readPrivate(files.key, 'the private key'),
-  }
+  return readMaterial(filesIn(folder))
 }
 
 /** Without a CA key, throws unless the administrator has supplied a usable certificate. */

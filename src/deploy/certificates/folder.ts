@@ -106,13 +106,7 @@ export class CertificateFolder {
 
   /** Returns undefined if the host's certificate does not exist yet. */
   of(host: Host): TlsMaterial | undefined {
-    const files = this.filesOf(hostFileOf(host))
-    if (!allExist(files)) return undefined
-    return {
-      ca: readPublic(files.ca, 'the CA certificate'),
-      certificate: readPublic(files.certificate, 'the certificate'),
-      key: readPrivate(files.key, 'the private key'),
-    }
+    return readMaterial(this.filesOf(hostFileOf(host)))
   }
 
   /** The certificate files of hosts and users, excluding the CA. */
@@ -237,4 +231,13 @@ function allExist({ ca, certificate, key }: CredentialFiles): boolean {
 /** All names by which a host is reached, its address first. */
 function namesOf({ address, names }: Host): readonly string[] {
   return [...new Set([address, ...names])]
+}
+
+export function readMaterial(files: CredentialFiles): TlsMaterial | undefined {
+  if (!allExist(files)) return undefined
+  return {
+    ca: readPublic(files.ca, 'the CA certificate'),
+    certificate: readPublic(files.certificate, 'the certificate'),
+    key: readPrivate(files.key, 'the private key'),
+  }
 }

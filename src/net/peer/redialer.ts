@@ -66,11 +66,6 @@ export class Redialer<Call extends StreamCall> {
     this.disconnect()
   }
 
-  /** Closes the stream as if it had broken, and redials. */
-  abandon(reason: string): void {
-    if (this.call !== undefined) this.lost(this.call, reason)
-  }
-
   /** Redials immediately, unless the stream is up. */
   redialNow(): void {
     if (this.isUp || this.stopped) return

@@ -2,7 +2,7 @@
 import { FEATURES } from '../../base/features.ts'
 import { replicaId, shardId, TOKEN_END } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
-import type { InitialMember, PlacementCommand } from './command.ts'
+import type { InitialMember, Command } from './command.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../state/keyspaces.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
@@ -19,8 +19,6 @@ import {
 } from '../state/settings.ts'
 import type { ClusterRecord, Outcome, PlacementState } from '../state/placement-state.ts'
 import { DONE, reject } from '../state/placement-state.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 export function bootstrap(state: PlacementState, command: Command<'bootstrap'>): Outcome {
   const { at, clusterId, replicas, initialShards, members } = command

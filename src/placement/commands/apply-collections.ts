@@ -10,10 +10,8 @@ import {
 import type { Keyspace } from '../state/keyspaces.ts'
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { COUNTER_GAP, recoveryEpochOf } from '../state/recovery-epoch.ts'
-import { findKeyspace } from './apply-keyspaces.ts'
-import type { PlacementCommand } from './command.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
+import { changed, findKeyspace } from './apply-keyspaces.ts'
+import type { Command } from './command.ts'
 
 /** The reply has `existed` if the definition changes nothing. */
 export function defineCollection(
@@ -76,11 +74,4 @@ export function dropCollection(
  */
 function nextIndexId({ next, view }: PlacementState): number {
   return next.index ?? recoveryEpochOf(view.placement) * COUNTER_GAP + 1
-}
-
-function changed(keyspace: Keyspace): Outcome {
-  return {
-    reply: { kind: 'keyspace', keyspace, existed: false },
-    changes: { keyspaces: [keyspace] },
-  }
 }

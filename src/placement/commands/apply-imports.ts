@@ -12,7 +12,7 @@ import {
 } from '../state/keyspaces.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { withDefinitions } from './apply-collections.ts'
-import { newKeyspace } from './apply-keyspaces.ts'
+import { changed, newKeyspace } from './apply-keyspaces.ts'
 import type { BackupCommandOf, Publication } from './backup-command.ts'
 import { renamedRecord } from '../map/name-history.ts'
 
@@ -127,13 +127,6 @@ function nameRejection(
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   if (view.keyspaceNamed(wanted) === undefined) return undefined
   return reject('ALREADY_EXISTS', `keyspace "${wanted}" already exists`)
-}
-
-function changed(keyspace: Keyspace): Outcome {
-  return {
-    reply: { kind: 'keyspace', keyspace, existed: false },
-    changes: { keyspaces: [keyspace] },
-  }
 }
 
 function notHidden(view: ClusterView, id: KeyspaceId): Outcome {

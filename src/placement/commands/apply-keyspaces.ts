@@ -4,7 +4,7 @@
  */
 import { keyspaceId, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { ignoredRulesProblem } from '../state/collections.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import {
   canonicalRule,
   DEFAULT_KEYSPACE_SPEC,
@@ -18,8 +18,6 @@ import {
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { droppedRecord, renamedRecord } from '../map/name-history.ts'
 
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
-
 export function createKeyspace(
   state: PlacementState,
   command: Command<'create-keyspace'>,
@@ -28,9 +26,7 @@ export function createKeyspace(
   if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   const known = state.view.keyspaceNamed(command.name)
   if (known !== undefined) return createExisting(known, command)
-  const keyspace = newKeyspace(state, command, command.at)
-  const reply = { kind: 'keyspace', keyspace, existed: false } as const
-  return { reply, changes: { keyspaces: [keyspace] } }
+  return changed(newKeyspace(state, command, command.at))
 }
 
 /**
@@ -147,4 +143,11 @@ export function findKeyspace(
   if (id === 0 || id === known.id) return known
   const message = `the keyspace "${name}" has id ${known.id}, not ${id}: it was dropped and recreated`
   return reject('KEYSPACE_UNKNOWN', message)
+}
+
+export function changed(keyspace: Keyspace): Outcome {
+  return {
+    reply: { kind: 'keyspace', keyspace, existed: false },
+    changes: { keyspaces: [keyspace] },
+  }
 }

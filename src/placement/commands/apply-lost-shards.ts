@@ -7,13 +7,11 @@
  */
 import { replicaId, shardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import { isLost, majorityProblem, type LostShard } from '../state/lost-shards.ts'
 import { cancelOperator } from '../state/operator.ts'
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 /** Records that the shard is abandoned, and which replica seeds its replacement. */
 export function abandonShard(state: PlacementState, command: Command<'give-up-shard'>): Outcome {

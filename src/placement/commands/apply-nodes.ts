@@ -5,13 +5,11 @@
 import { nodeId, PLACEMENT_SHARD, timestamp, type NodeId, type ShardId } from '../../base/ids.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import { unsupportedVersionProblem } from './cluster-version.ts'
-import type { PlacementCommand, PlacementRejection } from './command.ts'
+import type { PlacementRejection, Command } from './command.ts'
 import { profileOf, sameProfile, type NodeBoot, type NodeRecord } from '../state/nodes.ts'
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { shardName } from '../state/shard-name.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 /** Maximum number of blocking shards that a rejected removal lists. */
 const NAMED_SHARDS = 5

@@ -3,7 +3,7 @@
  * field names). Each command also drops the records that have expired as of its own timestamp.
  */
 import { timestamp, type Timestamp } from '../../base/ids.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import {
   PROTECTION_MS_MAX,
   PROTECTED_TIMESTAMPS_MAX,
@@ -13,8 +13,6 @@ import {
   type ProtectedTimestamp,
 } from '../state/protected-timestamps.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 export function protectTimestamp(state: PlacementState, command: Command<'take-hold'>): Outcome {
   const { view } = state

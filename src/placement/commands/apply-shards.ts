@@ -6,7 +6,7 @@ import { PLACEMENT_SHARD, timestamp, shardId, type ShardId } from '../../base/id
 import type { Descriptor, TokenRange } from '../../shard/descriptor.ts'
 import { epochSupersedes, isVoting, rangesOverlap } from '../../shard/descriptor.ts'
 import type { DomainRule } from '../balance/domain-rule.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { groupRule, groupSize } from '../state/group-size.ts'
 import { countsAsLive, votersWanted } from '../state/live-voters.ts'
@@ -25,8 +25,6 @@ import {
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 import { shardName } from '../state/shard-name.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 /** Number of finished operators that are retained for the event history. */
 const ENDED_OPERATORS_MAX = 256

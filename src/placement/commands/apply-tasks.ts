@@ -4,15 +4,13 @@
  */
 import { timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
 import type { EntityChanges, Outcome, PlacementState } from '../state/placement-state.ts'
 import { reject } from '../state/placement-state.ts'
 import { moveProblem, type NodeOrShardRequest, type Task, type TaskRequest } from '../state/task.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
-
-type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 /**
  * Number of finished tasks retained for the event history, and the maximum number of running tasks.

@@ -275,6 +275,11 @@ export type PlacementCommand =
       readonly by?: string | undefined
     }
 
+export type Command<Kind extends PlacementCommand['kind']> = Extract<
+  PlacementCommand,
+  { kind: Kind }
+>
+
 export type PlacementReply =
   | { readonly kind: 'done' }
   | { readonly kind: 'node'; readonly node: NodeRecord }

@@ -10,9 +10,9 @@
  */
 import { assert } from '../../base/assert.ts'
 import { partitionPoint } from '../../base/binary-search.ts'
-import { TOKEN_END, type NodeId } from '../../base/ids.ts'
+import { TOKEN_END } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
-import { FailureDomains, type PlacementNode } from '../balance/failure-domains.ts'
+import type { PlacementNode } from '../balance/failure-domains.ts'
 
 /** Number of points of a node with capacity 1, which is also the minimum. */
 const POINTS_PER_NODE = 64
@@ -51,24 +51,6 @@ export class Ring {
     const { pointTokens } = this
     const point = partitionPoint(pointTokens.length, (at) => pointTokens[at]! < token)
     return point === pointTokens.length ? 0 : point
-  }
-
-  /**
-   * The preference list of a range that starts at `token`, ignoring load: the first `count` nodes
-   * clockwise that are in distinct failure domains. It is shorter only if there are fewer nodes.
-   */
-  preferred(token: number, count: number): readonly NodeId[] {
-    const domains = new FailureDomains(this.nodes, count)
-    const chosen: number[] = []
-    const wanted = Math.min(count, this.nodes.length)
-    for (let levels = domains.limits.length; chosen.length < wanted; levels--) {
-      const first = this.firstPoint(token)
-      for (let step = 0; step < this.pointNodes.length && chosen.length < wanted; step++) {
-        const node = this.pointNodes[(first + step) % this.pointNodes.length]!
-        if (domains.allows(chosen, -1, node, levels)) chosen.push(node)
-      }
-    }
-    return chosen.map((node) => this.nodes[node]!.id)
   }
 }
 

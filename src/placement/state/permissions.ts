@@ -2,6 +2,7 @@
  * A user's effective RBAC permissions, precomputed for the check on every request. They are rebuilt
  * whenever users or roles change.
  */
+import { endOfPrefix, keyBytes, keyOfBytes } from '../../base/ids.ts'
 import {
   EVERY_KEYSPACE,
   ROOT,
@@ -98,7 +99,7 @@ function scope(grants: readonly KeyGrant[]): Scope {
       .filter((grant) => grant.keyspace === keyspace || grant.keyspace === EVERY_KEYSPACE)
       .map(({ prefix }) => {
         const start = Buffer.from(prefix, 'latin1')
-        return { start, end: endOf(start) }
+        return { start, end: keyBytes(endOfPrefix(keyOfBytes(start))) }
       })
   const names = new Set(grants.map(({ keyspace }) => keyspace))
   return {
@@ -119,13 +120,4 @@ function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
 
 function isWithin(end: Uint8Array, bound: Uint8Array): boolean {
   return bound.length === 0 || (end.length > 0 && Buffer.compare(end, bound) <= 0)
-}
-
-/** The smallest key greater than all keys with this prefix; empty if there is none. */
-function endOf(prefix: Buffer): Uint8Array {
-  let last = prefix.length - 1
-  while (last >= 0 && prefix[last] === 0xff) last--
-  const end = Buffer.from(prefix.subarray(0, last + 1))
-  if (last >= 0) end[last]!++
-  return end
 }

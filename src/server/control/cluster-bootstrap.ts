@@ -8,14 +8,12 @@ import { nodeId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import { scatterBound } from '../../placement/state/scatter-width.ts'
 import type { NodeLog } from '../../base/node-log.ts'
+import type { BootstrapConfig } from '../../storage/data-directory.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
-export interface ClusterBootstrapOptions {
+export interface ClusterBootstrapOptions extends BootstrapConfig {
   readonly clock: HybridClock
   readonly clusterId: string
-  readonly members: readonly { readonly node: number; readonly address: string }[]
-  readonly replicas: number
-  readonly initialShards: number
   readonly version: string
   /** Whether the cluster version has been determined, so that the initial shards may be created. */
   readonly mayCreateShards: (replica: PlacementReplica) => boolean

@@ -7,7 +7,7 @@
  * Two partitions can hash to the same token. Keys of the other partition that fall inside the range
  * are left unchanged.
  */
-import { timestamp, token, type Key } from '../../base/ids.ts'
+import { NEVER, token, type Key } from '../../base/ids.ts'
 import { partitionOf } from '../../base/token.ts'
 import { blindVersion } from '../../versions/evaluate.ts'
 import { knownReply, lockedReply, record, reject } from '../evaluation/replies.ts'
@@ -20,8 +20,6 @@ import { readKey, readKeyspace, readOperationId } from '../rows/field-codecs.ts'
 import { versionAt } from '../state/shard-state.ts'
 import { headsInRange } from '../reads/validation.ts'
 import type { CommandDefinition } from './definition.ts'
-
-const NEVER = timestamp(0)
 
 type DeleteRange = CommandOf<'delete-range'>
 

@@ -8,7 +8,7 @@
  */
 import { MalformedBytes } from '../../base/bytes.ts'
 import { FEATURES } from '../../base/features.ts'
-import { timestamp } from '../../base/ids.ts'
+import { NEVER } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import { hasDocument, RowCursor } from '../../versions/row-block.ts'
 import { rangeContains } from '../descriptor.ts'
@@ -23,7 +23,6 @@ import type { CommandDefinition } from './definition.ts'
 
 type Import = CommandOf<'import'>
 
-const NEVER = timestamp(0)
 const CLOSED = makeRejection('CONFLICT', 'the import is finished and accepts no more rows')
 
 export const importRows: CommandDefinition<Import> = {

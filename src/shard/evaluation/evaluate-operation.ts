@@ -7,7 +7,7 @@
  */
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 import { FEATURES } from '../../base/features.ts'
-import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
+import { keyText, NEVER, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
@@ -47,7 +47,6 @@ export type Evaluated =
   | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
   | { readonly kind: 'rejected'; readonly rejection: Rejection }
 
-const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
 
 export function evaluatePut(

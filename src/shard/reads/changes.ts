@@ -71,9 +71,7 @@ export interface Change {
  * Where a catch-up search resumes: all earlier keys are done, and so are this key's versions up to
  * `since`.
  */
-export interface ChangesPosition {
-  readonly token: number
-  readonly key: Key
+export interface ChangesPosition extends Position {
   readonly since: Timestamp | undefined
 }
 

@@ -1,10 +1,9 @@
 /** Converts versions to the rows that reads return. */
-import { timestamp, type Key, type KeyspaceId } from '../../base/ids.ts'
+import { NEVER, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { encodeContext } from '../../versions/context.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
 
-const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
 
 /** The row for a key. `version` is as the reader sees it, so an expired version is a tombstone. */

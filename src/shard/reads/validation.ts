@@ -9,7 +9,7 @@
  * - A range read is valid if the range contains exactly the same live rows and nothing in it has
  *   been written since, which rules out phantoms.
  */
-import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { NEVER, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { partitionOf, type PartitionRule } from '../../base/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type { LockRange } from '../../txn/locks.ts'
@@ -25,7 +25,6 @@ export type Validity =
   | { readonly kind: 'valid'; readonly leastExpiry: Timestamp }
   | { readonly kind: 'changed'; readonly keyspace: KeyspaceId; readonly key: Key }
 
-const NEVER = timestamp(0)
 const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
 
 export function validateRead(

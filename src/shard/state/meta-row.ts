@@ -45,12 +45,16 @@ export interface ClosedTimestamp {
   readonly index: number
 }
 
-export interface MetaRow {
+/** The initial state of a new shard. */
+export interface NewShard {
   readonly segment: Segment
   readonly descriptor: Descriptor
   readonly confState: ConfState
   readonly appliedIndex: number
   readonly appliedTerm: number
+}
+
+export interface MetaRow extends NewShard {
   readonly lastTimestamp: Timestamp
   readonly maxCommitTimestamp: Timestamp
   readonly readBound: Timestamp

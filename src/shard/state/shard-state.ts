@@ -4,6 +4,7 @@
  * the cache contents and the fields that `MetaRow` marks as not replicated.
  */
 import {
+  NEVER,
   timestamp,
   type KeyspaceId,
   type Segment,
@@ -278,8 +279,6 @@ interface SplitOffParts {
   readonly outcomes: OutcomeTable
   readonly conflicts: ConflictLog
 }
-
-const NEVER = timestamp(0)
 
 /**
  * A head as seen at `at`. From its expiry on, a version *is* a tombstone with the same timestamp

@@ -3,7 +3,7 @@
  * always the `meta` row, so that the engine holds the state at exactly one applied index.
  */
 import { assert } from '../../base/assert.ts'
-import { timestamp, type KeyspaceId } from '../../base/ids.ts'
+import { NEVER, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
@@ -22,8 +22,6 @@ import { encodeHead, encodePrepareRecord } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
 import type { ShardState } from './shard-state.ts'
-
-const NEVER = timestamp(0)
 
 /** @param sequence the batch's number, which must increase with each call */
 export function stageRows(

@@ -5,7 +5,7 @@
  */
 import { diffDistinct } from '../distinct-diff.ts'
 import { mergeSequences } from '../merge-list.ts'
-import { Interner, type WorkBudget } from '../sequence-diff.ts'
+import { areSame, Interner, type WorkBudget } from '../sequence-diff.ts'
 import type { JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
 import { integerOf } from './text.ts'
@@ -160,10 +160,6 @@ export function mergeOrder(
     if (counts[id] !== (isKept ? 1 : 0)) return undefined
   }
   return firstCopies
-}
-
-function areSame(a: readonly number[], b: readonly number[]): boolean {
-  return a.length === b.length && a.every((id, i) => id === b[i])
 }
 
 /** The list merge; undefined = a conflict, or the budget ran out. */

@@ -4,8 +4,9 @@
  *
  * The overflow message is stored in abort records and must not change (see txn/stored-messages.ts).
  */
+import { fitsInt64 } from '../json/text.ts'
 import { merged, unmergeable } from '../merge-result.ts'
-import { INT_MAX, INT_MIN, type IntValue } from '../value.ts'
+import type { IntValue } from '../value.ts'
 import type { Type } from './type.ts'
 
 const TAG = 0
@@ -25,7 +26,7 @@ export const INT: Type<IntValue> = {
     return 1 + INT_BYTES
   },
   isWellFormed({ value }) {
-    return fits(value)
+    return fitsInt64(value)
   },
   withOwnBytes(value) {
     return value
@@ -41,7 +42,7 @@ export const INT: Type<IntValue> = {
   edit({ value }, edit) {
     if (edit.op !== 'increment') return undefined
     const sum = value + edit.by
-    if (fits(sum)) return { kind: 'edited', value: { type: 'int', value: sum } }
+    if (fitsInt64(sum)) return { kind: 'edited', value: { type: 'int', value: sum } }
     const message = `${value.toString()} plus ${edit.by.toString()} does not fit a signed 64-bit int`
     return { kind: 'rejected', code: 'OVERFLOW', message }
   },
@@ -49,7 +50,7 @@ export const INT: Type<IntValue> = {
   /** Adds both sides' changes to the base. The order of the sides does not matter. */
   merge(base, theirs, mine) {
     const sum = theirs.value + (mine.value - base.value)
-    return fits(sum) ? merged({ type: 'int', value: sum }) : unmergeable('OVERFLOW')
+    return fitsInt64(sum) ? merged({ type: 'int', value: sum }) : unmergeable('OVERFLOW')
   },
 
   describe({ value }) {
@@ -63,8 +64,4 @@ export const INT: Type<IntValue> = {
   truncate(value) {
     return value
   },
-}
-
-function fits(value: bigint): boolean {
-  return value >= INT_MIN && value <= INT_MAX
 }

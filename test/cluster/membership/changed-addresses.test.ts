@@ -12,7 +12,9 @@ async function assertRegistered(
 ): Promise<void> {
   const isCorrect = (): boolean =>
     cluster.running.every(({ node }) =>
-      cluster.running.every(({ id }) => node.cluster.addressOf(id) === members.get(id)),
+      cluster.running.every(
+        ({ id }) => node.cluster.view.node(id)?.addresses.rpc === members.get(id),
+      ),
     )
   await cluster.time.until(isCorrect, 'the new addresses at every node', 15_000)
 }
@@ -92,7 +94,10 @@ for (const count of [3, 5]) {
         node.membership.registration.rejection!,
         /^node 2 already uses 127\.0\.0\.1:7402: give this node/,
       )
-      assert.equal(cluster.node(1).node.cluster.addressOf(cluster.node(3).id), before.get(3))
+      assert.equal(
+        cluster.node(1).node.cluster.view.node(cluster.node(3).id)?.addresses.rpc,
+        before.get(3),
+      )
       cluster.crash(3)
       cluster.node(3).failures.length = 0
       await cluster.restartAt(3, before)

@@ -1,13 +1,31 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { AssertionError } from '../../../src/base/assert.ts'
-import { nodeId, TOKEN_END } from '../../../src/base/ids.ts'
+import { nodeId, TOKEN_END, type NodeId } from '../../../src/base/ids.ts'
 import type { PlacementNode } from '../../../src/placement/balance/failure-domains.ts'
 import { FailureDomains } from '../../../src/placement/balance/failure-domains.ts'
 import { Ring } from '../../../src/placement/map/ring.ts'
 import { anyNodes, nodesOf, sumOf } from '../samples.ts'
 
 const anyToken = fc.nat(TOKEN_END - 1)
+
+/**
+ * The preference list of a range that starts at `token`, ignoring load: the first `count` nodes
+ * clockwise that are in distinct failure domains. It is shorter only if there are fewer nodes.
+ */
+function preferenceList(ring: Ring, token: number, count: number): readonly NodeId[] {
+  const domains = new FailureDomains(ring.nodes, count)
+  const chosen: number[] = []
+  const wanted = Math.min(count, ring.nodes.length)
+  for (let levels = domains.limits.length; chosen.length < wanted; levels--) {
+    const first = ring.firstPoint(token)
+    for (let step = 0; step < ring.pointNodes.length && chosen.length < wanted; step++) {
+      const node = ring.pointNodes[(first + step) % ring.pointNodes.length]!
+      if (domains.allows(chosen, -1, node, levels)) chosen.push(node)
+    }
+  }
+  return chosen.map((node) => ring.nodes[node]!.id)
+}
 
 describe('the ring', () => {
   it('finds the first point at or after a token, wrapping around at the end', () => {
@@ -35,8 +53,8 @@ describe('the ring', () => {
   it('keeps the preference order of the other nodes when a node joins', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), anyToken, (count, at) => {
-        const before = new Ring(nodesOf(count)).preferred(at, 3)
-        const after = new Ring(nodesOf(count + 1)).preferred(at, 3)
+        const before = preferenceList(new Ring(nodesOf(count)), at, 3)
+        const after = preferenceList(new Ring(nodesOf(count + 1)), at, 3)
         const old = after.filter((id) => id <= count)
         assert.deepEqual(old, before.slice(0, old.length))
       }),
@@ -46,14 +64,14 @@ describe('the ring', () => {
   it('prefers distinct nodes, in distinct zones while there are enough', () => {
     fc.assert(
       fc.property(anyNodes, anyToken, fc.integer({ min: 1, max: 5 }), (nodes, at, count) => {
-        const preferred = new Ring(nodes).preferred(at, count)
+        const preferred = preferenceList(new Ring(nodes), at, count)
         assert.equal(preferred.length, Math.min(count, nodes.length))
         assert.equal(new Set(preferred).size, preferred.length)
       }),
     )
     const zoned = nodesOf(12, 4)
     for (let at = 0; at < TOKEN_END; at += TOKEN_END / 50) {
-      const zones = new Ring(zoned).preferred(at, 4).map((id) => (id - 1) % 4)
+      const zones = preferenceList(new Ring(zoned), at, 4).map((id) => (id - 1) % 4)
       assert.equal(new Set(zones).size, 4)
     }
   })

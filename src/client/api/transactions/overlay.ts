@@ -9,7 +9,7 @@
  * later version.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { keyText, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { keyText, NEVER, timestamp, type Timestamp } from '../../../base/ids.ts'
 import { patchOf } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
@@ -43,8 +43,6 @@ export interface BufferedWrite {
   /** The operations to commit in its place. */
   pinned?: readonly Operation[]
 }
-
-const NEVER = timestamp(0)
 
 /** The buffered writes of one key. */
 export class Overlay {

@@ -140,10 +140,6 @@ export class ClusterState implements RequestContext {
     return place?.node ?? this.formerReplicas.nodeOf(shard, replica)
   }
 
-  addressOf(node: NodeId): string | undefined {
-    return this.view.node(node)?.addresses.rpc
-  }
-
   private refresh(): void {
     this.limits = limitsOf(this.view.settings)
     const rules = new Map<KeyspaceId, KeyspaceRules>()

@@ -17,6 +17,7 @@
  * range that the _current_ map assigns to the shard at the sub-scan's first token. Rows beyond that
  * range are discarded, and a new sub-scan reads the remainder.
  */
+import { partitionPoint } from '../../../base/binary-search.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
@@ -243,13 +244,7 @@ export class ScanCoordinator {
 
   /** The number of rows before `token`. The rows are in ring order. */
   private countBefore(token: number, rows: readonly ReadRow[]): number {
-    let [low, high] = [0, rows.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.tokenOf(rows[middle]!) < token) low = middle + 1
-      else high = middle
-    }
-    return low
+    return partitionPoint(rows.length, (at) => this.tokenOf(rows[at]!) < token)
   }
 
   private positionOf(row: ReadRow): ScanPosition {

@@ -14,9 +14,9 @@ import { hasFeature } from '../../../base/features.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { writeOperation } from '../../../shard/evaluation/operations.ts'
-import type { Compare, TransactOperation } from '../../../shard/messages/command.ts'
+import type { Compare, TransactOperation, CommandOf } from '../../../shard/messages/command.ts'
 import { writeCompare } from '../../../shard/messages/operation-codec.ts'
-import type { RangeCheck, ReadCheck, RequestFacts } from '../../../txn/types.ts'
+import type { RequestFacts } from '../../../txn/types.ts'
 import { withoutStoredRules } from '../../common/cluster/stored-rules.ts'
 import type { KeyRef } from './shard-fragments.ts'
 
@@ -24,14 +24,7 @@ import type { KeyRef } from './shard-fragments.ts'
 export type RequestContent =
   | { readonly kind: 'write'; readonly write: TransactOperation }
   | (KeyRef & { readonly kind: 'delete-range'; readonly start: Key; readonly end: Key })
-  | {
-      readonly kind: 'transact'
-      readonly reads: readonly ReadCheck[]
-      readonly ranges: readonly RangeCheck[]
-      readonly compares: readonly Compare[]
-      readonly then: readonly TransactOperation[]
-      readonly otherwise: readonly TransactOperation[]
-    }
+  | Pick<CommandOf<'transact'>, 'kind' | 'reads' | 'ranges' | 'compares' | 'then' | 'otherwise'>
 
 type View = Pick<ClusterView, 'clusterVersion' | 'keyspace'>
 

@@ -13,9 +13,7 @@ import {
 import type { PlacementReply } from '../../../placement/commands/command.ts'
 import { isAdmissionChange } from '../../../placement/state/invitations.ts'
 import type { Node } from '../../node/node.ts'
-import { expectReply, proposeWithRetry } from './propose.ts'
-
-const PROPAGATION_TIMEOUT_MS = 1000
+import { expectReply, PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
 
 /** @throws RingKvError INVALID_ARGUMENT in an insecure cluster */
 export function rulesOf({ requests: { access } }: Node): AccessRules {

@@ -8,13 +8,7 @@ import { finishImport } from '../backup/finish-import.ts'
 import { importRows } from '../backup/import-rows.ts'
 import { ShardCalls } from '../backup/shard-calls.ts'
 import type { Node } from '../../node/node.ts'
-import {
-  exportMetadata,
-  listBackups,
-  PROPAGATION_TIMEOUT_MS,
-  protectBackup,
-  releaseBackup,
-} from './backups.ts'
+import { exportMetadata, listBackups, protectBackup, releaseBackup } from './backups.ts'
 import {
   abortImport,
   awaitKeyspace,
@@ -25,6 +19,7 @@ import {
   publishImports,
 } from './imports.ts'
 import { renameKeyspace } from './keyspaces.ts'
+import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 /** @param timeoutMs the time until the call must respond */
 type Handle<In> = (request: In, timeoutMs: number) => object | Promise<object>

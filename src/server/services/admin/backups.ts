@@ -12,14 +12,12 @@ import {
 import type { PlacementReply } from '../../../placement/commands/command.ts'
 import type { ProtectedTimestamp } from '../../../placement/state/protected-timestamps.ts'
 import type { Node } from '../../node/node.ts'
-import { expectReply, proposeWithRetry } from './propose.ts'
+import { expectReply, PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 
 type Info = wire.BackupInfo.$Properties
 
 const MAX_AGE_MS_DEFAULT = 3 * 86_400_000
-/** How long to wait for a committed change to reach this node's view, in milliseconds. */
-export const PROPAGATION_TIMEOUT_MS = 1000
 
 /** @throws RingKvError INVALID_ARGUMENT, SNAPSHOT_TOO_OLD, CLOCK_AHEAD, OVERLOADED */
 export async function protectBackup(node: Node, request: wire.ProtectBackupRequest): Promise<Info> {

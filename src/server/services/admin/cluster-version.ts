@@ -9,12 +9,8 @@ import {
   type BlockingNode,
 } from '../../../placement/commands/cluster-version.ts'
 import type { Node } from '../../node/node.ts'
-import { proposeWithRetry } from './propose.ts'
+import { PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
 
-/**
- * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
- */
-const PROPAGATION_TIMEOUT_MS = 1000
 /** Time within which a new placement leader receives a status report from every live node. */
 const REPORTS_TIMEOUT_MS = 3000
 const POLL_INTERVAL_MS = 200

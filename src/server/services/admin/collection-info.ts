@@ -7,9 +7,9 @@ import { collectionNamed, unknownCollection } from '../../../placement/state/col
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { Authorizer } from '../../gateway/access/authorizer.ts'
 import type { Node } from '../../node/node.ts'
-import { PROPAGATION_TIMEOUT_MS } from './backups.ts'
 import { Inspector } from './diagnostics/inspector.ts'
 import { callerOf } from './guard.ts'
+import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 type Info = wire.CollectionInfo.$Properties
 

@@ -15,12 +15,11 @@ import {
 } from '../../../placement/state/collections.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { Node } from '../../node/node.ts'
-import { PROPAGATION_TIMEOUT_MS } from './backups.ts'
 import { authorizerOf, describeCollections, visibleTo } from './collection-info.ts'
 import { definitionWarnings } from './definition-warnings.ts'
 import { acceptChange } from './guard.ts'
 import { fenceKeyspaces } from './name-changes.ts'
-import { expectReply, proposeWithRetry } from './propose.ts'
+import { expectReply, PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
 
 interface Defined {
   readonly keyspace: Keyspace

@@ -11,11 +11,12 @@ import type { AccessChange } from '../../../placement/state/access.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'
 import type { Node } from '../../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
-import { pastTimestamp, PROPAGATION_TIMEOUT_MS, proposeFor } from './backups.ts'
+import { pastTimestamp, proposeFor } from './backups.ts'
 import { decodeDefinition, requireSupport } from './collections.ts'
 import { callerOf } from './guard.ts'
 import { requestedRules } from './keyspaces.ts'
 import { completeNameChange } from './name-changes.ts'
+import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 type Info = wire.ImportInfo.$Properties
 

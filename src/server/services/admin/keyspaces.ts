@@ -22,12 +22,7 @@ import type { Node } from '../../node/node.ts'
 import { completeNameChange } from './name-changes.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { formerHolders } from '../../../placement/map/name-history.ts'
-import { expectReply } from './propose.ts'
-
-/**
- * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
- */
-const PROPAGATION_TIMEOUT_MS = 1000
+import { expectReply, PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 type Info = wire.KeyspaceInfo.$Properties
 

@@ -11,7 +11,7 @@ import { inTime, sleep } from '../../../base/sleep.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { Node } from '../../node/node.ts'
-import { PROPAGATION_TIMEOUT_MS } from './backups.ts'
+import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 /** How long the caller waits for the fences, in milliseconds. It covers an election. */
 const WAIT_MS = 5_000

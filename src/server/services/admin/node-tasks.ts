@@ -20,13 +20,8 @@ import { allowsSharing } from '../../../placement/state/enforced-rule.ts'
 import type { Node } from '../../node/node.ts'
 import { ALLOW_SHARING, sharingTexts } from './failure-domains.ts'
 import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
-import { proposeWithRetry, proposeTask } from './propose.ts'
+import { PROPAGATION_TIMEOUT_MS, proposeTask, proposeWithRetry } from './propose.ts'
 import { taskInfo } from './tasks.ts'
-
-/**
- * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
- */
-const PROPAGATION_TIMEOUT_MS = 1000
 
 /**
  * Starts a drain or removal task, or returns the identical one that is running. `plan` makes it a

@@ -13,6 +13,10 @@ import type { Node } from '../../node/node.ts'
 /** Maximum attempts; enough to outlast an election in the placement group. */
 const TRIES_MAX = 15
 const RETRY_MS = 200
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
+export const PROPAGATION_TIMEOUT_MS = 1000
 
 /**
  * Proposes a command, retrying while placement has no leader. The command must be idempotent.

@@ -14,11 +14,7 @@ import {
   featureOfSetting,
 } from '../../../placement/state/settings.ts'
 import type { Node } from '../../node/node.ts'
-
-/**
- * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
- */
-const PROPAGATION_TIMEOUT_MS = 1000
+import { PROPAGATION_TIMEOUT_MS } from './propose.ts'
 
 export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
   const { settings, clusterVersion } = node.cluster.view

@@ -9,7 +9,7 @@
 import { assert } from '../../../base/assert.ts'
 import { ByteWriter } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { timestamp, token, TOKEN_END } from '../../../base/ids.ts'
+import { NEVER, timestamp, token, TOKEN_END } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
@@ -19,8 +19,6 @@ import { decodeCountCursor, encodeCountCursor, type ShardCount } from './cursors
 import { checkRange, PAGE_BYTES, startOf } from './export-rows.ts'
 import { hiddenKeyspace, type HiddenKeyspace } from './import-rows.ts'
 import type { ShardCalls } from './shard-calls.ts'
-
-const NEVER = timestamp(0)
 
 /** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN, CONFLICT and routing errors */
 export async function finishImport(

@@ -29,12 +29,12 @@ import type {
 } from '../../../net/peer/check-codec.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
 import {
-  comparePlaces,
   resolvedState,
   type DigestRequest,
   type KeyPlace,
   type ResolvedState,
 } from '../../../shard/range-digest.ts'
+import { byPosition } from '../../../shard/reads/page-rows.ts'
 import { internalCall } from '../../common/calls/calls.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
@@ -321,7 +321,7 @@ export class ShardCheck {
     const positions = [...digests.values()]
       .flatMap(({ first, last }) => [first, last])
       .filter((position) => position !== undefined)
-      .sort(comparePlaces)
+      .sort(byPosition)
     const [first, last] = [positions[0]!.key, positions[positions.length - 1]!.key]
     const difference = { keyspace, first, last, nodes }
     if (this.differences.length < DIFFERENCES_MAX) this.differences.push(difference)

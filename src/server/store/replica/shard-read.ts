@@ -36,7 +36,7 @@ import type {
   ReadReply,
   ReadRow,
 } from '../../../shard/messages/request.ts'
-import type { ReadElsewhere, ReadTooOld } from '../../../shard/reads/reads.ts'
+import type { ReadElsewhere, ReadTooOld, GetRead } from '../../../shard/reads/reads.ts'
 import type { RowFetch } from '../../../shard/reads/row-fetch.ts'
 import {
   abandoned,
@@ -55,7 +55,6 @@ import { admitRead, readBytes, readInSnapshot, rowsIn } from './scan-page.ts'
 import { hasLiveMajority, validInterval } from './valid-interval.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 
-type GetRead = Extract<Read, { kind: 'get' }>
 type ScanRead = Extract<Read, { kind: 'scan' }>
 type ConfirmRead = Extract<Read, { kind: 'confirm' }>
 type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
