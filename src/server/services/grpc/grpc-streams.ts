@@ -38,7 +38,7 @@ export interface GrpcStreamOptions {
  * many calls in one turn, each connection that sends another is not read until a later turn.
  */
 const ARRIVALS_PER_TURN = 1024
-/** A call whose first message stalls is cut off after one to two times this many milliseconds. */
+/** A call whose first message stalls is evicted after one to two times this many milliseconds. */
 const STALL_MS = 10_000
 /** The rest of a refused message is discarded for this many milliseconds, and then stopped. */
 const RESET_MS = 100

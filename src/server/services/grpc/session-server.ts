@@ -429,8 +429,8 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private flushed(): void {
     const { unsentBytes, pendingBytes } = this.responses
     this.intake.pools.responses.hold(this, pendingBytes)
-    if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
     if (!this.connected) return
+    if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
     this.pauseOrResume()
     if (this.draining && unsentBytes === 0 && this.open.size === 0) {
       this.draining = false
