@@ -20,12 +20,13 @@ export function limitMemory(node: Node, log: NodeLog): void {
     config.memory,
     (share) => {
       node.limitCachesTo(share)
-      // This outlasts the lowered pools, whose waiting reads all start when they recover.
-      limitGarbage(share === CACHE_SHARE_MIN, config.memory)
+      // Not as soon as the pools recover, because all waiting reads start then.
+      if (share > CACHE_SHARE_MIN) limitGarbage(false, config.memory)
     },
     (share) => {
       poolShare = share
       limitPools(pools, share)
+      if (share < 1) limitGarbage(true, config.memory)
     },
   )
   const flushEarly = async (): Promise<void> => {
