@@ -7,7 +7,7 @@
  * the watch delivers the changes of the rows so far, and reads the rest from a new snapshot. The
  * changes of later keys are dropped, because the new snapshot is not older than any of them.
  */
-import { RingKvError } from '../../base/errors.ts'
+import { hasCode, RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, type Key } from '../../base/ids.ts'
 import type { wire } from './protobuf.ts'
 import { bytesOf } from './request-context.ts'
@@ -212,6 +212,11 @@ export class SyncedWatch<Row extends Version, Changes extends Polled<Row>> {
   private advance(change: Partial<SyncPosition>): void {
     this.position = { ...this.position, ...change }
   }
+}
+
+/** A page's timestamp is from the cluster, so a node that finds it ahead has yet to catch up. */
+export function pageFailed(error: unknown): never {
+  throw hasCode(error, 'CLOCK_AHEAD') ? new RingKvError('NO_QUORUM', error.message) : error
 }
 
 function rangeOf(request: wire.WatchRequest.$Properties): wire.ScanRequest.$Properties {

@@ -72,6 +72,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'the last batch of a graceful stop swept a key that had been written again, since the cache was closed',
     options: recorded(5),
   },
+  {
+    name: 'the initial scan of a watch failed for good at a leader that had just woken from suspension',
+    options: recorded(72063),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {

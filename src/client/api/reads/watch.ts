@@ -13,7 +13,12 @@ import { keyBytes } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { isSyncToken } from '../../../net/wire/sync-token.ts'
-import { scannedPageOf, SyncedWatch, type SyncBatch } from '../../../net/wire/synced-watch.ts'
+import {
+  pageFailed,
+  scannedPageOf,
+  SyncedWatch,
+  type SyncBatch,
+} from '../../../net/wire/synced-watch.ts'
 import { CANCEL_TOKEN } from '../../../net/wire/watch-cancel.ts'
 import { onAbort } from '../abort.ts'
 import { withCallerStack } from '../caller-stack.ts'
@@ -267,15 +272,17 @@ function syncedSource(core: ClientCore, request: Request, interruption: Interrup
       const floor = Math.max(page.floor ?? 0, dispatcher.newestWriteTimestamp)
       const scan = { ...page, floor }
       return retrying(core, interruption, OVERLOAD_MS, () =>
-        core.invoke(
-          { kind: 'read', request: { scan } },
-          dispatcher.nowMs() + POLL_TIMEOUT_MS,
-          interruption.signal,
-          (response) => {
-            checkOrder(scan, response.scan)
-            return scannedPageOf(response.scan!, changeOf)
-          },
-        ),
+        core
+          .invoke(
+            { kind: 'read', request: { scan } },
+            dispatcher.nowMs() + POLL_TIMEOUT_MS,
+            interruption.signal,
+            (response) => {
+              checkOrder(scan, response.scan)
+              return scannedPageOf(response.scan!, changeOf)
+            },
+          )
+          .catch(pageFailed),
       )
     },
   })

@@ -5,7 +5,12 @@
 import { z } from 'zod'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { scannedPageOf, SyncedWatch, type Polled } from '../../../net/wire/synced-watch.ts'
+import {
+  pageFailed,
+  scannedPageOf,
+  SyncedWatch,
+  type Polled,
+} from '../../../net/wire/synced-watch.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
 import { prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
@@ -117,7 +122,9 @@ function syncedEvents(exchange: Exchange, body: WatchRequest): NextEvents {
     now: clockReading,
     poll: (token, from) => poll(exchange, { ...body, token, from }, pollTimeoutMs),
     scan: (page) =>
-      exchange.ask('scan', page, ({ scan }) => scannedPageOf(scan!, changeOf), timeouts.requestMs),
+      exchange
+        .ask('scan', page, ({ scan }) => scannedPageOf(scan!, changeOf), timeouts.requestMs)
+        .catch(pageFailed),
   })
   return async (timeoutMs) => {
     pollTimeoutMs = timeoutMs
