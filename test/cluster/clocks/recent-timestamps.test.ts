@@ -89,19 +89,18 @@ describe('the first read of a transaction', () => {
       const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
       const kv = await new RigSdk(cluster).connect('ada')
       await cluster.waitFor(kv.put(KEY, 'old'))
-      await cluster.time.pass(8_000)
-      const { node: deposed } = cluster.leader(cluster.shards[0]!)
+      await cluster.time.pass(100)
+      const { node: deposed, replica } = cluster.leader(cluster.shards[0]!)
       const others = cluster.all.filter((node) => node !== deposed)
       let gateway = others[0]!
       const { dispatcher } = kv.core
-      const submit = dispatcher.submit.bind(dispatcher)
-      dispatcher.submit = (call) => submit({ ...call, node: gateway.address })
+      dispatcher['pick'] = (_, avoid) => dispatcher['pool'].pick(gateway.address, avoid)
       for (const { id } of others) cluster.network.cut(id, deposed.id)
-      deposed.time.pause()
-      await cluster.time.pass(2_000)
+      // It does not learn of the election, and still considers its peers live.
+      replica.raft.transferLeader(replica.raft.confState.voters.find((id) => id !== replica.id)!)
+      await cluster.time.pass(150)
       await cluster.waitFor(write(kv))
       const expected = (await cluster.waitFor(kv.get(KEY)))?.value
-      deposed.time.resume()
       gateway = deposed
       cluster.time.after(300, () => cluster.network.heal())
       const seen = new Set<unknown>()
