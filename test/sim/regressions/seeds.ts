@@ -76,6 +76,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'the initial scan of a watch failed for good at a leader that had just woken from suspension',
     options: recorded(72063),
   },
+  {
+    name: 'an undrain succeeded without effect on a node whose map did not show the drain yet',
+    options: recorded(72098),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {

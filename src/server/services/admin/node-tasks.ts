@@ -20,7 +20,7 @@ import { allowsSharing } from '../../../placement/state/enforced-rule.ts'
 import type { Node } from '../../node/node.ts'
 import { ALLOW_SHARING, sharingTexts } from './failure-domains.ts'
 import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
-import { PROPAGATION_TIMEOUT_MS, proposeTask, proposeWithRetry } from './propose.ts'
+import { expectReply, PROPAGATION_TIMEOUT_MS, proposeTask, proposeWithRetry } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
 /**
@@ -85,16 +85,18 @@ export async function undrainNode(
 ): Promise<wire.UndrainNodeResponse.$Properties> {
   const target = nodeId(id)
   const record = requireNode(node.cluster, target)
-  const { intent } = record
+  let { intent } = record
   const wasEvicting = isEvictingLeaders(record, node.clock.peek())
   const { tasks } = await node.membership.placement.work()
   const running = tasks.find(({ task: { state, request } }) => {
     return state === 'running' && 'node' in request && request.node === target
   })
-  // Always end leader eviction, because this node's view may not show it yet.
+  // This node's view may not show a leader eviction or a drain yet.
   if (!plan) {
     const at = node.clock.now()
-    await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs: 0 })
+    const reply = await proposeWithRetry(node, { kind: 'rest-node', at, node: target, forMs: 0 })
+    expectReply(reply, 'node')
+    intent = reply.node.intent
   }
   if (running === undefined && intent === 'member') return { wasMember: !wasEvicting }
   if (intent === 'removed') {
