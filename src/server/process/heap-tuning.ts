@@ -48,6 +48,7 @@ let isGarbageLimited = false
  * large values then cause several full collections per second.
  */
 export function limitGarbage(isLimited: boolean, memoryBytes: number): void {
+  if (isLimited === isGarbageLimited) return
   isGarbageLimited = isLimited
   updateHeapGrowth(memoryBytes)
 }

@@ -4,7 +4,7 @@ import type { NodeLog } from '../../base/node-log.ts'
 import { bytesInTransit, limitPools } from '../common/memory/pools.ts'
 import type { Node } from '../node/node.ts'
 import { limitGarbage } from './heap-tuning.ts'
-import { CACHE_SHARE_MIN, MemoryLimiter } from '../common/memory/memory-limiter.ts'
+import { MemoryLimiter } from '../common/memory/memory-limiter.ts'
 import { residentBytes } from './resource-monitor.ts'
 
 /** While the pools are lowered, a write buffer is flushed at this share of its size. */
@@ -18,15 +18,10 @@ export function limitMemory(node: Node, log: NodeLog): void {
   let flushing: Promise<unknown> | undefined
   const limiter = new MemoryLimiter(
     config.memory,
-    (share) => {
-      node.limitCachesTo(share)
-      // Not as soon as the pools recover, because all waiting reads start then.
-      if (share > CACHE_SHARE_MIN) limitGarbage(false, config.memory)
-    },
+    (share) => node.limitCachesTo(share),
     (share) => {
       poolShare = share
       limitPools(pools, share)
-      if (share < 1) limitGarbage(true, config.memory)
     },
   )
   const flushEarly = async (): Promise<void> => {
@@ -39,6 +34,8 @@ export function limitMemory(node: Node, log: NodeLog): void {
     load.recordBacklog(inTransit, lateMs)
     const wasUnderPressure = limiter.isUnderPressure
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
+    // All waiting reads start when the pools recover, so the limit lasts as long as the overload.
+    limitGarbage(poolShare < 1 || (limiter.isUnderPressure && load.isOverloaded), config.memory)
     // The node learns of an engine failure from its own calls.
     if (poolShare < 1) flushing ??= flushEarly().then(flushed, flushed)
     if (limiter.isUnderPressure === wasUnderPressure) return

@@ -13,7 +13,6 @@
 type LimitTo = (share: number) => void
 
 const CACHE_STEPS = 3
-export const CACHE_SHARE_MIN = 2 ** -CACHE_STEPS
 const POOL_STEPS = 3
 /** The bytes to keep free for each byte in transit. */
 const HEADROOM_FACTOR = 3
