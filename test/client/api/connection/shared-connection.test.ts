@@ -27,7 +27,7 @@ describe("a client's calls of the Admin service", () => {
     node.token = 'second'
     await kv.collection('a')
     node.token = undefined
-    const awaitsCall = async () => void (await kv.collection('a'))
+    const awaitsCall = async () => (await kv.collection('a')).name
     await assert.rejects(awaitsCall(), { code: 'UNAUTHENTICATED', stack: /awaitsCall/ })
   })
 

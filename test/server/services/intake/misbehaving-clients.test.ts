@@ -324,7 +324,7 @@ describe('a server with misbehaving clients', () => {
   it('holds no memory for a session that has read its responses', async () => {
     for (const count of [1, 3, 6]) {
       let bytes = 0
-      sessionWithGets(count).on('data', ({ length }) => (bytes += length))
+      sessionWithGets(count).on('data', ({ length }: Buffer) => (bytes += length))
       await until(() => bytes > count * VALUE.length && unsent.usedBytes === 0)
     }
   })
