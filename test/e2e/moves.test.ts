@@ -8,6 +8,11 @@ import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
 import { kvctlProgram, kvdProgram } from './harness/program.ts'
 
+/** A signal that arrives before its handler is installed would kill the process. */
+const REPORT_HANDLER = `process.on('newListener', (event) => {
+  if (event === 'SIGINT') setImmediate(console.log, 'handles SIGINT')
+})`
+
 describe('shards that move to a newly joined node', function () {
   this.timeout(240_000)
   let cluster: Cluster
@@ -58,7 +63,9 @@ describe('shards that move to a newly joined node', function () {
     joinedNode.signal('SIGSTOP')
     const { task } = (await json(...move)) as { task: number }
     const args = ['task', 'wait', `${task}`, '--endpoints', cluster.endpoints.join(',')]
-    const waiting = new Child(kvctlProgram(), args)
+    const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(REPORT_HANDLER)}`
+    const waiting = new Child(kvctlProgram(), args, { environment: { NODE_OPTIONS } })
+    await waiting.waitForOutput('handles SIGINT')
     await eventually('the task is waiting', async () => {
       const shown = (await json('task', 'show', `${task}`)) as { waiting: unknown[] }
       return shown.waiting.length > 0
