@@ -1,6 +1,8 @@
 /** Unit states and failures. The samples have the form in which systemd 252 prints them. */
 import assert from 'node:assert/strict'
-import { CrashWatch } from '../../src/deploy/cluster/crashes.ts'
+import sinon from 'sinon'
+import { systemClock } from '../../src/base/clock.ts'
+import { awaitStart, CrashWatch } from '../../src/deploy/cluster/crashes.ts'
 import { lastFailureIn, readUnits } from '../../src/deploy/cluster/units.ts'
 import { isRunning, readHostState } from '../../src/deploy/plan/host-state.ts'
 import type { Remote } from '../../src/deploy/remote/ssh.ts'
@@ -98,5 +100,44 @@ describe('a watch for crashes', () => {
     assert.equal((await watch.check()).size, 1)
     units.a = shown('activating', 'start', 3)
     await assert.rejects(watch.check(), /a:7400 failed: kvd: no disk on a/)
+  })
+})
+
+describe('the start of a node', () => {
+  const silent = shown('activating', 'start')
+  const reported = (unit: string) => unit.replace('StatusText=', 'StatusText=busy')
+  const crashed = shown('activating', 'auto-restart')
+
+  afterEach(() => sinon.restore())
+
+  /** Each poll takes `stepMs`, and finds the next unit. Returns what the command has printed. */
+  async function start(stepMs: number, ...units: string[]): Promise<string> {
+    let [now, printed] = [0, '']
+    sinon.stub(systemClock, 'monotonicMs').callsFake(() => now)
+    const run: Remote['run'] = () => {
+      now += stepMs
+      return Promise.resolve(units.shift() ?? failedRun('kvd: no disk'))
+    }
+    const notify = (line: string) => void (printed += line)
+    const session = { remote: { run } as Remote, parallel: 1, notify, throwIfAborted: sinon.fake() }
+    await awaitStart(session, HOSTS.slice(0, 1))
+    return printed
+  }
+
+  it('fails if it crashes after a slow load', async () => {
+    await assert.rejects(start(11_000, silent, reported(silent), crashed), /kvd: no disk/)
+  })
+
+  it('fails if it crashes after the slow stop of a restart', async () => {
+    const stopping = reported(shown('deactivating', 'stop-sigterm'))
+    await assert.rejects(start(11_000, stopping, stopping, crashed), /kvd: no disk/)
+  })
+
+  it('is not awaited while it waits for its peers', async () => {
+    assert.match(await start(11_000, reported(silent), reported(silent), crashed), /not ready yet/)
+  })
+
+  it('is not awaited forever if it never reports', async () => {
+    assert.match(await start(31_000, silent, silent, crashed), /not ready yet/)
   })
 })

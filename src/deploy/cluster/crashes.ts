@@ -11,9 +11,9 @@ import { until, type Waiter } from './waiting.ts'
 
 /** Minimum time between two checks of a waiter, each of which runs a command on every host. */
 const CHECK_INTERVAL_MS = 1000
-/** Time for which started nodes are watched, unless all become ready earlier. */
+/** Time for which nodes are watched after their first report to systemd, unless all are ready. */
 const START_WATCH_MS = 10_000
-/** The same for a node that has not reported to systemd yet, as when a busy host is loading it. */
+/** Time that a node may take for that report, as when a busy host is loading it. */
 const SILENT_WATCH_MS = 60_000
 
 interface Connections {
@@ -88,11 +88,15 @@ export async function awaitStart(
 ): Promise<void> {
   const watch = new CrashWatch(session, hosts)
   const startedAt = systemClock.monotonicMs()
+  let [watchUntil, wereSilent] = [0, Infinity]
   await until(session, async () => {
     const unready = [...(await watch.check())].filter(([, { state }]) => state !== 'ready')
     if (unready.length === 0) return ''
-    const isSilent = unready.some(([, { status }]) => status === '')
-    if (systemClock.monotonicMs() - startedAt < (isSilent ? SILENT_WATCH_MS : START_WATCH_MS)) {
+    const silent = unready.filter(([, { state, status }]) => status === '' || state === 'stopping')
+    const now = systemClock.monotonicMs()
+    if (silent.length < wereSilent) watchUntil = now + START_WATCH_MS
+    wereSilent = silent.length
+    if (now < watchUntil || (wereSilent > 0 && now < startedAt + SILENT_WATCH_MS)) {
       return 'waiting for the nodes to become ready'
     }
     for (const [address] of unready) session.notify(`${address} is running but not ready yet`)
