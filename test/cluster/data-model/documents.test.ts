@@ -273,7 +273,7 @@ describe('documents', () => {
     const merge = { '/n': 'counter', '/a': 'atomic', '/b/c': 'atomic' } as const
     session.patch('rules', COUNT, { merge })
     session.mergePatch('rules', { a: 5, b: { c: 5 } }, { merge: { '/a': 'max', '/b/*': 'max' } })
-    const many = Object.fromEntries(Array.from({ length: 29 }, (_, i) => [`/${i}`, 'max'] as const))
+    const many = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`/${i}`, 'max'] as const))
     assert.throws(() => session.patch('rules', COUNT, { merge: many }), /at most 32 merge rules/)
     await run(kv.put('rules', { n: 2, a: 7, b: { c: 3 } }))
     await run(OfflineSession.import(session.export()).commit(kv))

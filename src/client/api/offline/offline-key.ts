@@ -9,6 +9,7 @@
  * until the key is read again, so that the store can verify that the chain has no gap.
  */
 import { keyText, type Key } from '../../../base/ids.ts'
+import { coversPointer } from '../../../base/rule-order.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
 import { peekContext } from '../../../versions/context.ts'
 import type { Edit } from '../../../versions/edit.ts'
@@ -131,9 +132,13 @@ export function edited(
   }
 }
 
-/** The first match applies, so the later rules come first. They also win for the same path. */
+/** The first match applies, so the later rules come first. They replace those that they hide. */
 function combinedRules(later?: MergeRules, earlier?: MergeRules): MergeRules | undefined {
-  return later === undefined ? earlier : { ...later, ...earlier, ...later }
+  if (later === undefined) return earlier
+  const kept = Object.entries(earlier ?? {}).filter(
+    ([path]) => !Object.keys(later).some((each) => coversPointer(each, path)),
+  )
+  return { ...later, ...Object.fromEntries(kept) }
 }
 
 function valueAfter(

@@ -104,6 +104,7 @@ function warnOfHiddenRules(pairs: readonly (readonly [path: string, rule: string
     warnOnce(
       'RINGKV_HIDDEN_RULE',
       `RingKV: the merge rule for ${describePointer(path)} never applies, because the rule for ${describePointer(first)} matches first: list that one later`,
+      `rules hidden by ${first}`,
     )
   }
 }
