@@ -164,7 +164,6 @@ const POLL_TIMEOUT_MS = 20_000
  */
 const OVERLOAD_AT_START_MS = 5_000
 const OVERLOAD_MS = 30_000
-const CANCEL_MS = 2_000
 /** Also the minimum time between two progress events. */
 const PROGRESS_INTERVAL_MS_MIN = 1_000
 const PROGRESS_INTERVAL_MS_MAX = 30_000
@@ -401,7 +400,7 @@ class Poll {
     return response
   }
 
-  /** Frees the watch at its node. Best effort: a node also forgets a watch that is not polled. */
+  /** Frees the watch at its node. It is retried, or an overloaded node would go on buffering. */
   private cancel(): void {
     const { core, node } = this
     const { dispatcher } = core
@@ -409,7 +408,7 @@ class Poll {
     const request = { watch: { ...this.request, token: CANCEL_TOKEN } }
     const ignore = (): void => undefined
     core
-      .invoke({ kind: 'once', request, node }, dispatcher.nowMs() + CANCEL_MS, undefined, ignore)
+      .invoke({ kind: 'read', request, node }, dispatcher.nowMs() + OVERLOAD_MS, undefined, ignore)
       .catch(ignore)
   }
 }

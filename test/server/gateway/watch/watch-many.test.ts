@@ -1,12 +1,13 @@
 /** Many watches at one gateway: shared feeds, bounded memory, limits, and watches that end. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import { rejectionError } from '../../../../src/base/errors.ts'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import {
   SOURCE_LIMITS,
   type SourceLimits,
 } from '../../../../src/server/gateway/watch/watch-sources.ts'
-import type { GatewayWatches } from '../../../../src/server/gateway/watch/watches.ts'
+import { GatewayWatches } from '../../../../src/server/gateway/watch/watches.ts'
 import type { WatchedShards } from '../../../../src/server/store/replica/watched-shards.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { RigSdk } from '../../../cluster/rig/rig-sdk.ts'
@@ -250,6 +251,23 @@ describe('many watches at one gateway', () => {
     await cluster.time.until(() => atGateways() === 1 && atLeaders() === 1, 'one watch', 1_000)
     await cluster.waitFor(Promise.all([kv.close(), closed]))
     await cluster.time.until(() => atGateways() + atLeaders() === 0, 'no watch', 1_000)
+  })
+
+  it('frees a gateway that was overloaded when the watch ended', async () => {
+    const poll = sinon.stub(GatewayWatches.prototype, 'poll').callThrough()
+    await start()
+    const kv = await new RigSdk(cluster).connect('reader')
+    const events = kv.watch({ key: 'quiet', progress: true })
+    await cluster.waitFor(events.next())
+    const refusal = rejectionError('OVERLOADED', 'too many requests')
+    poll.throws(refusal)
+    await cluster.waitFor(events.return())
+    await cluster.time.pass(3_000)
+    assert.equal(atGateways(), 1)
+    poll.resetBehavior()
+    poll.callThrough()
+    await cluster.time.until(() => atGateways() === 0, 'no watch', 3_000)
+    await cluster.waitFor(kv.close())
   })
 
   it('is forgotten by the leaders after one long poll when the gateway dies', async () => {
