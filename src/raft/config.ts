@@ -78,7 +78,7 @@ export interface RaftConfig {
    * Number of consecutive campaigns that use a shortened timeout, so that candidates retry soon
    * after a split vote; 0 = none. A pre-vote and the vote after it count as two. Later campaigns
    * use the full election timeout, which a group with slow disks or a slow network needs to elect a
-   * leader.
+   * leader. So do transfers.
    */
   readonly shortCampaigns: number
   /**

@@ -65,7 +65,8 @@ export function startElection(state: RaftState, cause: ElectionCause): void {
 export function campaign(state: RaftState, kind: CampaignKind): void {
   if (kind === 'pre-vote') becomePreCandidate(state)
   else becomeCandidate(state)
-  if (state.campaigns++ < state.config.shortCampaigns) shortenTimeout(state)
+  // A transfer has no rival, so if its votes are late, giving up early only delays it.
+  if (state.campaigns++ < state.config.shortCampaigns && kind !== 'transfer') shortenTimeout(state)
   const isPreVote = kind === 'pre-vote'
   const term = isPreVote ? state.term + 1 : state.term
   const type = isPreVote ? 'MsgPreVote' : 'MsgVote'

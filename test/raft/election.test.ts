@@ -89,6 +89,15 @@ describe('raft elections', () => {
     assert.equal(replica.node.term, 4)
   })
 
+  it('wait a full timeout for the votes of a leadership transfer', () => {
+    const replica = new TestReplica({ config: { shortCampaigns: 4 } })
+    replica.receive('MsgHeartbeat', 2, { term: 1 })
+    replica.receive('MsgTimeoutNow', 2, { term: 1 })
+    replica.tick(ELECTION_TICKS - 1)
+    replica.receive('MsgVoteResp', 2, { term: 2 })
+    assert.deepEqual([replica.node.role, replica.node.term], ['leader', 2])
+  })
+
   it('remember a vote across a restart', () => {
     const before = new TestReplica()
     before.receive('MsgVote', 2, { term: 3 })
