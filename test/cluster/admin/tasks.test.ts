@@ -205,6 +205,14 @@ describe('the tasks of a cluster', () => {
     assert.equal(intentOf(4), 'member')
   })
 
+  it('drain a node again through a gateway that has not seen its undrain', async () => {
+    await ended((await drain(4)).task?.id)
+    cluster.network.tap = ({ kind }) => (kind === 'map-update' ? 'hold' : 'pass')
+    await waitFor(undrainNode(gateway(1), new wire.UndrainNodeRequest({ node: 4 })))
+    assert.equal(intentOf(4), 'draining')
+    assert.equal((await drain(4)).task?.text, 'drain node 4')
+  })
+
   it('remove a node once it is empty, and keep reporting it as removed', async () => {
     await cluster.time.until(() => holders().length === 3, 'three replicas')
     const { task } = await drain(4, { remove: true }, 1)

@@ -2,7 +2,7 @@
  * The Admin RPCs for a node's lifecycle: drain, remove (decommission), undrain, and leader
  * eviction.
  */
-import { invalid, RingKvError } from '../../../base/errors.ts'
+import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -40,7 +40,13 @@ export async function drainNode(
     return replicaOn(descriptor, target) !== undefined
   })
   if (!remove && intent === 'draining' && descriptors.length === 0) {
-    return { nothing: `node ${id} is already drained` }
+    // This node's view may not show an undrain yet. The command only returns the record.
+    const same = { kind: 'set-node-liveness', node: target, from: liveness, to: liveness } as const
+    const reply = await proposeWithRetry(node, same).catch((error: unknown) => {
+      if (!hasCode(error, 'CONFLICT')) throw error
+    })
+    if (reply?.kind === 'node' && reply.node.intent === intent)
+      return { nothing: `node ${id} is already drained` }
   }
   // Placement takes a few seconds to notice a failure. Accept a node that the listings already show
   // as suspect.
