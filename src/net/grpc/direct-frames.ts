@@ -1,5 +1,5 @@
 /**
- * A fast path for the small messages of long-lived streams. grpc-js passes every message through
+ * A fast path for the messages of long-lived streams. grpc-js passes every message through
  * several promises, `nextTick` callbacks and an object stream, and pauses the HTTP/2 stream
  * meanwhile. A lone write takes six messages.
  *
@@ -14,16 +14,19 @@ import { clientLayersOf, serverLayersOf, type CallLayers } from './grpc-internal
 
 /** A gRPC message starts with a compression flag of one byte and a length of four. */
 const PREFIX_BYTES = 5
-/** Larger messages would gain little. Every send limit in channel.ts is far above this size. */
-const DIRECT_BYTES_MAX = 64 << 10
+/** Up to this size, copying a message behind its prefix is cheaper than a second write. */
+const COPIED_BYTES_MAX = 64 << 10
 
 type Accepted = (error?: Error | null) => void
 
-/** @param call as passed to the handler of a method with a response stream */
-export function useDirectServerFrames(call: Writable | Duplex): void {
+/**
+ * @param call as passed to the handler of a method with a response stream
+ * @param bytesMax larger messages go through the library, which reports the progress of each
+ */
+export function useDirectServerFrames(call: Writable | Duplex, bytesMax?: number): void {
   const layers = serverLayersOf(call)
   if (layers === undefined) return
-  sendDirectly(call, layers, (accepted) => accepted())
+  sendDirectly(call, layers, (accepted) => accepted(), bytesMax)
   if ('read' in call) receiveDirectly(call, layers)
 }
 
@@ -42,14 +45,15 @@ function sendDirectly(
   call: Writable,
   layers: CallLayers,
   report: (accepted: Accepted) => void,
+  bytesMax = COPIED_BYTES_MAX,
 ): void {
   const { stream } = layers
   const write = call.write.bind(call)
   call.write = ((message: Buffer, accepted?: Accepted): boolean => {
     const isOpen = call.writable && stream.writable && !stream.closed
     const isNext = call.writableLength === 0 && layers.isDrained()
-    if (!isOpen || !isNext || message.length > DIRECT_BYTES_MAX) return write(message, accepted)
-    return stream.write(withPrefix(message), (error) => {
+    if (!isOpen || !isNext || message.length > bytesMax) return write(message, accepted)
+    return writePrefixed(stream, message, (error) => {
       // A failed write closes the stream, and the library then ends the call.
       if (!error && accepted !== undefined) report(accepted)
     })
@@ -77,12 +81,19 @@ function isOneMessage(chunk: Buffer, bytesMax: number): boolean {
   return size >= 0 && size <= bytesMax && chunk[0] === 0 && chunk.readUInt32BE(1) === size
 }
 
-function withPrefix(message: Buffer): Buffer {
-  const bytes = Buffer.allocUnsafe(PREFIX_BYTES + message.length)
+function writePrefixed(stream: Writable, message: Buffer, written: Accepted): boolean {
+  const isCopied = message.length <= COPIED_BYTES_MAX
+  const bytes = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? message.length : 0))
   bytes[0] = 0
   bytes.writeUInt32BE(message.length, 1)
-  bytes.set(message, PREFIX_BYTES)
-  return bytes
+  if (isCopied) bytes.set(message, PREFIX_BYTES)
+  else {
+    // The stream completes one write per event-loop turn at best, so these must form one.
+    stream.cork()
+    process.nextTick(() => stream.uncork())
+    stream.write(bytes)
+  }
+  return stream.write(isCopied ? bytes : message, written)
 }
 
 /** Copies, because a view would retain everything that was read from the socket with the chunk. */

@@ -23,6 +23,8 @@ export interface FrameQueueOptions {
   readonly scheduler: Scheduler
   /** A frame is closed once it reaches this size, in bytes. */
   readonly frameBytes: number
+  /** What the stream may be writing at once, and so in one event-loop turn. Default: 1 MiB. */
+  readonly bytesInFlight?: number
   /** Adds the frame's own fields (a clock, a name) when it is closed. */
   readonly finish?: (frame: FrameBuilder) => void
   /** Runs after every flush, and when no frame is in flight any more. */
@@ -44,7 +46,12 @@ export class FrameQueue {
 
   constructor(stream: FrameStream, options: FrameQueueOptions) {
     this.options = options
-    this.sender = new FrameSender(stream, () => this.flush(), options.flushed)
+    this.sender = new FrameSender(
+      stream,
+      () => this.flush(),
+      options.flushed,
+      options.bytesInFlight,
+    )
   }
 
   /** Bytes that have not been handed to the stream yet. */

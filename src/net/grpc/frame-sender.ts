@@ -16,6 +16,7 @@ export class FrameSender {
   private readonly stream: FrameStream
   private readonly onCapacity: () => void
   private readonly onDrained: (() => void) | undefined
+  private readonly bytesMax: number
   private frames = 0
   private bytes = 0
   private blocked = false
@@ -26,7 +27,13 @@ export class FrameSender {
    * @param onCapacity runs when capacity is available again after `hasCapacity` was false
    * @param onDrained runs when the stream has accepted every frame
    */
-  constructor(stream: FrameStream, onCapacity: () => void, onDrained?: () => void) {
+  constructor(
+    stream: FrameStream,
+    onCapacity: () => void,
+    onDrained?: () => void,
+    bytesMax = BYTES_IN_FLIGHT_MAX,
+  ) {
+    this.bytesMax = bytesMax
     this.stream = stream
     this.onCapacity = onCapacity
     this.onDrained = onDrained
@@ -37,7 +44,7 @@ export class FrameSender {
    */
   get hasCapacity(): boolean {
     if (this.stopped) return false
-    const isBelowLimits = this.frames < FRAMES_IN_FLIGHT_MAX && this.bytes < BYTES_IN_FLIGHT_MAX
+    const isBelowLimits = this.frames < FRAMES_IN_FLIGHT_MAX && this.bytes < this.bytesMax
     if (!isBelowLimits) this.blocked = true
     return isBelowLimits
   }

@@ -21,7 +21,7 @@ import type { ForwardResponse, NodeHandlers } from './transport.ts'
 const FRAME_BYTES = 1 << 18
 /** Bytes of unsent responses at which the caller's requests are no longer read. */
 const UNSENT_BYTES_MAX = 32 << 20
-/** Unsent and reserved bytes at which a reply of more than `SMALL_BYTES` waits. */
+/** Unsent bytes at which a reply of more than `SMALL_BYTES` waits. */
 const BACKLOG_BYTES_MAX = 4 << 20
 const SMALL_BYTES = 16 << 10
 
@@ -54,10 +54,11 @@ export class ForwardServer {
     this.call = call
     this.options = options
     this.handlers = handlers
-    useDirectServerFrames(call)
+    useDirectServerFrames(call, BACKLOG_BYTES_MAX)
     this.responses = new FrameQueue(call, {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,
+      bytesInFlight: BACKLOG_BYTES_MAX,
       finish: (frame) => frame.addUint64(FRAME_CLOCK, options.clockReading()),
       flushed: () => this.throttle(),
     })
@@ -112,7 +113,9 @@ export class ForwardServer {
     const scope: RequestScope = {
       commandSent: () => undefined,
       queueForReply: (bytes) => {
-        if (bytes <= SMALL_BYTES || reserved > 0 || this.hasRoom) return undefined
+        // If reservations counted here, each dropped reply would cause the next to be dropped.
+        const isBacklogged = this.responses.unsentBytes >= BACKLOG_BYTES_MAX
+        if (bytes <= SMALL_BYTES || reserved > 0 || !isBacklogged) return undefined
         return (start) => {
           const reserve = (): void => {
             if (hasResponded) return
@@ -145,13 +148,9 @@ export class ForwardServer {
     }
   }
 
-  private get hasRoom(): boolean {
-    return this.responses.unsentBytes + this.reservedBytes < BACKLOG_BYTES_MAX
-  }
-
   private throttle(): void {
     for (const start of this.waiting) {
-      if (!this.hasRoom) break
+      if (this.responses.unsentBytes + this.reservedBytes >= BACKLOG_BYTES_MAX) break
       this.waiting.delete(start)
       start()
     }

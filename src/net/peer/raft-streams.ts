@@ -28,6 +28,8 @@ import type { PeerHeartbeat, NodeHandlers, RaftEnvelope, StoredHeadsMessage } fr
 const FRAME_BYTES = 1 << 20
 /** Maximum queued bytes per peer; beyond it new messages are dropped. */
 const UNSENT_BYTES_MAX = 32 << 20
+/** Entries are dropped sooner, or a backlog of them would stop heartbeats and cause elections. */
+const ENTRIES_UNSENT_BYTES_MAX = 24 << 20
 /** Queued bytes beyond which stored heads are dropped, to leave a slow link to the log. */
 const STORED_HEADS_UNSENT_BYTES_MAX = 1 << 20
 /** The HTTP/2 receive window, in bytes. */
@@ -54,11 +56,12 @@ export class RaftSender {
 
   constructor(call: ListenCall, options: RaftStreamOptions) {
     this.call = call
-    useDirectServerFrames(call)
+    useDirectServerFrames(call, WINDOW_BYTES)
     let first = true
     this.queue = new FrameQueue(call, {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,
+      bytesInFlight: WINDOW_BYTES,
       finish: (frame) => {
         frame.addUint64(FRAME_CLOCK, options.clockReading())
         if (first) frame.addString(FRAME_BOOT_ID, options.bootId)
@@ -72,7 +75,8 @@ export class RaftSender {
 
   /** Whether the message was queued; false = dropped. */
   send(envelope: RaftEnvelope): boolean {
-    if (this.queue.unsentBytes >= UNSENT_BYTES_MAX) return false
+    const limit = envelope.message.entries.length > 0 ? ENTRIES_UNSENT_BYTES_MAX : UNSENT_BYTES_MAX
+    if (this.queue.unsentBytes >= limit) return false
     this.queue.add(FRAME_MESSAGES, wire.RaftMessage, encodeRaft(envelope))
     return true
   }

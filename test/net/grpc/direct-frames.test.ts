@@ -48,6 +48,7 @@ describe('direct frames', () => {
   let cleanups: (() => void)[]
   /** How often grpc-js has serialized or deserialized a message, on either side. */
   let libraryCalls: number
+  let directBytes: number | undefined
   const counted = (message: Buffer): Buffer => {
     libraryCalls++
     return message
@@ -56,6 +57,7 @@ describe('direct frames', () => {
   beforeEach(() => {
     cleanups = []
     libraryCalls = 0
+    directBytes = undefined
   })
 
   afterEach(() => {
@@ -72,7 +74,7 @@ describe('direct frames', () => {
     }
     const accepted = new Promise<Duplex>((done) => {
       const handler = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-        useDirectServerFrames(call)
+        useDirectServerFrames(call, directBytes)
         call.sendMetadata(new Metadata())
         done(call)
       }
@@ -127,6 +129,19 @@ describe('direct frames', () => {
     }
     assert.deepEqual(echoes, sent)
     assert.equal(libraryCalls, 0)
+  })
+
+  it('skip it for the large messages of a server that allows them, and keep the order', async () => {
+    directBytes = 1 << 20
+    const { client, server } = await pair()
+    const sizes = [65_537, 3, 65_536, 1 << 20, 2 << 20, 70_000, 5]
+    const sent = sizes.map((size) => Buffer.alloc(size, `${size}`))
+    for (const message of sent) server.write(message)
+    assert.equal(server.writableLength, 3, 'the library has the oversized one and those after it')
+    server.end()
+    const received = collect(client)
+    await once(client, 'end')
+    assert.deepEqual(received, sent)
   })
 
   for (const [from, to] of [

@@ -491,6 +491,16 @@ describe('grpc transport', () => {
       one.transport.sendRaft(two.id, envelope(101))
       await until(() => two.handlers.envelopes.at(-1)?.envelope.message.index === 101)
     })
+
+    it('without entries pass a queue that is full of entries', async () => {
+      const [one, two] = await pair()
+      while (one.transport.counters.raftDropped === 0)
+        one.transport.sendRaft(two.id, envelope(1, 1e6))
+      const { shard, message } = envelope(2)
+      one.transport.sendRaft(two.id, { shard, message: { ...message, entries: [] } })
+      assert.equal(one.transport.counters.raftDropped, 1)
+      await until(() => two.handlers.envelopes.at(-1)?.envelope.message.index === 2)
+    })
   })
 
   it('carries peer heartbeats intact, with and without shards, between the messages', async () => {
@@ -703,6 +713,8 @@ describe('grpc transport', () => {
       await Promise.all(large.slice(0, 4))
       for (let round = 0; round < 2; round++) {
         await until(() => turns.length === 4)
+        // The stream is idle while those are read again, so a new reply need not wait.
+        assert.equal((await read('l')).kind, 'read-reply')
         for (const send of turns.splice(0)) send()
       }
       for (const { kind } of await Promise.all(large)) assert.equal(kind, 'read-reply')
