@@ -85,8 +85,17 @@ const ROW_BYTES = 64
 const LOOKUPS = 1000
 /** Maximum lookups in flight. Each may return a value of any size, which is unknown beforehand. */
 const CONCURRENT_LOOKUPS = 16
-/** Maximum heads fetched at once. Only the size of those with a large row is known beforehand. */
-const CONCURRENT_GETS = 64
+/** Maximum heads fetched at once, until some of them have shown their size. */
+export const CONCURRENT_GETS = 64
+
+/**
+ * The same afterwards. Each trip to the engine takes a turn of the event loop, which is long under
+ * load. Later heads may be larger, so this grows only with the limit, as the page's memory does.
+ */
+export function headsPerTrip({ limit, maxBytes }: PageLimits, source: HeadSource): number {
+  const fitting = Math.floor(((maxBytes + SLACK_BYTES) * source.keys) / source.bytes) || 0
+  return Math.max(CONCURRENT_GETS, Math.min(limit >> 3, fitting, 512))
+}
 
 export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
   const { keys = 0, bytes = 0 } = state.usage.get(keyspace) ?? {}
@@ -205,12 +214,13 @@ export class PageRows {
     return true
   }
 
-  private fetchCount({ keys, bytes }: HeadSource): number {
+  private fetchCount(source: HeadSource): number {
     const wanted = Math.max(this.read.limit - this.rows.length, this.fetchAhead)
-    const headBytes = this.headBytes ?? bytes / Math.max(keys, 1)
+    const headBytes = this.headBytes ?? source.bytes / Math.max(source.keys, 1)
     const fitting = Math.ceil((this.fetchBytesLeft - SLACK_BYTES / 2) / Math.max(headBytes, 1))
     this.fetchAhead = Math.min(this.fetchAhead * GROWTH, CONCURRENT_GETS)
-    return Math.max(1, Math.min(wanted, fitting, CONCURRENT_GETS))
+    const most = this.headBytes === undefined ? CONCURRENT_GETS : headsPerTrip(this.read, source)
+    return Math.max(1, Math.min(wanted, fitting, most))
   }
 
   /** The heads of the first `count` candidates, which fit the budget. Some may have none. */
@@ -221,7 +231,9 @@ export class PageRows {
     const keys = candidates
       .filter((candidate) => !isFrozen(candidate))
       .map(({ source, token, key }) => headKey(source.segment, keyspace, token, key))
-    const found = keys.length === 0 ? [] : yield { keys, maxBytes: this.fetchBytesLeft }
+    const filling = Math.max(this.read.maxBytes - this.bytes - ROW_BYTES, SLACK_BYTES)
+    const maxBytes = Math.min(filling, this.fetchBytesLeft)
+    const found = keys.length === 0 ? [] : yield { keys, maxBytes }
     const heads: ScanHead[] = []
     let bytes = 0
     let next = 0

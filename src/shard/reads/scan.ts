@@ -28,8 +28,10 @@ import type { ShardState } from '../state/shard-state.ts'
 import type { DenseRanges } from './dense-ranges.ts'
 import {
   byPosition,
+  CONCURRENT_GETS,
   freezeHeads,
   GROWTH,
+  headsPerTrip,
   overlay,
   PageRows,
   SLACK_BYTES,
@@ -151,16 +153,18 @@ class ScanPlan {
 
   /**
    * The first read is sized for the row limit, and suffices if the keys are live. Further reads
-   * grow geometrically.
+   * grow geometrically. A long page first takes a sample, to learn the size of its heads.
    */
   private *walk(): EngineReads<ScanPage> {
     const { read, found } = this
     const budget = read.token === undefined ? RING_ROWS : PARTITION_ROWS
     let rowsLeft = Math.max(read.limit, budget) + SLACK_ROWS
+    const perTrip = headsPerTrip(read, this.source)
     let range = {
       ...boundsOf(this.source.segment, read, this.range),
       reverse: read.reverse,
-      limit: read.limit + SLACK_ROWS,
+      limit: (perTrip > CONCURRENT_GETS ? 0 : read.limit) + SLACK_ROWS,
+      rowsPerTrip: SLACK_ROWS,
       maxBytes: read.maxBytes + SLACK_BYTES,
       // A scan across partitions also passes keys outside [start, end).
       needsValue: (key: Buffer) => covers(read, this.range, decodeHeadKey(key)),
@@ -175,8 +179,10 @@ class ScanPlan {
       rowsLeft -= rows.length
       const maxBytes = rows.reduce((left, row) => left - rowBytes(row), range.maxBytes)
       if (found.isFull || rowsLeft <= 0 || maxBytes <= 0) return this.endAt(found.last)
-      const limit = Math.min(range.limit * GROWTH, rowsLeft)
-      range = { ...rangeAfter(range, lastRow), limit, maxBytes }
+      const limit = Math.min(Math.max(range.limit * GROWTH, read.limit), rowsLeft)
+      const fitting = (rows.length * maxBytes) / (range.maxBytes - maxBytes)
+      const rowsPerTrip = Math.max(SLACK_ROWS, Math.min(fitting >> 2, perTrip))
+      range = { ...rangeAfter(range, lastRow), limit, maxBytes, rowsPerTrip }
     }
   }
 

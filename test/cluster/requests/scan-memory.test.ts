@@ -7,6 +7,7 @@ import { OrderedMerge } from '../../../src/server/gateway/read/ordered-merge.ts'
 import { KeyIndex } from '../../../src/server/common/indexes/key-index.ts'
 import type { Node } from '../../../src/server/node/node.ts'
 import { Ticket } from '../../../src/server/services/intake/ticket.ts'
+import { isHeadKey } from '../../../src/shard/rows/keys.ts'
 import { testIntake } from '../../server/services/intake/support.ts'
 import { keysFrom, OrderedData } from '../rig/ordered-data.ts'
 
@@ -14,7 +15,7 @@ const KEYS = 3000
 const LATENCY_MS = 20
 
 /** Sends a request through an intake, as a unary call would. */
-function ask(node: Node, request: wire.Request.$Properties) {
+function ask(node: Node, request: wire.Request.$Properties, peer = 'test') {
   const { clock, scheduler } = node.environment
   const intake = testIntake({ clock, scheduler, pools: node.pools })
   let settle!: (response: wire.Response.$Properties) => void
@@ -22,7 +23,7 @@ function ask(node: Node, request: wire.Request.$Properties) {
   const from = {
     client: '',
     actor: '',
-    peer: 'test',
+    peer,
     connected: true,
     respond: (_id: number, given: wire.Response.$Properties): void => {
       assert(ticket instanceof Ticket)
@@ -50,6 +51,31 @@ function fill(pool: Node['pools']['reads' | 'responses']): () => void {
   }
   pool.hold(holder, pool.limit)
   return () => pool.hold(holder, 0)
+}
+
+/** Records for how many rows each trip of a scan asks the engine. */
+function recordTrips({ cluster }: OrderedData): number[] {
+  const trips: number[] = []
+  for (const { directory } of cluster.running) {
+    const open = directory.engine.snapshot.bind(directory.engine)
+    sinon.stub(directory.engine, 'snapshot').callsFake(() => {
+      const snapshot = open()
+      return {
+        get: (key) => snapshot.get(key),
+        close: () => snapshot.close(),
+        multiGet: (keys) => {
+          trips.push(keys.length)
+          return snapshot.multiGet(keys)
+        },
+        iterate: async (range) => {
+          const [rows, size] = [await snapshot.iterate(range), range.rowsPerTrip ?? 1]
+          if (isHeadKey(range.gte)) for (let at = 0; at < rows.length; at += size) trips.push(size)
+          return rows
+        },
+      }
+    })
+  }
+  return trips
 }
 
 describe('the reads of scans', () => {
@@ -122,11 +148,42 @@ describe('the reads of scans', () => {
     const { error } = await data.run(impatient.response)
     assert.equal(error?.name, 'OVERLOADED')
     assert.match(error.message!, /building its key index/)
-    assert.equal(walks(), 6, 'one for each shard')
+    assert.equal(walks(), 1, 'the first shard of one scan')
     gone!.from.connected = false
     for (const { response } of [first!, last!])
       assert.equal((await data.run(response)).scan?.rows?.length, 10)
     assert.equal(gateway().requests.gateway.context.walks.size, 0)
+  })
+
+  it('that read all keys take turns by connection', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    const order: string[] = []
+    const pages = ['a', 'a', 'a', 'a', 'b'].map(async (peer) => {
+      const { response } = ask(gateway(), { scan: { keyOrder: true, limit: 10 } }, peer)
+      assert.equal((await response).scan?.rows?.length, 10)
+      order.push(peer)
+    })
+    await data.run(Promise.all(pages))
+    assert.deepEqual(order, ['a', 'a', 'b', 'a', 'a'])
+  })
+
+  it('learn that the index is missing without waiting for memory', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    const filled = data.cluster.running.map(({ node }) => fill(node.pools.reads))
+    const { response } = scan({ limit: 10 })
+    await data.cluster.time.pass(500)
+    const { size } = gateway().requests.gateway.context.walks
+    for (const empty of filled) empty()
+    assert.deepEqual([size, (await data.run(response)).scan?.rows?.length], [1, 10])
+  })
+
+  it('take many small heads from the engine at once', async () => {
+    const trips = recordTrips(data)
+    for (const keyOrder of [true, false]) {
+      assert.equal((await data.run(scan({ keyOrder }).response)).scan?.rows?.length, KEYS)
+      const { length } = trips.splice(0)
+      assert(length > 0 && length <= KEYS / 75, `${length} trips`)
+    }
   })
 
   it('that read all keys give up their turn after an exception', async () => {
@@ -170,6 +227,19 @@ describe('the reads of scans', () => {
     routed.restore()
     const { scan: page } = await data.run(scan({}, 10_000).response)
     assert.equal(page?.rows?.length, KEYS)
+  })
+
+  it('that are slow keep their memory for half their time while the node is overloaded', async () => {
+    const { load, pools, requests } = gateway()
+    sinon.stub(load, 'isOverloaded').get(() => true)
+    sinon.stub(requests.router, 'read')
+    scan({}, 12_000)
+    const reserved = pools.responses.usedBytes
+    await data.cluster.time.pass(5_000)
+    assert(reserved > 0)
+    assert.equal(pools.responses.usedBytes, reserved)
+    await data.cluster.time.pass(2_000)
+    assert.equal(pools.responses.usedBytes, 0)
   })
 
   it('take turns on a replica, from whichever gateway they come', async () => {
@@ -260,6 +330,24 @@ describe('a burst of reads whose rows are far larger than estimated', () => {
     const responses = await burst({ batchGet: { keys: keys.map((key) => Buffer.from(key)) } })
     for (const { batchGet } of responses) assert.equal(batchGet?.rows?.length, keys.length)
     assert(most > keys.length && most * 120_000 <= node.pools.reads.bytesMax, `${most} values`)
+  })
+})
+
+describe('a scan of heads that are far larger than the mean', () => {
+  afterEach(() => sinon.restore())
+
+  it('takes few from the engine at once', async () => {
+    const data = await OrderedData.started({ seed: 3, nodes: 1, settings: { initialShards: 1 } })
+    await data.put(keysFrom('s', 2000))
+    await data.put(keysFrom('{p}', 150), 'x'.repeat(20_000))
+    await data.cluster.time.pass(15_000)
+    const trips = recordTrips(data)
+    for (const range of [{ start: Buffer.from('t') }, { partitionOf: Buffer.from('{p}') }]) {
+      const scan = { keyOrder: true, limit: 10_000, ...range }
+      const { error } = await data.run(ask(data.cluster.node(1).node, { scan }).response)
+      const most = Math.max(...trips.splice(0))
+      assert(!error && most > 0 && most <= 64, `${most} heads`)
+    }
   })
 })
 

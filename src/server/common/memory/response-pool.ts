@@ -14,14 +14,19 @@ const FIRST_READS_SHARE = 4 / 5
 export interface Reader {
   /** Identifies the connection. */
   readonly peer: string
+  /** The kind of request. */
+  readonly body?: string | undefined
 }
+
+/** Each kind of request on a connection has a queue, so that gets do not wait behind scans. */
+const queueOf = ({ peer, body = '' }: Reader): string => peer + body
 
 export class ResponsePool extends EvictingPool<Evictable & Reader> {
   /** The bytes of the requests that are gathering rows, oldest first. */
   private readonly rows = new Map<Reader, number>()
   private rowBytes = 0
   private readonly byPeer = new Map<string, number>()
-  /** A queue for each connection, and one for each request that holds rows and needs more. */
+  /** The queues of `queueOf`, and one for each request that holds rows and needs more. */
   private readonly waiting = new Map<unknown, Set<Reader>>()
   /** The waiting reads of each request in those queues. */
   private readonly waiters = new Map<Reader, Set<() => void>>()
@@ -42,7 +47,8 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     else this.rows.set(reader, bytes)
     this.rowBytes += change
     // Its other reads must not stay behind a request that waits for these rows to be released.
-    if (bytes > 0 && this.waiting.get(reader.peer)?.delete(reader) === true) this.enqueue(reader)
+    if (bytes > 0 && this.waiting.get(queueOf(reader))?.delete(reader) === true)
+      this.enqueue(reader)
     this.changed(reader, change)
   }
 
@@ -77,7 +83,7 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   }
 
   private enqueue(reader: Reader): void {
-    const key = this.rows.has(reader) ? reader : reader.peer
+    const key = this.rows.has(reader) ? reader : queueOf(reader)
     this.waiting.set(key, (this.waiting.get(key) ?? new Set<Reader>()).add(reader))
   }
 
@@ -85,7 +91,7 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     const waiters = this.waiters.get(reader)
     if (waiters?.delete(start) !== true || waiters.size > 0) return
     this.waiters.delete(reader)
-    for (const key of [reader, reader.peer]) this.waiting.get(key)?.delete(reader)
+    for (const key of [reader, queueOf(reader)]) this.waiting.get(key)?.delete(reader)
   }
 
   /** The queues take turns: one that was served moves to the end, and is visited again. */

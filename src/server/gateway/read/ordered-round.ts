@@ -70,7 +70,7 @@ export class OrderedRound {
   /** The tokens of nodes without a key index, until they are walked. */
   private readonly unindexed: TokenRange[] = []
   private inFlight = 0
-  private isWalking = false
+  private inFlightMax = REQUESTS_MAX
   private isSending = false
 
   /** @param done is not called if the page fails */
@@ -179,7 +179,8 @@ export class OrderedRound {
   }
 
   private startWalks(): void {
-    this.isWalking = true
+    // A reply that fills the page narrows the range of all later requests, so start with few.
+    this.inFlightMax = 1
     for (const range of this.unindexed.splice(0))
       this.queueWalk(range, { token: range.start, key: NO_KEY })
     this.send()
@@ -204,6 +205,7 @@ export class OrderedRound {
         const end = Math.min(shardEnd ?? range.end, range.end)
         const rows = reply.rows.filter(({ key }) => tokenOf(keyspace, key, rule) < end)
         merge.add([range], rows, completeTo)
+        this.inFlightMax = Math.min(this.inFlightMax + 1, WALKS_MAX)
         if (reply.next !== undefined && reply.next.token < end) this.queueWalk(range, reply.next)
         else if (end < range.end) this.queueWalk(range, { token: end, key: NO_KEY })
       }
@@ -222,7 +224,7 @@ export class OrderedRound {
     if (this.isSending) return
     this.isSending = true
     while (this.queue.length > 0 && !this.reads.isFinished) {
-      if (this.inFlight >= (this.isWalking ? WALKS_MAX : REQUESTS_MAX)) break
+      if (this.inFlight >= this.inFlightMax) break
       this.inFlight++
       this.queue.pop()!()
     }

@@ -16,7 +16,7 @@ import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import { rowsMemory } from '../../common/calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
 import { acquire, type Refusal } from '../../common/memory/acquire.ts'
-import { WaitingPool } from '../../common/memory/pool.ts'
+import { ResponsePool } from '../../common/memory/response-pool.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { QueryTimestamps } from './query-timestamps.ts'
@@ -26,7 +26,8 @@ import { PAGE_BYTES, scanError } from './scan-cursors.ts'
 const ROW_BYTES_GUESS = 4096
 /**
  * After this many milliseconds only the rows that have arrived are charged, so that pages which
- * wait for a lock or a leader do not keep out the others.
+ * wait for a lock or a leader do not keep out the others. Under overload all pages are slow, so
+ * they keep the estimate for half their time, or the replies would be dropped and read again.
  */
 const ESTIMATE_MS = 1_000
 /** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
@@ -54,7 +55,7 @@ export class PageReads {
   private readonly account = currentScope()?.account
   private readonly routeOptions = { isAbandoned: () => this.isFinished }
   private timer: Timer | undefined
-  private turns: WaitingPool | undefined
+  private turns: ResponsePool | undefined
   private cancelWait: (() => void) | undefined
   private estimate = 0
   private bytes = 0
@@ -79,6 +80,11 @@ export class PageReads {
     this.startMs = earlier?.startMs ?? context.options.monotonic.monotonicMs()
   }
 
+  /** Connections take turns to walk. */
+  get peer(): string {
+    return this.from.peer
+  }
+
   /** Whether half of the request's time has passed, so that the page should end soon. */
   get isLate(): boolean {
     return this.context.options.monotonic.monotonicMs() >= (this.startMs + this.deadlineMs) / 2
@@ -92,8 +98,8 @@ export class PageReads {
       replies * (Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES)
     const begin = (): void => {
       account?.keepRows(0, (this.estimate = bytes))
-      this.timer = this.context.router.options.scheduler.after(ESTIMATE_MS, () => {
-        account?.keepRows(this.bytes, (this.estimate = 0))
+      this.timer = this.context.router.options.scheduler.every(ESTIMATE_MS, () => {
+        if (this.isLate || !this.context.options.load.isOverloaded) this.dropEstimate()
       })
       start()
     }
@@ -112,28 +118,29 @@ export class PageReads {
     const { walks, router } = this.context
     const { deadlineMs } = this
     const call = this.turns === undefined ? this : { startMs: deadlineMs, deadlineMs }
-    const turns = (this.turns = walks.get(this.page.keyspace) ?? new WaitingPool(1))
+    const turns = (this.turns = walks.get(this.page.keyspace) ?? new ResponsePool(PAGE_BYTES))
     walks.set(this.page.keyspace, turns)
     this.timeoutAdvice = NO_INDEX
+    this.dropEstimate()
     currentScope()?.onFailure?.(() => this.finish())
     const done = (refusal?: Refusal): void => {
       if (refusal) this.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
       else {
-        turns.hold(this, 1)
+        turns.holdRows(this, PAGE_BYTES)
         // Not within the response of another request.
         router.options.scheduler.endOfTurn(bindToScope(start))
       }
     }
-    if (turns.hasRoom) done()
-    else this.cancelWait = acquire(turns.queue, router.options, call, done)
+    if (turns.hasRoom(this)) done()
+    else this.cancelWait = acquire((next) => turns.wait(this, next), router.options, call, done)
   }
 
   endTurn(): void {
     if (this.turns === undefined) return
     const { walks } = this.context
     this.cancelWait?.()
-    this.turns.release(this)
-    if (walks.get(this.page.keyspace)?.holders === 0) walks.delete(this.page.keyspace)
+    this.turns.holdRows(this, 0)
+    if (walks.get(this.page.keyspace)?.usedBytes === 0) walks.delete(this.page.keyspace)
   }
 
   read<Kind extends 'scan' | 'ordered'>(
@@ -191,6 +198,11 @@ export class PageReads {
       ? new RingKvError(error.code, `${error.message}; ${timeoutAdvice}`)
       : scanError(page, error)
     this.context.respondError(this.from, this.request.id, advised)
+  }
+
+  private dropEstimate(): void {
+    this.timer?.cancel()
+    this.account?.keepRows(this.bytes, (this.estimate = 0))
   }
 
   private finish(): void {

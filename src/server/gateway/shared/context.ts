@@ -29,7 +29,7 @@ import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import type { ClusterState } from '../../common/cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import { boundId } from '../access/bound-ids.ts'
-import type { WaitingPool } from '../../common/memory/pool.ts'
+import type { ResponsePool } from '../../common/memory/response-pool.ts'
 import type { Pools } from '../../common/memory/pools.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { KeyRef } from './shard-fragments.ts'
@@ -71,6 +71,7 @@ export interface GatewayOptions {
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
   readonly pools: Pools
+  readonly load: { readonly isOverloaded: boolean }
   readonly clusterId: string
   /**
    * The client id in operation ids that this gateway mints: 32 hexadecimal digits, random for each
@@ -106,7 +107,7 @@ export class GatewayContext {
   readonly options: GatewayOptions
   readonly formerKeyspaces: FormerKeyspaces
   /** The turns of the pages that read a whole keyspace, for lack of a key index. */
-  readonly walks = new Map<KeyspaceId, WaitingPool>()
+  readonly walks = new Map<KeyspaceId, ResponsePool>()
   /** Mints operation ids for unary calls that supply none. */
   private readonly ids: OperationIds
 

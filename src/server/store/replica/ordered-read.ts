@@ -72,9 +72,10 @@ export function serveOrdered(
       call.onReadOutcome(abandoned())
       return
     }
-    if (!admitRead(call, environment, isolated, readPage)) return
     const { keyIndex } = environment
     const { keyspace, query } = read
+    const readsRows = query !== undefined || keyIndex.serves(keyspace)
+    if (readsRows && !admitRead(call, environment, isolated, readPage)) return
     const index = query && keyIndex.fields.find({ keyspace, ...query })
     const complete = index?.serves(keyspace) === true ? index : undefined
     if (complete !== undefined && read.at < expired.deletedUpTo) {
@@ -108,7 +109,7 @@ export function serveOrdered(
     const rowsPerCandidate = stored / tokenCount(covered)
     let reads: EngineReads<OrderedPage | undefined> | undefined
     if (plan === undefined)
-      reads = keyIndex.serves(keyspace) ? orderedPage(read, shards, rowsPerCandidate) : undefined
+      reads = readsRows ? orderedPage(read, shards, rowsPerCandidate) : undefined
     else if (complete !== undefined) reads = plan.page(rowsPerCandidate)
     else reads = plan.walk(keyIndex.listingOf(keyspace))
     if (reads === undefined) {

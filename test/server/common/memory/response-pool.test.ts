@@ -43,6 +43,14 @@ describe('the pool of responses', () => {
     assert.deepEqual([events, pool.usedBytes], [['a', 'b', 'a', 'b'], 80 * MIB])
   })
 
+  it('does not keep the gets of a connection behind its scans', () => {
+    const full = unsent('full', 100)
+    for (const body of ['scan', 'scan', 'scan', 'get'])
+      pool.wait({ peer: 'a', body }, () => events.push(body))
+    pool.hold(full, 0)
+    assert.deepEqual(events, ['scan', 'get', 'scan', 'scan'])
+  })
+
   it('lets the oldest request grow, when all hold some rows and need more', () => {
     const [oldest, later] = [{ peer: 'oldest' }, { peer: 'later' }]
     for (const reader of [oldest, later]) pool.holdRows(reader, 40 * MIB)
