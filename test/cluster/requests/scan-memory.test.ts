@@ -351,6 +351,25 @@ describe('a scan of heads that are far larger than the mean', () => {
   })
 })
 
+describe('a slow page', () => {
+  afterEach(() => sinon.restore())
+
+  it('ends early on an overloaded node, so that its error reaches the caller in time', async () => {
+    const data = await OrderedData.started({ seed: 3, nodes: 1, settings: { initialShards: 1 } })
+    const [{ time }, only] = [data.cluster, data.cluster.node(1)]
+    only.engineLatencyMs = () => 20_000
+    const seconds = async (): Promise<number> => {
+      const startMs = time.nowMs
+      const { response } = ask(only.node, { timeoutMs: 10_000, scan: { keyOrder: true } })
+      assert.equal((await data.run(response)).error?.name, 'DEADLINE')
+      return Math.round((time.nowMs - startMs) / 1000)
+    }
+    assert.equal(await seconds(), 10)
+    sinon.stub(only.node.load, 'isOverloaded').get(() => true)
+    assert.equal(await seconds(), 9)
+  })
+})
+
 describe('every kind of read', () => {
   const key = Buffer.from('large')
   const READS: Record<string, wire.Request.$Properties> = {

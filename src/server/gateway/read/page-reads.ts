@@ -30,6 +30,8 @@ const ROW_BYTES_GUESS = 4096
  * they keep the estimate for half their time, or the replies would be dropped and read again.
  */
 const ESTIMATE_MS = 1_000
+/** Under overload a page ends this share of its time early, because its response will be slow. */
+const OVERLOAD_MARGIN = 0.1
 /** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
 const TOO_OLD_PAUSE_MS = 25
 const NO_INDEX =
@@ -41,7 +43,7 @@ export class PageReads {
   readonly context: GatewayContext
   readonly page: ScanPage
   readonly startMs: number
-  readonly deadlineMs: number
+  deadlineMs: number
   isFinished = false
   /** Why the page may be slow, for the error at its deadline. */
   timeoutAdvice: string | undefined
@@ -96,10 +98,12 @@ export class PageReads {
     const { limit } = this.page
     const bytes =
       replies * (Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES)
+    const { load } = this.context.options
     const begin = (): void => {
+      if (load.isOverloaded) this.deadlineMs -= OVERLOAD_MARGIN * (this.deadlineMs - this.startMs)
       account?.keepRows(0, (this.estimate = bytes))
       this.timer = this.context.router.options.scheduler.every(ESTIMATE_MS, () => {
-        if (this.isLate || !this.context.options.load.isOverloaded) this.dropEstimate()
+        if (this.isLate || !load.isOverloaded) this.dropEstimate()
       })
       start()
     }
