@@ -187,15 +187,10 @@ export class PlacementController {
 
   /** Handles a node's status report, which arrives in the `Heartbeat` RPC. */
   heartbeat(report: StatusReport): PlacementVerdict {
-    const { monotonic, suspends } = this.options
+    const { monotonic } = this.options
     const replica = this.options.replica()
     const noNode = nodeId(0)
-    // Nodes treat the responder's map as the newest, so a leader that may have been deposed must
-    // not respond.
-    if (
-      !replica.serving ||
-      !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)
-    ) {
+    if (!this.acceptsReports(replica)) {
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }
@@ -302,10 +297,18 @@ export class PlacementController {
     }
   }
 
+  /** Nodes treat the responder's map as the newest, so it must not be a deposed leader. */
+  private acceptsReports({ serving, raft }: PlacementReplica): boolean {
+    const { monotonic, suspends } = this.options
+    return serving && raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)
+  }
+
   private updateLiveness(replica: PlacementReplica, nowMs: number): void {
-    const lateMs = nowMs - this.lastTickMs - TICK_MS
+    const lateMs = Math.max(0, nowMs - this.lastTickMs - TICK_MS)
     this.lastTickMs = nowMs
-    if (lateMs > STALL_MS_MIN) this.liveness.stalled(lateMs, nowMs)
+    // A node whose reports are refused is not silent.
+    if (!this.acceptsReports(replica)) this.liveness.stalled(lateMs + TICK_MS, nowMs)
+    else if (lateMs > STALL_MS_MIN) this.liveness.stalled(lateMs, nowMs)
     for (const { id, liveness, intent } of replica.machine.view.nodes()) {
       if (intent === 'removed') {
         this.liveness.forget(id)

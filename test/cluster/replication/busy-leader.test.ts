@@ -6,12 +6,12 @@ describe('a cluster under overload', () => {
   let cluster: RigCluster
   const leader = () => cluster.leader(cluster.shards[0]!).node
   const terms = () => cluster.shards.map((shard) => cluster.leader(shard).replica.raft.term)
+  const placementLeader = () => cluster.node(cluster.node(1).node.membership.placement.leader!)
   const reportOverload = (nodes = cluster.all) => {
     for (const { node } of nodes) for (let i = 0; i < 100; i++) node.load.recordRefusal()
   }
 
-  async function longTurn(ms: number): Promise<void> {
-    const { time } = leader()
+  async function longTurn(ms: number, { time } = leader()): Promise<void> {
     time.pause()
     await cluster.time.pass(ms)
     time.resume()
@@ -27,6 +27,33 @@ describe('a cluster under overload', () => {
     const before = terms()
     for (let turn = 0; turn < 50; turn++) await longTurn(400)
     assert.deepEqual(terms(), before)
+  })
+
+  it('keeps such a leader of a placement group that has nothing to log', async () => {
+    await cluster.time.pass(15_000)
+    const busy = placementLeader()
+    for (let turn = 0; turn < 20; turn++) await longTurn(400, busy)
+    await cluster.time.pass(2000)
+    assert.equal(placementLeader().id, busy.id)
+  })
+
+  it('suspects no node while placement is too slow to accept reports, but a dead one after', async () => {
+    await cluster.time.pass(2000)
+    const { node, id } = placementLeader()
+    const suspects = () => node.cluster.view.nodes().filter(({ liveness }) => liveness !== 'up')
+    cluster.network.latencyMs = ({ kind }) => (kind === 'raft' ? 300 : 1)
+    for (let ms = 0; ms < 10_000; ms += 500) {
+      reportOverload()
+      await cluster.time.pass(500)
+      assert.deepEqual(suspects(), [])
+    }
+    cluster.network.latencyMs = () => 1
+    cluster.crash((id % 3) + 1)
+    await cluster.time.pass(8000)
+    assert.deepEqual(
+      suspects().map((each) => each.id),
+      [(id % 3) + 1],
+    )
   })
 
   it('keeps a leader that is silent for two election timeouts, but only during overload', async () => {

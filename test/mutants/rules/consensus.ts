@@ -243,6 +243,22 @@ export const CONSENSUS: MutantGroup = {
       caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
     },
     {
+      name: 'busy-placement-skips-heartbeats',
+      rule: 'the placement leader lowers its heartbeat rate only on an idle node',
+      where: 'src/server/store/multiraft/raft-heartbeats.ts',
+      find: ' && this.isIdle &&',
+      put: ' &&',
+      caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
+    },
+    {
+      name: 'refused-reports-count-as-silence',
+      rule: 'placement does not suspect a node whose reports it refuses',
+      where: 'src/server/control/controller.ts',
+      find: 'this.liveness.stalled(lateMs + TICK_MS, nowMs)',
+      put: 'this.liveness.stalled(lateMs, nowMs)',
+      caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
+    },
+    {
       name: 'overload-keeps-timeouts',
       rule: 'an overloaded node waits longer before it suspects its peers',
       where: 'src/server/common/peers/peers.ts',

@@ -90,7 +90,8 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     for (const group of this.hibernation.awake) {
       const { raft } = group.replica
       if (!raft.isLeader || this.hibernation.tryHibernateLeader(group)) continue
-      if (this.isIdlePlacement(group) && !peerHeartbeats.isIdleInterval) continue
+      // On a busy node, a few long turns between heartbeats would outlast an election timeout.
+      if (this.isIdlePlacement(group) && this.isIdle && !peerHeartbeats.isIdleInterval) continue
       raft.beginRound(nowMs)
       this.hibernation.roundStarted(group)
       this.collect(group)
