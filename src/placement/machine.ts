@@ -48,8 +48,13 @@ import { ChangeLog } from './map/change-log.ts'
 import { setClusterVersion } from './commands/cluster-version.ts'
 import { bindOperationIds } from './commands/id-binding.ts'
 import { commandProblem } from './commands/command-check.ts'
-import type { PlacementCommand, PlacementRejection, PlacementReply } from './commands/command.ts'
-import { parseRecord, requireVersion } from './commands/command.ts'
+import {
+  parseRecord,
+  requireVersion,
+  type PlacementCommand,
+  type PlacementRejection,
+  type PlacementReply,
+} from './commands/command.ts'
 import { snapshotProblem } from './map/delta-check.ts'
 import type { Maintenance } from './scheduler/observations.ts'
 import { startRecoveryEpoch, counterJump } from './state/recovery-epoch.ts'

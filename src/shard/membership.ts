@@ -11,8 +11,16 @@ import { assert } from '../base/assert.ts'
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { nodeId, type NodeId, type ReplicaId } from '../base/ids.ts'
 import { leavesJoint, NO_MEMBERS, type ConfChange, type ConfState } from '../raft/index.ts'
-import { isJointMembership, nextConfig, replicaOn, sameEpoch } from './descriptor.ts'
-import type { Descriptor, Epoch, ReplicaPlace, ReplicaRole } from './descriptor.ts'
+import {
+  isJointMembership,
+  nextConfig,
+  replicaOn,
+  sameEpoch,
+  type Descriptor,
+  type Epoch,
+  type ReplicaPlace,
+  type ReplicaRole,
+} from './descriptor.ts'
 
 export type MembershipChange =
   /** Adds a non-voting replica with the next replica id. */

@@ -20,8 +20,14 @@ import { FatalError } from '../base/errors.ts'
 import { freeBlobSpace } from './blob-gc.ts'
 import { DeletedRuns } from './deleted-runs.ts'
 import { withDescriptorRetry } from './descriptor-retry.ts'
-import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
-import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
+import {
+  BLOB_MIN_BYTES,
+  rowBytes,
+  type Engine,
+  type EngineSnapshot,
+  type Row,
+  type ScanRange,
+} from './engine.ts'
 import { isDiskFull } from './file-system.ts'
 import { CallGate, messageOf } from './rocks-call-gate.ts'
 import { blobsOf, compactRange, type CompactionRange } from './rocks-compaction.ts'

@@ -5,8 +5,15 @@ import { printable } from '../../base/printable.ts'
 import { BackupError, damagedFile } from '../errors.ts'
 import type { Store } from '../store/store.ts'
 import type { EncryptionKey } from './encryption-key.ts'
-import { checkFormat, compressBlock, decodeFile, encodeFile } from './file-format.ts'
-import { REPOSITORY_FORMAT, storedChecksum, type FileIdentity } from './file-format.ts'
+import {
+  checkFormat,
+  compressBlock,
+  decodeFile,
+  encodeFile,
+  REPOSITORY_FORMAT,
+  storedChecksum,
+  type FileIdentity,
+} from './file-format.ts'
 import { DESCRIPTOR_PATH, LOCKS } from './paths.ts'
 
 const DESCRIPTOR = z.object({

@@ -3,8 +3,13 @@ import { describeTime } from '../../versions/describe.ts'
 import { BackupError, damagedFile } from '../errors.ts'
 import type { Catalog } from '../repository/catalog.ts'
 import { chainTo, describeInterval } from '../repository/intervals.ts'
-import { stateAt } from '../repository/manifest.ts'
-import type { ClusterState, DataFile, Keyspace, Manifest } from '../repository/manifest.ts'
+import {
+  stateAt,
+  type ClusterState,
+  type DataFile,
+  type Keyspace,
+  type Manifest,
+} from '../repository/manifest.ts'
 import { directoryOf, MANIFEST, type Span } from '../repository/paths.ts'
 import { problemsOf } from '../repository/verify.ts'
 

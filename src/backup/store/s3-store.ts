@@ -9,8 +9,14 @@ import { randomJitter } from '../../client/dispatch/random.ts'
 import { BackupError } from '../errors.ts'
 import { checkInterrupted, sleep, type Runtime } from '../runtime.ts'
 import { RotatingSettings } from './rotating-settings.ts'
-import { childrenOf, rootOf, sendS3Request, textOf } from './s3-request.ts'
-import type { S3Request, S3Response } from './s3-request.ts'
+import {
+  childrenOf,
+  rootOf,
+  sendS3Request,
+  textOf,
+  type S3Request,
+  type S3Response,
+} from './s3-request.ts'
 import { findS3Settings, type S3Settings, type Variables } from './s3-settings.ts'
 import type { Store, StoredFile } from './store.ts'
 

@@ -4,8 +4,14 @@
  */
 import type { Catalog } from '../repository/catalog.ts'
 import { supersededEntries } from '../repository/garbage.ts'
-import { filesOf, rowSetOf, storedBytesOf, withoutRepeats } from '../repository/manifest.ts'
-import type { Manifest, RowSet } from '../repository/manifest.ts'
+import {
+  filesOf,
+  rowSetOf,
+  storedBytesOf,
+  withoutRepeats,
+  type Manifest,
+  type RowSet,
+} from '../repository/manifest.ts'
 import { directoryOf, isSnapshot } from '../repository/paths.ts'
 import { FileBuilder, readRows } from '../repository/row-files.ts'
 import { checkInterrupted } from '../runtime.ts'

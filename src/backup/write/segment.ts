@@ -5,8 +5,14 @@ import {
   type BackupMetadata,
   type KeyspaceEvent,
 } from '../../base/backup-metadata.ts'
-import { rowSetOf, withoutRepeats } from '../repository/manifest.ts'
-import type { DataFile, Keyspace, Manifest, RowSet } from '../repository/manifest.ts'
+import {
+  rowSetOf,
+  withoutRepeats,
+  type DataFile,
+  type Keyspace,
+  type Manifest,
+  type RowSet,
+} from '../repository/manifest.ts'
 import { directoryOf, type Span } from '../repository/paths.ts'
 import type { Repository } from '../repository/repository.ts'
 import { commit } from './commit.ts'

@@ -18,8 +18,13 @@ import { healthProblem } from './health.ts'
 import { checkLineage, HistoryLost } from './metadata.ts'
 import { openForCluster, type OpenOptions } from './open-for-cluster.ts'
 import { writeSegment } from './segment.ts'
-import { abandonSnapshot, finishSnapshot, loadSnapshot, startSnapshot } from './snapshot.ts'
-import type { StartedSnapshot } from './snapshot.ts'
+import {
+  abandonSnapshot,
+  finishSnapshot,
+  loadSnapshot,
+  startSnapshot,
+  type StartedSnapshot,
+} from './snapshot.ts'
 
 export interface WriterOptions extends OpenOptions {
   readonly runtime: Runtime

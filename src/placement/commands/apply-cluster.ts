@@ -17,8 +17,13 @@ import {
   splitSizeProblem,
   type Settings,
 } from '../state/settings.ts'
-import type { ClusterRecord, Outcome, PlacementState } from '../state/placement-state.ts'
-import { DONE, reject } from '../state/placement-state.ts'
+import {
+  DONE,
+  reject,
+  type ClusterRecord,
+  type Outcome,
+  type PlacementState,
+} from '../state/placement-state.ts'
 
 export function bootstrap(state: PlacementState, command: Command<'bootstrap'>): Outcome {
   const { at, clusterId, replicas, initialShards, members } = command

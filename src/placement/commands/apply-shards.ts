@@ -3,8 +3,13 @@
  * operators.
  */
 import { PLACEMENT_SHARD, timestamp, shardId, type ShardId } from '../../base/ids.ts'
-import type { Descriptor, TokenRange } from '../../shard/descriptor.ts'
-import { epochSupersedes, isVoting, rangesOverlap } from '../../shard/descriptor.ts'
+import {
+  epochSupersedes,
+  isVoting,
+  rangesOverlap,
+  type Descriptor,
+  type TokenRange,
+} from '../../shard/descriptor.ts'
 import type { DomainRule } from '../balance/domain-rule.ts'
 import type { Command } from './command.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'

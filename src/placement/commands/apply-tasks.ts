@@ -7,8 +7,12 @@ import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
-import type { EntityChanges, Outcome, PlacementState } from '../state/placement-state.ts'
-import { reject } from '../state/placement-state.ts'
+import {
+  reject,
+  type EntityChanges,
+  type Outcome,
+  type PlacementState,
+} from '../state/placement-state.ts'
 import { moveProblem, type NodeOrShardRequest, type Task, type TaskRequest } from '../state/task.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 

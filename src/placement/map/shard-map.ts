@@ -10,10 +10,21 @@
  * has arrived.
  */
 import { assert } from '../../base/assert.ts'
-import type { NodeId, ShardId, Token } from '../../base/ids.ts'
-import { nodeId, replicaId, shardId } from '../../base/ids.ts'
-import type { Descriptor, Epoch, ReplicaPlace, TokenRange } from '../../shard/descriptor.ts'
-import { epochSupersedes } from '../../shard/descriptor.ts'
+import {
+  nodeId,
+  replicaId,
+  shardId,
+  type NodeId,
+  type ShardId,
+  type Token,
+} from '../../base/ids.ts'
+import {
+  epochSupersedes,
+  type Descriptor,
+  type Epoch,
+  type ReplicaPlace,
+  type TokenRange,
+} from '../../shard/descriptor.ts'
 import { ReplicaPool } from './replica-pool.ts'
 
 const INITIAL_SLOTS = 64

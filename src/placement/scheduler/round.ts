@@ -7,8 +7,12 @@ import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementCommand } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
-import type { Operator, OperatorReason, OperatorRequest } from '../state/operator.ts'
-import { isPreemptedBy } from '../state/operator.ts'
+import {
+  isPreemptedBy,
+  type Operator,
+  type OperatorReason,
+  type OperatorRequest,
+} from '../state/operator.ts'
 import type { Backoff } from './backoff.ts'
 import type { OperatorLimiter } from './operator-limiter.ts'
 import type { TargetSelector } from './target-selector.ts'

@@ -5,8 +5,11 @@
  * applies to.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import type { Operator, OperatorReport } from '../../placement/state/operator.ts'
-import { operatorSteps } from '../../placement/state/operator.ts'
+import {
+  operatorSteps,
+  type Operator,
+  type OperatorReport,
+} from '../../placement/state/operator.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 

@@ -5,8 +5,12 @@
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { RevokedSerial } from '../../net/grpc/revocations.ts'
-import { joinPath, readSmallFile, replaceSmallFile } from '../../storage/file-system.ts'
-import type { FileSystem } from '../../storage/file-system.ts'
+import {
+  joinPath,
+  readSmallFile,
+  replaceSmallFile,
+  type FileSystem,
+} from '../../storage/file-system.ts'
 
 const FORMAT_VERSION = 1
 const REVOKED_FILE = 'revoked.json'

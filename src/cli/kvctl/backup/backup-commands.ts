@@ -2,8 +2,12 @@
 import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
 import type { Environment } from '../common/session.ts'
-import { collectKeyspaces, withKeyFile, withTransferOptions } from './flags.ts'
-import type { RepositoryFlags } from './flags.ts'
+import {
+  collectKeyspaces,
+  withKeyFile,
+  withTransferOptions,
+  type RepositoryFlags,
+} from './flags.ts'
 import type { Job } from './job.ts'
 import type { VerifyFlags } from './read-actions.ts'
 import type { CreateFlags, ExpireFlags, RunFlags } from './write-actions.ts'

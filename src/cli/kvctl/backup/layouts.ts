@@ -1,7 +1,11 @@
 /** How the contents of a repository are printed. */
 import { describeInterval, type Interval } from '../../../backup/repository/intervals.ts'
-import { filesOf, storedBytesOf, totalsOf } from '../../../backup/repository/manifest.ts'
-import type { Manifest } from '../../../backup/repository/manifest.ts'
+import {
+  filesOf,
+  storedBytesOf,
+  totalsOf,
+  type Manifest,
+} from '../../../backup/repository/manifest.ts'
 import { isSnapshot } from '../../../backup/repository/paths.ts'
 import type { Problem } from '../../../backup/repository/verify.ts'
 import { printable } from '../../../base/printable.ts'

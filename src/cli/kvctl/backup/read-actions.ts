@@ -19,8 +19,14 @@ import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
 import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 import type { RepositoryFlags } from './flags.ts'
 import type { Job } from './job.ts'
-import { intervalData, manifestData, printIntervals } from './layouts.ts'
-import { printProblems, problemData, sizesOf } from './layouts.ts'
+import {
+  intervalData,
+  manifestData,
+  printIntervals,
+  printProblems,
+  problemData,
+  sizesOf,
+} from './layouts.ts'
 
 export interface VerifyFlags extends RepositoryFlags {
   readonly againstCluster?: boolean

@@ -18,8 +18,13 @@ import type { VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import { decodePolicy } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import { bytesOf, checkValueSize, keyOf, keyspaceOf } from '../../../net/wire/request-context.ts'
-import type { RequestContext } from '../../../net/wire/request-context.ts'
+import {
+  bytesOf,
+  checkValueSize,
+  keyOf,
+  keyspaceOf,
+  type RequestContext,
+} from '../../../net/wire/request-context.ts'
 import { decodeScalars, encodeValue } from '../../../net/wire/value-codec.ts'
 
 type Put = Extract<WriteOperation, { op: 'put' }>

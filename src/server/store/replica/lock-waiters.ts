@@ -3,8 +3,13 @@
  * commits or aborts, instead of being retried by its client. The wait-die rules are in
  * txn/wait-queues.ts; this module connects them to calls.
  */
-import { operationKey, type Key, type KeyspaceId } from '../../../base/ids.ts'
-import type { OperationId, Timestamp } from '../../../base/ids.ts'
+import {
+  operationKey,
+  type Key,
+  type KeyspaceId,
+  type OperationId,
+  type Timestamp,
+} from '../../../base/ids.ts'
 import { Waiter, WaitQueues, type WaitHolder } from '../../../txn/wait-queues.ts'
 import type { Command, WriteOperation } from '../../../shard/messages/command.ts'
 import { rejected, type CommandCall, type CallRejection } from '../../common/calls/calls.ts'
