@@ -25,12 +25,10 @@
  * `CoordinatorActions` are called from within event handlers and must not re-enter the coordinator.
  */
 import { assert, unreachable } from '../base/assert.ts'
-import type { OperationId } from '../base/ids.ts'
 import { ERROR_TABLE } from '../base/errors.ts'
-import type { Random } from '../base/random.ts'
-import { Recovery } from './recovery.ts'
-import type { RecoveryActions, AnchorParticipant } from './recovery-actions.ts'
-import { Round, type TransactionTiming } from './round.ts'
+import { Recovery, type RecoveryOptions } from './recovery.ts'
+import type { RecoveryActions } from './recovery-actions.ts'
+import { Round } from './round.ts'
 import type {
   Participant,
   ParticipantResponse,
@@ -55,8 +53,7 @@ export interface CoordinatorActions extends RecoveryActions {
   reroute(ticket: number, index: number): void
 }
 
-export interface CoordinatorOptions {
-  readonly id: OperationId
+export interface CoordinatorOptions extends Omit<RecoveryOptions, 'lookupBy'> {
   /**
    * At least two, because a single shard needs no coordinator. Tickets and results follow this
    * order.
@@ -66,11 +63,6 @@ export interface CoordinatorOptions {
   readonly plan: Plan
   /** The hash that the prepares carry. */
   readonly requestHash?: number | undefined
-  readonly anchor: AnchorParticipant
-  /** When the client must receive a response, even if it is `unknown`. */
-  readonly deadlineMs: number
-  readonly timing: TransactionTiming
-  readonly random: Random
 }
 
 /**
@@ -110,10 +102,6 @@ export class Coordinator {
     this.round = new Round(participants.length, nowMs, timing, random)
     this.votesByMs = Math.min(nowMs + timing.voteTimeoutMs, options.deadlineMs)
     this.results = new Array<undefined>(participants.length).fill(undefined)
-  }
-
-  get id(): OperationId {
-    return this.options.id
   }
 
   /** Whether `done` was called. */

@@ -102,11 +102,6 @@ export class LockTable {
     return this.held.size
   }
 
-  /** All holders in no particular order, for the recovery of overdue transactions. */
-  *holders(): IterableIterator<LockHolder> {
-    for (const { holder } of this.held.values()) yield holder
-  }
-
   /** Every holder with its locks, in no particular order. */
   entries(): Iterable<Held> {
     return this.held.values()

@@ -107,7 +107,6 @@ const ABANDONED: Rejection = {
 }
 
 export class Recovery {
-  readonly id: OperationId
   private readonly options: RecoveryOptions
   private readonly actions: RecoveryActions
   private phase: 'querying' | 'committing' | 'aborting' | 'cleaning-up' | 'over' = 'querying'
@@ -162,7 +161,6 @@ export class Recovery {
       participants.length < TICKETS_PER_LIST,
       `too many participants to recover: ${participants.length}`,
     )
-    this.id = options.id
     this.options = options
     this.actions = actions
     this.list = participants

@@ -99,10 +99,6 @@ export class Round {
     return earliest
   }
 
-  isOpen(index: number): boolean {
-    return this.closed[index] === false
-  }
-
   attemptsOf(index: number): number {
     return this.attempts[index] ?? 0
   }
