@@ -2,12 +2,24 @@
 import { backoffMs } from '../base/backoff.ts'
 import { RingKvError } from '../base/errors.ts'
 import { SeededRandom } from '../base/random.ts'
-import type { AdminTransport } from '../client/api/admin/backup-client.ts'
-import { checkInterrupted, sleep, type Runtime } from './runtime.ts'
+import { type RateLimit } from '../base/rate-limit.ts'
+import type { AdminTransport, BackupClient } from '../client/api/admin/backup-client.ts'
+import { type Repository } from './repository/repository.ts'
+import { checkInterrupted, sleep, type Progress, type Runtime } from './runtime.ts'
 
 /** How long one call is retried, in milliseconds. */
 const RETRY_FOR_MS = 120_000
 const BACKOFF_MS = { first: 50, max: 2000 }
+
+/** What copying rows between a cluster and a repository needs, in either direction. */
+export interface TransferContext {
+  readonly repository: Repository
+  readonly client: BackupClient
+  readonly runtime: Runtime
+  readonly progress: Progress
+  readonly rate: RateLimit
+  readonly workers: number
+}
 
 /**
  * Makes the transports retry transient failures, which is safe because all backup calls are

@@ -118,6 +118,12 @@ export function endOfPrefix(prefix: Key): Key {
   return (prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)) as Key
 }
 
+/** A key together with its keyspace. */
+export interface KeyRef {
+  readonly keyspace: KeyspaceId
+  readonly key: Key
+}
+
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes

@@ -23,6 +23,7 @@ import { FEATURES } from '../base/features.ts'
 import {
   NEVER,
   timestamp,
+  type KeyRef,
   type KeyspaceId,
   type OperationId,
   type Segment,
@@ -32,7 +33,7 @@ import {
 import type { ConfState } from '../raft/messages.ts'
 import type { Row } from '../storage/engine.ts'
 import type { WriteBatch } from '../storage/write-batch.ts'
-import type { LockBlock, LockKey, LockTable } from '../txn/locks.ts'
+import type { LockBlock, LockTable } from '../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
 import type { Version } from '../versions/version.ts'
 import { definitionOf } from './commands/index.ts'
@@ -624,7 +625,7 @@ export class ShardMachine {
   }
 
   /** Reads a locked key whose commit is decided, but not applied. */
-  getCommitted(commit: CommandOf<'commit'>, locked: LockKey, at: Timestamp): ReadRow {
+  getCommitted(commit: CommandOf<'commit'>, locked: KeyRef, at: Timestamp): ReadRow {
     return committedIntent(this.state, commit, locked, at)
   }
 

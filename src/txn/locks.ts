@@ -17,6 +17,7 @@ import { assert } from '../base/assert.ts'
 import {
   operationKey,
   type Key,
+  type KeyRef,
   type KeyspaceId,
   type OperationId,
   type Timestamp,
@@ -34,12 +35,7 @@ export interface LockHolder {
   readonly prepareTimestamp: Timestamp
 }
 
-export interface LockKey {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-}
-
-export interface LockPoint extends LockKey {
+export interface LockPoint extends KeyRef {
   readonly token: Token
 }
 
@@ -54,7 +50,7 @@ export interface LockRange {
 /** All locks of one transaction in one shard. */
 export interface Footprint {
   readonly writes: readonly LockPoint[]
-  readonly reads: readonly LockKey[]
+  readonly reads: readonly KeyRef[]
   readonly ranges: readonly LockRange[]
 }
 
@@ -209,7 +205,7 @@ export class LockTable {
     return oldest
   }
 
-  private lockOf({ keyspace, key }: LockKey, point: LockPoint | undefined): KeyLock {
+  private lockOf({ keyspace, key }: KeyRef, point: LockPoint | undefined): KeyLock {
     let locks = this.keys.get(keyspace)
     if (locks === undefined) this.keys.set(keyspace, (locks = new HighChurnMap<Key, KeyLock>()))
     let lock = locks.get(key)
@@ -218,7 +214,7 @@ export class LockTable {
     return lock
   }
 
-  private releaseKey({ keyspace, key }: LockKey, holder: LockHolder): void {
+  private releaseKey({ keyspace, key }: KeyRef, holder: LockHolder): void {
     const locks = this.keys.get(keyspace)
     const lock = locks?.get(key)
     if (locks === undefined || lock === undefined) return

@@ -7,16 +7,15 @@
  */
 import { z } from 'zod'
 import { MalformedBytes } from '../../base/bytes.ts'
-import { type RateLimit } from '../../base/rate-limit.ts'
-import type { BackupClient, ImportInfo } from '../../client/api/admin/backup-client.ts'
+import type { ImportInfo } from '../../client/api/admin/backup-client.ts'
 import { RowCursor, RowTally } from '../../versions/row-block.ts'
 import type { Version } from '../../versions/version.ts'
+import { type TransferContext } from '../cluster.ts'
 import { damagedFile } from '../errors.ts'
 import { TOTALS, totalsOf } from '../repository/manifest.ts'
 import { directoryOf } from '../repository/paths.ts'
-import type { Repository } from '../repository/repository.ts'
 import { readRows } from '../repository/row-files.ts'
-import { checkInterrupted, type Progress, type Runtime } from '../runtime.ts'
+import { checkInterrupted } from '../runtime.ts'
 import { ChangeIndex } from './change-index.ts'
 import type { Changes, Files, KeyspaceSource } from './moment.ts'
 import { RowSender } from './row-sender.ts'
@@ -36,13 +35,7 @@ const CHECKPOINT = z.object({
 
 export type Checkpoint = z.infer<typeof CHECKPOINT>
 
-export interface LoadContext {
-  readonly repository: Repository
-  readonly client: BackupClient
-  readonly runtime: Runtime
-  readonly progress: Progress
-  readonly rate: RateLimit
-  readonly workers: number
+export interface LoadContext extends TransferContext {
   /** Minimum size of the rows sent between two checkpoints. */
   readonly checkpointBytes: number
   /** The target cluster's time. */

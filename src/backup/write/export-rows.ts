@@ -1,23 +1,15 @@
 /** Copies the rows or the changes of one keyspace from the cluster into data files. */
 import { inParallel } from '../../base/parallel.ts'
-import { type RateLimit } from '../../base/rate-limit.ts'
-import { ringRanges, type BackupClient } from '../../client/api/admin/backup-client.ts'
+import { ringRanges } from '../../client/api/admin/backup-client.ts'
+import { type TransferContext } from '../cluster.ts'
 import type { DataFile } from '../repository/manifest.ts'
 import type { Span } from '../repository/paths.ts'
-import type { Repository } from '../repository/repository.ts'
 import { FileBuilder } from '../repository/row-files.ts'
-import { type Progress, type Runtime } from '../runtime.ts'
 
 /** Without `readBackAll`, one data file in this many is read back, starting with the first. */
 const READ_BACK_EVERY = 16
 
-export interface WriteContext {
-  readonly repository: Repository
-  readonly client: BackupClient
-  readonly runtime: Runtime
-  readonly progress: Progress
-  readonly rate: RateLimit
-  readonly workers: number
+export interface WriteContext extends TransferContext {
   readonly readBackAll: boolean
   readonly fileBytes: number
   /** Throws if another writer has taken over. */

@@ -177,19 +177,15 @@ export interface ShardDetail {
   readonly lockHolders: number | null
 }
 
-export interface NodeRow {
-  readonly id: number
+export interface NodeRow extends RingNode {
   readonly address: string
   readonly zone: string
   readonly host: string
   /** The other labels, as `name=value`. */
   readonly labels: readonly string[]
   readonly state: string
-  readonly isUp: boolean
   readonly isPlacementLeader: boolean
   readonly version: string
-  readonly leaders: number
-  readonly replicas: number
   /** This and the following figures are null if unknown. */
   readonly uptimeSeconds: number | null
   readonly diskFreeBytes: number | null

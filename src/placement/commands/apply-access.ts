@@ -15,7 +15,7 @@ import {
   type User,
 } from '../state/access.ts'
 import { changedAdmission } from './apply-invitations.ts'
-import type { PlacementCommand, PlacementRejection } from './command.ts'
+import type { Command, PlacementRejection } from './command.ts'
 import { isAdmissionChange, type AdmissionChange } from '../state/invitations.ts'
 import { UserPermissions } from '../state/permissions.ts'
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
@@ -29,7 +29,7 @@ type Next = AccessRules | { readonly reply: PlacementRejection }
 
 export function changeAccess(
   state: PlacementState,
-  { change, by }: Extract<PlacementCommand, { kind: 'change-access' }>,
+  { change, by }: Command<'change-access'>,
 ): Outcome {
   const rules = state.view.access
   if (change.kind === 'begin') {

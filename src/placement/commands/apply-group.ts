@@ -3,13 +3,13 @@
  * other shard, a finalized membership means that no earlier one can take effect again.
  */
 import { isJointMembership, finalizedDescriptor } from '../../shard/descriptor.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import { DONE, type Outcome, type PlacementState } from '../state/placement-state.ts'
 
 /** A stale command, which names a different config epoch, is a no-op. */
 export function finalizeMembership(
   { view }: PlacementState,
-  { config }: Extract<PlacementCommand, { kind: 'settle-placement' }>,
+  { config }: Command<'settle-placement'>,
 ): Outcome {
   const { placement } = view
   if (placement?.epoch.config !== config || placement.settled || isJointMembership(placement)) {

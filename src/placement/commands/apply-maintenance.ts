@@ -3,12 +3,12 @@
  * selects its nodes by label and ends at a fixed time.
  */
 import { timestamp, type Timestamp } from '../../base/ids.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import type { Maintenance } from '../scheduler/observations.ts'
 import { sameLabels } from '../state/nodes.ts'
 import { DONE, reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 
-type SetMaintenance = Extract<PlacementCommand, { kind: 'set-maintenance' }>
+type SetMaintenance = Command<'set-maintenance'>
 
 /** Longest window: one week. Replicas that are unavailable for longer should be repaired. */
 export const MAINTENANCE_MS_MAX = 7 * 86_400_000

@@ -14,7 +14,7 @@ import {
 import { STORED_NOTES } from '../state/stored-notes.ts'
 import type { Task } from '../state/task.ts'
 import { storeTask } from './apply-tasks.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 
 /**
  * Idempotent: a repeated command returns the running task, and changes nothing once that is done.
@@ -22,7 +22,7 @@ import type { PlacementCommand } from './command.ts'
 export function setReplicas(
   state: PlacementState,
   cluster: ClusterRecord,
-  { at, by, from, to }: Extract<PlacementCommand, { kind: 'set-replicas' }>,
+  { at, by, from, to }: Command<'set-replicas'>,
 ): Outcome {
   const running = [...state.tasks.values()].find((task) => {
     return task.state === 'running' && task.request.kind === 'replicas'

@@ -14,7 +14,7 @@ import {
   type VersionRange,
 } from '../../base/release.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { PlacementCommand, PlacementRejection } from './command.ts'
+import type { Command, PlacementRejection } from './command.ts'
 import { isKnownTo } from './feature-gates.ts'
 import { ALWAYS_BOUND } from './id-binding.ts'
 import type { NodeRecord } from '../state/nodes.ts'
@@ -22,7 +22,7 @@ import { DONE, reject, type Outcome, type PlacementState } from '../state/placem
 import { upgradedSettings } from '../state/settings.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 
-type SetVersion = Extract<PlacementCommand, { kind: 'set-cluster-version' }>
+type SetVersion = Command<'set-cluster-version'>
 
 /** The cluster versions that a node supports, as reported in one process run. */
 export interface VersionReport {

@@ -14,7 +14,7 @@ import { accessChangeProblem } from '../state/access.ts'
 import { definitionProblem, nameProblem } from '../state/collections.ts'
 import { MAINTENANCE_MS_MAX } from './apply-maintenance.ts'
 import { backupCommandProblem, isBackupCommand } from './backup-command.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command, PlacementCommand } from './command.ts'
 import {
   bootProblem,
   identityProblem,
@@ -162,7 +162,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
 }
 
 function collectionProblem(
-  command: Extract<PlacementCommand, { kind: 'define-collection' | 'drop-collection' }>,
+  command: Command<'define-collection' | 'drop-collection'>,
 ): string | undefined {
   const problem = textProblem('keyspace name', command.keyspace)
   if (command.kind === 'define-collection') return problem ?? definitionProblem(command.definition)
@@ -174,9 +174,7 @@ function collectionProblem(
   )
 }
 
-function bootstrapProblem(
-  command: Unchecked<Extract<PlacementCommand, { kind: 'bootstrap' }>>,
-): string | undefined {
+function bootstrapProblem(command: Unchecked<Command<'bootstrap'>>): string | undefined {
   const { at, clusterId, replicas, initialShards, settings, members } = command
   if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId)) {
     return 'a cluster id must be 1 to 64 printable characters without spaces'
@@ -199,12 +197,7 @@ function bootstrapProblem(
   return timeProblem(at)
 }
 
-function factorChangeProblem({
-  at,
-  by,
-  from,
-  to,
-}: Extract<PlacementCommand, { kind: 'set-replicas' }>): string | undefined {
+function factorChangeProblem({ at, by, from, to }: Command<'set-replicas'>): string | undefined {
   return timeProblem(at) ?? textProblem('name', by) ?? replicasProblem(from) ?? replicasProblem(to)
 }
 
@@ -323,7 +316,7 @@ function versionProblem({
   software,
   held,
   lives,
-}: Unchecked<Extract<PlacementCommand, { kind: 'set-cluster-version' }>>): string | undefined {
+}: Unchecked<Command<'set-cluster-version'>>): string | undefined {
   if (!isInteger(to, 1, ID_MAX)) return `invalid cluster version ${describeValue(to)}`
   if (typeof held !== 'boolean') return 'the field "held" must be a boolean'
   if (!Array.isArray(lives) || !lives.every(isRecord))

@@ -5,10 +5,10 @@
  * for the whole cluster.
  */
 import type { IdBinding } from '../../base/release.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command } from './command.ts'
 import { DONE, type Outcome, type PlacementState } from '../state/placement-state.ts'
 
-type BindIds = Extract<PlacementCommand, { kind: 'bind-operation-ids' }>
+type BindIds = Command<'bind-operation-ids'>
 
 /** For a cluster that has never accepted an unbound id. */
 export const ALWAYS_BOUND: IdBinding = { cutoff: 0, final: true }

@@ -3,7 +3,7 @@ import { timestamp } from '../../base/ids.ts'
 import { withEvents } from '../state/keyspace-history.ts'
 import type { Outcome, PlacementState } from '../state/placement-state.ts'
 import { commandProblem } from './command-check.ts'
-import type { PlacementCommand } from './command.ts'
+import type { Command, PlacementCommand } from './command.ts'
 import { isKnownTo } from './feature-gates.ts'
 
 const KINDS = [
@@ -16,7 +16,7 @@ const KINDS = [
   'drop-collection',
 ] as const
 
-type KeyspaceCommand = Extract<PlacementCommand, { kind: (typeof KINDS)[number] }>
+type KeyspaceCommand = Command<(typeof KINDS)[number]>
 
 /** Evaluates a command. One that changes keyspaces is dated above the closed timestamp first. */
 export function withKeyspaceEvents(

@@ -8,7 +8,6 @@
  * may retry a failed operator slightly sooner.
  */
 import type { ShardId, Timestamp } from '../../base/ids.ts'
-import type { PlacementCommand } from '../commands/command.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { scatterBound } from '../state/scatter-width.ts'
 import { countsAsLive } from '../state/live-voters.ts'
@@ -23,7 +22,7 @@ import { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
 import { PlanProgress } from './plan-progress.ts'
-import { Round } from './round.ts'
+import { Round, type Proposal } from './round.ts'
 import { SplitChecker, type SplitInput } from './split-checker.ts'
 import { FixBacklog } from './fix-backlog.ts'
 import { neededFixes, scanShards } from './scan-shards.ts'
@@ -48,10 +47,7 @@ export interface SchedulerInput {
 
 export interface ScheduleResult {
   /** Commands to propose now. If an `operator-add` is rejected, the caller must call `rejected`. */
-  readonly commands: readonly Extract<
-    PlacementCommand,
-    { kind: 'operator-add' | 'operator-cancel' }
-  >[]
+  readonly commands: readonly Proposal[]
   /** Blocked work: the first hundred entries of each queue. */
   readonly waiting: readonly Waiting[]
   /** Total number of blocked shards in a queue. */

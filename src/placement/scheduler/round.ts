@@ -5,7 +5,7 @@
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
-import type { PlacementCommand } from '../commands/command.ts'
+import type { Command } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import {
   isPreemptedBy,
@@ -26,7 +26,7 @@ const NAMED_MAX = 100
  */
 const TIMEOUT_MS = 3_600_000
 
-type Proposal = Extract<PlacementCommand, { kind: 'operator-add' | 'operator-cancel' }>
+export type Proposal = Command<'operator-add' | 'operator-cancel'>
 
 export interface RoundContext {
   readonly now: Timestamp

@@ -3,7 +3,7 @@
  * have finished.
  */
 import type { NodeId, Timestamp } from '../../base/ids.ts'
-import type { PlacementCommand } from '../commands/command.ts'
+import type { Command } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
 import { moveState, type MoveState, type Task, type TaskMove } from '../state/task.ts'
@@ -87,7 +87,7 @@ export function endedTasks(
   operators: readonly Operator[],
   now: Timestamp,
   isGroupBusy = false,
-): readonly Extract<PlacementCommand, { kind: 'task-end' }>[] {
+): readonly Command<'task-end'>[] {
   // The cluster rejects a removed node's messages, so the node must leave the placement group
   // first. A drain waits for that only if another node can take over.
   const isNeeded = ({ request }: Task): boolean => {

@@ -10,10 +10,10 @@ import {
   type Operator,
   type OperatorReport,
 } from '../../placement/state/operator.ts'
-import type { Command } from '../../shard/messages/command.ts'
+import type { CommandOf } from '../../shard/messages/command.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 
-type SplitCommand = Extract<Command, { kind: 'split' }>
+type SplitCommand = CommandOf<'split'>
 
 /**
  * Sends the command to the leader of the shard that owns `token`. Resolves with the reason for a

@@ -5,8 +5,8 @@
  * apply (machine.ts).
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import type { KeyspaceId, OperationId } from '../../base/ids.ts'
-import type { LockKey, LockRange } from '../../txn/locks.ts'
+import type { KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
+import type { LockRange } from '../../txn/locks.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import type { Command, RecordedCommand, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -37,7 +37,7 @@ export interface CommandVisitor {
   /** The command refers to the keyspace as a whole, not to a key in it. */
   keyspace(keyspace: KeyspaceId): void
   /** The command reads the newest version of a key. */
-  read(place: LockKey): void
+  read(place: KeyRef): void
   /** The command reads the newest versions of a range. */
   range(range: LockRange): void
   /**

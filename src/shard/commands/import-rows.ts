@@ -17,7 +17,7 @@ import { DONE, STALE_EPOCH } from '../evaluation/replies.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readKeyspace, readTimestamp } from '../rows/field-codecs.ts'
-import type { HeadPlace } from '../state/head-entry.ts'
+import { type HeadPosition } from '../rows/keys.ts'
 import { KeyspaceUsage } from '../state/usage.ts'
 import type { CommandDefinition } from './definition.ts'
 
@@ -58,7 +58,7 @@ function applyImport(context: EntryContext, { keyspace, block }: Import): Comman
     return { kind: 'rejected', rejection: unknownKeyspace(keyspace), recorded: false }
   }
   if (state.gcPoint(keyspace) > 0) return { kind: 'rejected', rejection: CLOSED, recorded: false }
-  const places: HeadPlace[] = []
+  const places: HeadPosition[] = []
   for (const row = new RowCursor(block); row.next();) {
     const { key } = row
     const token = tokenOf(keyspace, key, rules.partition)

@@ -3,8 +3,9 @@
  * branches of a transaction count, because the branch is chosen at apply. The check only avoids
  * useless proposals: apply repeats it exactly.
  */
+import { type KeyRef } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import { LockTable, type LockBlock, type LockKey, type LockRange } from '../../txn/locks.ts'
+import { LockTable, type LockBlock, type LockRange } from '../../txn/locks.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import type { Command, TransactOperation } from '../messages/command.ts'
@@ -16,7 +17,7 @@ class LockSearch implements CommandVisitor {
   table = new LockTable()
   rules: RulesLookup = new Map()
 
-  read({ keyspace, key }: LockKey): void {
+  read({ keyspace, key }: KeyRef): void {
     this.found ??= this.table.readBlocker(keyspace, key, Infinity)
   }
 

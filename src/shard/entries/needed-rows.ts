@@ -7,9 +7,9 @@
  * to the version that was newest before the entry, which is cached and stays in the cache when the
  * entry supersedes it, or to an older version, which is requested here.
  */
-import type { Key, KeyspaceId, OperationId } from '../../base/ids.ts'
+import type { Key, KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import type { LockKey, LockRange } from '../../txn/locks.ts'
+import type { LockRange } from '../../txn/locks.ts'
 import { decodeContext } from '../../versions/context.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
@@ -93,7 +93,7 @@ class RowSearch implements CommandVisitor {
     // A keyspace as a whole needs no rows.
   }
 
-  read({ keyspace, key }: LockKey): void {
+  read({ keyspace, key }: KeyRef): void {
     if (this.rowKind === 'heads') this.head(keyspace, key)
   }
 

@@ -10,8 +10,7 @@
  * schedule. So neither a collected head nor the absence of a head is ever sent.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import { token, type Key, type KeyspaceId, type OperationId } from '../../base/ids.ts'
-import type { LockKey } from '../../txn/locks.ts'
+import { token, type Key, type KeyRef, type KeyspaceId, type OperationId } from '../../base/ids.ts'
 import { packEncoded, type PackedVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
@@ -60,7 +59,7 @@ export class HeadsToSend implements CommandVisitor {
     return writer.finish()
   }
 
-  read({ keyspace, key }: LockKey): void {
+  read({ keyspace, key }: KeyRef): void {
     const entry = this.state.heads.peek(keyspace, key)
     // Followers have cached a head that apply has written, or that an earlier entry has used.
     if (entry === undefined || entry.changed > 0 || entry.wasSent) return
@@ -70,7 +69,7 @@ export class HeadsToSend implements CommandVisitor {
     this.taken.push({ entry, packed })
   }
 
-  operation(operation: LockKey): void {
+  operation(operation: KeyRef): void {
     this.read(operation)
   }
 

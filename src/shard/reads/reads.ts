@@ -3,9 +3,9 @@
  * see only applied state. The caller must first establish that the read is safe to serve, by
  * checking the lease, the read-timestamp bound and in-flight proposals below the read timestamp.
  */
-import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { timestamp, type Key, type KeyRef, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import type { LockHolder, LockKey, LockTable } from '../../txn/locks.ts'
+import type { LockHolder, LockTable } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import { committedVersion } from '../state/committed-version.ts'
 import type { Version } from '../../versions/version.ts'
@@ -128,7 +128,7 @@ export function pointsAt(
 export function committedIntent(
   state: ShardState,
   commit: CommandOf<'commit'>,
-  { keyspace, key }: LockKey,
+  { keyspace, key }: KeyRef,
   at: Timestamp,
 ): ReadRow {
   const { incarnation, prepared } = state
@@ -205,11 +205,7 @@ function locateAll(
  * repeat forever, so one fetch requests them all. Dirty heads are skipped, because they cannot be
  * evicted.
  */
-function wantCached(
-  { heads }: ShardState,
-  fetch: RowFetch,
-  points: readonly { readonly keyspace: KeyspaceId; readonly key: Key }[],
-): void {
+function wantCached({ heads }: ShardState, fetch: RowFetch, points: readonly KeyRef[]): void {
   for (const { keyspace, key } of points) {
     const entry = heads.peek(keyspace, key)
     if (entry?.dirty === false) fetch.wantHead(keyspace, key, entry.token)

@@ -2,7 +2,7 @@
  * Keeps a replica's rows in the field indexes current. The batch that writes a head also replaces
  * the rows of the head that the engine had, so every engine snapshot has the rows of its heads.
  */
-import type { Segment, Timestamp } from '../../base/ids.ts'
+import type { KeyRef, Segment, Timestamp } from '../../base/ids.ts'
 import { LazyMap } from '../../base/lazy-map.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { unpackVersion } from '../../versions/packed-version.ts'
@@ -11,7 +11,7 @@ import { elementCount } from '../../versions/indexes/overflow-rows.ts'
 import { changeRows, type RowChange } from '../rows/index-batches.ts'
 import type { FieldIndexWriter, HeadFields, IndexWriter } from '../rows/index-writer.ts'
 import type { IndexTable } from '../rows/index-rows.ts'
-import type { DirtyHistory, HeadEntry, HeadPlace } from './head-entry.ts'
+import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 
 /** The rows of one head in one index. */
 export interface HeadRows extends HeadFields {
@@ -143,7 +143,7 @@ export class FieldRows {
 /** The rows that a head has in all field indexes. */
 export function fieldRowsOf(
   index: IndexWriter | undefined,
-  { keyspace, key }: Omit<HeadPlace, 'token'>,
+  { keyspace, key }: KeyRef,
   head: Version | undefined,
 ): HeadRows[] {
   if (index === undefined || head?.value === undefined) return []
@@ -156,7 +156,7 @@ export function fieldRowsOf(
 export function deleteFieldRows(
   batch: WriteBatch,
   segment: Segment,
-  place: Omit<HeadPlace, 'token'>,
+  place: KeyRef,
   found: readonly HeadRows[],
 ): void {
   for (const { table, rows, expiry } of found) {

@@ -18,6 +18,7 @@ import { CHUNK_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
+import { type HeadPosition } from '../rows/keys.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import {
   FROM_ENGINE,
@@ -26,7 +27,6 @@ import {
   isWritten,
   PENDING,
   type DirtyHistory,
-  type HeadPlace,
   type StoredHead,
 } from './head-entry.ts'
 
@@ -167,7 +167,7 @@ export class HeadCache {
    * Makes an encoded version the key's head without knowing the previous one. Only for imports: the
    * key must have no version other than this one.
    */
-  load(place: HeadPlace, packed: string, valueBytes: number): void {
+  load(place: HeadPosition, packed: string, valueBytes: number): void {
     const entry = this.peek(place.keyspace, place.key) ?? this.insert(place)
     const { headBytes } = entry
     this.changes += 1
@@ -202,7 +202,7 @@ export class HeadCache {
    * Returns the key's entry, creating it from `version` if needed. `version` must be the engine's
    * head, with nothing applied since it was read.
    */
-  ensure(place: HeadPlace, version: Version): HeadEntry {
+  ensure(place: HeadPosition, version: Version): HeadEntry {
     const { keyspace, key } = place
     if (this.get(keyspace, key) === undefined) this.fill(place, version, this.changes, false)
     const entry = this.get(keyspace, key)
@@ -214,7 +214,7 @@ export class HeadCache {
    * Inserts a head that was read from the engine, unless apply may have changed the key since the
    * read started.
    */
-  fill(place: HeadPlace, version: Version | undefined, beganAt: number, pin: boolean): void {
+  fill(place: HeadPosition, version: Version | undefined, beganAt: number, pin: boolean): void {
     // The replica was closed while the read was in flight.
     if (this.closed) return
     const { keyspace, key } = place
@@ -241,7 +241,7 @@ export class HeadCache {
     this.grow(entry, entry.headBytes)
   }
 
-  private insert(place: HeadPlace): HeadEntry {
+  private insert(place: HeadPosition): HeadEntry {
     const { keyspace, key } = place
     let entries = this.entriesOf(keyspace)
     if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))

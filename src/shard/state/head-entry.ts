@@ -15,6 +15,7 @@ import {
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
+import { type HeadPosition } from '../rows/keys.ts'
 import type { Pointer } from '../rows/large-rows.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
@@ -25,14 +26,8 @@ export const FROM_ENGINE = 0
 /** Estimated overhead, in bytes, of a superseded version in its entry. */
 export const HISTORY_BYTES = 80
 
-export interface HeadPlace {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-  readonly token: Token
-}
-
 /** A head as the engine has it. */
-export interface StoredHead extends HeadPlace {
+export interface StoredHead extends HeadPosition {
   readonly packed: PackedVersion
   /** Encoded size of its value; 0 = it has none. */
   readonly valueBytes: number
@@ -59,7 +54,7 @@ export function isWritten({ sequence }: HeadEntry | DirtyHistory, upTo: number):
   return sequence !== PENDING && sequence <= upTo
 }
 
-export class HeadEntry implements HeadPlace {
+export class HeadEntry implements HeadPosition {
   readonly keyspace: KeyspaceId
   readonly key: Key
   readonly token: Token
@@ -99,7 +94,7 @@ export class HeadEntry implements HeadPlace {
   private readonly incarnation: string
   private past: DirtyHistory[] | undefined = undefined
 
-  constructor({ keyspace, key, token }: HeadPlace, incarnation: string) {
+  constructor({ keyspace, key, token }: HeadPosition, incarnation: string) {
     this.keyspace = keyspace
     this.key = key
     this.token = token

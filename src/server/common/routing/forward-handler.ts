@@ -1,14 +1,13 @@
 /** Serves the requests that gateways on other nodes forward to the shard leaders on this node. */
 import { MalformedBytes, UnknownKind } from '../../../base/bytes.ts'
 import { responseMarginMs } from '../../../base/response-margin.ts'
-import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { ERROR_TABLE } from '../../../base/errors.ts'
 import { unknownRequest } from '../../../base/version.ts'
-import { nodeId, type NodeId, type ShardId } from '../../../base/ids.ts'
+import { nodeId, type ShardId } from '../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
 import { replicaTimes, type StageMark } from '../../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
-import type { ForwardResponse, ForwardRequest, Transport } from '../../../net/peer/transport.ts'
+import type { ForwardRequest, ForwardResponse } from '../../../net/peer/transport.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import { decodeCommand } from '../../../shard/entries/command-codec.ts'
 import { encodeCommandReply, encodeReadReply } from '../../../shard/messages/reply-codec.ts'
@@ -28,17 +27,15 @@ import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
 import { acquire, type Refusal } from '../memory/acquire.ts'
 import type { LocalShards } from './local-shards.ts'
+import { type RoutingOptions } from './retry-loop.ts'
 
-export interface ForwardHandlerOptions {
-  readonly self: NodeId
+export interface ForwardHandlerOptions extends Pick<
+  RoutingOptions,
+  'self' | 'clock' | 'scheduler' | 'isReachable' | 'transport'
+> {
   readonly shards: Pick<LocalShards, 'submit' | 'read'>
-  readonly clock: Clock
-  readonly scheduler: Scheduler
   /** The leader with the highest term known to this node. */
   readonly leaderOf: (shard: ShardId) => KnownLeader | undefined
-  /** Whether the node is reachable, as far as the failure detector knows. */
-  readonly isReachable: (node: NodeId) => boolean
-  readonly transport: Pick<Transport, 'forward'>
   /** A response that took this many milliseconds reports its stages, even without a trace. */
   readonly reportFromMs: number
 }

@@ -5,13 +5,7 @@
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
-import {
-  timestamp,
-  type Key,
-  type KeyspaceId,
-  type OperationId,
-  type Timestamp,
-} from '../../../base/ids.ts'
+import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import type { Compare, TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
@@ -54,12 +48,6 @@ export interface CommitSet {
    * committed.
    */
   readonly outdated: RingKvError | undefined
-}
-
-/** A key of an operation whose outcome is being resolved. */
-export interface NamedKey {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
 }
 
 /** Maximum rows in one range of a read set. */
@@ -140,7 +128,7 @@ function replacedKeyspace(
 export function decodeResolveKeys(
   context: RequestContext,
   request: wire.ResolveRequest.$Properties,
-): readonly NamedKey[] {
+): readonly KeyRef[] {
   const keys = request.keys ?? []
   if (keys.length === 0) throw invalid('a resolve must name the keys of the operation')
   checkCount(context, keys.length)

@@ -9,6 +9,7 @@ import type { HybridClock } from '../../../base/hybrid-clock.ts'
 import {
   keyBytes,
   type Key,
+  type KeyRef,
   type KeyspaceId,
   type OperationId,
   type Timestamp,
@@ -16,12 +17,12 @@ import {
 } from '../../../base/ids.ts'
 import { EXPIRY_MICROS_MAX, OperationIds } from '../../../base/operation-ids.ts'
 import { tokenOf } from '../../../base/token.ts'
-import type { Meters } from '../../../metrics/meters.ts'
 import { withDocumentsApart } from '../../../net/wire/conflict-codec.ts'
 import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
 import { decodeHeader, type WriteHeader } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { actorOf } from '../../../net/wire/request-context.ts'
+import { type NodeContext } from '../../common/context/node-context.ts'
 import type { Written } from '../codec/write-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ShardMap } from '../../../placement/map/shard-map.ts'
@@ -30,9 +31,7 @@ import type { ClusterState } from '../../common/cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import { boundId } from '../access/bound-ids.ts'
 import type { ResponsePool } from '../../common/memory/response-pool.ts'
-import type { Pools } from '../../common/memory/pools.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
-import type { KeyRef } from './shard-fragments.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { requestHashOf, type RequestContent } from './request-hash.ts'
 import { UnaryWriter } from './unary-writer.ts'
@@ -47,13 +46,11 @@ const NO_LOCATIONS: readonly KeyLocation[] = []
 const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'
 
-export interface GatewayOptions {
-  readonly cluster: ClusterState
+export interface GatewayOptions extends Pick<NodeContext, 'cluster' | 'meters' | 'pools'> {
   readonly access: AccessControl
   readonly router: ShardRouter
   readonly transactions: TransactionRunner
   readonly commitBacklog: CommitBacklog
-  readonly meters: Meters
   readonly clock: HybridClock
   /** Whether this node has established cluster time. */
   readonly timeKnown: () => boolean
@@ -70,7 +67,6 @@ export interface GatewayOptions {
    */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
-  readonly pools: Pools
   readonly load: { readonly isOverloaded: boolean }
   readonly clusterId: string
   /**

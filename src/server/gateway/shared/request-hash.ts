@@ -11,14 +11,13 @@ import { xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
-import type { Key, KeyspaceId } from '../../../base/ids.ts'
+import type { Key, KeyRef, KeyspaceId } from '../../../base/ids.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { writeOperation } from '../../../shard/evaluation/operations.ts'
 import type { Compare, TransactOperation, CommandOf } from '../../../shard/messages/command.ts'
 import { writeCompare } from '../../../shard/messages/operation-codec.ts'
 import type { RequestFacts } from '../../../txn/types.ts'
 import { withoutStoredRules } from '../../common/cluster/stored-rules.ts'
-import type { KeyRef } from './shard-fragments.ts'
 
 /** What a write request asks for. */
 export type RequestContent =

@@ -1,14 +1,9 @@
 /** Groups the keys of a transaction by shard, using the current shard map. Pure functions. */
-import type { Key, KeyspaceId, Token } from '../../../base/ids.ts'
+import type { Key, KeyRef, KeyspaceId, Token } from '../../../base/ids.ts'
 import { appended } from '../../../base/short-list.ts'
 import type { ShardMap } from '../../../placement/map/shard-map.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { Participant, RangeCheck, ReadCheck } from '../../../txn/types.ts'
-
-export interface KeyRef {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-}
 
 /** Maps keys to tokens and tokens to shards. */
 export interface KeyLocator {

@@ -12,7 +12,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
 import type { Random } from '../../../base/random.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
-import type { Command } from '../../../shard/messages/command.ts'
+import type { Command, CommandOf } from '../../../shard/messages/command.ts'
 import type { UnforgottenCommit } from '../../../shard/state/outcomes.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import { Coordinator } from '../../../txn/coordinator.ts'
@@ -88,7 +88,7 @@ export interface PlannedTransaction {
 /** The prepare command for one participant. */
 export interface ParticipantPrepare {
   readonly participant: Participant
-  readonly prepare: Extract<Command, { kind: 'prepare' }>
+  readonly prepare: CommandOf<'prepare'>
   /** Whether one shard still owns all keys of the prepare. */
   readonly isSingleShard: () => boolean
 }

@@ -4,14 +4,14 @@
  * transaction still runs, because only its commit can give it a final outcome.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
-import { keyBytes, timestamp, type Token } from '../../../base/ids.ts'
+import { keyBytes, timestamp, type KeyRef, type Token } from '../../../base/ids.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { KeyAcquisition, keysByShard, waitLeftMs, type ShardKeys } from './key-acquisition.ts'
 import { releaseKeys, reservationProblem } from './reservation-steps.ts'
-import { isSingleShard, qualifiedKey, type KeyRef } from '../shared/shard-fragments.ts'
+import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { Transaction } from './transaction-plan.ts'
 import { isWrite } from './transaction-results.ts'

@@ -9,18 +9,13 @@
  * value between two writes to one key cannot be computed from the stored versions.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
+import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Participant, ParticipantResponse, WriteResult } from '../../../txn/types.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import {
-  keysByKeyspace,
-  qualifiedKey,
-  groupByShard,
-  type KeyRef,
-} from '../shared/shard-fragments.ts'
+import { keysByKeyspace, qualifiedKey, groupByShard } from '../shared/shard-fragments.ts'
 import { readKeys } from '../read/read-keys.ts'
 import { valueSeenAt } from '../lists/recall-pop.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'

@@ -12,10 +12,10 @@
  * - `confirm`: the transaction is read-only. Its reads are validated to have been the latest
  *   versions at one point in time.
  */
-import { timestamp, type Timestamp, type Token } from '../../../base/ids.ts'
+import { timestamp, type KeyRef, type Timestamp, type Token } from '../../../base/ids.ts'
 import type { TransactOutcome } from '../codec/transaction-codec.ts'
 import { evaluateCompare } from '../../../shard/evaluation/compare.ts'
-import type { Command, Compare, TransactOperation } from '../../../shard/messages/command.ts'
+import type { CommandOf, Compare, TransactOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { AnchorParticipant } from '../../../txn/recovery.ts'
 import { NO_PLAN, type Plan, type RangeCheck, type ReadCheck } from '../../../txn/types.ts'
@@ -24,7 +24,6 @@ import {
   qualifiedKey,
   groupByShard,
   tokensOf,
-  type KeyRef,
   type ShardFragment,
   type KeyLocator,
 } from '../shared/shard-fragments.ts'
@@ -32,7 +31,7 @@ import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
 
 /** The body of a transaction, in the form that a single shard can execute as one command. */
 export type Transaction = Pick<
-  Extract<Command, { kind: 'transact' }>,
+  CommandOf<'transact'>,
   'reads' | 'ranges' | 'compares' | 'then' | 'otherwise'
 >
 

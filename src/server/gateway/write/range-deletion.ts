@@ -13,7 +13,7 @@ import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import { rangeTooLargeMessage } from '../../../shard/commands/delete-range.ts'
-import type { Command } from '../../../shard/messages/command.ts'
+import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { ParticipantResponse, RequestFacts } from '../../../txn/types.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { errorOfRejection, type ResultOf } from '../../common/routing/replies.ts'
@@ -103,7 +103,7 @@ export class RangeDeletion {
     this.fail(resent ? new RingKvError('OUTCOME_UNKNOWN', error.message, details) : error)
   }
 
-  private submit(command: Extract<Command, { kind: 'delete-range' | 'abort' }>): void {
+  private submit(command: CommandOf<'delete-range' | 'abort'>): void {
     const { token } = this.range
     const { context, deadlineMs } = this
     const { resent, mapVersion } = this.writeIdentity

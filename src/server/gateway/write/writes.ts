@@ -11,7 +11,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import { decodePut, encodeWriteResult, type Written } from '../codec/write-codec.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { revealsVersion } from '../../../shard/evaluation/operations.ts'
-import type { Command, WriteOperation } from '../../../shard/messages/command.ts'
+import type { CommandOf, WriteOperation } from '../../../shard/messages/command.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import type { Rejection, WriteResult } from '../../../txn/types.ts'
 import { RangeDeletion } from './range-deletion.ts'
@@ -175,7 +175,7 @@ function notResentError(): RingKvError {
 /** One single-key write in flight. */
 class WriteRequest {
   private readonly token: Token
-  private readonly command: Extract<Command, { kind: 'write' }>
+  private readonly command: CommandOf<'write'>
   private readonly resent: boolean
   private readonly mapVersion: number
   private readonly deadlineMs: number

@@ -2,10 +2,9 @@
  * Converts a key for a diagnostic result. The Admin service hides it from callers who may not read
  * it.
  */
-import { keyBytes } from '../../../base/ids.ts'
+import { keyBytes, type KeyRef } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterState } from '../../common/cluster/cluster-state.ts'
-import type { KeyRef } from '../../store/replica/hot-keys.ts'
 
 export function observedKey(
   { view }: ClusterState,

@@ -7,7 +7,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import type { NodeId, ShardId } from '../../../base/ids.ts'
 import { encodeUndecided, type UndecidedTransaction } from '../../../net/peer/survivor-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { Command } from '../../../shard/messages/command.ts'
+import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { Node } from '../../node/node.ts'
 
 const DECIDE_TIMEOUT_MS = 5_000
@@ -80,11 +80,7 @@ async function queryLeader(
   )
 }
 
-function submit(
-  node: Node,
-  token: number,
-  command: Extract<Command, { kind: 'commit' | 'abort' }>,
-): Promise<void> {
+function submit(node: Node, token: number, command: CommandOf<'commit' | 'abort'>): Promise<void> {
   return new Promise((resolve, reject) => {
     const deadlineMs = node.environment.clock.monotonicMs() + DECIDE_TIMEOUT_MS
     node.requests.router.propose(token, command, deadlineMs, (reply) => {

@@ -1,6 +1,6 @@
 /** Sends the reads and commands of exports and imports to shards, as promises. */
 import { RingKvError } from '../../../base/errors.ts'
-import type { Command } from '../../../shard/messages/command.ts'
+import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { CommandReply, ExportRead, Read, ReadReply } from '../../../shard/messages/request.ts'
 import type { ScanPage, ScanRead } from '../../../shard/reads/scan.ts'
 import { acquire, type Refusal } from '../../common/memory/acquire.ts'
@@ -57,7 +57,7 @@ export class ShardCalls {
    */
   async apply(
     token: number,
-    command: Extract<Command, { kind: 'import' | 'finish-import' }>,
+    command: CommandOf<'import' | 'finish-import'>,
     isSingleShard: () => boolean,
   ): Promise<CommandReply | undefined> {
     const result = await new Promise<ResultOf<typeof command.kind> | undefined>((resolve) => {

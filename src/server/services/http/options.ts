@@ -1,12 +1,10 @@
 /** What the HTTP API needs from its node and process. */
-import type { Clock, Scheduler } from '../../../base/clock.ts'
-import type { Meters } from '../../../metrics/meters.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { LocalAdmin } from '../../../net/session/local-admin.ts'
 import type { RequestHandler } from '../../../net/session/request-handler.ts'
 import type { TlsMaterial } from '../../../security/tls-options.ts'
+import { type NodeContext } from '../../common/context/node-context.ts'
 import type { AccessControl } from '../../gateway/access/access-control.ts'
-import type { ClusterState } from '../../common/cluster/cluster-state.ts'
 import type { Connections } from '../intake/connections.ts'
 import type { Intake } from '../intake/intake.ts'
 
@@ -25,11 +23,13 @@ export interface ApiTimeouts {
 
 export const FIXED_TIMEOUTS = { headersMs: 10_000, bodySilenceMs: 30_000, commentMs: 15_000 }
 
-export interface ApiOptions {
+export interface ApiOptions extends Pick<
+  NodeContext,
+  'cluster' | 'clock' | 'scheduler' | 'meters'
+> {
   readonly gateway: RequestHandler
   readonly admin: LocalAdmin
   readonly access: AccessControl
-  readonly cluster: ClusterState
   readonly clusterId: string
   /** Calls `use` with the TLS files, now and after every reload. Undefined = plaintext. */
   readonly followTls: ((use: (material: TlsMaterial) => void) => void) | undefined
@@ -37,11 +37,8 @@ export interface ApiOptions {
   readonly ownNames: readonly string[]
   /** Cluster time; 0 = not known yet. */
   readonly clockReading: () => number
-  readonly clock: Clock
-  readonly scheduler: Scheduler
   readonly timeouts: ApiTimeouts
   readonly log: NetLog
-  readonly meters: Meters
   readonly intake: Intake
   readonly connections: Connections
 }

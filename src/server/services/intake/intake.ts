@@ -2,22 +2,20 @@
  * Admission control. Every client request passes `admit`, whether it came in a session, in a gRPC
  * call or over HTTP, and holds a ticket until its response.
  */
-import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
-import type { Meters } from '../../../metrics/meters.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { type NodeContext } from '../../common/context/node-context.ts'
 import { REQUESTS } from '../../gateway/access/request-table.ts'
 import { CallQueue, type Load } from './call-queue.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
 import { Ticket, type TicketOwner } from './ticket.ts'
 
-export interface IntakeOptions {
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly pools: Pools
+export interface IntakeOptions extends Pick<
+  NodeContext,
+  'clock' | 'scheduler' | 'pools' | 'meters'
+> {
   readonly load: Load
-  readonly meters: Meters
   readonly log: NetLog
 }
 

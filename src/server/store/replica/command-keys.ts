@@ -1,14 +1,14 @@
 /** The keys that a command may write, by the names under which they are reserved. */
-import { keyspaceId, type Key } from '../../../base/ids.ts'
+import { keyspaceId, type Key, type KeyRef } from '../../../base/ids.ts'
 import type { CommandVisitor } from '../../../shard/commands/definition.ts'
 import { definitionOf } from '../../../shard/commands/index.ts'
 import type { Command, TransactOperation } from '../../../shard/messages/command.ts'
-import type { LockKey, LockRange } from '../../../txn/locks.ts'
+import type { LockRange } from '../../../txn/locks.ts'
 import { tokenOf } from '../../../base/token.ts'
 import type { RulesLookup } from '../../../shard/reads/reads.ts'
 
 class WrittenKeys implements CommandVisitor {
-  readonly found: LockKey[] = []
+  readonly found: KeyRef[] = []
 
   operation(operation: TransactOperation): void {
     if (operation.op !== 'get') this.found.push(operation)
@@ -51,22 +51,22 @@ export function writtenNames(
 }
 
 /** The keys that the operations of any branch of the command write. */
-export function writtenKeys(command: Command): readonly LockKey[] {
+export function writtenKeys(command: Command): readonly KeyRef[] {
   const visitor = new WrittenKeys()
   definitionOf(command).visit(command, visitor)
   return visitor.found
 }
 
-export function nameOf({ keyspace, key }: LockKey): string {
+export function nameOf({ keyspace, key }: KeyRef): string {
   return `${keyspace}/${key}`
 }
 
-export function keyOfName(name: string): LockKey {
+export function keyOfName(name: string): KeyRef {
   const slash = name.indexOf('/')
   return { keyspace: keyspaceId(Number(name.slice(0, slash))), key: name.slice(slash + 1) as Key }
 }
 
-function isInRange(range: LockRange, { keyspace, key }: LockKey, rules: RulesLookup): boolean {
+function isInRange(range: LockRange, { keyspace, key }: KeyRef, rules: RulesLookup): boolean {
   const partition = rules.get(keyspace)?.partition
   return (
     range.keyspace === keyspace &&

@@ -1,17 +1,14 @@
 /** The services that a node provides to its key-value replicas. All replicas share one instance. */
-import type { Clock, Scheduler } from '../../../base/clock.ts'
+import type { Clock } from '../../../base/clock.ts'
 import { hasCode } from '../../../base/errors.ts'
 import type { HybridClock } from '../../../base/hybrid-clock.ts'
-import type { NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
+import type { ReplicaId, ShardId } from '../../../base/ids.ts'
 import { AssertionError } from '../../../base/assert.ts'
-import type { Meters } from '../../../metrics/meters.ts'
 import type { Transport } from '../../../net/peer/transport.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import type { OpenCounts } from '../../../shard/reads/known-positions.ts'
-import type { Engine } from '../../../storage/engine.ts'
 import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
-import type { Pools } from '../../common/memory/pools.ts'
-import type { KeyIndex } from '../../common/indexes/key-index.ts'
+import { type NodeContext } from '../../common/context/node-context.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
 import type { HotKeys } from './hot-keys.ts'
 import type { NodeConditions } from './node-conditions.ts'
@@ -36,14 +33,13 @@ export interface OutgoingSnapshots {
   refusalOf(shard: ShardId, to: ReplicaId): string
 }
 
-export interface ReplicaEnvironment {
-  readonly self: NodeId
-  readonly engine: Engine
+export interface ReplicaEnvironment extends Pick<
+  NodeContext,
+  'self' | 'engine' | 'keyIndex' | 'scheduler' | 'pools' | 'meters'
+> {
   readonly transport: Pick<Transport, 'sendStoredHeads'>
-  readonly keyIndex: KeyIndex
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
-  readonly scheduler: Scheduler
   readonly readMode: 'lease' | 'read-index'
   readonly batchBytesMax: number
   /** The newest version of the command evaluation rules that this release supports. */
@@ -54,13 +50,11 @@ export interface ReplicaEnvironment {
   readonly transferLog: { admits(bytes: number): boolean }
   readonly snapshots: OutgoingSnapshots
   readonly watched: WatchedShards
-  readonly pools: Pools
   readonly exportSearches: ExportSearches
   readonly openCounts: OpenCounts
   readonly receivedHeads: ReceivedHeadsBudget
   readonly commitBacklog: CommitBacklog
   readonly hotKeys: HotKeys
-  readonly meters: Meters
   /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void
   emit(event: ReplicaEvent): void

@@ -3,18 +3,13 @@
  * sampled by each shard's `LoadMeter`; lock waits and conflicts are all counted. When the table is
  * full its colder half is dropped, so eviction can only lower a key's count.
  */
-import type { Key, KeyspaceId, ShardId } from '../../../base/ids.ts'
+import type { KeyRef, ShardId } from '../../../base/ids.ts'
 
 const KEYS_MAX = 512
 /** Under load, one in this many requests is sampled on average. */
 const SAMPLE_INTERVAL = 32
 /** The interval starts at 1 and grows by 1 after this many samples, so a light load is exact. */
 const SAMPLES_PER_STEP = 8
-
-export interface KeyRef {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-}
 
 export interface LoadCounts {
   requests: number

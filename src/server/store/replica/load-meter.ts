@@ -2,14 +2,14 @@
  * Counts a shard's requests and samples their keys, for load-based splitting and balancing and for
  * finding hot keys. Every request costs one increment; only sampled requests are examined.
  */
-import type { ShardId } from '../../../base/ids.ts'
+import type { KeyRef, ShardId } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import type { CommandVisitor } from '../../../shard/commands/definition.ts'
 import { definitionOf } from '../../../shard/commands/index.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { Read } from '../../../shard/messages/request.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
-import type { HotKeys, KeyRef } from './hot-keys.ts'
+import type { HotKeys } from './hot-keys.ts'
 
 const SAMPLES_MAX = 256
 /** Only the first keys of a sampled request are counted. */

@@ -6,6 +6,7 @@
 import {
   operationKey,
   type Key,
+  type KeyRef,
   type KeyspaceId,
   type OperationId,
   type Timestamp,
@@ -13,7 +14,6 @@ import {
 import { Waiter, WaitQueues, type WaitHolder } from '../../../txn/wait-queues.ts'
 import type { Command, WriteOperation } from '../../../shard/messages/command.ts'
 import { rejected, type CommandCall, type CallRejection } from '../../common/calls/calls.ts'
-import type { KeyRef } from './hot-keys.ts'
 
 const LIMITS = { waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 
@@ -145,9 +145,7 @@ export class LockWaiters {
 
 const NO_WRITES: readonly WriteOperation[] = []
 
-function writesOf(
-  command: Command,
-): readonly { readonly keyspace: KeyspaceId; readonly key: Key }[] {
+function writesOf(command: Command): readonly KeyRef[] {
   switch (command.kind) {
     case 'write':
       return [command.write]

@@ -15,13 +15,13 @@
 import { timestamp, type OperationId } from '../../../base/ids.ts'
 import { OperationMap } from '../../../base/operation-map.ts'
 import { tokenOf } from '../../../base/token.ts'
-import type { Command } from '../../../shard/messages/command.ts'
+import type { Command, CommandOf } from '../../../shard/messages/command.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import { LockTable, type Footprint, type LockBlock } from '../../../txn/locks.ts'
 import type { NodeConditions } from './node-conditions.ts'
 
-type Prepare = Extract<Command, { kind: 'prepare' }>
-type CommitOrAbort = Extract<Command, { kind: 'commit' | 'abort' }>
+type Prepare = CommandOf<'prepare'>
+type CommitOrAbort = CommandOf<'commit' | 'abort'>
 
 /**
  * A prepare gets its timestamp only when it is proposed. Historical reads never consult this table,

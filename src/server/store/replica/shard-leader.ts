@@ -7,7 +7,7 @@
  * acknowledged by earlier leaders is then applied too.
  */
 import { assert } from '../../../base/assert.ts'
-import { operationKey, timestamp } from '../../../base/ids.ts'
+import { operationKey, timestamp, type KeyRef } from '../../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../../net/peer/transport.ts'
 import type { ReadState } from '../../../raft/index.ts'
 import type { ReleasedLocks } from '../../../shard/evaluation/entry-context.ts'
@@ -15,7 +15,6 @@ import type { Batch } from '../../../shard/messages/command.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import type { CommandCall, ReadCall } from '../../common/calls/calls.ts'
 import { DeferredForgets } from './deferred-forgets.ts'
-import type { KeyRef } from './hot-keys.ts'
 import { isCommitOrAbort } from './projected-locks.ts'
 import { leadershipLost, notLeader, rangeChanged, type ReplicaContext } from './replica-context.ts'
 import { Proposals, type Proposal } from './proposals.ts'

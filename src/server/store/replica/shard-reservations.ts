@@ -4,13 +4,12 @@
  *
  * A reservation belongs to an operation id, so the commit with that id passes it and ends it.
  */
-import { operationKey } from '../../../base/ids.ts'
+import { operationKey, type KeyRef } from '../../../base/ids.ts'
 import { currentScope } from '../../../base/request-scope.ts'
 import { RESERVATION_LEASE_MS, STARVATION_MICROS } from '../../../base/reservation-limits.ts'
 import { isRecorded } from '../../../shard/commands/index.ts'
 import type { Command, RecordedCommand } from '../../../shard/messages/command.ts'
 import type { ReservationRead, ReserveRead } from '../../../shard/messages/request.ts'
-import type { LockKey } from '../../../txn/locks.ts'
 import {
   ReservationTable,
   type Claim,
@@ -53,7 +52,7 @@ export class ShardReservations {
   private readonly table: ReservationTable<Request>
   private readonly grants: ReservationGrants
   private readonly retry: (call: CommandCall) => void
-  private readonly onWait: (call: CommandCall | ReadCall, reserved: LockKey) => void
+  private readonly onWait: (call: CommandCall | ReadCall, reserved: KeyRef) => void
   /** Writes that have had their turn. They do not queue again. */
   private readonly admitted = new WeakSet<CommandCall>()
   private isDelivering = false
@@ -66,7 +65,7 @@ export class ShardReservations {
     replica: ReplicaContext,
     { proposals, reads }: { readonly proposals: Proposals; readonly reads: LeaderReads },
     retry: (call: CommandCall) => void,
-    onWait: (call: CommandCall | ReadCall, reserved: LockKey) => void,
+    onWait: (call: CommandCall | ReadCall, reserved: KeyRef) => void,
   ) {
     const { monotonic } = replica.environment
     this.replica = replica

@@ -10,6 +10,7 @@
  * The buffer is bounded. On overflow it is dropped, and the watcher catches up from its resolved
  * timestamp: everything up to that timestamp was sent, and the rest is in history.
  */
+import { type HeadPosition } from '../../../shard/rows/keys.ts'
 import type { Pool } from '../../common/memory/pool.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import {
@@ -20,7 +21,6 @@ import {
   type ChangesFilter,
   type ChangesPosition,
 } from '../../../shard/reads/changes.ts'
-import type { HeadPlace } from '../../../shard/state/head-entry.ts'
 import { ownVersion } from '../../../versions/packed-version.ts'
 import type { Version } from '../../../versions/version.ts'
 import type { ReadCall } from '../../common/calls/calls.ts'
@@ -73,7 +73,7 @@ export class ShardWatcher {
   }
 
   /** Handles a new version. Returns false if this watcher ignores it. */
-  changed({ keyspace, token, key }: HeadPlace, version: Version): boolean {
+  changed({ keyspace, token, key }: HeadPosition, version: Version): boolean {
     if (keyspace !== this.filter.keyspace || !isWatched(this.filter, token, key)) return false
     // This happens only if the client started the watch at a timestamp ahead of shard time.
     if (version.timestamp <= this.resolved) return false

@@ -14,7 +14,7 @@
  */
 import type { Timestamp } from '../../../base/ids.ts'
 import { encodeCommand } from '../../../shard/entries/command-codec.ts'
-import type { Command, KeyspaceShare } from '../../../shard/messages/command.ts'
+import type { CommandOf, KeyspaceShare } from '../../../shard/messages/command.ts'
 import { rejected, type CommandCall, type CallRejection } from '../../common/calls/calls.ts'
 import type { ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
@@ -26,7 +26,7 @@ const DRAIN_TIMEOUT_MS = 1_000
 const OVERDUE_PREPARE_MICROS = 200_000
 const MILLION = 1_000_000
 
-type SplitCommand = Extract<Command, { kind: 'split' }>
+type SplitCommand = CommandOf<'split'>
 
 interface PendingSplit {
   readonly call: CommandCall

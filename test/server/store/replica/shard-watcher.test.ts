@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { keyOfText, timestamp, TOKEN_END } from '../../../../src/base/ids.ts'
 import { ShardWatcher } from '../../../../src/server/store/replica/shard-watcher.ts'
 import { Pool } from '../../../../src/server/common/memory/pool.ts'
-import type { HeadPlace } from '../../../../src/shard/state/head-entry.ts'
+import { type HeadPosition } from '../../../../src/shard/rows/keys.ts'
 import type { Version } from '../../../../src/versions/version.ts'
 import { KEYSPACE, text } from '../../../shard/replica.ts'
 
@@ -26,7 +26,7 @@ describe('a watcher of a shard', () => {
   }
 
   function change(to: ShardWatcher, key: string, at: number, bytes = 1): boolean {
-    const entry = { keyspace: KEYSPACE, token: 7, key: keyOfText(key) } as HeadPlace
+    const entry = { keyspace: KEYSPACE, token: 7, key: keyOfText(key) } as HeadPosition
     const version = { timestamp: timestamp(at), value: text('v'.repeat(bytes)) } as Version
     return to.changed(entry, version)
   }
@@ -47,7 +47,7 @@ describe('a watcher of a shard', () => {
       type: 'bytes',
       value: new Uint8Array(100_000).subarray(0, 10),
     } as Version['value']
-    const place = { keyspace: KEYSPACE, token: 7, key: keyOfText('b') } as HeadPlace
+    const place = { keyspace: KEYSPACE, token: 7, key: keyOfText('b') } as HeadPosition
     live.changed(place, { timestamp: timestamp(200), value } as Version)
     const kept = live.take(Infinity, true)[0]!.version.value
     assert.ok(kept?.type === 'bytes')
