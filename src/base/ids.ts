@@ -124,6 +124,18 @@ export interface KeyRef {
   readonly key: Key
 }
 
+export interface Position {
+  readonly token: number
+  readonly key: Key
+}
+
+/** The order of the engine's rows: by token, then by key. */
+export function byPosition(a: Position, b: Position): number {
+  if (a.token !== b.token) return a.token - b.token
+  if (a.key === b.key) return 0
+  return a.key < b.key ? -1 : 1
+}
+
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes

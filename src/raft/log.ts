@@ -7,10 +7,8 @@ import { assert } from '../base/assert.ts'
 import type { TraceSink } from '../base/trace.ts'
 import { entriesBytes, limitEntries } from './entry-size.ts'
 import type { LogStorage } from './log-storage.ts'
-import type { Entry, Snapshot } from './messages.ts'
+import { NO_ENTRIES, type Entry, type Snapshot } from './messages.ts'
 import { Unstable } from './unstable.ts'
-
-const NO_ENTRIES: readonly Entry[] = []
 
 /** A position at which two logs may match: an index and its term, or 0 if the term is unknown. */
 export interface LogPosition {

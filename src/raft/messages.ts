@@ -139,7 +139,7 @@ export interface Message {
   readonly responses: readonly Message[]
 }
 
-const NO_ENTRIES: readonly Entry[] = []
+export const NO_ENTRIES: readonly Entry[] = []
 const NO_MESSAGES: readonly Message[] = []
 
 /** Creates a message with the given fields. All other fields are empty. */

@@ -4,7 +4,7 @@
  */
 import { dataBytes } from './entry-size.ts'
 import { describeProgress, hexId } from './describe.ts'
-import { message, type Entry, type EntryType } from './messages.ts'
+import { message, NO_ENTRIES, type Entry, type EntryType } from './messages.ts'
 import type { Progress } from './progress.ts'
 import type { RaftState } from './state.ts'
 
@@ -13,8 +13,6 @@ export interface Proposal {
   readonly type: EntryType
   readonly data: Uint8Array
 }
-
-const NO_ENTRIES: readonly Entry[] = []
 
 /**
  * Appends to the leader's own log. Returns false, and appends nothing, if that would exceed

@@ -9,9 +9,7 @@
  */
 import { assert } from '../base/assert.ts'
 import type { TraceSink } from '../base/trace.ts'
-import type { Entry, Snapshot } from './messages.ts'
-
-const NO_ENTRIES: readonly Entry[] = []
+import { NO_ENTRIES, type Entry, type Snapshot } from './messages.ts'
 
 export class Unstable {
   /** Index of the first entry here, or of the next one if there is none. */

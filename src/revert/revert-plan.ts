@@ -6,7 +6,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { RingKvError } from '../base/errors.ts'
 import { usageError } from '../base/exit.ts'
-import { DEFAULT_KEYSPACE, keyOfBytes, keyspaceId, type Key, type KeyspaceId } from '../base/ids.ts'
+import {
+  byPosition,
+  DEFAULT_KEYSPACE,
+  keyOfBytes,
+  keyspaceId,
+  type KeyspaceId,
+  type Position,
+} from '../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../base/token.ts'
 import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import type { KeyedEntry, RingKvClient } from '../client/index.ts'
@@ -135,7 +142,7 @@ export async function* planRevert(
     const probed = await probe(kv, scope.keyspace.name, scope.prefix)
     if (probed.keyspaceId !== scope.keyspace.id) throw replacedError()
     while (then !== undefined || now !== undefined) {
-      const order = then === undefined ? 1 : now === undefined ? -1 : compare(then, now)
+      const order = then === undefined ? 1 : now === undefined ? -1 : byPosition(then, now)
       const step = stepOf(
         order <= 0 ? then!.row : undefined,
         order >= 0 ? now!.row : undefined,
@@ -166,9 +173,7 @@ function stepOf(
   return { action: 'overwrite', key, target, current: now, hasExpired }
 }
 
-interface PlacedRow {
-  readonly token: number
-  readonly key: Key
+interface PlacedRow extends Position {
   readonly row: KeyedEntry
 }
 
@@ -188,16 +193,10 @@ async function* rowsAt(
     const key = keyOfBytes(row.keyBytes)
     const placed = { token: tokenOf(keyspace.id, key, keyspace.partition), key, row }
     // Tokens depend on the keyspace id. In another order, the merge would pair the wrong rows.
-    if (last !== undefined && compare(last, placed) >= 0) {
+    if (last !== undefined && byPosition(last, placed) >= 0) {
       throw replacedError()
     }
     yield (last = placed)
   }
   return undefined
-}
-
-function compare(a: PlacedRow, b: PlacedRow): number {
-  if (a.token !== b.token) return a.token - b.token
-  if (a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
 }

@@ -37,6 +37,7 @@ import type { LockBlock, LockTable } from '../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
 import type { Version } from '../versions/version.ts'
 import { definitionOf } from './commands/index.ts'
+import { STALE_EPOCH } from './evaluation/replies.ts'
 import {
   nothingSince,
   planChanges,
@@ -109,7 +110,6 @@ export type ApplyResult =
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
 const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [], conflicts: [] }
-const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 
 /** Tables whose rows a replica loads at startup. */
 const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const

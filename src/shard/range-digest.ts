@@ -18,11 +18,17 @@
  */
 import { xxh64 } from '@node-rs/xxhash'
 import { MalformedBytes } from '../base/bytes.ts'
-import { timestamp, type Key, type KeyspaceId, type ShardId, type Timestamp } from '../base/ids.ts'
+import {
+  byPosition,
+  timestamp,
+  type Key,
+  type KeyspaceId,
+  type ShardId,
+  type Timestamp,
+} from '../base/ids.ts'
 import type { Row } from '../storage/engine.ts'
 import type { Version } from '../versions/version.ts'
 import type { ShardMachine } from './machine.ts'
-import { byPosition } from './reads/page-rows.ts'
 import { decodeDelta, isDelta, type Delta } from './rows/delta-rows.ts'
 import { decodeHistoryRow } from './rows/history-rows.ts'
 import {

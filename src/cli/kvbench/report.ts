@@ -4,6 +4,7 @@ import { cpus } from 'node:os'
 import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../../base/exit.ts'
+import { formatCount } from '../../syntax/counted.ts'
 import { describeCluster, type ClusterFacts } from './cluster-facts.ts'
 import { describeLatency, latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
 import { htmlReport } from './html-report.ts'
@@ -88,7 +89,6 @@ export function summarize(results: readonly BenchResult[]): Report {
 
 /** What went wrong in a run, as a heading and its details. Empty if nothing did. */
 export function describeFailure({ summary, histogram, firstError }: Report): string[] {
-  const count = (value: number): string => value.toLocaleString('en-US')
   const errors = Object.entries(summary.errors).sort(([, a], [, b]) => b - a)
   const failed = errors.reduce((sum, [, times]) => sum + times, 0)
   if (failed === 0) {
@@ -100,8 +100,8 @@ export function describeFailure({ summary, histogram, firstError }: Report): str
     maximumSignificantDigits: 3,
   })
   return [
-    `${count(failed)} of ${count(all)} operations failed (${share})`,
-    errors.map(([code, times]) => `${code} ${count(times)}`).join(', '),
+    `${formatCount(failed)} of ${formatCount(all)} operations failed (${share})`,
+    errors.map(([code, times]) => `${code} ${formatCount(times)}`).join(', '),
     ...(firstError === undefined ? [] : [`First error: ${firstError}`]),
     'The rates and latencies below cover only the operations that succeeded.',
   ]
@@ -110,9 +110,7 @@ export function describeFailure({ summary, histogram, firstError }: Report): str
 /** Formats the summary as text. */
 export function describeSummary({ plan, workers, cluster }: Setup, summary: Summary): string {
   const load =
-    plan.rate > 0
-      ? `${plan.rate.toLocaleString('en-US')} ops/s offered`
-      : `${plan.inFlight} in flight`
+    plan.rate > 0 ? `${formatCount(plan.rate)} ops/s offered` : `${plan.inFlight} in flight`
   const shape = [
     plan.lock === true ? `${plan.workload} with lock` : plan.workload,
     ...describeData(plan),
@@ -121,7 +119,7 @@ export function describeSummary({ plan, workers, cluster }: Setup, summary: Summ
     `${plan.durationMs / 1000} s`,
   ].join(', ')
   const latency = describeLatency(summary.latencyMs)
-  const rate = Math.round(summary.operationsPerSecond).toLocaleString('en-US')
+  const rate = formatCount(Math.round(summary.operationsPerSecond))
   const lines = [shape, `  ops/s       ${rate}`]
   // Omit the latency if no operation succeeded, rather than print 0.
   if (summary.latencyMs['max'] !== 0) lines.push(`  latency ms  ${latency}`)
@@ -129,11 +127,11 @@ export function describeSummary({ plan, workers, cluster }: Setup, summary: Summ
     lines.push(`    reads     ${describeLatency(summary.reads.latencyMs)}`)
     lines.push(`    writes    ${describeLatency(summary.writes.latencyMs)}`)
   }
-  if (summary.retries > 0) lines.push(`  retries     ${summary.retries.toLocaleString('en-US')}`)
+  if (summary.retries > 0) lines.push(`  retries     ${formatCount(summary.retries)}`)
   if (isTransactional(plan.workload) && summary.attemptsPerCommit > 0) {
     lines.push(`  attempts    ${summary.attemptsPerCommit.toFixed(2)} per commit`)
   }
-  if (summary.misses > 0) lines.push(`  not found   ${summary.misses.toLocaleString('en-US')}`)
+  if (summary.misses > 0) lines.push(`  not found   ${formatCount(summary.misses)}`)
   const errors = Object.entries(summary.errors)
   lines.push(
     errors.length === 0
@@ -147,10 +145,10 @@ export function describeSummary({ plan, workers, cluster }: Setup, summary: Summ
 /** The values and keys of the workload. */
 function describeData(plan: BenchPlan): string[] {
   const { workload, valueBytes, listLength = LIST_LENGTH_DEFAULT } = plan
-  const count = plan.keys.toLocaleString('en-US')
+  const count = formatCount(plan.keys)
   if (workload === 'scan-deleted') return [`${count} deleted keys`]
   if (workload === 'append' || workload === 'queue') {
-    return [`${valueBytes} B elements`, `list of ${listLength.toLocaleString('en-US')}`]
+    return [`${valueBytes} B elements`, `list of ${formatCount(listLength)}`]
   }
   const hasIntegers = ['incr', 'merge', 'rmw', 'transfer', 'transfer-once', 'slow-txn']
   const isHot = plan.hot || ['merge', 'rmw', 'patch'].includes(workload)

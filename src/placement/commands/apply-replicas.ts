@@ -3,7 +3,6 @@
  * starts the task; the scheduler then adds or removes replicas as it does for any shard with the
  * wrong number.
  */
-import { timestamp } from '../../base/ids.ts'
 import {
   DONE,
   reject,
@@ -12,8 +11,7 @@ import {
   type PlacementState,
 } from '../state/placement-state.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
-import type { Task } from '../state/task.ts'
-import { storeTask } from './apply-tasks.ts'
+import { newTask, storeTask } from './apply-tasks.ts'
 import type { Command } from './command.ts'
 
 /**
@@ -41,15 +39,5 @@ export function setReplicas(
   state.cluster = { ...cluster, replicas: to }
   // Cancelling returns to the last factor that was reached, not to a superseded one.
   const reached = running?.request.kind === 'replicas' ? running.request.from : from
-  const request = { kind: 'replicas', from: reached, to } as const
-  const task: Task = {
-    id,
-    request,
-    by,
-    state: 'running',
-    note: '',
-    createdAt: at,
-    endedAt: timestamp(0),
-  }
-  return storeTask(state, task)
+  return storeTask(state, newTask(id, { kind: 'replicas', from: reached, to }, by, at))
 }

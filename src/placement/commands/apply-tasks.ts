@@ -2,7 +2,7 @@
  * Applies the commands that start and end tasks. A task and the node intent that it implies change
  * atomically, in one log entry.
  */
-import { timestamp } from '../../base/ids.ts'
+import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
@@ -24,6 +24,10 @@ const RUNNING_TASKS_MAX = 64
 /** Maximum number of inapplicable moves that a rejection lists. */
 const NAMED_PROBLEMS = 5
 
+export function newTask(id: number, request: TaskRequest, by: string, at: Timestamp): Task {
+  return { id, request, by, state: 'running', note: '', createdAt: at, endedAt: timestamp(0) }
+}
+
 /** Idempotent: an identical request returns the task that is already running. */
 export function addTask(state: PlacementState, command: Command<'task-add'>): Outcome {
   const { at, by } = command
@@ -37,15 +41,7 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
       `the limit of ${running.length} running tasks is reached: cancel some, or wait until they finish`,
     )
   }
-  const task: Task = {
-    id: state.next.task,
-    request,
-    by,
-    state: 'running',
-    note: '',
-    createdAt: at,
-    endedAt: timestamp(0),
-  }
+  const task = newTask(state.next.task, request, by, at)
   if (request.kind !== 'drain' && request.kind !== 'remove') {
     const problem = problemOf(state, request)
     return problem === undefined ? storeTask(state, task) : reject('CONFLICT', problem)

@@ -2,7 +2,7 @@
  * The reads that a gateway sends to a shard, and the replies to reads and commands. Commands
  * (command.ts) go through the Raft log; reads never do.
  */
-import type { Key, KeyspaceId, OperationId, ShardId, Timestamp } from '../../base/ids.ts'
+import type { Key, KeyspaceId, OperationId, Position, ShardId, Timestamp } from '../../base/ids.ts'
 import type {
   ParticipantResponse,
   RangeCheck,
@@ -138,7 +138,7 @@ export type Read =
       /** Exclusive; empty = unbounded. */
       readonly end: Key
       /** Resume after this row; undefined = start at the beginning. */
-      readonly after: { readonly token: number; readonly key: Key } | undefined
+      readonly after: Position | undefined
       /**
        * The caller does not need rows at or above this token. This is only a hint and is not sent
        * to other nodes.
@@ -264,7 +264,7 @@ export type ReadReply =
        * The last position examined, after which the scan resumes; undefined = the end of the shard
        * was reached.
        */
-      readonly next: { readonly token: number; readonly key: Key } | undefined
+      readonly next: Position | undefined
     }
   | {
       readonly kind: 'ordered'

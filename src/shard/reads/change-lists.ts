@@ -1,11 +1,10 @@
 /** Plans the reading of garbage lists for one page of a catch-up search (listed-keys.ts). */
-import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { timestamp, type KeyspaceId, type Position, type Timestamp } from '../../base/ids.ts'
 import type { ScanRange } from '../../storage/engine.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
 import { garbageKey } from '../rows/keys.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { listEntriesMax, type ListedKeys } from './listed-keys.ts'
-import type { Position } from './page-rows.ts'
 
 /** Limits of one engine read. */
 const LIST_READ_LIMITS = { limit: 512, maxBytes: 1 << 18 }

@@ -19,9 +19,11 @@
  * collected version was superseded, deleted or expired at or below the GC point.
  */
 import {
+  byPosition,
   timestamp,
   type Key,
   type KeyspaceId,
+  type Position,
   type Segment,
   type Timestamp,
 } from '../../base/ids.ts'
@@ -43,7 +45,6 @@ import {
 } from '../rows/keys.ts'
 import { isListedSince, ListsPlan, type ChangedKey } from './change-lists.ts'
 import type { ListedKey } from './listed-keys.ts'
-import { byPosition, type Position } from './page-rows.ts'
 import type { ReadTooOld } from './reads.ts'
 import { decodeHistoryRow } from '../rows/history-rows.ts'
 import { decodeHead } from '../rows/rows.ts'

@@ -4,7 +4,7 @@
  * scan, it copies the encoded version of a stored head instead of decoding it.
  */
 import type { ByteWriter } from '../../base/bytes.ts'
-import type { Segment } from '../../base/ids.ts'
+import { byPosition, type Position, type Segment } from '../../base/ids.ts'
 import type { Row, ScanRange } from '../../storage/engine.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { isLiveAt, outlineOf, writeEncodedRow, writeRow } from '../../versions/row-block.ts'
@@ -14,7 +14,6 @@ import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import { decodeHeadKey, headKey, historyAtOrBelow, keyspaceBounds } from '../rows/keys.ts'
 import { versionOfHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
-import { byPosition, type Position } from './page-rows.ts'
 import { pastVersionAt } from './reads.ts'
 
 export interface ExportHead extends Position {

@@ -6,10 +6,9 @@
  * T is stable, so these facts stay true, whichever replica serves a later round. A round that lacks
  * them finds them again.
  */
-import { timestamp, type Key, type Timestamp } from '../../base/ids.ts'
+import { timestamp, type Key, type Position, type Timestamp } from '../../base/ids.ts'
 import type { TokenRange } from '../descriptor.ts'
 import type { OrderedRead } from '../messages/request.ts'
-import type { Position } from './page-rows.ts'
 
 /** Maximum memory of one count, and of all that are between two rounds, in bytes. */
 const BYTES_MAX = 8 << 20

@@ -7,9 +7,8 @@
  * `KEYS_MAX` keys after the search position are held, and the lists are read again when those are
  * done. Between two pages, only the lists that were written in the meantime are read.
  */
-import { timestamp, type Key, type Timestamp } from '../../base/ids.ts'
+import { byPosition, timestamp, type Key, type Position, type Timestamp } from '../../base/ids.ts'
 import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
-import { byPosition, type Position } from './page-rows.ts'
 
 /** Limits of the keys that are held between two pages. */
 const KEYS_MAX = 4096

@@ -6,7 +6,7 @@
  * The page states the key up to which it is complete. It ends when it is full or has used up its
  * work budget, so it may have no rows. Queries use the same loop (query-page.ts).
  */
-import type { Key } from '../../base/ids.ts'
+import type { Key, Position } from '../../base/ids.ts'
 import { reachedEnd } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -31,7 +31,6 @@ import {
   type Candidate,
   type EngineReads,
   type HeadSource,
-  type Position,
   type ScanHead,
 } from './page-rows.ts'
 import type { ReadLocked, ReadTooOld } from './reads.ts'

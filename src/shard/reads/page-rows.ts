@@ -6,7 +6,7 @@
  * in history: either in the frozen state, or with one short range read of the engine snapshot per
  * key.
  */
-import type { Key, KeyspaceId, Segment, Timestamp } from '../../base/ids.ts'
+import type { Key, KeyspaceId, Position, Segment, Timestamp } from '../../base/ids.ts'
 import { rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
@@ -28,18 +28,6 @@ export type EngineRequest =
  * no or one row for each key, all from one engine snapshot.
  */
 export type EngineReads<Result> = Generator<EngineRequest, Result, readonly Row[][]>
-
-export interface Position {
-  readonly token: number
-  readonly key: Key
-}
-
-/** The order of the engine's rows: by token, then by key. */
-export function byPosition(a: Position, b: Position): number {
-  if (a.token !== b.token) return a.token - b.token
-  if (a.key === b.key) return 0
-  return a.key < b.key ? -1 : 1
-}
 
 /** What a scan needs to know about the replica that a head belongs to. */
 export interface HeadSource {

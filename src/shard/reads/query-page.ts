@@ -12,7 +12,13 @@
  *
  * A candidate counts only if its version at T is live, matches, and has exactly that position.
  */
-import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import {
+  timestamp,
+  type Key,
+  type KeyspaceId,
+  type Position,
+  type Timestamp,
+} from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
 import { rangeAfter, reachedEnd, type Row, type ScanRange } from '../../storage/engine.ts'
 import { timestampOf } from '../../versions/packed-version.ts'
@@ -46,13 +52,7 @@ import {
   type Listed,
   type OrderedPage,
 } from './ordered-scan.ts'
-import {
-  PageRows,
-  type Candidate,
-  type EngineReads,
-  type Position,
-  type ScanHead,
-} from './page-rows.ts'
+import { PageRows, type Candidate, type EngineReads, type ScanHead } from './page-rows.ts'
 
 /** Without its index, a collection is walked if a node has at most this many keys and bytes. */
 const WALK = { limit: 2000, maxBytes: 8 << 20 }

@@ -10,7 +10,7 @@
  * row limit, so a small limit costs no extra pages behind rows that the scan does not return:
  * tombstones, expired rows, keys outside the range, and keys created after T.
  */
-import type { Segment, Timestamp } from '../../base/ids.ts'
+import { byPosition, type Position, type Segment, type Timestamp } from '../../base/ids.ts'
 import { rangeAfter, reachedEnd, rowBytes, type Row } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -27,7 +27,6 @@ import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { DenseRanges } from './dense-ranges.ts'
 import {
-  byPosition,
   CONCURRENT_GETS,
   freezeHeads,
   GROWTH,
@@ -39,7 +38,6 @@ import {
   type Candidate,
   type EngineReads,
   type HeadSource,
-  type Position,
   type ScanHead,
 } from './page-rows.ts'
 import type { ReadElsewhere, ReadLocked, ReadTooOld } from './reads.ts'

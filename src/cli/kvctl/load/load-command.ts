@@ -2,6 +2,7 @@
 import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { Option } from 'commander'
+import { formatCount } from '../../../syntax/counted.ts'
 import type { KvctlCommand } from '../common/command.ts'
 import { messageOf } from '../../../base/message-of.ts'
 import { systemClock } from '../../../base/clock.ts'
@@ -247,7 +248,6 @@ function report(
 ): void {
   const { stored: rows, bad, expired } = counts
   const rate = Math.round((rows * 1000) / Math.max(1, elapsedMs))
-  const count = (number: number): string => number.toLocaleString('en-US')
   if (output.structured) {
     const stored = isDryRun ? { stored: 0, valid: rows, dryRun: true } : { stored: rows }
     output.data({
@@ -258,19 +258,22 @@ function report(
       seconds: elapsedMs / 1000,
       perSecond: rate,
     })
-  } else if (isDryRun) output.line(`${count(rows)} rows are valid; dry run: nothing was stored`)
+  } else if (isDryRun)
+    output.line(`${formatCount(rows)} rows are valid; dry run: nothing was stored`)
   else {
     const time =
       elapsedMs < 10_000 ? `${(elapsedMs / 1000).toFixed(1)}s` : formatSeconds(elapsedMs / 1000)
-    output.line(`loaded ${count(rows)} rows in ${time} (${count(rate)}/s)`)
+    output.line(`loaded ${formatCount(rows)} rows in ${time} (${formatCount(rate)}/s)`)
   }
   if (seen.repeats > 0) {
-    const rows = `${seen.isComplete ? '' : 'at least '}${count(seen.repeats)} ${seen.repeats === 1 ? 'row' : 'rows'}`
+    const rows = `${seen.isComplete ? '' : 'at least '}${formatCount(seen.repeats)} ${seen.repeats === 1 ? 'row' : 'rows'}`
     process.stderr.write(`warning: ${rows} replaced an earlier row with the same key\n`)
   }
   if (expired > 0) {
     const rowsHave = expired === 1 ? 'row has' : 'rows have'
-    process.stderr.write(`warning: ${count(expired)} ${rowsHave} already expired: not stored\n`)
+    process.stderr.write(
+      `warning: ${formatCount(expired)} ${rowsHave} already expired: not stored\n`,
+    )
   }
   if (bad > 0)
     throw new CliError(

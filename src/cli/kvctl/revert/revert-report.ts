@@ -6,7 +6,7 @@ import { nameOfKey } from '../../../syntax/key-names.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import type { RevertScope, RevertStep } from '../../../revert/revert-plan.ts'
 import type { RevertWriter } from '../../../revert/revert-writer.ts'
-import { counted } from '../../../syntax/counted.ts'
+import { counted, formatCount } from '../../../syntax/counted.ts'
 
 export const NOT_ATOMIC = 'A revert is not atomic across keys: readers can see it partly applied.'
 
@@ -29,7 +29,7 @@ export class RevertReport {
   /** `2 keys to restore, 1 to overwrite, 0 to delete`. */
   get planText(): string {
     const { counts } = this
-    return `${counted(counts.restore, 'key')} to restore, ${count(counts.overwrite)} to overwrite, ${count(counts.delete)} to delete`
+    return `${counted(counts.restore, 'key')} to restore, ${formatCount(counts.overwrite)} to overwrite, ${formatCount(counts.delete)} to delete`
   }
 
   /** Counts and prints one step. A table omits the steps that were applied. */
@@ -76,7 +76,7 @@ export class RevertReport {
       print(this.nothingText)
       return
     }
-    const done = `${counted(counts.restore, 'key')} restored, ${count(counts.overwrite)} overwritten, ${count(counts.delete)} deleted, ${count(counts.skipped)} skipped`
+    const done = `${counted(counts.restore, 'key')} restored, ${formatCount(counts.overwrite)} overwritten, ${formatCount(counts.delete)} deleted, ${formatCount(counts.skipped)} skipped`
     if (finish !== undefined) print(`Incomplete: ${done}. To finish it: ${finish}`)
     else print(counts.skipped > 0 ? done : `${output.paint('green', 'OK')} ${done}`)
     if (undo === undefined) return
@@ -122,8 +122,4 @@ export function stepLine({ action, key, hasExpired }: RevertStep): string {
 
 function skippedLine({ key }: RevertStep): string {
   return `skipped    ${nameOfKey(key)}  (changed since the plan)`
-}
-
-function count(number: number): string {
-  return number.toLocaleString('en-US')
 }

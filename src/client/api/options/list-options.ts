@@ -2,6 +2,7 @@
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
+import { isRecord } from '../../../base/is-record.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ListBounds, Pop } from '../../../versions/list-access.ts'
 import {
@@ -70,7 +71,7 @@ const EXAMPLES = {
 
 /** Rejects a positional argument, such as a count or a position, in place of the options. */
 export function checkListOptions(method: keyof typeof EXAMPLES, options: unknown): void {
-  if (typeof options === 'object' && options !== null && !Array.isArray(options)) return
+  if (isRecord(options)) return
   const problem = `the options of ${method} must be an object, not ${describeTyped(options)}`
   throw invalid(`${problem}; use ${EXAMPLES[method]}`)
 }

@@ -7,7 +7,7 @@
  * deleted the range, the `abort` returns that outcome.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { PLACEMENT_SHARD, timestamp, type Key } from '../../../base/ids.ts'
+import { PLACEMENT_SHARD, timestamp, type Position } from '../../../base/ids.ts'
 import type { DeleteRange } from '../codec/delete-range-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -56,7 +56,7 @@ export class RangeDeletion {
     })
   }
 
-  private countRows(after: { readonly token: number; readonly key: Key } | undefined): void {
+  private countRows(after: Position | undefined): void {
     const { keyspace, token, start, end } = this.range
     const limit = this.context.cluster.limits.transactionOperations + 1
     const read = {

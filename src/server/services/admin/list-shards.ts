@@ -2,14 +2,13 @@
  * The Admin RPC that lists all shards. The console polls it, and there may be 100,000, so the
  * response is built and encoded in slices.
  */
+import { TOKEN_END } from '../../../base/ids.ts'
 import { resultOfSliced, SHARDS_PER_SLICE, type Sliced } from '../../../base/sliced.ts'
 import { EncodedResponse } from '../../../net/grpc/services.ts'
 import { encodeMessage, wire } from '../../../net/wire/protobuf.ts'
 import { summarizeShards } from '../../../net/wire/shard-summaries.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
-
-const RING_TOKENS = 2 ** 32
 
 export async function listShards(
   node: Node,
@@ -31,14 +30,12 @@ export function* encodeShards(
   describe: (descriptor: Descriptor) => wire.ShardInfo.$Properties,
   summarize: boolean,
 ): Sliced<EncodedResponse> {
-  const width = Math.ceil(
-    RING_TOKENS / (Math.ceil(cluster.view.shards.size / SHARDS_PER_SLICE) || 1),
-  )
+  const width = Math.ceil(TOKEN_END / (Math.ceil(cluster.view.shards.size / SHARDS_PER_SLICE) || 1))
   const parts: Buffer[] = []
-  for (let start = 0; start < RING_TOKENS;) {
+  for (let start = 0; start < TOKEN_END;) {
     if (start > 0) yield
     const { shards } = cluster.view
-    const end = Math.min(start + width, RING_TOKENS)
+    const end = Math.min(start + width, TOKEN_END)
     const descriptors = shards.overlapping({ start, end }).map((slot) => shards.descriptorAt(slot))
     const infos = descriptors.map(describe)
     const part = summarize ? { summaries: [summarizeShards(infos)] } : { shards: infos }

@@ -10,6 +10,7 @@
  */
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import {
+  byPosition,
   timestamp,
   type Key,
   type KeyspaceId,
@@ -34,7 +35,6 @@ import {
   type KeyPlace,
   type ResolvedState,
 } from '../../../shard/range-digest.ts'
-import { byPosition } from '../../../shard/reads/page-rows.ts'
 import { internalCall } from '../../common/calls/calls.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
