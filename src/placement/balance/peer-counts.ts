@@ -8,9 +8,8 @@ export class PeerCounts {
   /** Shared shards by pair; pairs that share none are absent. */
   private readonly shared = new Map<number, number>()
 
-  constructor(nodes: number, shards: Iterable<readonly number[]> = []) {
+  constructor(nodes: number) {
     this.nodes = nodes
-    for (const members of shards) this.addShard(members)
   }
 
   /** The average number of peers per node. */

@@ -44,23 +44,18 @@ export interface Slice {
 }
 
 export class FixBacklog {
-  private readonly sliceShards: number
   /** In the order in which they were last examined. */
   private readonly blocked = new Map<ShardId, Blocked>()
   private live: ReadonlySet<NodeId> = new Set()
   private rounds = 0
-
-  constructor(sliceShards = SLICE_SHARDS) {
-    this.sliceShards = sliceShards
-  }
 
   /**
    * Chooses the shards to examine in this round.
    * @param requested the shards that an administrator has asked to move or split
    */
   slice(irregular: readonly number[], input: BacklogInput, requested: ReadonlySet<ShardId>): Slice {
-    const { blocked, sliceShards } = this
-    if (irregular.length <= sliceShards) {
+    const { blocked } = this
+    if (irregular.length <= SLICE_SHARDS) {
       blocked.clear()
       return { examined: irregular, deferred: [] }
     }
@@ -74,16 +69,16 @@ export class FixBacklog {
       const margin = this.marginOf(slot, input)
       const known = blocked.get(shard)
       const holdsUpRequest = requested.has(shard) && known?.isClaimed !== false
-      if (holdsUpRequest && first.length < sliceShards * REQUESTED_SHARE) first.push(slot)
+      if (holdsUpRequest && first.length < SLICE_SHARDS * REQUESTED_SHARE) first.push(slot)
       else if (known?.margin === margin) known.seenIn = round
       else if (byMargin.get(margin)?.push(slot) === undefined) byMargin.set(margin, [slot])
     }
     const urgent = [...byMargin].sort(([a], [b]) => a - b).map(([, slots]) => slots)
     const examined = [first, ...urgent]
-      .flatMap((slots) => slots.slice(0, sliceShards))
-      .slice(0, Math.ceil(sliceShards * (1 - BLOCKED_SHARE)))
+      .flatMap((slots) => slots.slice(0, SLICE_SHARDS))
+      .slice(0, Math.ceil(SLICE_SHARDS * (1 - BLOCKED_SHARE)))
     for (const [shard, { seenIn }] of blocked) {
-      if (seenIn === round && examined.length === sliceShards) continue
+      if (seenIn === round && examined.length === SLICE_SHARDS) continue
       if (seenIn === round) examined.push(shards.slotOfShardId(shard))
       blocked.delete(shard)
     }

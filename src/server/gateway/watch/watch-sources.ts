@@ -22,21 +22,14 @@ import type { ClientWatch } from './client-watch.ts'
 import { isAtOrAfter, laterOf, rangeAt } from '../../../net/wire/watch-positions.ts'
 import { waitingSource, type WatchSource } from './watch-source.ts'
 
-export interface SourceLimits {
+export const SOURCE_LIMITS = {
   /** Range watches start to share feeds when they would have more pollers than this in total. */
-  readonly unsharedPollers: number
-  /** Maximum total number of dedicated pollers of range watches. */
-  readonly dedicatedPollers: number
-  /** Maximum total number of pollers of all feeds. */
-  readonly feedPollers: number
-  /** Maximum total size of the logs of all feeds, in bytes. */
-  readonly logBytes: number
-}
-
-export const SOURCE_LIMITS: SourceLimits = {
   unsharedPollers: 512,
+  /** Maximum total number of dedicated pollers of range watches. */
   dedicatedPollers: 4096,
+  /** Maximum total number of pollers of all feeds. */
   feedPollers: 16_384,
+  /** Maximum total size of the logs of all feeds, in bytes. */
   logBytes: 2 ** 24,
 }
 
@@ -74,7 +67,6 @@ interface KeyspaceWatches {
 
 export class WatchSources {
   private readonly pool: PollerPool
-  private readonly limits: SourceLimits
   private readonly groups = new Map<KeyspaceId, KeyspaceWatches>()
   /**
    * Range watches that have dedicated pollers, and those that are queued for them, oldest first.
@@ -85,9 +77,8 @@ export class WatchSources {
   private grantedMs = 0
   private feeds = 0
 
-  constructor(pool: PollerPool, limits: SourceLimits) {
+  constructor(pool: PollerPool) {
     this.pool = pool
-    this.limits = limits
   }
 
   add(watch: ClientWatch): void {
@@ -112,7 +103,7 @@ export class WatchSources {
     }
     group.watches.add(watch)
     const isShared = group.feed !== undefined || group.probe !== undefined
-    if (!isShared && this.hasCapacity(this.limits.unsharedPollers)) this.grantPollers(watch)
+    if (!isShared && this.hasCapacity(SOURCE_LIMITS.unsharedPollers)) this.grantPollers(watch)
     else this.share(group, watch)
   }
 
@@ -186,7 +177,7 @@ export class WatchSources {
     const avoidsFeed =
       isAtOrAfter(from, group.liveFrom) &&
       this.avoidsFeed(group) &&
-      this.hasCapacity(this.limits.dedicatedPollers)
+      this.hasCapacity(SOURCE_LIMITS.dedicatedPollers)
     const cursor = avoidsFeed ? undefined : group.feed?.subscribe(specOf(watch, from), watch)
     this.replace(watch, cursor ?? waitingSource(from))
     if (cursor === undefined) this.enqueue(watch)
@@ -222,7 +213,7 @@ export class WatchSources {
 
   private advanceQueue(): void {
     for (const watch of this.queue) {
-      if (this.hasCapacity(this.limits.dedicatedPollers)) this.grantPollers(watch)
+      if (this.hasCapacity(SOURCE_LIMITS.dedicatedPollers)) this.grantPollers(watch)
       else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
         this.queue.delete(watch)
         const message = 'this node has reached its limit of watches that are catching up on history'
@@ -300,13 +291,13 @@ export class WatchSources {
     const { keyspace } = group
     const { cluster, router } = this.pool.context
     const partition = cluster.rules(keyspace)?.partition
-    if (partition === undefined || this.feeds * from.length >= this.limits.feedPollers) return
+    if (partition === undefined || this.feeds * from.length >= SOURCE_LIMITS.feedPollers) return
     const feed = new WatchFeed(this.pool, {
       keyspace,
       partition,
       from,
       logBytesMax: () =>
-        Math.min(this.limits.logBytes, this.pool.context.options.pools.feeds.limit) / this.feeds,
+        Math.min(SOURCE_LIMITS.logBytes, this.pool.context.options.pools.feeds.limit) / this.feeds,
       // Deferred, because a local leader may reject the feed while it is starting.
       failed: () => router.options.scheduler.endOfTurn(() => this.feedFailed(group, feed)),
     })

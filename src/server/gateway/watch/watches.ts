@@ -21,7 +21,7 @@ import type { GatewayContext } from '../shared/context.ts'
 import { PollerPool } from './shard-poller-set.ts'
 import { StalledWatches } from './stalled-watches.ts'
 import { ClientWatch, type WatchHost } from './client-watch.ts'
-import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
+import { WatchSources } from './watch-sources.ts'
 
 const TICK_MS = 250
 /**
@@ -70,15 +70,11 @@ export class GatewayWatches implements WatchHost {
   private nonce: number
   private isDraining = false
 
-  constructor(
-    context: GatewayContext,
-    budget = context.options.pools.watches,
-    limits: SourceLimits = SOURCE_LIMITS,
-  ) {
+  constructor(context: GatewayContext, budget = context.options.pools.watches) {
     this.context = context
     this.budget = budget
     this.window = context.options.pools.deliveries
-    this.sources = new WatchSources(new PollerPool(context), limits)
+    this.sources = new WatchSources(new PollerPool(context))
     this.clusterFingerprint = fingerprintOf(context.options.clusterId)
     this.nonce = fingerprintOf(context.options.clientId)
   }

@@ -3,10 +3,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { rejectionError } from '../../../../src/base/errors.ts'
 import { SeededRandom } from '../../../../src/base/random.ts'
-import {
-  SOURCE_LIMITS,
-  type SourceLimits,
-} from '../../../../src/server/gateway/watch/watch-sources.ts'
+import { SOURCE_LIMITS } from '../../../../src/server/gateway/watch/watch-sources.ts'
 import { GatewayWatches } from '../../../../src/server/gateway/watch/watches.ts'
 import type { WatchedShards } from '../../../../src/server/store/replica/watched-shards.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
@@ -21,7 +18,7 @@ describe('many watches at one gateway', () => {
   let cluster: RigCluster
 
   async function start(
-    limits: Partial<SourceLimits> = {},
+    limits: Partial<typeof SOURCE_LIMITS> = {},
     settings = {},
     nodes = 3,
   ): Promise<void> {
