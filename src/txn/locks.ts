@@ -59,10 +59,8 @@ export interface Footprint {
  * oldest, because under wait-die a prepare older than that one may wait for all of them. This
  * choice is also deterministic.
  */
-export interface LockBlock {
+export interface LockBlock extends KeyRef {
   readonly holder: LockHolder
-  readonly keyspace: KeyspaceId
-  readonly key: Key
 }
 
 interface KeyLock {

@@ -53,13 +53,6 @@ import {
 } from './types.ts'
 import { sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
 
-export type {
-  AbortRecord,
-  Outcome,
-  RecoveryActions,
-  AnchorParticipant,
-} from './recovery-actions.ts'
-
 export interface RecoveryOptions {
   readonly id: OperationId
   /**

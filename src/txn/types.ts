@@ -3,7 +3,15 @@
  * They appear in log entries, stored rows and messages between nodes.
  */
 import type { ErrorCode } from '../base/errors.ts'
-import type { Key, KeyspaceId, OperationId, ShardId, Timestamp, Token } from '../base/ids.ts'
+import type {
+  Key,
+  KeyRef,
+  KeyspaceId,
+  OperationId,
+  ShardId,
+  Timestamp,
+  Token,
+} from '../base/ids.ts'
 import type {
   ConflictExplanation,
   ConflictSide,
@@ -25,9 +33,7 @@ export interface Participant {
  * A point read in a transaction's read set. It is valid while the version `timestamp` is still the
  * key's newest.
  */
-export interface ReadCheck {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
+export interface ReadCheck extends KeyRef {
   /** 0 = the key had no version at all. A tombstone counts as a version. */
   readonly timestamp: Timestamp
   /**
@@ -75,9 +81,7 @@ export interface Rejection {
 }
 
 /** A write whose conflict could not be resolved, as the client receives it. */
-export interface RejectedWrite {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
+export interface RejectedWrite extends KeyRef {
   /** Truncated by versions/truncate-explanation.ts. */
   readonly conflict: ConflictExplanation
   /**
@@ -90,9 +94,7 @@ export interface RejectedWrite {
  * A conflict that a write encountered, resolved or not, for the conflict log. Its values are not
  * truncated.
  */
-export interface DetectedConflict {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
+export interface DetectedConflict extends KeyRef {
   /** The policy that was applied. */
   readonly policy: Policy
   /** How the conflict was resolved; undefined = the write was rejected. */
@@ -173,9 +175,7 @@ export interface PrepareRecord extends RequestFacts {
   readonly inherited?: true
 }
 
-export interface Intent {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
+export interface Intent extends KeyRef {
   readonly token: Token
   readonly version: Version
   /**

@@ -35,8 +35,8 @@ import {
 import { CallQueues } from './call-queues.ts'
 import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
-import { SessionPool, type SessionSlot } from './session-pool.ts'
-import type { OpenSession, WireResponse } from './session.ts'
+import { SessionPool, type PoolOptions, type SessionSlot } from './session-pool.ts'
+import type { WireResponse } from './session.ts'
 import type { Tracer } from './tracer.ts'
 
 /** Interval between deadline checks, in milliseconds. */
@@ -65,14 +65,9 @@ const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'INTERNAL',
 ])
 
-export interface DispatcherOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>
+export interface DispatcherOptions extends Omit<PoolOptions, 'hello'> {
   /** Extrapolates cluster time between readings. Default: `clock`. */
   readonly elapsed?: Pick<Clock, 'monotonicMs'>
-  readonly scheduler: Scheduler
-  readonly random: Random
-  readonly openSession: OpenSession
-  readonly seeds: readonly string[]
   readonly actor: string
   /** 16 random bytes. */
   readonly clientId: Uint8Array

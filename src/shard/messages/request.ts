@@ -2,7 +2,15 @@
  * The reads that a gateway sends to a shard, and the replies to reads and commands. Commands
  * (command.ts) go through the Raft log; reads never do.
  */
-import type { Key, KeyspaceId, OperationId, Position, ShardId, Timestamp } from '../../base/ids.ts'
+import type {
+  Key,
+  KeyRef,
+  KeyspaceId,
+  OperationId,
+  Position,
+  ShardId,
+  Timestamp,
+} from '../../base/ids.ts'
 import type {
   ParticipantResponse,
   RangeCheck,
@@ -73,9 +81,7 @@ export interface OrderedRead {
 }
 
 /** One key of a reservation. */
-export interface ReservedKey {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
+export interface ReservedKey extends KeyRef {
   readonly mode: ReservationMode
   /** The reply includes the key's newest row. */
   readonly withRow: boolean

@@ -19,6 +19,7 @@ import {
   token,
   TOKEN_END,
   type Key,
+  type KeyRef,
   type KeyspaceId,
   type OperationId,
   type Segment,
@@ -269,10 +270,8 @@ export function conflictKey(
     .finish()
 }
 
-export interface ConflictPosition {
+export interface ConflictPosition extends KeyRef {
   readonly at: Timestamp
-  readonly keyspace: KeyspaceId
-  readonly key: Key
 }
 
 export function decodeConflictKey(bytes: Buffer): ConflictPosition {

@@ -6,11 +6,10 @@
  * A healthy cluster opens no such watch, and a node has at most one. Two nodes may watch each
  * other, so nothing is passed on that is not new: neither known deltas nor leader hints.
  */
-import type { Scheduler, Timer } from '../../../base/clock.ts'
+import type { Timer } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
-import type { MapUpdate, Transport } from '../../../net/peer/transport.ts'
-import type { ClusterState } from './cluster-state.ts'
-import { applyUpdate } from './map-feed.ts'
+import type { MapUpdate } from '../../../net/peer/transport.ts'
+import { applyUpdate, type MapFeedOptions } from './map-feed.ts'
 
 /** The time that the usual source has, in milliseconds. It serves more nodes in a large cluster. */
 const PATIENCE = { baseMs: 200, perPeerMs: 2 }
@@ -21,13 +20,11 @@ const RESPONSE_MS = 3_000
 /** A watch ends when it has brought nothing new for this many milliseconds. */
 const IDLE_MS = 60_000
 
-export interface PeerMapFeedOptions {
-  readonly cluster: ClusterState
-  readonly transport: Pick<Transport, 'watchMap'>
-  readonly scheduler: Scheduler
+export interface PeerMapFeedOptions extends Pick<
+  MapFeedOptions,
+  'cluster' | 'transport' | 'scheduler' | 'isMember'
+> {
   readonly peers: { readonly nodes: ReadonlySet<NodeId>; isReachable(peer: NodeId): boolean }
-  /** Whether the node belongs to the placement group. */
-  readonly isMember: (node: NodeId) => boolean
 }
 
 export class PeerMapFeed {

@@ -16,13 +16,13 @@ import type { Command, CommandOf } from '../../../shard/messages/command.ts'
 import type { UnforgottenCommit } from '../../../shard/state/outcomes.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import { Coordinator } from '../../../txn/coordinator.ts'
-import {
-  Recovery,
-  type AbortRecord,
-  type Outcome,
-  type RecoveryActions,
-  type AnchorParticipant,
-} from '../../../txn/recovery.ts'
+import type {
+  AbortRecord,
+  AnchorParticipant,
+  Outcome,
+  RecoveryActions,
+} from '../../../txn/recovery-actions.ts'
+import { Recovery } from '../../../txn/recovery.ts'
 import { extraTimeMs, timingFor } from '../../../txn/round.ts'
 import type {
   Participant,

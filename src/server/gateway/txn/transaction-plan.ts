@@ -13,11 +13,11 @@
  *   versions at one point in time.
  */
 import { timestamp, type KeyRef, type Timestamp, type Token } from '../../../base/ids.ts'
+import { type AnchorParticipant } from '../../../txn/recovery-actions.ts'
 import type { TransactOutcome } from '../codec/transaction-codec.ts'
 import { evaluateCompare } from '../../../shard/evaluation/compare.ts'
 import type { CommandOf, Compare, TransactOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import type { AnchorParticipant } from '../../../txn/recovery.ts'
 import { NO_PLAN, type Plan, type RangeCheck, type ReadCheck } from '../../../txn/types.ts'
 import {
   isSingleShard,

@@ -8,7 +8,7 @@ import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.
 import { firstExpiry, requestedExpiry } from '../../../shard/evaluation/evaluate-operation.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import type { Outcome } from '../../../txn/recovery.ts'
+import { type Outcome } from '../../../txn/recovery-actions.ts'
 import type { RejectedWrite, WriteResult } from '../../../txn/types.ts'
 import { asList, popList } from '../../../versions/list-access.ts'
 import { editValue } from '../../../versions/operations.ts'

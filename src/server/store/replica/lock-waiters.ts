@@ -18,11 +18,9 @@ import { rejected, type CommandCall, type CallRejection } from '../../common/cal
 const LIMITS = { waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 
 /** The lock that blocks a command. */
-export interface BlockingLock {
+export interface BlockingLock extends KeyRef {
   readonly id: OperationId
   readonly age: Timestamp
-  readonly keyspace: KeyspaceId
-  readonly key: Key
 }
 
 export class LockWaiters {
