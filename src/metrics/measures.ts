@@ -70,8 +70,10 @@ export interface ProcessCounters {
 }
 
 /** The remaining validity of a certificate in use. */
-export interface CertificateMeasures {
+export interface CertificateValidity {
+  /** `certificate`, or `ca: NAME`. */
   readonly of: string
+  /** Negative when it has expired. */
   readonly secondsLeft: number
 }
 
@@ -84,5 +86,5 @@ export interface Measurement {
   readonly keyspaces: readonly KeyspaceMeasures[]
   readonly engine: EngineMeasures
   readonly process: ProcessCounters
-  readonly certificates: readonly CertificateMeasures[]
+  readonly certificates: readonly CertificateValidity[]
 }

@@ -1,5 +1,6 @@
 /** Runs the preflight checks: collects facts from all hosts and evaluates them. Changes nothing. */
 import { systemClock } from '../../base/clock.ts'
+import { messageOf } from '../../base/message-of.ts'
 import { settleInParallel } from '../../base/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import { nodesOf, portsOf, type Host, type Topology } from '../topology/topology.ts'
@@ -33,7 +34,7 @@ export async function checkHosts(
   })
   const failures = results.flatMap((result, index): Finding[] => {
     if (result.status === 'fulfilled') return []
-    const text = result.reason instanceof Error ? result.reason.message : String(result.reason)
+    const text = messageOf(result.reason)
     // A table cell must be a single line.
     const onOneLine = text.replaceAll('\n', '; ')
     return [{ host: hosts[index]!.address, check: 'ssh', verdict: 'fail', text: onOneLine }]

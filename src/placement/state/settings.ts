@@ -5,6 +5,7 @@
  */
 import { describeValue } from '../../base/describe-value.ts'
 import { FEATURES, type Feature } from '../../base/features.ts'
+import { isInteger } from '../../base/is-integer.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -143,7 +144,7 @@ export function settingsProblem(changes: Readonly<Record<string, unknown>>): str
   for (const [name, value] of Object.entries(changes)) {
     if (!isSetting(name)) return `there is no setting ${name}`
     const [least, greatest] = BOUNDS[name]
-    if (!Number.isSafeInteger(value) || Number(value) < least || Number(value) > greatest) {
+    if (!isInteger(value, least, greatest)) {
       return `${name} must be an integer from ${least} to ${greatest}, not ${describeValue(value)}`
     }
   }

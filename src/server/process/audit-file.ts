@@ -3,7 +3,8 @@
  * tools may move it, and only its owner can read it. Writes are synchronous, because an action must
  * be recorded before it starts.
  */
-import { closeSync, constants, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
+import { closeSync, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
+import { APPEND_FLAGS } from './log-output.ts'
 
 export interface AuditFileOptions {
   readonly path: string
@@ -14,13 +15,6 @@ export interface AuditFileOptions {
 }
 
 const MODE = 0o600
-/** O_NONBLOCK: a FIFO or terminal that is not read gives an error, and does not block the node. */
-const FLAGS =
-  constants.O_WRONLY |
-  constants.O_APPEND |
-  constants.O_CREAT |
-  constants.O_NONBLOCK |
-  constants.O_NOCTTY
 const NEWLINE = 0x0a
 
 export class AuditFile {
@@ -39,7 +33,7 @@ export class AuditFile {
     if (size >= bytesMax) this.rotate()
     // The fragment gets a line of its own, so that this entry can be parsed.
     const bytes = Buffer.from(this.isMidLine ? `\n${line}` : line)
-    const descriptor = openSync(path, FLAGS, MODE)
+    const descriptor = openSync(path, APPEND_FLAGS, MODE)
     try {
       for (let written = 0; written < bytes.length;) {
         written += writeSync(descriptor, bytes, written)

@@ -1,4 +1,5 @@
 /** The remaining validity of the certificates in use, for metrics, alarms and the log. */
+import { type CertificateValidity } from '../../metrics/measures.ts'
 import type { Credentials } from '../../security/credentials.ts'
 import { expiresSoon, warningPeriodMs } from '../../security/lifetime.ts'
 import type { ProcessAlarm } from '../common/context/environment.ts'
@@ -8,13 +9,6 @@ const HOUR_MS = 60 * MINUTE_MS
 const DAY_MS = 24 * HOUR_MS
 /** The minimum number of log lines about a certificate before it expires. */
 const WARNINGS_MIN = 4
-
-export interface CertificateValidity {
-  /** `certificate`, or `ca: NAME`. */
-  readonly of: string
-  /** Negative when it has expired. */
-  readonly secondsLeft: number
-}
 
 export function validitiesOf(
   { expiries }: Credentials,

@@ -36,8 +36,8 @@ const STDERR = 2
 /** PIPE_BUF: a pipe does not mix a write up to this size with those of other processes. */
 const STREAM_BATCH_BYTES = 4096
 const FILE_BATCH_BYTES = 256 * 1024
-/** O_NONBLOCK, because the path may name a FIFO or a terminal. */
-const OPEN_FLAGS =
+/** O_NONBLOCK: a FIFO or terminal that is not read gives an error, and does not block the node. */
+export const APPEND_FLAGS =
   constants.O_WRONLY |
   constants.O_APPEND |
   constants.O_CREAT |
@@ -72,7 +72,7 @@ export function standardErrorOutput(): LogOutput {
  */
 export function fileOutput(path: string): LogOutput {
   try {
-    return new FileOutput(openSync(path, OPEN_FLAGS), path)
+    return new FileOutput(openSync(path, APPEND_FLAGS), path)
   } catch (error) {
     const code = errorCodeOf(error)
     const isDiskFull = code === 'ENOSPC' || code === 'EDQUOT'
@@ -111,7 +111,7 @@ class FileOutput implements LogOutput {
       done(null)
       return
     }
-    open(this.path, OPEN_FLAGS, (error, descriptor) => {
+    open(this.path, APPEND_FLAGS, (error, descriptor) => {
       if (error === null) {
         if (this.descriptor !== undefined) close(this.descriptor, () => undefined)
         this.descriptor = descriptor

@@ -8,6 +8,7 @@ import { systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
 import { wallMs } from '../../base/real-time.ts'
 import type { Config } from '../../config/config.ts'
+import { type CertificateValidity } from '../../metrics/measures.ts'
 import { Revocations } from '../../net/grpc/revocations.ts'
 import { peerCredentials, TlsServerCredentials } from '../../net/grpc/tls.ts'
 import { RevokedSet } from '../../security/certificate-id.ts'
@@ -18,12 +19,7 @@ import type { TlsMaterial } from '../../security/tls-options.ts'
 import type { Audit } from '../services/admin/audit.ts'
 import type { NodeEnvironment, ProcessAlarm } from '../common/context/environment.ts'
 import type { NodeLog } from '../../base/node-log.ts'
-import {
-  certificateAlarms,
-  validitiesOf,
-  warningIntervalMs,
-  type CertificateValidity,
-} from './certificate-expiry.ts'
+import { certificateAlarms, validitiesOf, warningIntervalMs } from './certificate-expiry.ts'
 
 const REVOKED_TEXT = 'has been revoked, and the other nodes reject it: replace it with a new one'
 const REVOKED_ALARM: ProcessAlarm = { kind: 'certificate', text: `its certificate ${REVOKED_TEXT}` }

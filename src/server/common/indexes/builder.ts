@@ -6,6 +6,7 @@
  * new rows, and the builder's are extra.
  */
 import type { Key, KeyspaceId, Segment } from '../../../base/ids.ts'
+import { addTo } from '../../../base/maps.ts'
 import type { NodeLog } from '../../../base/node-log.ts'
 import { INDEX_ROWS_PER_TRIP, indexRowOfHead } from '../../../shard/rows/index-rows.ts'
 import { decodeHeadKey, headKey, tableBounds } from '../../../shard/rows/keys.ts'
@@ -57,7 +58,7 @@ export class IndexBuilder {
       if (index.build === undefined) continue
       if (!index.isBuildPrepared) await this.prepare(index, index.build)
       const name = `${index.keyspace}/${index.build.from.toString('latin1')}`
-      groups.set(name, [...(groups.get(name) ?? []), index])
+      addTo(groups, name, index)
     }
     for (const group of groups.values()) await this.walkPage(group)
   }
