@@ -28,12 +28,6 @@ interface WriterState {
 
 export class FrameBuilder {
   private writer = new FrameWriter()
-  private messages = 0
-
-  /** Messages added since the last `take`. */
-  get count(): number {
-    return this.messages
-  }
 
   /** Bytes of the frame so far. */
   get size(): number {
@@ -60,14 +54,12 @@ export class FrameBuilder {
       state.states = null
       throw error
     }
-    this.messages++
     return writer.pos - before
   }
 
   /** Removes the last message, which took `size` bytes. */
   removeLast(size: number): void {
     this.writer.pos -= size
-    this.messages--
   }
 
   /** Appends a `uint64` field of the frame itself, such as the sender's clock. */
@@ -90,7 +82,6 @@ export class FrameBuilder {
   }
 
   clear(): void {
-    this.messages = 0
     this.writer.pos = 0
     if (this.writer.buf.length > KEPT_BYTES_MAX) this.writer = new FrameWriter()
   }

@@ -177,14 +177,8 @@ export class BackupClient {
     await this.spread('ImportRows', { format: ROW_FORMAT, keyspace, block })
   }
 
-  /**
-   * Closes a hidden keyspace to further rows, and counts what the shards have stored.
-   * @param onProgress receives the totals so far
-   */
-  async finishImport(
-    keyspace: number,
-    onProgress?: (totals: RowTotals) => void,
-  ): Promise<FinishedImport> {
+  /** Closes a hidden keyspace to further rows, and counts what the shards have stored. */
+  async finishImport(keyspace: number): Promise<FinishedImport> {
     const tally = new RowTally()
     let finishedAt = 0
     const finishRange = async (range: RingRange): Promise<void> => {
@@ -193,7 +187,6 @@ export class BackupClient {
         const response = await this.spread('FinishImport', { keyspace, ...range, cursor })
         tally.addTotals(response.totals as RowTotals)
         finishedAt = Math.max(finishedAt, response.finishedAt)
-        onProgress?.(tally.totals)
         cursor = response.cursor
       } while (cursor.length > 0)
     }
