@@ -4,7 +4,7 @@ import { keyspaceId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { WorkQueue, type WorkQueueOptions } from '../../../src/client/index.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import type { ClusterSettings } from '../../../src/placement/state/settings.ts'
+import type { Settings } from '../../../src/placement/state/settings.ts'
 import { createKeyspace, renameKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 import type { ClientProcess } from '../../sim/client-process.ts'
@@ -94,7 +94,7 @@ export class Setup {
     await assert.rejects(this.run(this.first.client.put('more', 'x')), { code: 'QUOTA_EXCEEDED' })
   }
 
-  async configure(changes: Partial<ClusterSettings>): Promise<void> {
+  async configure(changes: Partial<Settings>): Promise<void> {
     await this.run(this.placement.propose({ kind: 'set-settings', changes }))
     await this.pass(1_000)
   }

@@ -79,6 +79,7 @@ class ScannedRing {
       options: {
         monotonic: { monotonicMs: () => this.nowMs },
         pools: testPools(),
+        load: { isOverloaded: false },
       },
       router: {
         ...fakeRouter((request: RoutedRequest) => this.send(request)),
