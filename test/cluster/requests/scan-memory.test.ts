@@ -357,16 +357,17 @@ describe('a slow page', () => {
   it('ends early on an overloaded node, so that its error reaches the caller in time', async () => {
     const data = await OrderedData.started({ seed: 3, nodes: 1, settings: { initialShards: 1 } })
     const [{ time }, only] = [data.cluster, data.cluster.node(1)]
-    only.engineLatencyMs = () => 20_000
-    const seconds = async (): Promise<number> => {
+    only.engineLatencyMs = () => 60_000
+    const seconds = async (timeoutMs = 10_000): Promise<number> => {
       const startMs = time.nowMs
-      const { response } = ask(only.node, { timeoutMs: 10_000, scan: { keyOrder: true } })
+      const { response } = ask(only.node, { timeoutMs, scan: { keyOrder: true } })
       assert.equal((await data.run(response)).error?.name, 'DEADLINE')
       return Math.round((time.nowMs - startMs) / 1000)
     }
     assert.equal(await seconds(), 10)
     sinon.stub(only.node.load, 'isOverloaded').get(() => true)
     assert.equal(await seconds(), 9)
+    assert.equal(await seconds(30_000), 28)
   })
 })
 

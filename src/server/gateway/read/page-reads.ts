@@ -30,8 +30,8 @@ const ROW_BYTES_GUESS = 4096
  * they keep the estimate for half their time, or the replies would be dropped and read again.
  */
 const ESTIMATE_MS = 1_000
-/** Under overload a page ends this share of its time early, because its response will be slow. */
-const OVERLOAD_MARGIN = 0.1
+/** Under overload a response is slow, so reads end this much early, or a tenth of their time. */
+const OVERLOAD_MARGIN_MS = 2_000
 /** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
 const TOO_OLD_PAUSE_MS = 25
 const NO_INDEX =
@@ -43,7 +43,7 @@ export class PageReads {
   readonly context: GatewayContext
   readonly page: ScanPage
   readonly startMs: number
-  deadlineMs: number
+  readonly deadlineMs: number
   isFinished = false
   /** Why the page may be slow, for the error at its deadline. */
   timeoutAdvice: string | undefined
@@ -98,12 +98,10 @@ export class PageReads {
     const { limit } = this.page
     const bytes =
       replies * (Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES)
-    const { load } = this.context.options
     const begin = (): void => {
-      if (load.isOverloaded) this.deadlineMs -= OVERLOAD_MARGIN * (this.deadlineMs - this.startMs)
       account?.keepRows(0, (this.estimate = bytes))
       this.timer = this.context.router.options.scheduler.every(ESTIMATE_MS, () => {
-        if (this.isLate || !load.isOverloaded) this.dropEstimate()
+        if (this.isLate || !this.context.options.load.isOverloaded) this.dropEstimate()
       })
       start()
     }
@@ -152,7 +150,10 @@ export class PageReads {
     read: Read & { readonly kind: Kind },
     done: (result: ResultOf<Kind>) => void,
   ): void {
-    this.context.router.read<Kind>(token, read, this.deadlineMs, done, this.routeOptions)
+    let { deadlineMs } = this
+    if (this.context.options.load.isOverloaded)
+      deadlineMs -= Math.min(OVERLOAD_MARGIN_MS, (deadlineMs - this.startMs) / 10)
+    this.context.router.read<Kind>(token, read, deadlineMs, done, this.routeOptions)
   }
 
   /** Charges the ticket for only the rows that the page still holds. */
