@@ -187,10 +187,17 @@ export class PlacementController {
 
   /** Handles a node's status report, which arrives in the `Heartbeat` RPC. */
   heartbeat(report: StatusReport): PlacementVerdict {
-    const { monotonic } = this.options
+    const { monotonic, suspends } = this.options
     const replica = this.options.replica()
     const noNode = nodeId(0)
-    if (!this.acceptsReports(replica)) {
+    // Nodes treat the responder's map as the newest, so a leader that may have been deposed must
+    // not respond.
+    if (
+      !replica.serving ||
+      !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)
+    ) {
+      // Under load this can last for many seconds, in which the node is not silent.
+      if (replica.serving && this.rejectionOf(report) === undefined) this.recordAlive(report)
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }
@@ -205,10 +212,7 @@ export class PlacementController {
       return { notLeader: false, leader: noNode, wantFull: false, rejection }
     }
     this.rejectedNodes.remove(node, address)
-    if (node !== replica.leaderNode) {
-      const nowMs = monotonic.monotonicMs()
-      this.reachability.reported(report, () => this.liveness.heartbeat(node, nowMs))
-    }
+    this.recordAlive(report)
     if (report.full) this.fullyReported.add(node)
     this.reports.set(node, report)
     if (report.shards.length > 0) this.shardReportCount++
@@ -297,18 +301,16 @@ export class PlacementController {
     }
   }
 
-  /** Nodes treat the responder's map as the newest, so it must not be a deposed leader. */
-  private acceptsReports({ serving, raft }: PlacementReplica): boolean {
-    const { monotonic, suspends } = this.options
-    return serving && raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)
+  private recordAlive(report: StatusReport): void {
+    if (report.node === this.options.replica().leaderNode) return
+    const nowMs = this.options.monotonic.monotonicMs()
+    this.reachability.reported(report, () => this.liveness.heartbeat(report.node, nowMs))
   }
 
   private updateLiveness(replica: PlacementReplica, nowMs: number): void {
-    const lateMs = Math.max(0, nowMs - this.lastTickMs - TICK_MS)
+    const lateMs = nowMs - this.lastTickMs - TICK_MS
     this.lastTickMs = nowMs
-    // A node whose reports are refused is not silent.
-    if (!this.acceptsReports(replica)) this.liveness.stalled(lateMs + TICK_MS, nowMs)
-    else if (lateMs > STALL_MS_MIN) this.liveness.stalled(lateMs, nowMs)
+    if (lateMs > STALL_MS_MIN) this.liveness.stalled(lateMs, nowMs)
     for (const { id, liveness, intent } of replica.machine.view.nodes()) {
       if (intent === 'removed') {
         this.liveness.forget(id)

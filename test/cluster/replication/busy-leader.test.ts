@@ -1,5 +1,6 @@
 /** Nodes under overload, whose event-loop turns are long. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { RigCluster } from '../rig/rig-cluster.ts'
 
 describe('a cluster under overload', () => {
@@ -37,7 +38,7 @@ describe('a cluster under overload', () => {
     assert.equal(placementLeader().id, busy.id)
   })
 
-  it('suspects no node while placement is too slow to accept reports, but a dead one after', async () => {
+  it('suspects only a dead node while placement is too slow to accept reports', async () => {
     await cluster.time.pass(2000)
     const { node, id } = placementLeader()
     const suspects = () => node.cluster.view.nodes().filter(({ liveness }) => liveness !== 'up')
@@ -47,9 +48,11 @@ describe('a cluster under overload', () => {
       await cluster.time.pass(500)
       assert.deepEqual(suspects(), [])
     }
-    cluster.network.latencyMs = () => 1
     cluster.crash((id % 3) + 1)
-    await cluster.time.pass(8000)
+    for (let ms = 0; ms < 8000; ms += 500) {
+      reportOverload(cluster.running)
+      await cluster.time.pass(500)
+    }
     assert.deepEqual(
       suspects().map((each) => each.id),
       [(id % 3) + 1],
@@ -79,5 +82,24 @@ describe('a cluster under overload', () => {
       await cluster.time.pass(500)
     }
     assert.ok(others.some(({ node }) => node.store.replica(shard!)?.raft.isLeader))
+  })
+})
+
+describe('the idle followers of a busy placement leader', () => {
+  afterEach(() => sinon.restore())
+
+  it('keep their lower heartbeat rate', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+    await cluster.time.pass(30_000)
+    const busy = cluster.node(1).node.membership.placement.leader!
+    const [idle, other] = cluster.all.filter(({ id }) => id !== busy)
+    sinon.stub(cluster.node(busy).node.peers.heartbeats['raft'], 'isIdle').get(() => false)
+    const senders: number[] = []
+    cluster.network.arriving = ({ from, to }) => {
+      if (to === other!.id) senders.push(from)
+    }
+    await cluster.time.pass(6000)
+    const sentBy = (id: number) => senders.filter((from) => from === id).length
+    assert.ok(sentBy(busy) >= 55 && sentBy(idle!.id) <= 22, `${sentBy(busy)}, ${sentBy(idle!.id)}`)
   })
 })

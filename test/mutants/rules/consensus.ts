@@ -254,8 +254,16 @@ export const CONSENSUS: MutantGroup = {
       name: 'refused-reports-count-as-silence',
       rule: 'placement does not suspect a node whose reports it refuses',
       where: 'src/server/control/controller.ts',
-      find: 'this.liveness.stalled(lateMs + TICK_MS, nowMs)',
-      put: 'this.liveness.stalled(lateMs, nowMs)',
+      find: 'replica.serving && this.rejectionOf(report) === undefined',
+      put: 'false',
+      caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
+    },
+    {
+      name: 'idle-follower-keeps-busy-pace',
+      rule: 'an idle node does not adopt the heartbeat rate of a busy placement leader',
+      where: 'src/server/common/peers/peer-heartbeats.ts',
+      find: '    this.ticksSinceAligned = 0\n',
+      put: '',
       caughtBy: { tests: ['test/cluster/replication/busy-leader.test.ts'] },
     },
     {

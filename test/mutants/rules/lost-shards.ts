@@ -51,7 +51,8 @@ export const LOST_SHARDS: MutantGroup = {
       name: 'paused-placement-leader-trusted',
       rule: 'only a placement leader with recently confirmed leadership declares a map current',
       where: 'src/server/control/controller.ts',
-      find: ' && raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)',
+      find: ` ||
+      !replica.raft.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)`,
       put: '',
       caughtBy: { tests: [CLUSTER] },
     },

@@ -17,7 +17,7 @@ import type { NodeContext } from '../context/node-context.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import { HeartbeatOutbox, type HeartbeatOutboxOptions } from './heartbeat-outbox.ts'
 import type { LeaderAnnouncer } from './leader-announcer.ts'
-import { HeartbeatSchedule } from './heartbeat-schedule.ts'
+import { HeartbeatSchedule, IDLE_PERIOD_MIN } from './heartbeat-schedule.ts'
 import { FailureDetector } from './failure-detector.ts'
 import { PeerHealth } from './peer-health.ts'
 
@@ -59,6 +59,7 @@ export class PeerHeartbeats {
   private readonly schedule = new HeartbeatSchedule()
   private raft!: RaftPayload
   private ticksToInterval: number
+  private ticksSinceAligned = Infinity
   private isStopped = false
 
   constructor(options: PeerHeartbeatsOptions) {
@@ -122,6 +123,7 @@ export class PeerHeartbeats {
   /** Sends what is due. Call once per tick, after the Raft groups have ticked. */
   tick(): void {
     if (this.isStopped) return
+    this.ticksSinceAligned++
     const isDue = --this.ticksToInterval === 0
     if (isDue) {
       this.ticksToInterval = this.options.heartbeatTicks
@@ -170,6 +172,9 @@ export class PeerHeartbeats {
    * process wakeup. Its own timer is set one tick later than the leader's, as a fallback.
    */
   private alignWithPlacement(): void {
+    // A busy leader sends in every interval.
+    if (this.ticksSinceAligned <= (IDLE_PERIOD_MIN - 1) * this.options.heartbeatTicks) return
+    this.ticksSinceAligned = 0
     this.schedule.skipToIdleInterval()
     this.addPeerHeartbeats()
     this.ticksToInterval = this.options.heartbeatTicks + 1

@@ -109,7 +109,7 @@ describe('coalesced Raft heartbeats', () => {
     const { term, commit } = cluster.node(1).group().raft.node
     const asks = one(1, 2, term, 1_000, true, commit)
     for (let before = 0; before < IDLE_PERIOD_MIN * HEARTBEAT_TICKS; before++) {
-      cluster.run(before)
+      cluster.run(IDLE_PERIOD_MIN * HEARTBEAT_TICKS + before)
       cluster.deliver({
         from: nodeId(1),
         to: nodeId(2),
