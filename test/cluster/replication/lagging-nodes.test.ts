@@ -71,6 +71,18 @@ describe('a node whose link to the placement leader is down', () => {
     })
   }
 
+  it('does not deny a new index on a slow link, whenever the next heartbeat is due', async () => {
+    await start(3)
+    cut(leader)
+    cluster.network.latencyMs = ({ to }) => (to === lagging.id ? 60 : 1)
+    await cluster.time.pass(3_000)
+    for (const index of 'abcdefgh') {
+      await define(leader, index)
+      assert.notEqual(await errorOfQuery(lagging, index), 'NOT_FOUND')
+      await cluster.time.pass(1_013)
+    }
+  })
+
   it('gets the map from a node outside the placement group', async () => {
     await start(7)
     const members = leader.node.cluster.view.placementNodes

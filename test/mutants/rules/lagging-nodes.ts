@@ -43,6 +43,14 @@ export const LAGGING_NODES: MutantGroup = {
       caughtBy: { tests },
     },
     {
+      name: 'placement-commit-notice-lazy',
+      rule: 'the followers of placement learn of a commit without waiting for a heartbeat',
+      where: 'src/server/store/lifecycle/raft-core.ts',
+      find: 'shard !== PLACEMENT_SHARD',
+      put: 'true',
+      caughtBy: { tests },
+    },
+    {
       name: 'placement-command-not-relayed',
       rule: 'another member relays a command to a placement leader that the node cannot reach',
       where: 'src/server/control/membership/placement-client.ts',

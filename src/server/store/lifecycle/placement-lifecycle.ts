@@ -234,6 +234,7 @@ export class PlacementLifecycle {
     log.setConfState(isEmpty ? NO_MEMBERS : confStateOf(group))
     checkShardLog(raftLog, PLACEMENT_SHARD, applied)
     const core = newRaftCore(this.options, {
+      shard: PLACEMENT_SHARD,
       id: log.replica,
       log,
       mayHaveVoted,

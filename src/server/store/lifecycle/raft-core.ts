@@ -1,5 +1,5 @@
 /** Creates the Raft core of a replica from this node's configuration. */
-import type { ReplicaId } from '../../../base/ids.ts'
+import { PLACEMENT_SHARD, type ReplicaId, type ShardId } from '../../../base/ids.ts'
 import type { SeededRandom } from '../../../base/random.ts'
 import type { TraceSink } from '../../../base/trace.ts'
 import type { NodeConfig } from '../../../config/config.ts'
@@ -16,6 +16,7 @@ export interface RaftCoreOptions {
 }
 
 export interface RaftCoreState {
+  readonly shard: ShardId
   readonly id: ReplicaId
   readonly log: LogStorage
   /** Index of the last entry that its state machine has applied. */
@@ -26,7 +27,7 @@ export interface RaftCoreState {
 
 export function newRaftCore(
   { config, random, trace }: RaftCoreOptions,
-  { id, log, applied, mayHaveVoted }: RaftCoreState,
+  { shard, id, log, applied, mayHaveVoted }: RaftCoreState,
 ): RawNode {
   return new RawNode(
     {
@@ -41,7 +42,8 @@ export function newRaftCore(
       maxInflightBytes: config.raftMaxInflight,
       maxUncommittedBytes: config.raftMaxUncommitted,
       maxCommittedBytesPerReady: config.raftMaxInflight,
-      lazyCommitNotice: true,
+      // Followers of placement serve the cluster map, and requests wait for it only briefly.
+      lazyCommitNotice: shard !== PLACEMENT_SHARD,
       lazyProbes: true,
       coalescedHeartbeats: true,
       stepDownOnRemoval: true,

@@ -501,7 +501,7 @@ export class ReplicaLifecycle {
     const log = raftLog.shard(shard)
     checkShardLog(raftLog, shard, { index: applied, term })
     log.setConfState(machine.confState)
-    const core = newRaftCore(this.options, { id, log, applied, mayHaveVoted: existed })
+    const core = newRaftCore(this.options, { shard, id, log, applied, mayHaveVoted: existed })
     const replica = this.newReplica(core, machine)
     driver.add(replica)
     for (const message of this.earlyMessages.take(shard, id)) driver.step(shard, message)
