@@ -49,6 +49,11 @@ export function tokenOf(keyspace: KeyspaceId, key: Key, rule: PartitionRule): To
     : token(xxh32(key, 0, ruleEnd(key, rule), keyspace))
 }
 
+/** The 32-bit hash of a whole key, for tables in memory. */
+export function hashOf(key: Key): number {
+  return xxh32(key, 0, key.length, 0)
+}
+
 /**
  * Whether all keys that start with `prefix` are in one partition. The rule `first` alone never
  * guarantees that: `user:17:{x}` is not in the partition `user:17`.

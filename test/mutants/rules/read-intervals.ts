@@ -25,6 +25,14 @@ export const READ_INTERVALS: MutantGroup = {
       caughtBy: { tests: ['test/cluster/clocks/recent-timestamps.test.ts'] },
     },
     {
+      name: 'own-write-lowered',
+      rule: 'a late response or a colliding key never lowers the timestamp of a write',
+      where: 'src/client/dispatch/own-writes.ts',
+      find: 'Math.max(this.slots[slot]!, at)',
+      put: 'at',
+      caughtBy: { tests: ['test/client/dispatch/own-writes.test.ts'] },
+    },
+    {
       name: 'interval-beyond-read-bound',
       rule: 'rows are valid only up to the applied read-timestamp bound',
       where: INTERVAL,
