@@ -15,6 +15,7 @@ import {
 } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
+import { realClock } from '../../base/real-time.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
@@ -392,7 +393,8 @@ function systemEnvironment(
   log: NetLog,
 ): Pick<NodeEnvironment, 'clock' | 'scheduler' | 'random' | 'bootId' | 'gatewayId' | 'connect'> {
   return {
-    clock: systemClock,
+    // Requests read it several times, and `systemClock` looks up a global for each reading.
+    clock: realClock,
     scheduler: systemScheduler,
     random: systemSeed(),
     bootId,

@@ -11,6 +11,7 @@ import { FEATURES } from '../../base/features.ts'
 import type { OperationId } from '../../base/ids.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 import type { Outcome } from '../state/outcome-rows.ts'
+import { FENCE_PREFIX } from '../state/outcomes.ts'
 import type { EntryContext } from './entry-context.ts'
 
 export type GoneCode = 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED'
@@ -49,6 +50,7 @@ export function lookUp(context: EntryContext, id: OperationId): IdState {
     return record === undefined ? ACKNOWLEDGED : { kind: 'prepared', record }
   }
   if (writeTimestamp > id.expiry) return EXPIRED
+  if (!outcomes.mayHaveFences) return NEW
   const fence = outcomes.find(fenceIdOf(id), writeTimestamp)
   return fence === undefined ? NEW : { kind: 'fenced', outcome: fence }
 }
@@ -64,7 +66,6 @@ function fenceSequence(
   else outcomes.record(index, fenceId, 0, REUSED, writeTimestamp)
 }
 
-/** Client ids start with a hexadecimal digit. */
 function fenceIdOf({ client, sequence, expiry }: OperationId): OperationId {
-  return { client: `!${client}`, sequence, expiry }
+  return { client: FENCE_PREFIX + client, sequence, expiry }
 }

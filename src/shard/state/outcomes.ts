@@ -45,6 +45,8 @@ import {
   type OutcomeView,
 } from './outcome-rows.ts'
 
+/** Starts the client id of a fence (evaluation/id-lookup.ts). Real ones are hexadecimal. */
+export const FENCE_PREFIX = '!'
 /** Estimated bytes of a record, including its slots in the maps and its row. */
 const RECORD_BYTES = 260
 const CLIENT_BYTES = 500
@@ -98,6 +100,8 @@ export interface UnforgottenCommit {
 }
 
 export class OutcomeTable {
+  /** False if no sequence number is fenced, which saves every write a lookup. */
+  mayHaveFences = false
   private readonly segment: Segment
   private readonly shard: ShardId
   private readonly clients = new LazyMap<string, ClientState>()
@@ -488,6 +492,7 @@ export class OutcomeTable {
       isScheduled: false,
     }
     this.clients.set(name, client)
+    this.mayHaveFences ||= name.startsWith(FENCE_PREFIX)
     this.estimatedBytes += CLIENT_BYTES
     return client
   }

@@ -255,7 +255,9 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   private beginAttempt(node: NodeId, marks: StageMark[] | undefined): Attempt {
     const { shard, route, routing } = this
-    const startMs = routing.options.clock.monotonicMs()
+    // Reading the clock is a noticeable share of a cached get.
+    const isImmediate = this.attempt === undefined && !this.registered && this.rounds === 0
+    const startMs = isImmediate ? route.startMs : routing.options.clock.monotonicMs()
     this.target = node
     this.attempt = {
       shard,

@@ -30,7 +30,9 @@ type View = Pick<ClusterView, 'clusterVersion' | 'keyspace'>
 const ANY_KEYSPACE = 0 as KeyspaceId
 const KINDS = ['write', 'delete-range', 'transact'] as const
 
-const writer = new ByteWriter(4096)
+/** Up to this size, the writer's memory is reused. `finish` frees that of a larger request. */
+const SCRATCH_BYTES = 4096
+const writer = new ByteWriter(SCRATCH_BYTES)
 
 /** The low 48 bits of XXH64; undefined while some node cannot store one. */
 export function requestHashOf(view: View, content: RequestContent): number | undefined {
@@ -40,7 +42,8 @@ export function requestHashOf(view: View, content: RequestContent): number | und
   else if (content.kind === 'delete-range') {
     addName(view, content).latin1(content.key).latin1(content.start).latin1(content.end)
   } else addTransaction(view, content)
-  return Number(BigInt.asUintN(48, xxh64(writer.finish())))
+  const bytes = writer.size <= SCRATCH_BYTES ? writer.view() : writer.finish()
+  return Number(BigInt.asUintN(48, xxh64(bytes)))
 }
 
 /** Whether the record belongs to another request. Without both hashes, it counts as a retry. */
