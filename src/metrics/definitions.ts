@@ -105,7 +105,7 @@ const TRANSACTIONS = [
   ),
   counter(
     'ringkv_txn_retries_total',
-    'Transactions that lost to a concurrent one and ended with RETRY.',
+    'Transactions that lost to a concurrent one: they ended with RETRY, or the SDK saw that they would.',
     ({ meters }) => meters.requests.retries,
   ),
   counter(

@@ -66,7 +66,7 @@ export class RequestMeters {
   failures = 0
   /** Those that admission control rejected. */
   overloaded = 0
-  /** Transactions that the client was told to run again. */
+  /** Transactions that the client has to run again. */
   retries = 0
   private errorSeries = 0
 

@@ -119,6 +119,12 @@ export class ReservationTable<Request extends ReservationRequest> {
     return (this.owners.get(owner)?.held.length ?? 0) > 0
   }
 
+  /** Whether the key is reserved for update, and another request waits for it. */
+  isContended(name: string): boolean {
+    const key = this.keys.get(name)
+    return key?.mode === 'update' && key.queue.length > 0
+  }
+
   /** The age of the oldest other holder whose mode conflicts with the claim; undefined = none. */
   blockerAge(owner: string, { name, mode }: Claim): number | undefined {
     const key = this.keys.get(name)

@@ -227,6 +227,8 @@ export interface ReadRow {
   readonly context: Uint8Array
   /** See `Version.editedSince`. Scans omit it. */
   readonly editedSince?: number
+  /** With `minValidUntil`: transactions are queuing to update the key. It is not forwarded. */
+  readonly isContended?: true
 }
 
 /** When the row was written, or when it expired. */

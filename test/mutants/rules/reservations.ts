@@ -9,6 +9,22 @@ export const RESERVATIONS_GROUP: MutantGroup = {
   title: 'Reservations',
   mutants: [
     {
+      name: 'commit-skipped-near-deadline',
+      rule: 'an attempt sends its commit despite contention if a retry may not fit in the timeout',
+      where: 'src/client/api/transactions/transact.ts',
+      find: 'const DISCARDED_SHARE_MAX = 0.25',
+      put: 'const DISCARDED_SHARE_MAX = 1',
+      caughtBy: { tests: [CLUSTER] },
+    },
+    {
+      name: 'holder-skips-commit',
+      rule: 'the queue behind its own reservation does not make an attempt skip its commit',
+      where: 'src/client/api/transactions/transaction.ts',
+      find: 'reservation === undefined && contended',
+      put: 'contended',
+      caughtBy: { tests: [CLUSTER] },
+    },
+    {
       name: 'unordered-reservation-waits-for-older',
       rule: 'a reservation in the middle of a body does not wait for an older transaction',
       where: 'src/txn/reservations.ts',

@@ -34,6 +34,8 @@ export interface TransactionContext {
   readonly isSnapshot: boolean
   /** The caller gets the commit timestamp, which must therefore be recent. */
   readonly returnsTimestamp: boolean
+  /** An attempt has lost without sending its commit, and no node has been told yet. */
+  skippedCommit?: boolean
 }
 
 /** A key's version as a read or a grant returns it. */
@@ -46,6 +48,8 @@ export interface FetchedRow {
   /** Also of a version without a value; empty if the key has none. */
   readonly context: Uint8Array
   readonly keyspaceId: number
+  /** Other transactions were queuing to update the key. */
+  readonly isContended: boolean
 }
 
 export interface Grant {
@@ -54,12 +58,15 @@ export interface Grant {
   readonly rows: Map<string, FetchedRow>
 }
 
-export function fetchedRow({ row, keyspaceId }: wire.GetResponse.$Properties): FetchedRow {
+export function fetchedRow(
+  { row, keyspaceId }: wire.GetResponse.$Properties,
+  isContended = false,
+): FetchedRow {
   const entry = decodeRow(row)
   const timestamp = row?.timestamp ?? 0
   const changedAt = entry === undefined ? Math.max(timestamp, row?.expiry ?? 0) : timestamp
   const context = entry?.context ?? new Uint8Array(row?.context ?? [])
-  return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0 }
+  return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0, isContended }
 }
 
 export function canReserve(core: ClientCore): boolean {
@@ -164,10 +171,12 @@ export class Reservation {
     uses: readonly KeyUse[],
     hasWaited: boolean,
   ): Promise<Grant | undefined> {
-    const { core, deadlineMs, signal } = this.context
+    const { core, deadlineMs, signal, skippedCommit } = this.context
+    this.context.skippedCommit = false
+    const request = { reserve: skippedCommit === true ? { ...reserve, skippedCommit } : reserve }
     const { keyspace, key } = uses[0]!
     const completes = hasWaited || this.held.size > 0
-    const invocation = { kind: 'read', request: { reserve }, keyspace, key, completes } as const
+    const invocation = { kind: 'read', request, keyspace, key, completes } as const
     return core.invoke(invocation, deadlineMs, signal, (response) =>
       response.reserve?.granted === true ? this.accept(response.reserve, uses) : undefined,
     )

@@ -213,8 +213,11 @@ export class Snapshot {
         valid: { from = 0, until = 0 },
         keyspaceId = 0,
         readAt,
+        contended,
       } = batchGet
-      const rows = batchGet.rows!.map((row) => fetchedRow({ row, keyspaceId }))
+      const rows = batchGet.rows!.map((row, i) =>
+        fetchedRow({ row, keyspaceId }, contended?.includes(i)),
+      )
       return { reads, rows, readAt: readAt!, from: from!, until: until!, extension: undefined }
     })
   }

@@ -66,6 +66,9 @@ const NO_USES: readonly KeyUse[] = []
 const LONG_LOSSES_MAX = 2
 /** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
 const LATE_CONFIRM_MS = 1000
+/** An attempt that has used more than this share of the timeout sends its commit in any case. */
+const DISCARDED_SHARE_MAX = 0.25
+const CONTENDED = 'another transaction has reserved a key; try again'
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 const SNAPSHOT_HINT =
   "If the function only reads, pass { consistency: 'snapshot' }: it then runs once, with no limit " +
@@ -162,7 +165,11 @@ async function runUntilCommitted<Result>(
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
       mayWrite ||= transaction.hasWrites
-      ending = await finishAttempt(context, transaction, reads, bodyResult)
+      const isFutile = attempt === 1 && bodyResult.error === undefined && transaction.expectsToLose
+      context.skippedCommit = isFutile && canAffordRetry(context, sinceMs)
+      ending = context.skippedCommit
+        ? new RingKvError('RETRY', CONTENDED)
+        : await finishAttempt(context, transaction, reads, bodyResult)
     } catch (error) {
       return giveUp(starvedOr(error, lost, attempt))
     } finally {
@@ -184,6 +191,12 @@ async function runUntilCommitted<Result>(
       await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal).catch(giveUp)
     }
   }
+}
+
+/** Contention is only a hint, so the skipped commit might have succeeded. */
+function canAffordRetry({ core, deadlineMs }: TransactionContext, sinceMs: number): boolean {
+  const usedMs = core.dispatcher.nowMs() - sinceMs
+  return usedMs <= DISCARDED_SHARE_MAX * (deadlineMs - sinceMs) && canReserve(core)
 }
 
 /**

@@ -31,6 +31,8 @@ interface LockBatch {
 export class TransactionReads {
   readonly keys: wire.ReadKey.$Properties[] = []
   readonly ranges: wire.ReadRange.$Properties[] = []
+  /** The keys that other transactions were queuing to update when they were read. */
+  readonly contended: KeyName[] = []
   /** Created by the first request for a reservation. */
   reservation: Reservation | undefined
   readonly context: TransactionContext
@@ -235,6 +237,7 @@ export class TransactionReads {
     return this.onSnapshot(async () => {
       const row = this.granted?.get(id) ?? (await this.snapshot.point(name))
       this.addKey(name, row.timestamp, this.sameKeyspace(name.keyspace, row.keyspaceId))
+      if (row.isContended && !this.context.isSnapshot) this.contended.push(name)
       return row
     })
   }

@@ -354,6 +354,14 @@ export class Transaction {
     return this.writes.length > 0
   }
 
+  /** @internal Whether it writes a key that it has found contended, and has reserved nothing. */
+  get expectsToLose(): boolean {
+    const { reservation, contended } = this.reads
+    const isWritten = (name: KeyName): boolean =>
+      (this.overlays.get(pointId(name))?.writes.length ?? 0) > 0
+    return reservation === undefined && contended.some(isWritten)
+  }
+
   /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
     const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []

@@ -85,6 +85,9 @@ export class GatewayReads {
         if (body.inTransaction === true) {
           batchGet.keyspaceId = read.keyspace
           batchGet.valid = result.valid ?? { from: readAt, until: readAt }
+          rows.forEach(({ isContended }, i) => {
+            if (isContended) (batchGet.contended ??= []).push(i)
+          })
         }
         from.respond(request.id, { batchGet })
       }

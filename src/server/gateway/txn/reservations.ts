@@ -58,6 +58,7 @@ export class GatewayReservations {
     const age = timestamp(body.age || context.options.clock.peek())
     const deadlineMs = context.deadlineOf(request)
     const isOrdered = body.holdsOthers !== true
+    if (body.skippedCommit === true) context.options.meters.requests.retries++
     this.remember(from, id, tokens)
     new KeyAcquisition(context, { id, age, shards, isOrdered, floor, deadlineMs }, (result) => {
       if (result.kind === 'failed' || !from.connected) releaseKeys(context, id, tokens)

@@ -4,6 +4,7 @@
  * share a single round.
  */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
+import type { KeyRef } from '../../../base/ids.ts'
 import type { ReadState } from '../../../raft/index.ts'
 import type { Read } from '../../../shard/messages/request.ts'
 import { rejected, type ReadCall, type CallRejection } from '../../common/calls/calls.ts'
@@ -31,10 +32,15 @@ type LeaderProposals = Pick<
   | 'lastIndexAffecting'
 >
 
+interface Leader {
+  readonly serving: boolean
+  isContended(key: KeyRef): boolean
+}
+
 export class LeaderReads implements ReadHost {
   readonly replica: ReplicaContext
   readonly isLeader = true
-  private readonly leader: { readonly serving: boolean }
+  private readonly leader: Leader
   private readonly proposals: LeaderProposals
   /** Waiting reads by reason. The `index` list is sorted by log index. */
   private readonly waits: Record<WaitReason, ShardRead[]> = {
@@ -49,11 +55,7 @@ export class LeaderReads implements ReadHost {
   private readonly rounds = new HighChurnMap<number, readonly ShardRead[]>()
   private lastRound = 0
 
-  constructor(
-    replica: ReplicaContext,
-    leader: { readonly serving: boolean },
-    proposals: LeaderProposals,
-  ) {
+  constructor(replica: ReplicaContext, leader: Leader, proposals: LeaderProposals) {
     this.replica = replica
     this.leader = leader
     this.proposals = proposals
@@ -79,6 +81,10 @@ export class LeaderReads implements ReadHost {
 
   lastIndexAffecting(read: Read, upTo: number): number {
     return this.proposals.lastIndexAffecting(read, upTo)
+  }
+
+  isContended(key: KeyRef): boolean {
+    return this.leader.isContended(key)
   }
 
   /** Whether no read is waiting, except for the engine. */

@@ -120,6 +120,10 @@ export class ShardLeader {
     else this.reads.serve(call)
   }
 
+  isContended(key: KeyRef): boolean {
+    return this.reservations?.isContended(key) === true
+  }
+
   /** Executes one step of a membership change. */
   changeMembers(request: MembersRequest): MembersResponse {
     this.recordRequest()

@@ -24,7 +24,7 @@
  * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
  * in the read set has changed or is locked, and checks the lease last.
  */
-import type { Key, Timestamp } from '../../../base/ids.ts'
+import type { Key, KeyRef, Timestamp } from '../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
 import type { Stage } from '../../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../../net/wire/response-size.ts'
@@ -102,6 +102,8 @@ export interface ReadHost {
   readonly firstUnappliedTimestamp: number
   /** The last unapplied entry at or below `upTo` that may write what is read; 0 = none. */
   lastIndexAffecting(read: Read, upTo: number): number
+  /** On a leader: whether transactions are queuing to update the key. */
+  isContended?(key: KeyRef): boolean
   /** Parks the read until the condition is met. */
   wait(read: ShardRead, reason: WaitReason): void
 }
@@ -316,7 +318,11 @@ export class ShardRead {
     else this.respond({ kind: 'read', reply: { kind: 'rows', rows: result.rows, readAt: at } })
   }
 
-  private respondWithInterval(rows: readonly ReadRow[], rules: KeyspaceRules): void {
+  private respondWithInterval(found: readonly ReadRow[], rules: KeyspaceRules): void {
+    const rows = found.map((row): ReadRow => {
+      const isContended = this.host.isContended?.({ keyspace: rules.id, key: row.key })
+      return isContended === true ? { ...row, isContended } : row
+    })
     const valid = validInterval(this.host.replica.machine, rules, rows, this.at)
     this.respond({ kind: 'read', reply: { kind: 'rows', rows, readAt: this.at, valid } })
   }

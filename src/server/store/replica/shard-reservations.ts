@@ -80,6 +80,10 @@ export class ShardReservations {
     return this.table.isEmpty && this.grants.isEmpty
   }
 
+  isContended(key: KeyRef): boolean {
+    return this.table.isContended(nameOf(key))
+  }
+
   serve(call: ReadCall, read: ReservationRead): void {
     const owner = operationKey(read.id)
     if (read.kind === 'reserve') this.reserve(call, read, owner)

@@ -270,6 +270,90 @@ describe('contending transactions', () => {
   })
 })
 
+describe('a first attempt that reads a reserved key', () => {
+  let rig: Rig
+  let key: string
+  let commits: number
+
+  /** Queues transactions that each hold the key for `holdMs` and write nothing. */
+  async function hold(holders: number, holdMs = 100): Promise<void> {
+    const other = await rig.connect()
+    for (let i = 0; i < holders; i++) void other.transact(() => rig.sleep(holdMs), { lock: [key] })
+    await rig.cluster.time.pass(20)
+  }
+
+  beforeEach(async () => {
+    rig = await Rig.started()
+    key = rig.keys[0]
+    commits = 0
+    const { dispatcher } = rig.kv
+    const submit = dispatcher.submit.bind(dispatcher)
+    dispatcher.submit = (init) => {
+      if (init.request.commit) commits++
+      return submit(init)
+    }
+  })
+
+  afterEach(() => rig.cluster.assertHealthy())
+
+  for (const shards of [1, 3]) {
+    it(`sends no commit to ${shards} shards if the key has a queue, and counts as one retry`, async () => {
+      await hold(2, RESERVATION_WAIT_MS)
+      await rig.run(rig.add(rig.keys.slice(0, shards).reverse()))
+      const retries = rig.cluster.running.map(({ node }) => node.stats.meters.requests.retries)
+      assert.deepEqual([rig.attempts, commits, retries.sort()], [2, 1, [0, 0, 1]])
+      assert.equal((await rig.values())[0], 1n)
+      await rig.assertReleased()
+    })
+  }
+
+  it('commits if the only holder has finished in the meantime', async () => {
+    await hold(1)
+    await rig.run(rig.add([key], {}, 300))
+    assert.equal(rig.attempts, 1)
+  })
+
+  it('commits if a retry would not fit in the timeout', async () => {
+    await hold(2)
+    await rig.run(rig.add([key], { timeoutMs: 500 }, 300))
+    assert.equal(rig.attempts, 1)
+  })
+
+  it('commits if it writes only another key of the same response', async () => {
+    key = '{tag}reserved'
+    await hold(2)
+    const body = async (tx: Transaction) => {
+      rig.attempts++
+      await tx.getMany(['{tag}free', key])
+      tx.put('{tag}free', 1n)
+    }
+    await rig.run(rig.kv.transact(body))
+    assert.equal(rig.attempts, 1)
+  })
+
+  it('commits if it is the holder itself', async () => {
+    // A grant leaves out a value of this size, so the holder reads it.
+    await rig.run(rig.kv.put(key, 'x'.repeat(100_000)))
+    const body = async (tx: Transaction) => {
+      rig.attempts++
+      tx.put(key, `${await tx.getString(key)}x`)
+    }
+    await rig.callers(3, 1, () => rig.kv.transact(body, { lock: [key] }))
+    assert.equal(rig.attempts, 3)
+  })
+
+  it('rethrows the error of its function', async () => {
+    await hold(2)
+    const body = async (tx: Transaction) => {
+      rig.attempts++
+      tx.put(key, (await tx.getInt(key))! + 1n)
+      throw new Error('sold out')
+    }
+    await assert.rejects(rig.run(rig.kv.transact(body)), /sold out/)
+    assert.equal(rig.attempts, 1)
+  })
+})
+
 describe('a locking read', () => {
   for (const size of [1, 100_000]) {
     it(`moves the snapshot to a newer version of ${size} bytes if earlier reads still hold`, async () => {
