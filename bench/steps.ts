@@ -45,7 +45,8 @@ interface Case extends LoadOptions {
 
 const CASES: Readonly<Record<string, Case>> = {
   put: { workload: 'put' },
-  get: { workload: 'get' },
+  // The engine writes of the initial load end after more than one period.
+  get: { workload: 'get', warmUpMs: 2 * PERIOD_MS },
   txn: { workload: 'txn' },
   txn2: { workload: 'txn2' },
   // Few commands share an entry here, so the cost of entries, ticks and heartbeats shows.
