@@ -1,7 +1,8 @@
 /**
  * The clock and scheduler of code that runs in an application's process. Its tests may replace the
  * global timers with fakes, which drop their pending callbacks when they are removed. Nodes keep
- * real time, so the SDK must too: it uses the functions that it found when it was loaded.
+ * real time, so the SDK must too: it uses the functions that it found when it was loaded. That also
+ * makes the clock cheaper to read, so nodes use it for requests.
  */
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'

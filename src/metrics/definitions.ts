@@ -105,7 +105,7 @@ const TRANSACTIONS = [
   ),
   counter(
     'ringkv_txn_retries_total',
-    'Transactions that lost to a concurrent one: they ended with RETRY, or the SDK saw that they would.',
+    'Transactions that lost to a concurrent one: they ended with RETRY, or the SDK expected that and sent no commit.',
     ({ meters }) => meters.requests.retries,
   ),
   counter(

@@ -100,7 +100,7 @@ export interface UnforgottenCommit {
 }
 
 export class OutcomeTable {
-  /** False if no sequence number is fenced, which saves every write a lookup. */
+  /** False only if no sequence number is fenced, which saves every write a lookup. */
   mayHaveFences = false
   private readonly segment: Segment
   private readonly shard: ShardId

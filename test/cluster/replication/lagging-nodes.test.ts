@@ -78,7 +78,7 @@ describe('a node whose link to the placement leader is down', () => {
     await cluster.time.pass(3_000)
     for (const index of 'abcdefgh') {
       await define(leader, index)
-      assert.notEqual(await errorOfQuery(lagging, index), 'NOT_FOUND')
+      assert.equal(await errorOfQuery(lagging, index), undefined)
       await cluster.time.pass(1_013)
     }
   })

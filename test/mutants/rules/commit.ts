@@ -218,6 +218,14 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: ['test/cluster/requests/reused-ids.test.ts'] },
     },
     {
+      name: 'sequence-fence-not-looked-up',
+      rule: 'a shard that has fenced a sequence number looks for a fence for every new id',
+      where: 'src/shard/state/outcomes.ts',
+      find: 'name.startsWith(FENCE_PREFIX)',
+      put: 'false',
+      caughtBy: { tests: ['test/cluster/requests/reused-ids.test.ts'] },
+    },
+    {
       name: 'fence-of-reuse-not-extended',
       rule: 'the fence of a reused sequence number lasts until the latest expiry',
       where: 'src/shard/state/outcomes.ts',

@@ -48,8 +48,6 @@ export interface FetchedRow {
   /** Also of a version without a value; empty if the key has none. */
   readonly context: Uint8Array
   readonly keyspaceId: number
-  /** Other transactions were queuing to update the key. */
-  readonly isContended: boolean
 }
 
 export interface Grant {
@@ -58,15 +56,12 @@ export interface Grant {
   readonly rows: Map<string, FetchedRow>
 }
 
-export function fetchedRow(
-  { row, keyspaceId }: wire.GetResponse.$Properties,
-  isContended = false,
-): FetchedRow {
+export function fetchedRow({ row, keyspaceId }: wire.GetResponse.$Properties): FetchedRow {
   const entry = decodeRow(row)
   const timestamp = row?.timestamp ?? 0
   const changedAt = entry === undefined ? Math.max(timestamp, row?.expiry ?? 0) : timestamp
   const context = entry?.context ?? new Uint8Array(row?.context ?? [])
-  return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0, isContended }
+  return { timestamp, changedAt, entry, context, keyspaceId: keyspaceId ?? 0 }
 }
 
 export function canReserve(core: ClientCore): boolean {

@@ -49,6 +49,8 @@ interface Part {
 export class Snapshot {
   /** The read timestamp; 0 = no read has succeeded yet. */
   at: number
+  /** Other transactions were queuing to update a key when it was read. */
+  sawContention = false
   private readonly context: TransactionContext
   private readonly send: SendRead
   /** All rows must be final as of `at`. */
@@ -213,11 +215,9 @@ export class Snapshot {
         valid: { from = 0, until = 0 },
         keyspaceId = 0,
         readAt,
-        contended,
       } = batchGet
-      const rows = batchGet.rows!.map((row, i) =>
-        fetchedRow({ row, keyspaceId }, contended?.includes(i)),
-      )
+      if (batchGet.contended === true) this.sawContention = true
+      const rows = batchGet.rows!.map((row) => fetchedRow({ row, keyspaceId }))
       return { reads, rows, readAt: readAt!, from: from!, until: until!, extension: undefined }
     })
   }

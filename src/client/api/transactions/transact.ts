@@ -66,8 +66,8 @@ const NO_USES: readonly KeyUse[] = []
 const LONG_LOSSES_MAX = 2
 /** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
 const LATE_CONFIRM_MS = 1000
-/** An attempt that has used more than this share of the timeout sends its commit in any case. */
-const DISCARDED_SHARE_MAX = 0.25
+/** An attempt that took longer, or a larger share of its timeout, sends its commit in any case. */
+const SKIPPED_ATTEMPT_MAX = { ms: 100, share: 0.25 }
 const CONTENDED = 'another transaction has reserved a key; try again'
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 const SNAPSHOT_HINT =
@@ -164,7 +164,7 @@ async function runUntilCommitted<Result>(
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
-      mayWrite ||= transaction.hasWrites
+      mayWrite ||= transaction.hasWrites || reads.hasLockingReads
       const isFutile = attempt === 1 && bodyResult.error === undefined && transaction.expectsToLose
       context.skippedCommit = isFutile && canAffordRetry(context, sinceMs)
       ending = context.skippedCommit
@@ -196,7 +196,8 @@ async function runUntilCommitted<Result>(
 /** Contention is only a hint, so the skipped commit might have succeeded. */
 function canAffordRetry({ core, deadlineMs }: TransactionContext, sinceMs: number): boolean {
   const usedMs = core.dispatcher.nowMs() - sinceMs
-  return usedMs <= DISCARDED_SHARE_MAX * (deadlineMs - sinceMs) && canReserve(core)
+  const { ms, share } = SKIPPED_ATTEMPT_MAX
+  return usedMs <= Math.min(ms, share * (deadlineMs - sinceMs)) && canReserve(core)
 }
 
 /**

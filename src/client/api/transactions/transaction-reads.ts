@@ -31,8 +31,6 @@ interface LockBatch {
 export class TransactionReads {
   readonly keys: wire.ReadKey.$Properties[] = []
   readonly ranges: wire.ReadRange.$Properties[] = []
-  /** The keys that other transactions were queuing to update when they were read. */
-  readonly contended: KeyName[] = []
   /** Created by the first request for a reservation. */
   reservation: Reservation | undefined
   readonly context: TransactionContext
@@ -57,6 +55,10 @@ export class TransactionReads {
   constructor(context: TransactionContext, isFinal: boolean) {
     this.context = context
     this.snapshot = new Snapshot(context, this.read.bind(this), 0, isFinal)
+  }
+
+  get hasLockingReads(): boolean {
+    return this.locked.length > 0
   }
 
   /** Reserves keys before the body runs. The grant sets the read timestamp. */
@@ -237,7 +239,6 @@ export class TransactionReads {
     return this.onSnapshot(async () => {
       const row = this.granted?.get(id) ?? (await this.snapshot.point(name))
       this.addKey(name, row.timestamp, this.sameKeyspace(name.keyspace, row.keyspaceId))
-      if (row.isContended && !this.context.isSnapshot) this.contended.push(name)
       return row
     })
   }

@@ -354,12 +354,14 @@ export class Transaction {
     return this.writes.length > 0
   }
 
-  /** @internal Whether it writes a key that it has found contended, and has reserved nothing. */
+  /**
+   * @internal Whether it writes a contended key without a reservation. It must write all keys that
+   * it has read, or a retry would wait for reservations that do not stop this commit.
+   */
   get expectsToLose(): boolean {
-    const { reservation, contended } = this.reads
-    const isWritten = (name: KeyName): boolean =>
-      (this.overlays.get(pointId(name))?.writes.length ?? 0) > 0
-    return reservation === undefined && contended.some(isWritten)
+    const { reads, overlays } = this
+    if (!reads.snapshot.sawContention || reads.reservation !== undefined) return false
+    return reads.uses().every((name) => (overlays.get(pointId(name))?.writes.length ?? 0) > 0)
   }
 
   /** @internal Builds the commit request. Without writes it only validates the reads. */

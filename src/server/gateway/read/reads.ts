@@ -85,9 +85,7 @@ export class GatewayReads {
         if (body.inTransaction === true) {
           batchGet.keyspaceId = read.keyspace
           batchGet.valid = result.valid ?? { from: readAt, until: readAt }
-          rows.forEach(({ isContended }, i) => {
-            if (isContended) (batchGet.contended ??= []).push(i)
-          })
+          if (rows.some(({ isContended }) => isContended)) batchGet.contended = true
         }
         from.respond(request.id, { batchGet })
       }

@@ -307,16 +307,29 @@ describe('a first attempt that reads a reserved key', () => {
     })
   }
 
-  it('commits if the only holder has finished in the meantime', async () => {
-    await hold(1)
-    await rig.run(rig.add([key], {}, 300))
-    assert.equal(rig.attempts, 1)
-  })
+  for (const [name, holders, workMs, timeoutMs] of [
+    ['the key had no queue', 1, 70, 10_000],
+    ['it has taken long', 2, 300, 10_000],
+    ['a retry would not fit in the timeout', 2, 70, 120],
+  ] as const) {
+    it(`commits after the holders have finished if ${name}`, async () => {
+      await hold(holders, 30)
+      await rig.run(rig.add([key], { timeoutMs }, workMs))
+      assert.equal(rig.attempts, 1)
+    })
+  }
 
-  it('commits if a retry would not fit in the timeout', async () => {
-    await hold(2)
-    await rig.run(rig.add([key], { timeoutMs: 500 }, 300))
-    assert.equal(rig.attempts, 1)
+  it('does not wait for the holder of a key that it only reads', async () => {
+    const setting = rig.keys[1]
+    void rig.kv.transact(() => rig.sleep(3_000), { lock: [setting] })
+    await hold(2, 30)
+    const body = async (tx: Transaction) => {
+      await tx.getMany([key, setting])
+      await rig.sleep(70)
+      tx.put(key, 1n)
+    }
+    await rig.run(rig.kv.transact(body, { timeoutMs: 2_000 }))
+    assert.equal((await rig.values())[0], 1n)
   })
 
   it('commits if it writes only another key of the same response', async () => {
@@ -355,6 +368,15 @@ describe('a first attempt that reads a reserved key', () => {
 })
 
 describe('a locking read', () => {
+  it('that times out does not advise a snapshot transaction, which would reject it', async () => {
+    const rig = await Rig.started()
+    const [key] = rig.keys
+    void rig.add([key], { lock: [key] }, 3_000)
+    await rig.cluster.time.pass(50)
+    const read = rig.kv.transact((tx) => tx.get(key, { forUpdate: true }), { timeoutMs: 400 })
+    await assert.rejects(rig.run(read), { code: 'RETRY', message: /It is safe to retry$/ })
+  })
+
   for (const size of [1, 100_000]) {
     it(`moves the snapshot to a newer version of ${size} bytes if earlier reads still hold`, async () => {
       const rig = await Rig.started()
