@@ -11,7 +11,7 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 
 const KEYS = ['a', 'b', 'c', 'd'].map((name) => `reserved:${name}`)
 const START = 100n
-const WORKERS = 4
+const WORKERS = 6
 const PAUSE_MS = 150
 /** Mean time that a slow body works between two reads. */
 const WORK_MS = 30
@@ -61,6 +61,12 @@ export class Reserved implements Workload {
       )
       return
     }
+    if (random.float() < 0.4) {
+      await worker.ask('optimistic transfer', timeoutMs, () =>
+        worker.client.transact((tx) => transferBetween(tx, order[0]!, order[1]!), { timeoutMs }),
+      )
+      return
+    }
     const share = choose(random, [0, 0.5, 1])
     const lock = KEYS.filter(() => random.float() < share)
     await worker.ask(`transfer, locking ${lock.length}`, timeoutMs, () =>
@@ -87,6 +93,14 @@ export class Reserved implements Workload {
     tx.put(order[0]!, balances[0]! - 3n)
     tx.put(order[1]!, balances[1]! + 3n)
   }
+}
+
+/** Writes all that it reads, so a first attempt that finds a queue skips its commit. */
+async function transferBetween(tx: Transaction, from: string, to: string): Promise<void> {
+  const [source, target] = await Promise.all([tx.getInt(from), tx.getInt(to)])
+  if (source === undefined || target === undefined) return
+  tx.put(from, source - 2n)
+  tx.put(to, target + 2n)
 }
 
 function checkTotal(balances: readonly (bigint | undefined)[]): void {
