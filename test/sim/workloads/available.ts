@@ -210,7 +210,8 @@ export class Available implements Workload {
     const startMs = time.nowMs
     while (world.active) {
       const problem = await attempt()
-      const tookMs = Math.round(time.nowMs - Math.max(startMs, this.servesFromMs))
+      const dueFromMs = Math.max(startMs, this.servesFromMs, world.disksFullUntilMs ?? 0)
+      const tookMs = Math.round(time.nowMs - dueFromMs)
       world.trace.record(problem === undefined ? 'ok' : 'not', 0, 0, 0, `${what} ${problem ?? ''}`)
       if (problem === undefined) return
       assert(tookMs < SERVED_WITHIN_MS, `[AVAIL] ${what} has failed for ${tookMs} ms: ${problem}`)
