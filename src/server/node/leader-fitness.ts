@@ -52,7 +52,9 @@ export class LeaderFitness {
     const resting =
       this.lacksIndex() || isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
     this.driver.setHealth({ stopping: this.stopping, diskFull: isShort, resting })
-    if (!isHealthy(heartbeats.localHealth) || time.isSkewed) this.evictLeaders()
+    // After a forward step, the next samples may show that all clocks have made it.
+    const isSkewed = time.isSkewed && time.possibleLagMicros() === 0
+    if (!isHealthy(heartbeats.localHealth) || isSkewed) this.evictLeaders()
   }
 
   /** Sets the `stopping` health flag, which starts the eviction of this node's leaders. */

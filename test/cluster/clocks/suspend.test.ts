@@ -182,6 +182,16 @@ describe('a suspended machine', () => {
     assert.equal(await cluster.waitFor(client.get('key')), undefined)
   })
 
+  it('moves no leadership whenever in the second all wall clocks step forward', async () => {
+    await start(3)
+    const before = terms()
+    for (let step = 0; step < 20; step++) {
+      for (const { time } of cluster.running) time.wallOffsetMicros += 5_000_000
+      await cluster.time.pass(2_050)
+      assert.deepEqual(terms(), before, `step ${step}`)
+    }
+  })
+
   for (const stepMs of [100, -100, 3_600_000]) {
     it(`causes no election when it was only a step of all wall clocks by ${stepMs} ms`, async () => {
       await start(3)
