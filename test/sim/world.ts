@@ -30,8 +30,8 @@ export interface World {
   readonly clockEdges?: boolean
   /** The time from which the faults so far leave every shard a connected majority. */
   readonly servesFromMs?: number
-  /** The time until which a workload keeps all disks full. */
-  disksFullUntilMs?: number
+  /** Whether a workload has filled all disks. */
+  areDisksFull?: boolean
   /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */
   newClient(): Promise<Client>
   /** Like `newClient`, for a client process that faults may crash. */

@@ -207,11 +207,12 @@ export class Available implements Workload {
   private async serve(what: string, attempt: () => Promise<string | undefined>): Promise<void> {
     const { world } = this
     const { time } = world.cluster
-    const startMs = time.nowMs
+    let startMs = time.nowMs
     while (world.active) {
       const problem = await attempt()
-      const dueFromMs = Math.max(startMs, this.servesFromMs, world.disksFullUntilMs ?? 0)
-      const tookMs = Math.round(time.nowMs - dueFromMs)
+      // That is the right response while all disks are full.
+      if (world.areDisksFull && problem?.includes('DISK_FULL')) startMs = time.nowMs
+      const tookMs = Math.round(time.nowMs - Math.max(startMs, this.servesFromMs))
       world.trace.record(problem === undefined ? 'ok' : 'not', 0, 0, 0, `${what} ${problem ?? ''}`)
       if (problem === undefined) return
       assert(tookMs < SERVED_WITHIN_MS, `[AVAIL] ${what} has failed for ${tookMs} ms: ${problem}`)

@@ -51,12 +51,12 @@ export class Operator {
   }
 
   private async fillDisks(): Promise<void> {
-    const { all, time } = this.world.cluster
+    const { all } = this.world.cluster
     while (await this.isActiveAfter(EVERY_MS)) {
       for (const node of all) node.reportedFreeBytesMax = FREE_BYTES
-      this.world.disksFullUntilMs = Infinity
+      this.world.areDisksFull = true
       await this.isActiveAfter(2 * FOR_MS)
-      this.world.disksFullUntilMs = time.nowMs
+      this.world.areDisksFull = false
       for (const node of all) node.reportedFreeBytesMax = Infinity
     }
   }
