@@ -61,6 +61,7 @@ export const RELEASE: Release = releaseOf([
   { software: '0.9.0', evaluation: 5, largeBytes: 65_536 },
   { software: '0.10.0', evaluation: 6, largeBytes: 65_536 },
   { software: '0.11.0', evaluation: 7, largeBytes: 65_536 },
+  { software: '0.12.0', evaluation: 8, largeBytes: 65_536 },
 ])
 
 /**
