@@ -75,7 +75,10 @@ export const FEATURES = {
   readIntervals: gated(11, 'reads in transactions without a Begin request or a log entry'),
   unloggedQueries: gated(11, 'queries of unchanged data without log entries'),
   manyParticipants: gated(11, 'transactions on up to 1,024 shards by default'),
-  seenDeletions: applied(12, 'conflicts with unseen deletions and expiries, and merges after pruning'),
+  seenDeletions: applied(
+    12,
+    'conflicts with unseen deletions and expiries, merges after pruning, and `max` of times',
+  ),
 }
 
 export type Feature = keyof typeof FEATURES

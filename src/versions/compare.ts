@@ -16,10 +16,11 @@
  * - Has an own dot been applied before?
  * - Has the actor made another event since the context was read?
  *
- * The last two yield `unknown`, which may reject a harmless write but never accepts a harmful one.
+ * The record of pruned entries answers the last two (pruned-dots.ts). Without it they yield
+ * `unknown`, which may reject a harmless write but never accepts a harmful one.
  */
 import type { Timestamp } from '../base/ids.ts'
-import type { Context, UnknownCause, Version } from './version.ts'
+import type { Context, Dot, UnknownCause, Version } from './version.ts'
 import { clocksEqual, counterOf, greatestCounter } from './vector-clock.ts'
 
 export type Comparison =
@@ -44,6 +45,8 @@ export interface Seen {
   readonly context: Context
   readonly actor: string
   readonly ownDots: readonly number[]
+  /** See `WriteInput.prunedDots`. */
+  readonly prunedDots?: readonly Dot[] | undefined
 }
 
 const FOLLOWS: Comparison = { kind: 'follows' }
@@ -52,12 +55,17 @@ const FOLLOWS: Comparison = { kind: 'follows' }
  * Whether the write was already applied: its last own dot is the actor's newest event on the key.
  * This is checked before any comparison.
  */
-export function isDuplicate(
-  head: Version | undefined,
-  actor: string,
-  ownDots: readonly number[],
-): boolean {
-  return head !== undefined && ownDots.length > 0 && counterOf(head.clock, actor) === ownDots.at(-1)
+export function isDuplicate(head: Version | undefined, writer: Omit<Seen, 'context'>): boolean {
+  return head !== undefined && newestOwnCounter(head, writer) === writer.ownDots.at(-1)
+}
+
+/** The counter of the writer's newest event on the key; 0 if none is known. */
+export function newestOwnCounter(
+  head: Version,
+  { actor, prunedDots }: Omit<Seen, 'context'>,
+): number {
+  const inClock = counterOf(head.clock, actor)
+  return inClock > 0 ? inClock : (prunedDots?.find((dot) => dot.actor === actor)?.counter ?? 0)
 }
 
 /**
@@ -99,15 +107,16 @@ export function compareWithHead(seen: Seen, head: Version): Comparison {
 function ownDotProblem(seen: Seen, head: Version): UnknownCause | undefined {
   const { context, actor, ownDots } = seen
   const { clock } = head
-  const newest = counterOf(clock, actor)
+  const newest = newestOwnCounter(head, seen)
+  const isComplete = seen.prunedDots !== undefined
   if (ownDots.at(-1)! < newest) return 'OWN_DOT_OLD'
-  if (ownDots[0]! <= clock.dropped) return 'PRUNED'
+  if (!isComplete && ownDots[0]! <= clock.dropped) return 'PRUNED'
   if (newest > 0) {
     const contained = counterOf(context.clock, actor) >= newest || ownDots.includes(newest)
     return contained ? undefined : 'PREVIOUS_DOT_MISSING'
   }
   // The actor's previous event may have been pruned since the context was read.
-  return clock.dropped > context.clock.dropped ? 'PRUNED' : undefined
+  return !isComplete && clock.dropped > context.clock.dropped ? 'PRUNED' : undefined
 }
 
 /** Whether the context contains an event that the head's clock does not. */
@@ -128,11 +137,16 @@ function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certa
 /** Whether the context and the own dots together cover every event of the head. */
 function coversHead(seen: Seen, head: Version): boolean {
   const { actors, counters, dropped } = head.clock
-  if (dropped > seen.context.clock.dropped) return false
-  return actors.every((actor, at) => {
+  const { context, prunedDots } = seen
+  if (prunedDots === undefined && dropped > context.clock.dropped) return false
+  const covers = (actor: string, counter: number): boolean => {
     const own = actor === seen.actor ? seen.ownDots.at(-1)! : 0
-    return counters[at]! <= Math.max(own, counterOf(seen.context.clock, actor))
-  })
+    return counter <= Math.max(own, counterOf(context.clock, actor))
+  }
+  return (
+    actors.every((actor, at) => covers(actor, counters[at]!)) &&
+    (prunedDots ?? []).every(({ actor, counter }) => covers(actor, counter))
+  )
 }
 
 function unknown(cause: UnknownCause): Comparison {

@@ -48,6 +48,9 @@ export const SDK_WORDS: ConflictWords = {
 export function adviceOf(explanation: ConflictExplanation, words: ConflictWords): string[] {
   const { reason, theirs, mine, detail } = explanation
   const { readAgain, overwrite } = words
+  if (explanation.recreatedAt !== undefined) {
+    return ['Check whether your change is meant for the new value too.', readAgain]
+  }
   // The policy would discard the other side's changes of all fields, on every later conflict too.
   const hasDocument = mine.value?.type === 'json' || theirs?.value?.type === 'json'
   const lastWins = hasDocument ? [] : [words.lastWins]

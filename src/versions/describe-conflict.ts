@@ -180,13 +180,17 @@ function describeWrite(actor: string): string {
 
 // ---- the reason ---------------------------------------------------------------------------------
 
-function describeReason({ reason, theirs, mine, detail }: ConflictExplanation): string {
+function describeReason(explanation: ConflictExplanation): string {
+  const { reason, theirs, mine, detail, recreatedAt } = explanation
+  if (recreatedAt !== undefined) {
+    return `the value that was read was deleted or expired, and the key was created again at ${describeTime(recreatedAt)}`
+  }
   switch (reason) {
     case 'EXISTS':
       return 'the ifAbsent precondition failed'
     case 'INCOMPATIBLE':
       return theirs?.value === undefined || mine.value === undefined
-        ? 'one side deleted the key while the other changed it'
+        ? 'one side wrote the key while the other deleted it, or it expired'
         : `both sides changed the ${mine.value.type} value, and the changes cannot be merged`
     case 'INCOMPATIBLE_TYPES':
       return 'base, theirs and mine do not all have the same type'

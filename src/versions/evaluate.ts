@@ -17,23 +17,26 @@ import {
   compareWithHead,
   compareWithNothing,
   isDuplicate,
+  newestOwnCounter,
   type Comparison,
   type MissedComparison,
   type Seen,
 } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
+import { missesExpiry, recreationMissed, undoesDeletion } from './deletions.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
 import { resolveConflict } from './resolve.ts'
 import type { MergeBase } from './merge.ts'
 import { nextStoreDot, storeVersion } from './store-version.ts'
 import type { Value } from './value.ts'
-import { withEditedSince } from './version-codec.ts'
+import { withOptionalFields } from './version-codec.ts'
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 import { fieldOrderOf } from './write-order.ts'
 import {
   advanceClock,
   clocksEqual,
   counterOf,
+  dropThrough,
   EMPTY_CLOCK,
   greatestCounter,
   pruneClock,
@@ -87,7 +90,7 @@ export function evaluateWrite(input: WriteInput): Evaluation {
   if (ownDots.length > 0) {
     const malformed = ownDotsProblem(incoming)
     if (malformed !== undefined) return reject('INVALID_ARGUMENT', malformed)
-    if (isDuplicate(current, incoming.actor, ownDots)) {
+    if (isDuplicate(current, { actor: incoming.actor, ownDots, prunedDots: input.prunedDots })) {
       return { kind: 'duplicate', version: current! }
     }
     const ahead = ownDots.at(-1)! - input.writeTimestamp
@@ -102,7 +105,7 @@ export function evaluateWrite(input: WriteInput): Evaluation {
   if (context === 'none' && ownDots.length === 0) return follow(input)
   // If the key was created, deleted and collected in between, it is still as the writer saw it.
   if (current === undefined && ownDots.length === 0 && sawNoValue(incoming)) return follow(input)
-  const seen = seenBy(incoming, input.incarnation)
+  const seen = seenBy(input)
   if (typeof seen === 'string') return unknownContext(input, seen)
   if (ownDots.length > 0 && ownDots[0]! <= greatestCounter(seen.context.clock)) {
     return reject('INVALID_ARGUMENT', 'an own dot must be above every counter of its context')
@@ -119,7 +122,7 @@ function compare(input: WriteInput, seen: Seen): Comparison {
 function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluation {
   switch (comparison.kind) {
     case 'follows':
-      return editOfExpired(input) ?? follow(input)
+      return editOfExpired(input) ?? actOnExpiry(input, seen) ?? follow(input)
     case 'unknown':
       return unknownContext(input, comparison.cause)
     case 'missed':
@@ -127,6 +130,13 @@ function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluatio
     default:
       return unreachable(comparison)
   }
+}
+
+/** An expiry changes no clock, so the comparison cannot tell that the writer has missed one. */
+function actOnExpiry(input: WriteInput, seen: Seen): Evaluation | undefined {
+  if (!missesExpiry(input, seen.context)) return undefined
+  const relation = seen.ownDots.length === 0 ? 'STALE' : 'CONCURRENT'
+  return actOnMissed(input, seen, { kind: 'missed', relation, needsAncestor: false })
 }
 
 function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison): Evaluation {
@@ -147,7 +157,8 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   if (incoming.ifAbsent) return follow(input)
   const known = base === 'gone' ? undefined : base
   const asSeen = known && sawNoValue(incoming) ? { ...known, value: undefined } : known
-  return applyPolicy(input, seen, { head, relation, base: asSeen })
+  const recreatedAt = recreationMissed(input, seen.context, asSeen)
+  return applyPolicy(input, seen, { head, relation, base: asSeen, recreatedAt })
 }
 
 /** The base that the caller passed (possibly `unfetched`), or `gone` if there cannot be one. */
@@ -155,7 +166,7 @@ function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'
   const at = seen.context.timestamp
   // Either the context was read from a key without a version, or its version was superseded at or
   // below the GC point (by the head at the latest).
-  if (at === 0 || head.timestamp <= input.gcPoint) return 'gone'
+  if (at === 0 || (at < head.timestamp && head.timestamp <= input.gcPoint)) return 'gone'
   const { base } = input
   assert(
     typeof base === 'string' || base.timestamp === at,
@@ -173,6 +184,10 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
+  if (undoesDeletion(input, missed)) {
+    const isBaseGone = base === 'gone' && missed.base === undefined
+    return conflict(input, missed, isBaseGone ? 'BASE_GONE' : 'INCOMPATIBLE', undefined)
+  }
   // Two lists merge only if the writer read the key as missing. A blind put would double the list.
   const mergesCreations = seen.context.isAbsent === true || incoming.value?.type === 'json'
   const resolution = resolveConflict(policy, base, head, mine, {
@@ -182,6 +197,7 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     paths: incoming.mergeRules,
     fieldOrder: fieldOrderOf(input, missed),
     legacyDocuments: input.legacyDocuments,
+    legacyMax: input.legacyDeletions,
   })
   switch (resolution.kind) {
     case 'rejected':
@@ -208,8 +224,7 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
  */
 function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   const { base, head } = missed
-  const { actor } = input.incoming
-  if (actor !== '' && mayHaveLaterDot(head.clock, base?.clock ?? EMPTY_CLOCK, actor)) return 'gone'
+  if (seen.actor !== '' && mayHaveLaterDot(head, base?.clock ?? EMPTY_CLOCK, seen)) return 'gone'
   if (seen.context.isAbsent) return undefined
   if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
   if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.writeTimestamp)
@@ -217,13 +232,11 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   return base.value
 }
 
-/**
- * Whether `clock` has a later event of `actor` than `earlier` does, or may have had one before
- * pruning.
- */
-function mayHaveLaterDot(clock: VectorClock, earlier: VectorClock, actor: string): boolean {
-  const newest = counterOf(clock, actor)
-  return newest === 0 ? clock.dropped > earlier.dropped : newest > counterOf(earlier, actor)
+/** Whether the key has a later event of the writer than `earlier` does, or pruning may hide one. */
+function mayHaveLaterDot(head: Version, earlier: VectorClock, seen: Seen): boolean {
+  const newest = newestOwnCounter(head, seen)
+  if (newest > 0) return newest > counterOf(earlier, seen.actor)
+  return seen.prunedDots === undefined && head.clock.dropped > earlier.dropped
 }
 
 /**
@@ -295,7 +308,7 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
   const clock = clockWithOwnDot(input)
   const until = value === undefined ? NEVER : expiry
   const version = { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
-  return withEditedSince(version, editedSinceOf(incoming))
+  return withOwnEdit(input, version, editedSinceOf(incoming))
 }
 
 /**
@@ -305,14 +318,9 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
 function keptVersion(input: WriteInput, head: Version): Version {
   const { dot, author, value } = head
   const expiry = value === undefined ? NEVER : head.expiry
-  return {
-    timestamp: input.writeTimestamp,
-    clock: clockWithOwnDot(input),
-    dot,
-    author,
-    expiry,
-    value,
-  }
+  const clock = clockWithOwnDot(input)
+  const version = { timestamp: input.writeTimestamp, clock, dot, author, expiry, value }
+  return withOwnEdit(input, version, undefined)
 }
 
 function mergedVersion(
@@ -324,7 +332,18 @@ function mergedVersion(
   const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
   const expiry = value === undefined ? NEVER : expiryOf(input, base)
   const version = storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
-  return withEditedSince(version, editedSinceOf(incoming))
+  return withOwnEdit(input, version, editedSinceOf(incoming))
+}
+
+/** Adds what the clock does not tell about an offline edit. */
+function withOwnEdit(
+  input: WriteInput,
+  version: Version,
+  editedSince: number | undefined,
+): Version {
+  const dot = ownDotOf(input.incoming)
+  const isPruned = input.legacyDeletions !== true && dot && dot.counter <= version.clock.dropped
+  return withOptionalFields(version, { editedSince, prunedDot: isPruned ? dot : undefined })
 }
 
 /** Undefined unless the write has several edits. */
@@ -339,7 +358,12 @@ function editedSinceOf({ editTimes, ownDots }: IncomingWrite): number | undefine
 function clockWithOwnDot(input: WriteInput): VectorClock {
   const { current, incoming, clockActors, incarnation } = input
   const { actor, counter } = ownDotOf(incoming)!
-  const advanced = advanceClock(current?.clock ?? EMPTY_CLOCK, actor, counter)
+  const clock = current?.clock ?? EMPTY_CLOCK
+  // A dot that is too old for the clock counts as pruned, and every pruning raises `dropped`.
+  const advanced =
+    counter > clock.dropped
+      ? advanceClock(clock, actor, counter)
+      : dropThrough(clock, clock.dropped + 1)
   return pruneClock(advanced, clockActors, storeActor(incarnation))
 }
 
@@ -362,13 +386,13 @@ function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
  * The events that the writer has seen, or why they are unknown. A writer with own dots but no
  * context has seen only those dots.
  */
-function seenBy(incoming: IncomingWrite, incarnation: string): Seen | UnknownCause {
+function seenBy({ incoming, incarnation, prunedDots }: WriteInput): Seen | UnknownCause {
   const { context, actor, ownDots } = incoming
-  if (context === 'none') return { context: CONTEXT_OF_NOTHING, actor, ownDots }
+  if (context === 'none') return { context: CONTEXT_OF_NOTHING, actor, ownDots, prunedDots }
   if (context === 'invalid') return 'MALFORMED'
   const isOfNothing = context.isAbsent === true && context.timestamp === 0
   if (context.incarnation !== incarnation && !isOfNothing) return 'OTHER_INCARNATION'
-  return { context, actor, ownDots }
+  return { context, actor, ownDots, prunedDots }
 }
 
 function sawNoValue({ context }: IncomingWrite): boolean {

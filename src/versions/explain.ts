@@ -18,11 +18,13 @@ export interface Missed {
   readonly relation: ConflictRelation
   /** The version that the writer had read, if history still has it. */
   readonly base: Version | undefined
+  /** See `ConflictExplanation`. */
+  readonly recreatedAt?: number | undefined
 }
 
 export function explainConflict(
   input: WriteInput,
-  { head, relation, base }: Missed,
+  { head, relation, base, recreatedAt }: Missed,
   reason: ConflictReason,
   detail: ExplanationDetail | undefined,
 ): ConflictExplanation {
@@ -33,6 +35,7 @@ export function explainConflict(
     theirs: sideOf(head),
     mine: mySide(input),
     ...(detail === undefined ? undefined : { detail }),
+    ...(recreatedAt === undefined ? undefined : { recreatedAt }),
   }
 }
 

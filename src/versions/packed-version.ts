@@ -16,7 +16,7 @@ import {
   areSimpleFlags,
   readVersion,
   TIMESTAMP_END,
-  withEditedSince,
+  withOptionalFields,
   writeVersion,
 } from './version-codec.ts'
 import type { Version } from './version.ts'
@@ -57,9 +57,9 @@ function isLarge({ value }: Version): boolean {
 /** A copy of the version that is safe to keep decoded in memory; see `withOwnBytes`. */
 export function ownVersion(version: Version): Version {
   const { timestamp: at, clock, dot, author, expiry, value, chainBytes } = version
-  const own = withEditedSince(
+  const own = withOptionalFields(
     { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) },
-    version.editedSince,
+    version,
   )
   return chainBytes === undefined ? own : { ...own, chainBytes }
 }

@@ -11,9 +11,9 @@ import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type Timestamp } from '../base/ids.ts'
 import { TAG_JSON } from './types/json.ts'
 import {
-  FLAG_EDITED_SINCE,
   FLAG_EXPIRY,
   FLAG_TOMBSTONE,
+  FLAGS_OPTIONAL,
   readVersion,
   skipToValue,
   writeVersion,
@@ -29,8 +29,8 @@ export const BLOCK_BYTES_MAX = (16 << 20) - 4096
 const scratch = new ByteWriter(4096)
 
 /**
- * Appends a row. `incarnation` names the store's actor in the version's clock. Rows omit
- * `editedSince`: it serves only contexts from before the version, which a restore invalidates.
+ * Appends a row. `incarnation` names the store's actor in the version's clock. Rows omit the
+ * fields that serve only contexts from before the version, which a restore invalidates.
  */
 export function writeRow(writer: ByteWriter, key: Key, version: Version, incarnation = ''): void {
   const { timestamp: at, clock, dot, author, expiry, value } = version
@@ -40,7 +40,7 @@ export function writeRow(writer: ByteWriter, key: Key, version: Version, incarna
 
 /** As `writeRow`, for an encoded version. */
 export function writeEncodedRow(writer: ByteWriter, key: Key, version: Buffer): void {
-  if ((version[0]! & FLAG_EDITED_SINCE) === 0) writer.latin1(key).bytes(version)
+  if ((version[0]! & FLAGS_OPTIONAL) === 0) writer.latin1(key).bytes(version)
   else writeRow(writer, key, readVersion(new ByteReader(version), ''))
 }
 

@@ -12,7 +12,7 @@
  */
 import { assert } from '../base/assert.ts'
 import type { Dot, VectorClock } from './version.ts'
-import { compareActors } from './actor.ts'
+import { compareActors, isStoreActor } from './actor.ts'
 
 export const EMPTY_CLOCK: VectorClock = { actors: [], counters: [], dropped: 0 }
 
@@ -27,6 +27,14 @@ export function greatestCounter(clock: VectorClock): number {
   let greatest = clock.dropped
   for (const counter of clock.counters) if (counter > greatest) greatest = counter
   return greatest
+}
+
+/** The counter of an offline edit that `clock` has and `before` lacks, if there is one. */
+export function offlineCounterSince(clock: VectorClock, before: VectorClock): number | undefined {
+  return clock.counters.find((counter, at) => {
+    const actor = clock.actors[at]!
+    return !isStoreActor(actor) && counter > counterOf(before, actor)
+  })
 }
 
 /** The clock after the event `(actor, counter)`, which must be new to it. */
@@ -63,11 +71,8 @@ export function pruneClock(clock: VectorClock, limit: number, store: string): Ve
   return excess <= 0 ? clock : dropThrough(clock, named[excess - 1]!)
 }
 
-/**
- * The clock without the entries at or below `counter`, which must be the counter of one of its
- * entries.
- */
-function dropThrough(clock: VectorClock, counter: number): VectorClock {
+/** The clock without the entries at or below `counter`, which must be above its `dropped`. */
+export function dropThrough(clock: VectorClock, counter: number): VectorClock {
   const kept = (_: unknown, at: number): boolean => clock.counters[at]! > counter
   return {
     actors: clock.actors.filter(kept),

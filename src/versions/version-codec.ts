@@ -4,11 +4,13 @@
  *
  * | part | when | form |
  * | --- | --- | --- |
- * | flags | always | 1 byte: 1 tombstone, 2 expiry, 4 author, 8 plain, 32 several edits |
+ * | flags | always | 1 byte: 1 tombstone, 2 expiry, 4 author, 8 plain, and those below |
  * | timestamp | always | 8 bytes, big-endian |
  * | expiry | flag 2 | varint |
  * | author | flag 4 | varint length, UTF-8 |
  * | edited since | flag 32 | varint |
+ * | recreated at | flag 64 | varint |
+ * | pruned entries | flag 128 | see `writePruned` |
  * | clock | not flag 8 | see below |
  * | dot | not flag 8 | varint index in the clock + 1, or 0 and the actor; varint counter |
  * | value | not flag 1 | value-codec.ts |
@@ -36,8 +38,17 @@ export const FLAG_EXPIRY = 2
 const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 /** 16 is not a flag, because rows that are not versions start with the bytes 0x10 to 0x12. */
-export const FLAG_EDITED_SINCE = 32
-const FLAGS_ALL = 15 | FLAG_EDITED_SINCE
+const FLAG_EDITED_SINCE = 32
+const FLAG_RECREATED = 64
+const FLAG_PRUNED = 128
+/** The fields that serve only writes with a context from before the version. */
+export const FLAGS_OPTIONAL = FLAG_EDITED_SINCE | FLAG_RECREATED | FLAG_PRUNED
+const FLAGS_ALL = 15 | FLAGS_OPTIONAL
+
+type OptionalFields = {
+  readonly [Name in 'editedSince' | 'recreatedAt' | 'pruned' | 'prunedDot']?:
+    Version[Name] | undefined
+}
 
 /** Offset of the first byte after the flags and the timestamp. */
 export const TIMESTAMP_END = 9
@@ -54,6 +65,8 @@ export function flagsOf(version: Version, incarnation: string): number {
     (version.expiry === 0 ? 0 : FLAG_EXPIRY) |
     (version.author === '' ? 0 : FLAG_AUTHOR) |
     (version.editedSince === undefined ? 0 : FLAG_EDITED_SINCE) |
+    (version.recreatedAt === undefined ? 0 : FLAG_RECREATED) |
+    (version.pruned === undefined ? 0 : FLAG_PRUNED) |
     (isPlain(version, incarnation) ? FLAG_PLAIN : 0)
   )
 }
@@ -66,6 +79,8 @@ export function writeVersion(writer: ByteWriter, version: Version, incarnation: 
   if (expiry !== 0) writer.varint(expiry)
   if (author !== '') writer.utf8(author)
   if (version.editedSince !== undefined) writer.varint(version.editedSince)
+  if (version.recreatedAt !== undefined) writer.varint(version.recreatedAt)
+  if (version.pruned !== undefined) writePruned(writer, version, incarnation)
   if ((flags & FLAG_PLAIN) === 0) {
     writeClock(writer, clock, incarnation)
     writeDot(writer, dot, clock, incarnation)
@@ -83,18 +98,69 @@ export function readVersion(reader: ByteReader, incarnation: string): Version {
   const at = timestamp(reader.u64be())
   const expiry = (flags & FLAG_EXPIRY) === 0 ? NEVER : timestamp(reader.varint())
   const author = (flags & FLAG_AUTHOR) === 0 ? '' : reader.utf8()
-  const editedSince = (flags & FLAG_EDITED_SINCE) === 0 ? undefined : reader.varint()
+  const optional =
+    (flags & FLAGS_OPTIONAL) === 0 ? undefined : readOptionalFields(reader, flags, incarnation)
   const plain = (flags & FLAG_PLAIN) !== 0
   const event = plain ? plainClock(at, incarnation) : undefined
   const clock = event ?? readClock(reader, incarnation)
   const dot = event ?? readDot(reader, clock, incarnation)
   const value = (flags & FLAG_TOMBSTONE) === 0 ? readValue(reader) : undefined
-  return withEditedSince({ timestamp: at, clock, dot, author, expiry, value }, editedSince)
+  const version = { timestamp: at, clock, dot, author, expiry, value }
+  return optional === undefined ? version : withOptionalFields(version, optional)
 }
 
-/** Adds the field only if it is set, so that all other versions keep one V8 hidden class. */
-export function withEditedSince(version: Version, editedSince: number | undefined): Version {
-  return editedSince === undefined ? version : { ...version, editedSince }
+/** Adds only the fields that are set, so that all other versions keep one V8 hidden class. */
+export function withOptionalFields(version: Version, fields: OptionalFields): Version {
+  const { editedSince, recreatedAt, pruned, prunedDot } = fields
+  let result = version
+  if (editedSince !== undefined) result = { ...result, editedSince }
+  if (recreatedAt !== undefined) result = { ...result, recreatedAt }
+  if (pruned !== undefined) result = { ...result, pruned }
+  return prunedDot === undefined ? result : { ...result, prunedDot }
+}
+
+function readOptionalFields(
+  reader: ByteReader,
+  flags: number,
+  incarnation: string,
+): OptionalFields {
+  const editedSince = (flags & FLAG_EDITED_SINCE) === 0 ? undefined : reader.varint()
+  const recreatedAt = (flags & FLAG_RECREATED) === 0 ? undefined : reader.varint()
+  const pruned = (flags & FLAG_PRUNED) === 0 ? undefined : readPruned(reader, incarnation)
+  return { editedSince, recreatedAt, ...pruned }
+}
+
+/** A version that has a pruned dot also has a page, which contains that dot. */
+function writePruned(writer: ByteWriter, version: Version, incarnation: string): void {
+  const { timestamp: at, droppedBefore, previous, dots } = version.pruned!
+  writer.varint(at).varint(droppedBefore).varint(previous).varint(dots.length)
+  for (const dot of dots) {
+    writeNamedDot(writer, dot, incarnation)
+    writer.varint(dot.dropped - dot.counter)
+  }
+  writer.bool(version.prunedDot !== undefined)
+  if (version.prunedDot !== undefined) writeNamedDot(writer, version.prunedDot, incarnation)
+}
+
+function readPruned(reader: ByteReader, incarnation: string): OptionalFields {
+  const at = timestamp(reader.varint())
+  const droppedBefore = reader.varint()
+  const previous = timestamp(reader.varint())
+  const dots = []
+  for (let count = reader.varint(); count > 0; count--) {
+    const { actor, counter } = readNamedDot(reader, incarnation)
+    dots.push({ actor, counter, dropped: counter + reader.varint() })
+  }
+  const prunedDot = reader.bool() ? readNamedDot(reader, incarnation) : undefined
+  return { pruned: { timestamp: at, droppedBefore, previous, dots }, prunedDot }
+}
+
+function writeNamedDot(writer: ByteWriter, { actor, counter }: Dot, incarnation: string): void {
+  writer.utf8(actor === storeActor(incarnation) ? '' : actor).varint(counter)
+}
+
+function readNamedDot(reader: ByteReader, incarnation: string): Dot {
+  return { actor: reader.utf8() || storeActor(incarnation), counter: reader.varint() }
 }
 
 /**
@@ -106,7 +172,7 @@ export function skipToValue(reader: ByteReader): void {
   reader.skip(TIMESTAMP_END - 1)
   if ((flags & FLAG_EXPIRY) !== 0) reader.varint()
   if ((flags & FLAG_AUTHOR) !== 0) reader.skip(reader.varint())
-  if ((flags & FLAG_EDITED_SINCE) !== 0) reader.varint()
+  if ((flags & FLAGS_OPTIONAL) !== 0) readOptionalFields(reader, flags, '')
   if ((flags & FLAG_PLAIN) === 0) readDot(reader, readClock(reader, ''), '')
 }
 
@@ -175,15 +241,16 @@ function writeDot(writer: ByteWriter, dot: Dot, clock: VectorClock, incarnation:
   // The clock may lack the dot, because pruning may have removed it immediately.
   const place = clock.actors.indexOf(dot.actor) + 1
   writer.varint(place)
-  if (place === 0) writer.utf8(dot.actor === storeActor(incarnation) ? '' : dot.actor)
-  writer.varint(dot.counter)
+  if (place === 0) writeNamedDot(writer, dot, incarnation)
+  else writer.varint(dot.counter)
 }
 
 function readDot(reader: ByteReader, clock: VectorClock, incarnation: string): Dot {
   const place = reader.varint()
   if (place > clock.actors.length)
     throw new MalformedBytes(`the dot refers to actor ${place}, which is not in the clock`)
-  const actor = place === 0 ? reader.utf8() || storeActor(incarnation) : clock.actors[place - 1]!
+  if (place === 0) return readNamedDot(reader, incarnation)
+  const actor = clock.actors[place - 1]!
   const counter = reader.varint()
   const isClock = clock instanceof StoreEvent && clock.actor === actor && clock.counter === counter
   return isClock ? clock : { actor, counter }

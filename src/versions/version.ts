@@ -25,6 +25,18 @@ export interface VectorClock {
   readonly dropped: number
 }
 
+/** A part of the record of a key's pruned clock entries. */
+export interface PrunedPage {
+  /** When an entry was last pruned. */
+  readonly timestamp: Timestamp
+  /** The clock's `dropped` before the oldest entry of this page was pruned. */
+  readonly droppedBefore: number
+  /** The version that has the page before this one; 0 = there is none. */
+  readonly previous: Timestamp
+  /** Newest first, each with the `dropped` of the first clock that lacked it. */
+  readonly dots: readonly (Dot & { readonly dropped: number })[]
+}
+
 /**
  * One version of a key. All code that creates one must set the fields in this order, so that all
  * versions share one V8 hidden class.
@@ -52,6 +64,15 @@ export interface Version {
    * The writer's entry in the clock is the time of the last. Needs evaluation version 6.
    */
   readonly editedSince?: number
+  /**
+   * When the key last got a value after a deletion or expiry, unless the GC point has passed that.
+   * This and the next two fields need evaluation version 8.
+   */
+  readonly recreatedAt?: number
+  /** The newest of the entries that were pruned from the key's clock (pruned-dots.ts). */
+  readonly pruned?: PrunedPage
+  /** The offline edit that created this version, if the clock was too full to keep it. */
+  readonly prunedDot?: Dot
   /**
    * Only on a head whose predecessor is stored as a delta: the cost of the chain of deltas
    * that ends here (shard/rows/delta-rows.ts). It is not part of the version's encoding.
@@ -220,6 +241,8 @@ export interface ConflictExplanation {
   readonly theirs: ConflictSide | undefined
   readonly mine: ConflictSide
   readonly detail?: ExplanationDetail
+  /** Set if the value that the writer had read was deleted: when the key got a new one. */
+  readonly recreatedAt?: number
 }
 
 /** The fields of the previous version that a blind write needs. */

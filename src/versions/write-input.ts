@@ -3,7 +3,7 @@ import type { Timestamp } from '../base/ids.ts'
 import type { EditTimes } from './json/field-order.ts'
 import type { PathRule } from './json/rules.ts'
 import type { Value } from './value.ts'
-import type { Context, Policy, Version } from './version.ts'
+import type { Context, Dot, Policy, Version } from './version.ts'
 
 /** A put or delete, as decoded from its command. */
 export interface IncomingWrite {
@@ -45,6 +45,16 @@ export interface WriteInput {
   readonly legacyMerge?: boolean
   /** Set below evaluation version 6. See `MergeRules.legacyDocuments`. */
   readonly legacyDocuments?: boolean
+  /**
+   * Set below evaluation version 8. An expiry, and a deletion that a new value has followed, are
+   * then no conflict, and the rule `max` compares times as text.
+   */
+  readonly legacyDeletions?: boolean
+  /**
+   * The entries that were pruned from the key's clock since the context was read, newest first.
+   * Undefined = they are not known.
+   */
+  readonly prunedDots?: readonly Dot[] | undefined
   /** Timestamp of the new version. It must be above the head's. */
   readonly writeTimestamp: Timestamp
   /** The shard's incarnation. */

@@ -452,7 +452,11 @@ const aRow: fc.Arbitrary<ReadRow> = plain({
   expiry: aTimestamp,
   author: aText,
   context: someBytes,
-})
+}).chain((row) =>
+  fc
+    .subarray([{ editedSince: 7 }, { prunedDot: { actor: 'phöne', counter: 9 } }])
+    .map((optional) => Object.assign({ ...row }, ...optional) as ReadRow),
+)
 
 const aClock: fc.Arbitrary<VectorClock> = fc
   .uniqueArray(fc.constantFrom('@first', 'phone', 'tablet'), { maxLength: 3 })
@@ -504,6 +508,7 @@ const anExplanation: fc.Arbitrary<ConflictExplanation> = fc
     ),
   })
   .map(({ detail, ...rest }) => (detail === undefined ? rest : { ...rest, detail }))
+  .chain((explanation) => fc.constantFrom(explanation, { ...explanation, recreatedAt: 2 ** 50 }))
 
 const aMetConflict: fc.Arbitrary<DetectedConflict> = plain({
   ...keyed,

@@ -289,13 +289,12 @@ describe('conflict reasons', () => {
     })
   }
 
-  it('merges a deletion only if the other side is unchanged from the base', () => {
-    const unchanged = stale('a', undefined)
-    assert.equal(outcomeOf(unchanged.story.put('a', { context: unchanged.context })), 'MERGED')
-    assert.equal(unchanged.story.value, undefined)
-    const changed = stale('a', undefined)
-    const { reason } = rejectedWith(changed.story.put('b', { context: changed.context }))
-    assert.equal(reason, 'INCOMPATIBLE')
+  it('reports INCOMPATIBLE for a put after a deletion, also of the unchanged base', () => {
+    const { story, context } = stale('a', undefined)
+    for (const value of ['a', 'b']) {
+      assert.equal(rejectedWith(story.put(value, { context })).reason, 'INCOMPATIBLE')
+    }
+    assert.equal(story.value, undefined)
   })
 
   it('reports BASE_GONE if an earlier edit of the chain was already applied', () => {
@@ -347,13 +346,15 @@ describe('unknown contexts', () => {
     },
     PRUNED: () => {
       const story = new Scenario()
-      story.shard.batchFields = { limits: { ...LIMITS, clockActors: 2 } }
+      // Evaluation version 7 keeps no record of the pruned entries.
+      story.shard.batchFields = { limits: { ...LIMITS, clockActors: 2 }, evaluationVersion: 7 }
       story.put('a')
       const { context } = story
       const early = story.dot
       for (const actor of ['one', 'two', 'three']) {
         story.put(actor, { context: story.context, ownDots: [story.dot] }, actor)
       }
+      story.shard.batchFields = {}
       return story.put('b', { context, ownDots: [early] })
     },
     COLLECTED: () => {

@@ -84,12 +84,12 @@ describe('a value with an expiry', () => {
     assert.equal(kindOf(stale), 'CONFLICT', 'the old context is older than the new version')
   })
 
-  it('can be overwritten with its context once expired, because nothing was written since', () => {
+  it('fails a compare-and-swap once expired, although nothing was written since', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     const { context } = shard.row('k')
     expire()
-    assert.equal(kindOf(run(put('k', 'w', { context, policy: 'abort' }))), 'written')
-    assert.equal(shard.value('k'), 'w')
+    assert.equal(kindOf(run(put('k', 'w', { context, policy: 'abort' }))), 'CONFLICT')
+    assert.equal(shard.value('k'), undefined)
   })
 
   it('keeps its expiry under operations, and takes the new expiry when overwritten', () => {

@@ -372,17 +372,16 @@ describe('a stale or concurrent write', () => {
     assert.deepEqual(base?.value, text('base'))
   })
 
-  it('merges to a deletion if the other side is unchanged, and aborts otherwise', () => {
+  it('merges a delete with an unchanged value, but no put with a deletion', () => {
     const { life: model, context } = readOnce()
     model.written({ value: text('base') })
     assert.equal(model.evaluate({ context }).kind, 'write')
     model.written({ value: text('changed') })
     assert.equal(explanationOf(model.write({ context })).reason, 'INCOMPATIBLE')
     model.written({})
-    const kept = model.written({ value: text('base'), context })
-    assert.deepEqual([kept.outcome, kept.version.value], ['MERGED', undefined])
-    const again = explanationOf(model.write({ value: text('mine'), context }))
-    assert.equal(again.reason, 'INCOMPATIBLE')
+    for (const value of [text('base'), text('mine')]) {
+      assert.equal(explanationOf(model.write({ value, context })).reason, 'INCOMPATIBLE')
+    }
   })
 
   it('aborts when a type changed', () => {

@@ -8,8 +8,9 @@ import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
 import type { IncomingWrite, WriteInput } from '../../src/versions/write-input.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
 import { INT_MAX, INT_MIN } from '../../src/versions/value.ts'
+import { nextPage } from '../../src/versions/pruned-dots.ts'
 import { StoreEvent } from '../../src/versions/store-event.ts'
-import { readVersion, writeVersion } from '../../src/versions/version-codec.ts'
+import { readVersion, withOptionalFields, writeVersion } from '../../src/versions/version-codec.ts'
 import type { Context, Policy, VectorClock, Version } from '../../src/versions/version.ts'
 import { arbitraryDocument } from './json/support.ts'
 
@@ -148,8 +149,10 @@ export class KeyModel {
   }
 
   keep(version: Version): void {
-    if (this.head !== undefined) this.history.push(this.head)
-    this.head = throughBytes(version)
+    const { head } = this
+    if (head !== undefined) this.history.push(head)
+    const pruned = head && nextPage(head, version, timestamp(this.gcPoint), 2)
+    this.head = throughBytes(withOptionalFields(version, { pruned }))
   }
 
   private input(part: WritePart, writeTimestamp: number): WriteInput {

@@ -73,6 +73,21 @@ describe('the encoding of a version', () => {
       1000,
     )
     holds(fc.property(arbitraryTimestamp, (at) => void throughBytes(plain(at))))
+    const prunedDot = { actor: 'phöne', counter: 5 }
+    const dots = [prunedDot, { actor: STORE, counter: 2 ** 50 }].map((dot) => ({
+      ...dot,
+      dropped: 2 ** 50,
+    }))
+    const pruned = { timestamp: 9, droppedBefore: 3, previous: 8, dots }
+    const someFields = fc.subarray([
+      ...[{ editedSince: 1 }, { recreatedAt: 2 ** 51 }],
+      ...[{ pruned: { ...pruned, dots: [] } }, { pruned, prunedDot }],
+    ])
+    holds(
+      fc.property(arbitraryVersion, someFields, (version, fields) => {
+        throughBytes(Object.assign({ ...version }, ...fields) as Version)
+      }),
+    )
   })
 
   it('adds nine bytes to the value if only the store has written the key', () => {

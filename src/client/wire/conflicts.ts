@@ -75,6 +75,11 @@ export interface Conflict {
   /** The number of conflicting fields, including those that `fields` omits. */
   readonly fieldCount?: number
   /**
+   * Set if the value that the writer had read was deleted or has expired, and `theirs` belongs to a
+   * new one: when that was created, in microseconds.
+   */
+  readonly recreatedAt?: number
+  /**
    * The common ancestor of both sides; `undefined` if there was none or history no longer has it.
    */
   readonly base: ConflictSide | undefined
@@ -84,7 +89,7 @@ export interface Conflict {
   readonly mine: ConflictSide
   /**
    * In an error: the context of the stored version, to pass to the next write. Empty in the
-   * conflict log, and if no version is stored.
+   * conflict log.
    */
   readonly newestContext: Uint8Array
 }
@@ -128,6 +133,7 @@ export function decodeConflict(encoded: wire.Conflict.$Properties): Conflict {
     ...(encoded.fields?.length
       ? { fields: encoded.fields.map(decodeField), fieldCount: encoded.fieldCount ?? 0 }
       : undefined),
+    ...(encoded.recreatedAt ? { recreatedAt: encoded.recreatedAt } : undefined),
     base: decodeSide(encoded.base),
     theirs: decodeSide(encoded.theirs),
     mine: decodeSide(encoded.mine ?? {})!,
@@ -184,7 +190,7 @@ function decodeSide(
 // ---- formatting ---------------------------------------------------------------------------------
 
 export function explanationOf(conflict: Conflict): ConflictExplanation {
-  const { relation, reason, base, theirs, mine } = conflict
+  const { relation, reason, base, theirs, mine, recreatedAt } = conflict
   const detail = conflict.detail ?? fieldsOf(conflict)
   return {
     relation,
@@ -193,6 +199,7 @@ export function explanationOf(conflict: Conflict): ConflictExplanation {
     theirs: theirs && sideOf(theirs),
     mine: sideOf(mine),
     ...(detail === undefined ? undefined : { detail }),
+    ...(recreatedAt === undefined ? undefined : { recreatedAt }),
   }
 }
 

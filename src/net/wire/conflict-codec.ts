@@ -86,6 +86,7 @@ function encodeExplanation(explanation: ConflictExplanation): wire.Conflict.$Pro
     base: base === undefined ? null : encodeSide(base),
     theirs: theirs === undefined ? null : encodeSide(theirs),
     mine: encodeSide(mine),
+    recreatedAt: explanation.recreatedAt ?? null,
     cause: detail?.kind === 'unknown' ? detail.cause : '',
     overlap: detail?.kind === 'overlap' ? { start: detail.start, end: detail.end } : null,
     ...(detail?.kind === 'fields'

@@ -13,6 +13,7 @@ import { blindVersion } from '../../versions/evaluate.ts'
 import { knownReply, lockedReply, record, reject } from '../evaluation/replies.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
+import { successorOf } from '../evaluation/successor.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -81,10 +82,15 @@ function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandR
     const entry = state.heads.ensure({ keyspace, key, token: command.token }, heads.get(key)!)
     const { incarnation } = state
     const current = context.head(entry)
-    state.writeHead(
-      entry,
-      blindVersion(current, undefined, NEVER, writeTimestamp, incarnation, command.author),
+    const version = blindVersion(
+      current,
+      undefined,
+      NEVER,
+      writeTimestamp,
+      incarnation,
+      command.author,
     )
+    state.writeHead(entry, successorOf(context, keyspace, current, version))
   }
   record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes: [] })
   return { kind: 'range-deleted', deleted: toDelete.length, timestamp: writeTimestamp }

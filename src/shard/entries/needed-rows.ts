@@ -11,12 +11,15 @@ import type { Key, KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { decodeContext } from '../../versions/context.ts'
+import { pagesSince } from '../../versions/pruned-dots.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import { rangeContains } from '../descriptor.ts'
+import { isBlind } from '../evaluation/operations.ts'
 import type { Batch, KeyspaceRules, TransactOperation } from '../messages/command.ts'
-import { dirtyInRange, rulesIn, versionInCache } from '../reads/cached-rows.ts'
+import { dirtyInRange, prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
 import { RowFetch } from '../reads/row-fetch.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { StoredHeads } from './stored-heads.ts'
 
@@ -49,6 +52,8 @@ export function missingRows(
   search.searchFor('heads')
   // The missing versions can be determined only once all heads are cached.
   if (search.fetch !== undefined || search.needsOnlyHeads) return search.fetch
+  search.searchForPages()
+  if (search.isMissing) return search.fetch
   search.searchFor('versions')
   search.searchFor('ranges')
   search.searchFor('conflicts')
@@ -58,7 +63,7 @@ export function missingRows(
 /**
  * The kind of row that one pass over the commands searches for. A fetch lists rows in this order.
  */
-type RowKind = 'heads' | 'versions' | 'ranges' | 'conflicts'
+type RowKind = 'heads' | 'pages' | 'versions' | 'ranges' | 'conflicts'
 
 /**
  * All versions and ranges of an entry come from a single fetch. Fetching them one by one could
@@ -73,6 +78,8 @@ class RowSearch implements CommandVisitor {
   needsOnlyHeads = true
   received: StoredHeads | undefined = undefined
   private rowKind: RowKind = 'heads'
+  /** For each key with a pruned clock, the least `dropped` among the contexts of its writes. */
+  private prunedSince: Map<HeadEntry, number> | undefined = undefined
   private readonly state: ShardState
   private readonly batch: Batch
   /** The filled fetch of an earlier search, if any. */
@@ -89,6 +96,23 @@ class RowSearch implements CommandVisitor {
     for (const command of this.batch.commands) definitionOf(command).visit(command, this)
   }
 
+  /**
+   * Requests the next page of pruned clock entries that each key lacks. A page names the one before
+   * it, so each takes a fetch of its own.
+   */
+  searchForPages(): void {
+    this.searchFor('pages')
+    for (const [entry, since] of this.prunedSince ?? []) {
+      pagesSince(entry.version!, since, (at) => {
+        const page = prunedPageAt(this.state, entry, at, this.fetched)
+        if (page !== 'missing') return page
+        this.wanted().wantPage(entry.keyspace, entry.key, entry.token, at)
+        this.isMissing = true
+        return undefined
+      })
+    }
+  }
+
   keyspace(): void {
     // A keyspace as a whole needs no rows.
   }
@@ -100,9 +124,10 @@ class RowSearch implements CommandVisitor {
   operation(operation: TransactOperation): void {
     if (this.rowKind === 'heads') {
       this.head(operation.keyspace, operation.key)
-      if (hasContext(operation)) this.needsOnlyHeads = false
-    } else if (this.rowKind === 'versions' && hasContext(operation)) {
-      this.base(operation)
+      if (isCompared(operation)) this.needsOnlyHeads = false
+    } else if (isCompared(operation)) {
+      if (this.rowKind === 'pages') this.pages(operation)
+      else if (this.rowKind === 'versions') this.base(operation)
     }
   }
 
@@ -150,8 +175,16 @@ class RowSearch implements CommandVisitor {
     }
   }
 
+  private pages({ keyspace, key, context }: Compared): void {
+    const entry = this.state.heads.get(keyspace, key)
+    if (entry?.hasHead !== true || entry.isSimple) return
+    const since = decodeContext(keyspace, key, context)?.clock.dropped ?? 0
+    this.prunedSince ??= new Map()
+    this.prunedSince.set(entry, Math.min(since, this.prunedSince.get(entry) ?? since))
+  }
+
   /** Requests the merge base: the version that the writer had read. */
-  private base({ keyspace, key, context }: WithContext): void {
+  private base({ keyspace, key, context }: Compared): void {
     const entry = this.state.heads.get(keyspace, key)
     const at = decodeContext(keyspace, key, context)?.timestamp
     if (entry?.hasHead !== true || at === undefined || at === 0) return
@@ -169,13 +202,13 @@ class RowSearch implements CommandVisitor {
 
   private wanted(): RowFetch {
     const { heads, segment } = this.state
-    this.fetch ??= new RowFetch(segment, heads.changeCounter, true)
+    this.fetch ??= new RowFetch(segment, heads.changeCounter, true, this.fetched)
     return this.fetch
   }
 }
 
-type WithContext = Extract<TransactOperation, { op: 'put' | 'delete' }>
+type Compared = Extract<TransactOperation, { op: 'put' | 'delete' }>
 
-function hasContext(operation: TransactOperation): operation is WithContext {
-  return (operation.op === 'put' || operation.op === 'delete') && operation.context.length > 0
+function isCompared(operation: TransactOperation): operation is Compared {
+  return (operation.op === 'put' || operation.op === 'delete') && !isBlind(operation)
 }

@@ -15,12 +15,12 @@ import { tokenOf } from '../../base/token.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'
-import type { Version } from '../../versions/version.ts'
+import type { PrunedPage, Version } from '../../versions/version.ts'
 import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
-import { rulesIn, versionInCache } from '../reads/cached-rows.ts'
+import { prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
 import type { RowFetch } from '../reads/row-fetch.ts'
 import { isCollected, type ShardState } from '../state/shard-state.ts'
 
@@ -92,6 +92,13 @@ export class EntryContext {
     if (entry.timestamp === at) return false
     const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
     return found?.supersededAt === entry.timestamp
+  }
+
+  /** The page of pruned clock entries in the key's version at `at`, unless that was collected. */
+  prunedPage(entry: HeadEntry, at: Timestamp): PrunedPage | undefined {
+    const page = prunedPageAt(this.state, entry, at, this.fetched)
+    assert(page !== 'missing', () => `version ${at} of ${keyText(entry.key)} was not fetched`)
+    return page
   }
 
   private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion | undefined {

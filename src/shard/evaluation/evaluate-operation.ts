@@ -11,7 +11,8 @@ import { keyText, NEVER, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
-import { decodeContext, encodeContext } from '../../versions/context.ts'
+import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions/context.ts'
+import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import type { Edit } from '../../versions/edit.ts'
@@ -21,10 +22,17 @@ import { asList, notAList, popList } from '../../versions/list-access.ts'
 import type { Value } from '../../versions/value.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
-import type { ConflictExplanation, Context, Version, WriteOutcome } from '../../versions/version.ts'
-import type { WriteInput } from '../../versions/write-input.ts'
+import type {
+  ConflictExplanation,
+  Context,
+  Dot,
+  Version,
+  WriteOutcome,
+} from '../../versions/version.ts'
+import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
+import { hasLegacyDeletions, successorOf } from './successor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 export type Evaluated =
@@ -85,16 +93,11 @@ export function evaluateEdit(
   context.parsedBytes += edited.parsedBytes ?? 0
   if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
   const expiry = firstExpiry(write, writeTimestamp)
+  const { incarnation } = state
+  const version = editedVersion(current, edited.value, writeTimestamp, incarnation, author, expiry)
   return {
     kind: 'write',
-    version: editedVersion(
-      current,
-      edited.value,
-      writeTimestamp,
-      state.incarnation,
-      author,
-      expiry,
-    ),
+    version: successorOf(context, write.keyspace, current, version, tentative !== undefined),
     startsTtl: expiry !== 0 && current?.value === undefined,
     outcome: 'APPLIED',
     storeDot: true,
@@ -116,9 +119,10 @@ export function evaluatePop(
   if (list === undefined) return rejected(pop, 'TYPE_MISMATCH', notAList('pop', current!.value!))
   const { taken, rest } = popList(list, pop)
   if (rest === undefined) return { kind: 'unchanged', returned: taken }
+  const version = editedVersion(current, rest, writeTimestamp, state.incarnation, author)
   return {
     kind: 'write',
-    version: editedVersion(current, rest, writeTimestamp, state.incarnation, author),
+    version: successorOf(context, pop.keyspace, current, version, tentative !== undefined),
     outcome: 'APPLIED',
     storeDot: true,
     returned: taken,
@@ -143,11 +147,13 @@ export function evaluateCompared(
   const expiry = isPut ? requestedExpiry(write, writeTimestamp) : NEVER
   const ifAbsent = isPut && write.ifAbsent
   if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent) {
-    const before = tentative ?? state.predecessorAt(entry, writeTimestamp)
+    const isSimple = tentative === undefined && entry.isSimple
+    const head = isSimple ? undefined : (tentative ?? context.head(entry))
+    const before = isSimple ? state.simplePredecessor(entry) : head
     const version = blindVersion(before, value, expiry, writeTimestamp, state.incarnation, author)
     return {
       kind: 'write',
-      version,
+      version: successorOf(context, keyspace, head, version, tentative !== undefined),
       outcome: 'APPLIED',
       storeDot: true,
       returned: undefined,
@@ -169,12 +175,15 @@ export function evaluateCompared(
     editTimes: isPut ? write.editTimes : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
+  const legacyDeletions = hasLegacyDeletions(context)
   const input: WriteInput = {
     current,
     incoming,
     policy,
     legacyMerge: batch.evaluationVersion < FEATURES.correctedMerges.evaluation,
     legacyDocuments: hasLegacyDocuments(context),
+    legacyDeletions,
+    prunedDots: legacyDeletions ? undefined : prunedDotsOf(context, entry, current, incoming),
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
@@ -198,15 +207,17 @@ export function evaluateCompared(
   }
   switch (evaluation.kind) {
     case 'write': {
-      const { version, outcome, storeDot, conflict } = evaluation
+      const { outcome, storeDot, conflict } = evaluation
+      const isTentative = tentative !== undefined
+      const version = successorOf(context, keyspace, current, evaluation.version, isTentative)
       if (conflict !== undefined) {
         context.parsedBytes += parsedBytesOf(conflict, policy)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
         context.recordConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
       }
-      // A write without a conflict does not depend on the previous value, but a resolved write
-      // does, and so does one that keeps its expiry.
-      if (outcome !== 'APPLIED' || keepExpiry)
+      // A write depends on the previous value if it was resolved, keeps the expiry, or would have
+      // conflicted with an expiry.
+      if (outcome !== 'APPLIED' || keepExpiry || (policy !== 'lww' && !legacyDeletions))
         builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
       const returned = outcome === 'MERGED' ? version.value : undefined
       return { kind: 'write', version, outcome, storeDot, returned, builtOnExpiry }
@@ -262,11 +273,26 @@ function parsedBytesOf(
 /** The context that a read of the key would return now. */
 function newestContext(context: EntryContext, entry: HeadEntry): Uint8Array {
   const version = context.head(entry)
-  if (version === undefined) return NO_CONTEXT
-  const { keyspace, key } = entry
-  const { timestamp: at, clock } = version
+  const isAbsent = version?.value === undefined && !hasLegacyDeletions(context)
+  if (version === undefined && !isAbsent) return NO_CONTEXT
   const { incarnation } = context.state
-  return encodeContext(keyspace, key, { incarnation, timestamp: at, clock })
+  const seen = version
+    ? { incarnation, timestamp: version.timestamp, clock: version.clock }
+    : CONTEXT_OF_NOTHING
+  return encodeContext(entry.keyspace, entry.key, isAbsent ? { ...seen, isAbsent } : seen)
+}
+
+/** See `WriteInput.prunedDots`. They matter only to a named writer with a context or own dots. */
+function prunedDotsOf(
+  context: EntryContext,
+  entry: HeadEntry,
+  current: Version | undefined,
+  { actor, ownDots, context: seen }: IncomingWrite,
+): readonly Dot[] | undefined {
+  if (current === undefined || actor === '' || seen === 'invalid') return undefined
+  if (seen === 'none' && ownDots.length === 0) return undefined
+  const since = seen === 'none' ? 0 : seen.clock.dropped
+  return dotsPrunedSince(current, since, (at) => context.prunedPage(entry, at))
 }
 
 function contextOf(

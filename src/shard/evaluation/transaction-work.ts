@@ -29,9 +29,10 @@ import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from './entry-context.ts'
 import { conflictRejection } from './conflict-rejection.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
-import { readRowOf } from '../reads/read-rows.ts'
+import { hasExpired, readRowOf, withAbsentContext } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
+import { hasLegacyDeletions } from './successor.ts'
 import { validateRange, validateRead } from '../reads/validation.ts'
 import { WRITES, CODECS } from './operations.ts'
 
@@ -261,7 +262,9 @@ export class TransactionWork {
   private rowOf(entry: HeadEntry): ReadRow {
     const { context } = this
     const version = this.tentative.get(entry)?.version ?? context.head(entry)
-    return readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
+    const row = readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
+    const isMarked = hasExpired(row) && !hasLegacyDeletions(context)
+    return isMarked ? withAbsentContext(entry.keyspace, row) : row
   }
 
   private readable(keyspace: KeyspaceId, key: Key): HeadEntry | Stop {

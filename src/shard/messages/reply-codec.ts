@@ -246,11 +246,17 @@ function readConflict(reader: ByteReader): ConflictRecord {
   return { at, id: readOperationId(reader), ...readDetectedConflict(reader) }
 }
 
-/** Follows a row's context. In the last case, which needs cluster version 10, a varint is next. */
-const ROW_FORMS = ['no-value', 'value', 'edited-since'] as const
+/**
+ * Follows a row's context. The last two precede an optional field and another form. They need the
+ * cluster versions 10 and 12.
+ */
+const ROW_FORMS = ['no-value', 'value', 'edited-since', 'pruned-dot'] as const
 
 function writeRow(to: ByteWriter, row: ReadRow): void {
   to.latin1(row.key).varint(row.timestamp).varint(row.expiry).utf8(row.author).bytes(row.context)
+  if (row.prunedDot !== undefined) {
+    to.u8(ROW_FORMS.indexOf('pruned-dot')).utf8(row.prunedDot.actor).varint(row.prunedDot.counter)
+  }
   if (row.editedSince !== undefined) {
     to.u8(ROW_FORMS.indexOf('edited-since')).varint(row.editedSince)
   }
@@ -263,13 +269,21 @@ function readRow(reader: ByteReader): ReadRow {
   const expiry = readTimestamp(reader)
   const author = reader.utf8()
   const context = reader.bytes()
-  const form = readMember(reader, ROW_FORMS, 'row')
-  if (form !== 'edited-since') {
-    const value = form === 'value' ? readValue(reader) : undefined
-    return { key, timestamp, value, expiry, author, context }
+  let form = readMember(reader, ROW_FORMS, 'row')
+  let optional: Pick<ReadRow, 'prunedDot' | 'editedSince'> | undefined
+  if (form === 'pruned-dot') {
+    optional = { prunedDot: { actor: reader.utf8(), counter: reader.varint() } }
+    form = readMember(reader, ROW_FORMS, 'row')
   }
-  const editedSince = reader.varint()
-  return { key, timestamp, value: readOptionalValue(reader), expiry, author, context, editedSince }
+  if (form === 'edited-since') {
+    optional = { ...optional, editedSince: reader.varint() }
+    form = readMember(reader, ROW_FORMS, 'row')
+  }
+  if (form !== 'value' && form !== 'no-value')
+    throw new MalformedBytes(`misplaced ${form} in a row`)
+  const value = form === 'value' ? readValue(reader) : undefined
+  const row = { key, timestamp, value, expiry, author, context }
+  return optional === undefined ? row : { ...row, ...optional }
 }
 
 const RESULT = 0

@@ -22,6 +22,7 @@ import type {
 import type { ReservationMode } from '../../txn/reservations.ts'
 import type { IndexQuery } from '../../versions/indexes/types.ts'
 import type { Value } from '../../versions/value.ts'
+import type { Dot } from '../../versions/version.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import type { TokenRange } from '../descriptor.ts'
 
@@ -227,6 +228,8 @@ export interface ReadRow {
   readonly context: Uint8Array
   /** See `Version.editedSince`. Scans omit it. */
   readonly editedSince?: number
+  /** See `Version.prunedDot`. Scans omit it. */
+  readonly prunedDot?: Dot
   /** With `minValidUntil`: transactions are queuing to update the key. It is not forwarded. */
   readonly isContended?: true
 }

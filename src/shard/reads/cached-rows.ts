@@ -2,13 +2,14 @@
  * Lookups that need no engine read: the keyspace rules in an entry, and versions that are in
  * memory.
  */
-import type { KeyspaceId } from '../../base/ids.ts'
+import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { insideRange, type LockRange } from '../../txn/locks.ts'
+import type { PrunedPage } from '../../versions/version.ts'
 import type { Batch, KeyspaceRules } from '../messages/command.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
-import type { RangeRow } from './row-fetch.ts'
+import { pageOf, type RangeRow, type RowFetch } from './row-fetch.ts'
 
 /**
  * The keyspace's rules from the entry's header. Returns undefined for a dropped keyspace, even if
@@ -32,6 +33,23 @@ export function rulesIn(
 export function versionInCache(entry: HeadEntry, at: number): HistoryVersion | undefined {
   const past = entry.pastAt(at)
   return past?.version.timestamp === at ? past : undefined
+}
+
+/**
+ * The page of pruned clock entries in the key's version at `at`: undefined if that version was
+ * collected, and `missing` if it must be fetched.
+ */
+export function prunedPageAt(
+  state: ShardState,
+  entry: HeadEntry,
+  at: Timestamp,
+  fetched: RowFetch | undefined,
+): PrunedPage | undefined | 'missing' {
+  if (entry.timestamp === at) return entry.version!.pruned
+  const cached = versionInCache(entry, at)
+  const found = cached ? pageOf(cached) : fetched?.foundPage(entry.keyspace, entry.key, at)
+  if (found === undefined) return 'missing'
+  return found.supersededAt > state.gcPoint(entry.keyspace) ? found.page : undefined
 }
 
 /** The heads in a range that the engine may not have written yet. */

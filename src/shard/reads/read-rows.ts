@@ -1,6 +1,6 @@
 /** Converts versions to the rows that reads return. */
 import { NEVER, type Key, type KeyspaceId } from '../../base/ids.ts'
-import { encodeContext } from '../../versions/context.ts'
+import { absentContext, encodeContext } from '../../versions/context.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
 
@@ -23,8 +23,20 @@ export function readRowOf(
       context: NO_CONTEXT,
     }
   }
-  const { timestamp: at, clock, value, expiry, author, editedSince } = version
+  const { timestamp: at, clock, value, expiry, author, editedSince, prunedDot } = version
   const context = encodeContext(keyspace, key, { incarnation, timestamp: at, clock })
   const row = { key, timestamp: at, value, expiry, author, context }
-  return editedSince === undefined ? row : { ...row, editedSince }
+  const dated = editedSince === undefined ? row : { ...row, editedSince }
+  return prunedDot === undefined ? dated : { ...dated, prunedDot }
+}
+
+/** Gives a row without a value a context that says so. */
+export function withAbsentContext(keyspace: KeyspaceId, row: ReadRow): ReadRow {
+  if (row.value !== undefined) return row
+  return { ...row, context: absentContext(keyspace, row.key, row.context) }
+}
+
+/** The context of such a row must be marked as absent, or a write with it has missed the expiry. */
+export function hasExpired({ value, expiry }: ReadRow): boolean {
+  return value === undefined && expiry !== NEVER
 }

@@ -12,7 +12,7 @@
 import type { Key, KeyspaceId, Segment, Timestamp, Token } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { LockRange } from '../../txn/locks.ts'
-import type { Version } from '../../versions/version.ts'
+import type { PrunedPage, Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import {
   headKey,
@@ -30,6 +30,16 @@ export interface FetchRange extends KeyBounds {
 /** Requests the newest history version at or below `at`. */
 export interface WantedVersion extends HeadPosition {
   readonly at: Timestamp
+}
+
+/** What remains of a version that was fetched for its page of pruned clock entries. */
+interface FoundPage {
+  readonly page: PrunedPage | undefined
+  readonly supersededAt: number
+}
+
+export function pageOf(found: HistoryVersion | undefined): FoundPage {
+  return { page: found?.version.pruned, supersededAt: found?.supersededAt ?? 0 }
 }
 
 export interface RangeRow {
@@ -70,9 +80,13 @@ export class RowFetch {
   private readonly segment: Segment
   private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
   private readonly wantedHeads = new Set<string>()
+  /** Undefined = requested, but not filled yet. */
+  private pages: Map<string, FoundPage | undefined> | undefined
   private isFilled = false
 
-  constructor(segment: Segment, madeAt: number, pins: boolean) {
+  /** @param earlier a fetch for the same entry, whose pages this one keeps */
+  constructor(segment: Segment, madeAt: number, pins: boolean, earlier?: RowFetch) {
+    this.pages = earlier?.pages
     this.segment = segment
     this.madeAt = madeAt
     this.pins = pins
@@ -103,6 +117,13 @@ export class RowFetch {
     })
   }
 
+  /** Requests the page of pruned clock entries in the version at `at`. */
+  wantPage(keyspace: KeyspaceId, key: Key, token: Token, at: Timestamp): void {
+    this.pages ??= new Map()
+    this.pages.set(nameOf({ keyspace, key, at }), undefined)
+    this.wantVersion(keyspace, key, token, at)
+  }
+
   /** Call this only after all versions have been requested. */
   wantRange(check: LockRange, frozen: readonly RangeRow[]): void {
     this.checks.push({ check, frozen, found: undefined })
@@ -126,7 +147,12 @@ export class RowFetch {
     conflicts: readonly Row[] | undefined,
   ): void {
     if (this.conflicts !== undefined) this.conflicts.found = conflicts
-    this.versions.forEach((wanted, i) => this.foundVersions.set(nameOf(wanted), versions[i]))
+    this.versions.forEach((wanted, i) => {
+      const [name, found] = [nameOf(wanted), versions[i]]
+      this.foundVersions.set(name, found)
+      if (this.pages?.has(name) !== true) return
+      this.pages.set(name, pageOf(found?.version.timestamp === wanted.at ? found : undefined))
+    })
     this.checks.forEach((wanted, i) => (wanted.found = ranges[i]))
     this.isFilled = true
   }
@@ -141,6 +167,11 @@ export class RowFetch {
     return version !== undefined || this.foundVersions.has(name) ? version : 'missing'
   }
 
+  /** Undefined if neither this fetch nor an earlier one has read it. */
+  foundPage(keyspace: KeyspaceId, key: Key, at: Timestamp): FoundPage | undefined {
+    return this.pages?.get(nameOf({ keyspace, key, at }))
+  }
+
   /** The heads of a requested range: first the engine's, then the frozen ones, which are newer. */
   foundRange(check: LockRange): readonly RangeRow[] | undefined {
     for (const { check: wanted, frozen, found } of this.checks) {
@@ -150,7 +181,7 @@ export class RowFetch {
   }
 }
 
-function nameOf({ keyspace, key, at }: WantedVersion): string {
+function nameOf({ keyspace, key, at }: Omit<WantedVersion, 'token'>): string {
   return `${keyspace}/${at}/${key}`
 }
 

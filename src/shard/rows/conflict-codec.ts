@@ -69,7 +69,8 @@ const HAS_THEIRS = 2
 const HAS_CAUSE = 4
 const HAS_OVERLAP = 8
 const HAS_FIELDS = 16
-const FLAGS_ALL = 31
+const HAS_RECREATION = 32
+const FLAGS_ALL = 63
 
 /**
  * Clocks are written with every actor's full name, because an explanation can outlive its
@@ -157,18 +158,20 @@ function readBody(reader: ByteReader): ConflictBody {
 }
 
 function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation): void {
-  const { base, theirs, detail } = explanation
+  const { base, theirs, detail, recreatedAt } = explanation
   writer.u8(RELATIONS.indexOf(explanation.relation)).u8(REASONS.indexOf(explanation.reason))
   writer.u8(
     (base === undefined ? 0 : HAS_BASE) |
       (theirs === undefined ? 0 : HAS_THEIRS) |
       (detail?.kind === 'unknown' ? HAS_CAUSE : 0) |
       (detail?.kind === 'overlap' ? HAS_OVERLAP : 0) |
-      (detail?.kind === 'fields' ? HAS_FIELDS : 0),
+      (detail?.kind === 'fields' ? HAS_FIELDS : 0) |
+      (recreatedAt === undefined ? 0 : HAS_RECREATION),
   )
   if (base !== undefined) writeSide(writer, base)
   if (theirs !== undefined) writeSide(writer, theirs)
   writeSide(writer, explanation.mine)
+  if (recreatedAt !== undefined) writer.varint(recreatedAt)
   if (detail?.kind === 'unknown') writer.u8(CAUSES.indexOf(detail.cause))
   if (detail?.kind === 'overlap') writer.varint(detail.start).varint(detail.end)
   if (detail?.kind === 'fields') writeList(writer.varint(detail.count), detail.fields, writeField)
@@ -183,8 +186,9 @@ function readExplanation(reader: ByteReader): ConflictExplanation {
   const base = (flags & HAS_BASE) === 0 ? undefined : readSide(reader)
   const theirs = (flags & HAS_THEIRS) === 0 ? undefined : readSide(reader)
   const mine = readSide(reader)
+  const recreation = (flags & HAS_RECREATION) === 0 ? undefined : { recreatedAt: reader.varint() }
   const detail = readDetail(reader, flags)
-  const explanation = { relation, reason, base, theirs, mine }
+  const explanation = { relation, reason, base, theirs, mine, ...recreation }
   return detail === undefined ? explanation : { ...explanation, detail }
 }
 

@@ -197,9 +197,8 @@ export class ShardState {
     return version === undefined ? undefined : versionAt(version, at, this.gcPoint(entry.keyspace))
   }
 
-  /** A cheaper `headAt` that returns only what a blind write needs. */
-  predecessorAt(entry: HeadEntry, at: Timestamp): Predecessor | undefined {
-    if (!entry.isSimple) return this.headAt(entry, at)
+  /** What a blind write needs of a simple head, which has nothing else to pass on. */
+  simplePredecessor(entry: HeadEntry): Predecessor {
     const written = entry.timestamp!
     return { timestamp: written, clock: plainClock(written, this.incarnation) }
   }

@@ -4,9 +4,8 @@
  * edits and the key's history, and sends it with its write.
  */
 import { partitionPoint } from '../../base/binary-search.ts'
-import { isStoreActor } from '../actor.ts'
 import { CHECKSUM_START, checksumOf, sumLatin1 } from '../checksum.ts'
-import { counterOf } from '../vector-clock.ts'
+import { offlineCounterSince } from '../vector-clock.ts'
 import type { VectorClock, Version } from '../version.ts'
 import { memberText, pointerOf } from './text.ts'
 
@@ -100,18 +99,13 @@ export function laterOf(theirs: TimeSpan, mine: TimeSpan): Side | undefined {
 
 /** When the changes of a version were made. `before` is the clock of its predecessor. */
 export function spanOfVersion(
-  { clock, timestamp, editedSince }: Pick<Version, 'clock' | 'timestamp' | 'editedSince'>,
+  version: Pick<Version, 'clock' | 'timestamp' | 'editedSince' | 'prunedDot'>,
   before: VectorClock,
 ): TimeSpan {
-  const offline = clock.actors.findIndex(
-    (actor, at) => !isStoreActor(actor) && clock.counters[at]! > counterOf(before, actor),
-  )
-  if (offline >= 0) {
-    const to = clock.counters[offline]!
-    return { from: editedSince ?? to, to }
-  }
+  const { clock, timestamp, editedSince, prunedDot } = version
   // An entry that is the smallest of a full clock is pruned by its own write.
-  const to = clock.dropped > before.dropped ? clock.dropped : timestamp
+  const unnamed = clock.dropped > before.dropped ? clock.dropped : timestamp
+  const to = offlineCounterSince(clock, before) ?? prunedDot?.counter ?? unnamed
   return { from: editedSince ?? to, to }
 }
 

@@ -2,11 +2,14 @@
  * The merge rules that need no recursion. Each takes the values that both sides have changed, and
  * returns the canonical text of the result, or undefined if a value has the wrong type.
  */
+import { parseInstant } from '../../base/instant.ts'
 import type { JsonNode } from './node.ts'
-import { arrayText, fitsInt64, integerOf, stringOf } from './text.ts'
+import { arrayText, fitsInt64, fromUtf8, integerOf, stringOf } from './text.ts'
 
 /** The sum of both changes is outside the 64-bit range. */
 export const OVERFLOW = Symbol('overflow')
+
+const TIME_OF_DAY = /^\d\d:\d\d/
 
 export function addCounters(
   base: JsonNode | undefined,
@@ -19,12 +22,24 @@ export function addCounters(
   return fitsInt64(sum) ? sum.toString() : OVERFLOW
 }
 
-export function greaterOf(a: JsonNode, b: JsonNode): string | undefined {
-  if (a.isString && b.isString) return stringOf(a.text) > stringOf(b.text) ? a.text : b.text
+/** @param isLegacy times are compared as text */
+export function greaterOf(a: JsonNode, b: JsonNode, isLegacy: boolean): string | undefined {
+  if (a.isString && b.isString) {
+    const [first, second] = [stringOf(a.text), stringOf(b.text)]
+    const later = isLegacy ? 0n : timeBetween(fromUtf8(first), fromUtf8(second))
+    return later > 0n || (later === 0n && first > second) ? a.text : b.text
+  }
   if (!a.isNumber || !b.isNumber) return undefined
   const [first, second] = [integerOf(a.text) ?? Number(a.text), integerOf(b.text) ?? Number(b.text)]
   // A large integer can equal a double. The text then decides, so that the sides can be swapped.
   return first > second || (!(first < second) && a.text > b.text) ? a.text : b.text
+}
+
+/** Nanoseconds by which `a` is later than `b`; 0 unless both are instants, or both times of day. */
+function timeBetween(a: string, b: string): bigint {
+  const day = TIME_OF_DAY.test(a) && TIME_OF_DAY.test(b) ? '2000-01-01T' : ''
+  const [first, second] = [parseInstant(day + a), parseInstant(day + b)]
+  return first === undefined || second === undefined ? 0n : first - second
 }
 
 /** The elements that both sides kept or either added, distinct and sorted by text. */

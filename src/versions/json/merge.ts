@@ -167,7 +167,7 @@ class DocumentMerge {
         return undefined
       }
       case 'max':
-        return greaterOf(theirs, mine)
+        return greaterOf(theirs, mine, this.rules.legacyMax === true)
       case 'lww': {
         const text = this.later(sides)
         const loser = text === mine.text ? theirs : mine

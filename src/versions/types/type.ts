@@ -30,6 +30,8 @@ export interface MergeRules {
   readonly fieldOrder?: FieldOrder | undefined
   /** Merge documents as evaluation version 5 does, which skips some rules. */
   readonly legacyDocuments?: boolean | undefined
+  /** The rule `max` compares times as text, as below evaluation version 8. */
+  readonly legacyMax?: boolean | undefined
 }
 
 /** The operations of one value type. Every value passed to them has that type. */

@@ -5,6 +5,9 @@ const COMPARISON = 'test/shard/comparison.test.ts'
 const LOG = 'test/shard/state/conflict-log.test.ts'
 const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
 const TTL = 'test/cluster/data-model/ttl.test.ts'
+const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
+const DEVICES = 'test/cluster/conflicts/many-devices.test.ts'
+const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
 const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
 export const CONFLICTS: MutantGroup = {
@@ -21,9 +24,9 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'duplicate-applied-again',
       rule: 'an edit whose dot the key already has is reported as applied, and has no effect',
-      where: 'src/versions/evaluate.ts',
-      find: 'if (isDuplicate(current, incoming.actor, ownDots)) {',
-      put: 'if (isDuplicate(current, incoming.actor, []) && current) {',
+      where: 'src/versions/compare.ts',
+      find: 'return head !== undefined && newestOwnCounter(head, writer) === writer.ownDots.at(-1)',
+      put: 'return head !== undefined && newestOwnCounter(head, writer) < 0',
       caughtBy: { tests: [COMPARISON] },
     },
     {
@@ -38,9 +41,57 @@ export const CONFLICTS: MutantGroup = {
       name: 'chain-counted-twice',
       rule: "an edit is rejected with BASE_GONE, not merged, if its actor's earlier edits arrived after its context",
       where: 'src/versions/evaluate.ts',
-      find: "  if (actor !== '' && mayHaveLaterDot(head.clock, base?.clock ?? EMPTY_CLOCK, actor)) return 'gone'\n",
-      put: "  if (mayHaveLaterDot(head.clock, head.clock, actor)) return 'gone'\n",
+      find: 'mayHaveLaterDot(head, base?.clock ?? EMPTY_CLOCK, seen)',
+      put: 'mayHaveLaterDot(head, head.clock, seen)',
       caughtBy: { tests: [COMPARISON] },
+    },
+    {
+      name: 'expiry-not-missed',
+      rule: 'a write whose context was read before an expiry has missed it',
+      where: 'src/versions/evaluate.ts',
+      find: 'if (!missesExpiry(input, seen.context)) return undefined',
+      put: 'if (!missesExpiry(input, seen.context) || seen.context.timestamp > 0) return undefined',
+      caughtBy: { tests: [DELETIONS] },
+    },
+    {
+      name: 'unchanged-put-merges-with-deletion',
+      rule: 'a put conflicts with a deletion even if it repeats its base',
+      where: 'src/versions/deletions.ts',
+      find: 'return head.value === undefined && input.incoming.value !== undefined',
+      put: 'return head.timestamp < 0',
+      caughtBy: { tests: [DELETIONS] },
+    },
+    {
+      name: 'recreation-not-passed-on',
+      rule: 'every later version tells that the key was deleted and created again',
+      where: 'src/shard/evaluation/successor.ts',
+      find: '(previous.recreatedAt ?? 0)',
+      put: '0',
+      caughtBy: { tests: [DELETIONS] },
+    },
+    {
+      name: 'deletions-respected-in-old-entries',
+      rule: 'an entry below evaluation version 8 is evaluated as by release 0.11',
+      where: 'src/shard/evaluation/successor.ts',
+      find: 'batch.evaluationVersion < FEATURES.seenDeletions.evaluation',
+      put: 'batch.evaluationVersion < FEATURES.documents.evaluation',
+      caughtBy: { tests: [DELETIONS] },
+    },
+    {
+      name: 'pruned-dot-not-recorded',
+      rule: 'an offline edit that a full clock cannot hold is recorded among the pruned entries',
+      where: 'src/versions/pruned-dots.ts',
+      find: '[prunedDot, ...removed]',
+      put: 'removed',
+      caughtBy: { tests: [MODEL] },
+    },
+    {
+      name: 'lost-page-taken-as-empty',
+      rule: 'the record of pruned entries is used only if it reaches back to the context',
+      where: 'src/versions/pruned-dots.ts',
+      find: '  }\n  return undefined\n',
+      put: '  }\n  return pages\n',
+      caughtBy: { tests: [DEVICES] },
     },
     {
       name: 'rejected-resolution-logged',

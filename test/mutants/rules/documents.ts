@@ -265,8 +265,8 @@ export const DOCUMENTS_GROUP: MutantGroup = {
       name: 'last-edit-dates-a-commit',
       rule: 'an edit between two edits of another commit has no known order',
       where: 'src/shard/state/committed-version.ts',
-      find: 'version.editedSince,',
-      put: 'undefined,',
+      find: '    version,\n  )',
+      put: '    { ...version, editedSince: undefined },\n  )',
       caughtBy: { tests: [LWW] },
     },
     {

@@ -63,10 +63,7 @@ export class Conflicts implements Workload {
   constructor(world: World) {
     this.world = world
     this.prunes = world.random.float() < 0.5
-    this.devices = Array.from(
-      { length: DEVICES },
-      (_, i) => new Device(world, this.expected, i, this.prunes),
-    )
+    this.devices = Array.from({ length: DEVICES }, (_, i) => new Device(world, this.expected, i))
   }
 
   async run(): Promise<void> {
@@ -174,7 +171,6 @@ class Device {
   private readonly expected: Expected
   private readonly random: SeededRandom
   private readonly name: string
-  private readonly prunes: boolean
   private clientProcess: ClientProcess | undefined
   private session: OfflineSession
   /** The saved session, from which the next process restarts. */
@@ -183,8 +179,7 @@ class Device {
   private readonly ownLines = new Set<string>()
   private edits = 0
 
-  constructor(world: World, expected: Expected, number: number, prunes: boolean) {
-    this.prunes = prunes
+  constructor(world: World, expected: Expected, number: number) {
     this.world = world
     this.expected = expected
     this.random = world.random.fork()
@@ -309,7 +304,6 @@ class Device {
         assert(
           detail?.kind !== 'unknown' ||
             detail.cause === 'PREVIOUS_DOT_MISSING' ||
-            (this.prunes && detail.cause === 'PRUNED') ||
             detail.cause === 'OWN_DOT_OLD',
           `${key}: ${JSON.stringify(detail)}`,
         )
@@ -330,10 +324,7 @@ class Device {
     keys: readonly string[],
   ): Promise<string> {
     const options = { timeoutMs: 2_000 }
-    // After pruning, a write that lost under `lww` may have left no trace, so `redo` would refuse.
-    const dropped: readonly string[] = this.prunes && keys.includes(REGISTER) ? [REGISTER] : []
-    if (dropped.length > 0) await this.session.takeTheirs(clientProcess.client, dropped, options)
-    const again = keys.filter((key) => key !== TEXT && !dropped.includes(key))
+    const again = keys.filter((key) => key !== TEXT)
     if (again.length > 0) await this.session.redo(clientProcess.client, again, options)
     if (keys.includes(TEXT)) {
       await this.session.takeTheirs(clientProcess.client, [TEXT], options)

@@ -1,7 +1,8 @@
 /**
  * Workload: constantly conflicting writes with contexts. No committed update may be missing from
  * the merged result, whichever version it was based on. Ints merge by difference, lists merge by
- * element, and the policy `abort` rejects.
+ * element, and the policy `abort` rejects. An account is deleted, expires and is created again,
+ * and no edit of it may outlive its owner.
  */
 import assert from 'node:assert/strict'
 import { isConflict } from '../../../src/client/wire/errors.ts'
@@ -11,6 +12,10 @@ import { retryUntilOk, startWorkers, type Worker, type Workload } from './worklo
 const KEYS = 3
 const WORKERS = 4
 const PAUSE_MS = 200
+const ACCOUNT = 'account'
+
+/** Each edit adds a member with the owner that it has read. */
+type Account = { owner: number } & Record<string, number>
 
 export class Merges implements Workload {
   readonly name = 'merges'
@@ -20,6 +25,7 @@ export class Merges implements Workload {
   private readonly swaps = Array.from({ length: KEYS }, () => ({ known: 0n, unknown: 0n }))
   private readonly elements = new Map<bigint, { key: string; certain: boolean }>()
   private lastElement = 0n
+  private lastAccountEdit = 0
 
   constructor(world: World) {
     this.world = world
@@ -50,9 +56,41 @@ export class Merges implements Workload {
   private step(worker: Worker): Promise<void> {
     const key = worker.random.integer(0, KEYS - 1)
     const pick = worker.random.float()
-    if (pick < 0.4) return this.add(worker, key)
-    if (pick < 0.7) return this.swap(worker, key)
-    return this.join(worker, key)
+    if (pick < 0.3) return this.add(worker, key)
+    if (pick < 0.5) return this.swap(worker, key)
+    if (pick < 0.75) return this.join(worker, key)
+    return this.editAccount(worker)
+  }
+
+  private async editAccount(worker: Worker): Promise<void> {
+    const { client, random } = worker
+    const timeoutMs = worker.timeoutMs()
+    const read = () =>
+      worker.ask(`read ${ACCOUNT}`, timeoutMs, () => client.get<Account>(ACCOUNT, { timeoutMs }))
+    const write = (what: string, call: () => Promise<unknown>) =>
+      worker.ask(`${what} ${ACCOUNT}`, timeoutMs, () => call().catch(conflictAsResponse))
+    const first = await read()
+    if (first.type !== 'ok') return
+    const entry = first.response
+    const id = ++this.lastAccountEdit
+    if (entry === undefined) {
+      const options = { ifAbsent: true, ttlMs: random.integer(200, 3_000), timeoutMs }
+      await write('create', () => client.put(ACCOUNT, { owner: id }, options))
+      return
+    }
+    const { value, context, expiry } = entry
+    const others = Object.entries(value).filter(([, owner]) => owner !== value.owner)
+    assert.deepEqual(others, [], `edits for earlier owners in the account of ${value.owner}`)
+    if (random.float() < 0.2) await write('delete', () => client.delete(ACCOUNT, { timeoutMs }))
+    await this.world.pause(random.integer(0, 800))
+    const second = await read()
+    const hasEnded = second.type === 'ok' && second.response?.value.owner !== value.owner
+    const edited = random.float() < 0.2 ? value : { ...value, [id]: value.owner }
+    const saved = await write('save', () =>
+      client.put(ACCOUNT, edited, { context, expiry, timeoutMs }),
+    )
+    const isAccepted = saved.type === 'ok' && saved.response !== 'conflict'
+    assert(!(hasEnded && isAccepted), `the account of ${value.owner} was saved after its end`)
   }
 
   /** Reads an int, waits, and writes back a larger one, which merges with any concurrent writes. */

@@ -135,6 +135,34 @@ describe('the rules of a merge', () => {
     })
   }
 
+  it('keep the later of two times under max, whatever their offsets and precision', () => {
+    const rules = { '/f': 'max' }
+    const offsets = { Z: 0, '+09:00': 540, '-05:00': -300, '+0545': 345, '−01:00': -60 }
+    const aTime = fc
+      .tuple(fc.integer({ min: -200, max: 200 }), fc.constantFrom(...Object.entries(offsets)))
+      .map(([step, [offset, minutes]]) => {
+        const ms = Date.UTC(2026, 0, 1) + step * 300_250
+        const local = new Date(ms + minutes * 60_000).toISOString()
+        return { ms, text: local.replace(/(\.000)?Z/, offset) }
+      })
+    holds(
+      fc.property(aTime, aTime, (a, b) => {
+        const result = outcome(['', a.text, b.text], { rules })
+        assert.equal(outcome(['', b.text, a.text], { rules }), result)
+        if (a.ms !== b.ms) assert.equal(result, a.ms > b.ms ? a.text : b.text)
+      }),
+    )
+    for (const [less, greater] of [
+      ['2026-03-01T10:00:00Z', '2026-03-01T10:00:00.5Z'],
+      ['18:00+09:00', '11:00-05:00'],
+      ['2026-03-01', 'never'],
+      ['v10', 'v9'],
+    ]) {
+      assert.equal(outcome(['', less, greater], { rules }), greater)
+      assert.equal(outcome(['', greater, less], { rules }), greater)
+    }
+  })
+
   it('count both increments of a counter or report a conflict, whatever encloses it', () => {
     /** Each enclosure has its step in a pointer, and finds what it encloses. */
     const byKey = (name: string, ...others: Data[]) => ({

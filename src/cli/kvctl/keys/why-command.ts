@@ -121,7 +121,7 @@ function mergedLines({ base, merged }: LoggedConflict): string[] {
 
 function conflictData(conflict: LoggedConflict, { hints }: Output): object {
   const { at, outcome, policy, relation, reason, detail, base, theirs, mine, merged } = conflict
-  const { fields, fieldCount } = conflict
+  const { fields, fieldCount, recreatedAt } = conflict
   const { client, sequence, expiry } = conflict.id
   return {
     at,
@@ -132,6 +132,7 @@ function conflictData(conflict: LoggedConflict, { hints }: Output): object {
     reason,
     ...(detail === undefined ? {} : { detail }),
     ...(fields === undefined ? {} : { fields, fieldCount: fieldCount ?? 0 }),
+    ...(recreatedAt === undefined ? {} : { recreatedAt }),
     base: base === undefined ? null : sideData(base),
     theirs: theirs === undefined ? null : sideData(theirs),
     mine: sideData(mine),

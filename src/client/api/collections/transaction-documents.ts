@@ -13,25 +13,24 @@ const UPDATE_KEYS = new KnownKeys<Pick<UpdateOptions, 'keyspace' | 'ttlMs'>>(
 export function documentsIn(tx: Transaction): DocumentClient {
   return {
     get: (key, options) => tx.get(key, options),
-    read: async <V>(key: string, options: ReadOptions) =>
-      (await tx.get<V>(key, options)) ?? missing(),
-    put: (key, value, options) => tx.put(key, value, withoutEmptyContext(options)),
+    read: <V>(key: string, options: ReadOptions) =>
+      tx.readWithContext(key, options) as Promise<Reading<V>>,
+    put: (key, value, options) => tx.put(key, value, withoutOwnContext(tx, key, options)),
     patch: (key, operations, options) => tx.patch(key, operations, options),
     mergePatch: (key, changes, options) => tx.mergePatch(key, changes, options),
     update(key, change, options) {
       UPDATE_KEYS.require(withoutCallOptions(options))
       return updateIn(tx, key, change, options.keyspace, options.ttlMs)
     },
-    delete: (key, options) => tx.delete(key, withoutEmptyContext(options)),
+    delete: (key, options) => tx.delete(key, withoutOwnContext(tx, key, options)),
   }
 }
 
-function missing(): Reading<never> {
-  return { value: undefined, context: new Uint8Array(0), timestamp: 0, author: '', expiry: 0 }
-}
-
-/** A missing document and an own write have an empty context. The commit validates those reads. */
-function withoutEmptyContext(options: OverwriteOptions): OverwriteOptions {
+function withoutOwnContext(
+  tx: Transaction,
+  key: string,
+  options: OverwriteOptions,
+): OverwriteOptions {
   const { context, ...rest } = options
-  return ArrayBuffer.isView(context) && context.length === 0 ? rest : options
+  return ArrayBuffer.isView(context) && tx.isOwnContext(key, options, context) ? rest : options
 }

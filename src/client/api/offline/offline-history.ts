@@ -12,7 +12,7 @@ const VERSIONS_PER_PAGE = 100
 
 export interface PastVersion extends Pick<
   Version,
-  'timestamp' | 'clock' | 'author' | 'editedSince'
+  'timestamp' | 'clock' | 'author' | 'editedSince' | 'prunedDot'
 > {
   /** The canonical text of its document; empty for any other value. */
   readonly text: string
@@ -42,8 +42,15 @@ export class HistoryReader {
         if (context === undefined) return
         const { timestamp, clock } = context
         const text = toUtf8(row.value?.json ?? '')
-        const version = { timestamp, clock, author: row.author ?? '', text }
-        yield row.editedSince ? { ...version, editedSince: row.editedSince } : version
+        const { author, editedSince, prunedDot: dot } = row
+        yield {
+          timestamp,
+          clock,
+          author: author ?? '',
+          text,
+          ...(editedSince ? { editedSince } : undefined),
+          ...(dot && { prunedDot: { actor: dot.actor ?? '', counter: dot.counter ?? 0 } }),
+        }
         at = timestamp - 1
       }
       if (rows.length === 0 || page?.complete === true) return

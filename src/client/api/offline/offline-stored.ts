@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyText } from '../../../base/ids.ts'
-import { counterOf } from '../../../versions/vector-clock.ts'
+import { counterOf, offlineCounterSince } from '../../../versions/vector-clock.ts'
 import type { VectorClock } from '../../../versions/version.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { CallOptions } from '../options/options.ts'
@@ -37,11 +37,11 @@ export async function storedDot(
   for await (const version of new HistoryReader(core, state, options).versionsFrom(
     read.timestamp,
   )) {
-    const { clock } = version
-    const counter = counterOf(clock, actor)
+    const { clock, prunedDot } = version
+    const counter = counterOf(clock, actor) || (prunedDot?.actor === actor ? prunedDot.counter : 0)
     if (counter > 0) return counter
-    if (newer !== undefined && newer.clock.dropped > clock.dropped) {
-      // A dot below all others of a full clock is pruned by its own write, and becomes `dropped`.
+    if (newer !== undefined && newer.clock.dropped > clock.dropped && !namesItsEdit(newer, clock)) {
+      // Below cluster version 12, a dot that its own write has pruned shows only as `dropped`.
       // Neither sign is proof alone: dots can tie, and a lost write keeps the winner's author.
       const isOwnDate = dates.includes(newer.clock.dropped)
       const isOwnWrite = newer.author === actor
@@ -52,6 +52,11 @@ export async function storedDot(
     newer = version
   }
   throw undetermined(state)
+}
+
+/** Whether a version shows which offline edit created it. `before` is its predecessor's clock. */
+function namesItsEdit({ clock, prunedDot }: PastVersion, before: VectorClock): boolean {
+  return prunedDot !== undefined || offlineCounterSince(clock, before) !== undefined
 }
 
 function undetermined({ key }: OfflineKeyState): RingKvError {

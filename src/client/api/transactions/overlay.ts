@@ -118,6 +118,9 @@ export class Overlay {
       clockMaxAheadMicros: Infinity,
       valueByteLimit: Infinity,
       gcPoint: NEVER,
+      // Only the shard knows them. If they hide an edit of this actor, it rejects a write without
+      // own dots, but may accept one with own dots as a duplicate.
+      prunedDots: incoming.ownDots.length === 0 ? [] : undefined,
       base: 'unfetched',
     }
     let evaluation = evaluateWrite(input)
@@ -137,6 +140,8 @@ export class Overlay {
         operation.put ? { put: withPolicy } : { delete: withPolicy },
         ...this.pin(request, evaluation, head),
       ]
+    } else if (evaluation.kind === 'conflict' && incoming.ownDots.length > 0) {
+      write.pinned = [operation, ...this.pin(request, evaluation, head)]
     }
     // A rejected write reads back as it was given, and the commit explains the rejection.
     return 'version' in evaluation ? evaluation.version : this.apply(operation, current)

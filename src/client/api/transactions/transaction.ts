@@ -6,8 +6,9 @@
  * transaction needs no cleanup.
  */
 import { invalid } from '../../../base/errors.ts'
-import { keyText } from '../../../base/ids.ts'
+import { keyspaceId, keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { absentContext } from '../../../versions/context.ts'
 import type { ClientCore } from '../client-core.ts'
 import {
   copyEntry,
@@ -38,6 +39,7 @@ import {
   type PutOptions,
 } from '../options/options.ts'
 import { Overlay, type BufferedWrite } from './overlay.ts'
+import type { FetchedRow } from './reservation.ts'
 import type { TransactionCalls } from './transaction-calls.ts'
 import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
 import type { TransactionReads } from './transaction-reads.ts'
@@ -56,6 +58,13 @@ const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
   reverse: 1,
 })
 const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
+
+/** The result of reading a key. It has no stored row if the transaction has written the key. */
+interface Found {
+  readonly name: KeyName
+  readonly row?: FetchedRow
+  readonly entry: Entry | undefined
+}
 
 /** Selects a keyspace. In an `OfflineSession`, the default is the session's keyspace. */
 interface KeyspaceOption {
@@ -114,6 +123,8 @@ export class Transaction {
   private readonly actor: string
   private readonly overlays = new Map<string, Overlay>()
   private readonly writes: BufferedWrite[] = []
+  /** The `pointId` of each context that `readWithContext` has returned for a missing key. */
+  private readonly missingKeys = new WeakMap<Uint8Array, string>()
 
   /** @internal Created by `RingKvClient.transact`. */
   constructor(core: ClientCore, reads: TransactionReads, calls: TransactionCalls, actor: string) {
@@ -255,7 +266,7 @@ export class Transaction {
             [...this.overlays.values()].flatMap(({ name }) =>
               name.keyspace === keyspace ? [name.key] : [],
             ),
-          get: (written) => this.read({ keyspace, key: written }),
+          get: async (written) => (await this.find({ keyspace, key: written })).entry,
         }),
       )
       return rows
@@ -343,6 +354,28 @@ export class Transaction {
     return this.reads.context
   }
 
+  /** @internal Like `get`, but a missing key has a context too, unless this has written it. */
+  readWithContext(key: KeyInput, options: TransactionRead): Promise<Entry<Value | undefined>> {
+    return this.call(async () => {
+      const { name, row, entry } = await this.reading(key, options)
+      if (entry !== undefined) return entry
+      const context = row?.keyspaceId
+        ? new Uint8Array(absentContext(keyspaceId(row.keyspaceId), name.key, row.context))
+        : new Uint8Array(0)
+      this.missingKeys.set(context, pointId(name))
+      return { value: undefined, context, timestamp: 0, author: '', expiry: 0 }
+    })
+  }
+
+  /**
+   * @internal Whether a write needs no comparison with this context, because this attempt got it
+   * for a missing key, which the commit validates, or for its own write.
+   */
+  isOwnContext(key: KeyInput, options: KeyspaceOption, context: Uint8Array): boolean {
+    const id = pointId({ keyspace: this.core.keyspaceOf(options), key: toKey(key) })
+    return this.missingKeys.get(context) === id || (context.length === 0 && this.overlays.has(id))
+  }
+
   /** @internal The number of buffered writes of a key. */
   writesOf(key: KeyInput, options: KeyspaceOption): number {
     const name = { keyspace: this.core.keyspaceOf(options), key: toKey(key) }
@@ -390,13 +423,17 @@ export class Transaction {
   }
 
   private async entry(key: KeyInput, options: TransactionRead): Promise<Entry | undefined> {
+    return (await this.reading(key, options)).entry
+  }
+
+  private async reading(key: KeyInput, options: TransactionRead): Promise<Found> {
     READ_KEYS.require(withoutCallOptions(options))
     const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
     if (flagOf('forUpdate', options.forUpdate)) {
       this.requireStrict('forUpdate')
       await this.reads.lock(name)
     }
-    return this.read(name)
+    return this.find(name)
   }
 
   private async value<Typed>(
@@ -409,14 +446,14 @@ export class Transaction {
   }
 
   /** Each read returns its own copy, which the program may change. */
-  private async read(name: KeyName): Promise<Entry | undefined> {
+  private async find(name: KeyName): Promise<Found> {
     const id = pointId(name)
     if (!this.overlays.has(id)) {
-      const { entry } = await this.reads.point(name)
+      const row = await this.reads.point(name)
       // The program may have written the key while the read was in flight.
-      if (!this.overlays.has(id)) return entry && copyEntry(entry)
+      if (!this.overlays.has(id)) return { name, row, entry: row.entry && copyEntry(row.entry) }
     }
-    return this.overlays.get(id)!.read()
+    return { name, entry: await this.overlays.get(id)!.read() }
   }
 
   private write(input: AnyWriteOperation): void {

@@ -247,5 +247,6 @@ export function encodeRow(row: ReadRow): wire.Row.$Properties {
     author: row.author,
     context: row.context,
     editedSince: row.editedSince ?? null,
+    prunedDot: row.prunedDot ?? null,
   }
 }

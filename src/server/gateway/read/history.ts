@@ -14,6 +14,7 @@ import type { ReadRow } from '../../../shard/messages/request.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
+import { withContext } from '../shared/row-contexts.ts'
 
 const VERSIONS_DEFAULT = 20
 const VERSIONS_MAX = 100
@@ -46,7 +47,7 @@ export function readHistory(
       respond(true)
       return
     }
-    rows.push(encodeRow(row))
+    rows.push(encodeRow(withContext(context.cluster.view, read.keyspace, row, false)))
     if (row.value !== undefined) bytes += valueBytes(row.value)
     if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) respond(false)
     else readAt(timestamp(row.timestamp - 1))

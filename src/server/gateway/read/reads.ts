@@ -17,7 +17,6 @@ import {
 import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import { absentContext } from '../../../versions/context.ts'
 import { inFormat } from '../../../versions/indexes/index-query.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
@@ -27,6 +26,7 @@ import { PageReads } from './page-reads.ts'
 import { QueryTimestamps } from './query-timestamps.ts'
 import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
+import { withContext } from '../shared/row-contexts.ts'
 import { readForTransaction } from './transaction-read.ts'
 
 export class GatewayReads {
@@ -42,8 +42,8 @@ export class GatewayReads {
   get(from: Requester, request: wire.Request, body: wire.GetRequest.$Properties): void {
     const { context } = this
     const read = decodeGet(context.cluster, body)
-    const { contextIfMissing } = body
-    if (contextIfMissing === true)
+    const contextIfMissing = body.contextIfMissing === true
+    if (contextIfMissing)
       requireFeature(context.cluster.view, 'documents', 'the context of a missing key')
     context.checkReadTime(read.at)
     const token = context.tokenOf(read.keyspace, read.keys[0]!)
@@ -57,7 +57,9 @@ export class GatewayReads {
         return
       }
       const found = reply.rows[0]!
-      const row = encodeRow(contextIfMissing === true ? withContext(read.keyspace, found) : found)
+      const row = encodeRow(
+        withContext(context.cluster.view, read.keyspace, found, contextIfMissing),
+      )
       const { readAt } = reply
       const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
       from.respond(id, { get })
@@ -77,10 +79,9 @@ export class GatewayReads {
       if ('error' in result) context.respondError(from, request.id, result.error)
       else {
         const { readAt } = result
-        const rows =
-          body.contextIfMissing === true && hasFeature(context.cluster.view, 'documents')
-            ? result.rows.map((row) => withContext(read.keyspace, row))
-            : result.rows
+        const rows = result.rows.map((row) =>
+          withContext(context.cluster.view, read.keyspace, row, body.contextIfMissing === true),
+        )
         const batchGet: wire.BatchGetResponse.$Properties = { rows: rows.map(encodeRow), readAt }
         if (body.inTransaction === true) {
           batchGet.keyspaceId = read.keyspace
@@ -187,10 +188,4 @@ function currentTimestamp(context: GatewayContext, floor: Timestamp): Timestamp 
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
   return { ...read, at, anyReplica: true }
-}
-
-/** Gives a row without a value a context that says so. */
-function withContext(keyspace: KeyspaceId, row: ReadRow): ReadRow {
-  if (row.value !== undefined) return row
-  return { ...row, context: absentContext(keyspace, row.key, row.context) }
 }

@@ -9,10 +9,12 @@
  */
 import { operationKey, timestamp, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
 import type { RejectedWrite } from '../../../txn/types.ts'
 import type { GatewayContext } from '../shared/context.ts'
+import { withContext } from '../shared/row-contexts.ts'
 import { qualifiedKey } from '../shared/shard-fragments.ts'
 import { errorOfRejection } from '../../common/routing/replies.ts'
 
@@ -89,7 +91,9 @@ function lookUpConflict(
   const token = context.tokenOf(keyspace, key)
   const newestAt = (at: Timestamp, then: (newest: Uint8Array | undefined) => void): void => {
     context.router.read(token, { kind: 'get', keyspace, keys: [key], at }, deadlineMs, (reply) => {
-      then(reply instanceof RingKvError ? undefined : reply.rows[0]!.context)
+      const { view } = context.cluster
+      const row = reply instanceof RingKvError ? undefined : reply.rows[0]!
+      then(row && withContext(view, keyspace, row, hasFeature(view, 'seenDeletions')).context)
     })
   }
   const limit = CONFLICTS_SEARCHED

@@ -58,6 +58,9 @@ function checkRow(row: RowCursor, asOf: number): void {
   }
   const version = row.version(INCARNATION)
   if (version.editedSince !== undefined) throw new MalformedBytes('a row has no times of edits')
+  if (version.recreatedAt !== undefined || version.pruned !== undefined) {
+    throw new MalformedBytes('a row has no record of earlier versions')
+  }
   const problem = versionProblem(version)
   if (problem !== undefined) throw new MalformedBytes(problem)
   // Replicas must agree on the bytes, whether they store a version as it came or encode it again.

@@ -118,6 +118,7 @@ export const conflict = z.object({
     )
     .optional(),
   fieldCount: count.optional(),
+  recreatedAt: timestamp.optional(),
   newestContext: context.optional(),
 })
 

@@ -73,6 +73,7 @@ export function conflictOf(conflict: wire.Conflict.$Properties): Conflict {
       truncated: truncated === true,
     })),
     fieldCount: conflict.fieldCount ?? undefined,
+    recreatedAt: conflict.recreatedAt || undefined,
     newestContext: opaqueText(conflict.newestContext),
   }
 }
