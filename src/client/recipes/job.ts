@@ -1,26 +1,30 @@
 /**
  * One delivery of a job. Each method writes only if the job's slot still holds this delivery, so a
- * job is acknowledged at most once, and never by a worker that has lost it to another.
+ * job is acknowledged at most once, and a worker that has lost it changes no job.
  */
 import { invalid } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
-import { checkTransaction, refuseTransaction, stepOf } from '../api/options/transaction-option.ts'
+import {
+  checkTransaction,
+  refuseTransaction,
+  stepOf,
+  transactionOf,
+} from '../api/options/transaction-option.ts'
 import type { AnyOperation } from '../api/writes/operations.ts'
 import type { Transaction } from '../api/transactions/transaction.ts'
 import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
-import { checkFlag, checkOptions, checkRange } from './arguments.ts'
+import { checkFlag, checkOptions, checkRange, checkStepOptions } from './arguments.ts'
 import { failureText } from './failure-text.ts'
 import { LeaseLost } from './lease-lost.ts'
+import { DELAY_MS_MAX, enqueue, REPLACE_KEYS, type ReplaceOptions } from './queue-enqueue.ts'
 import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
 import type { Candidate, JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
-import { keepReplaced } from './queue-replace.ts'
+import { keepReplaced, removeJob } from './queue-replace.ts'
 
-/** Ten years, in milliseconds. */
-export const DELAY_MS_MAX = 3_650 * 86_400_000
 /** The default delay after the first failure, which doubles up to the maximum, in milliseconds. */
 const BACKOFF_MS = 1_000
 const BACKOFF_MS_MAX = 900_000
@@ -61,6 +65,8 @@ export class Job<Payload = JsonData> {
   private readonly freeSlot: () => void
   /** The last version of the slot that is known to hold this delivery. */
   private timestamp: number
+  /** The transactions that have found this delivery in its slot, and acknowledge it. */
+  private readonly ackedIn = new WeakSet<Transaction>()
 
   /** @internal */
   constructor(context: QueueContext, producer: Producer, slot: Candidate, freeSlot: () => void) {
@@ -124,6 +130,19 @@ export class Job<Payload = JsonData> {
     this.settle()
   }
 
+  /**
+   * Like `queue.replace` with this job's id, but only while the job belongs to this delivery. Use
+   * it to make a job recur. Afterwards the delivery can still be acknowledged or failed.
+   * @throws `CONFLICT`, for which `isLeaseLost` is true, also if the job has been replaced.
+   */
+  replace(payload: Payload, options: ReplaceOptions = {}): Promise<void> {
+    return stepOf(transactionOf(options), async () => {
+      checkStepOptions(REPLACE_KEYS, options)
+      const all = { ...options, id: this.id }
+      await enqueue(this.context, this.producer, payload, all, (tx) => this.removeIn(tx))
+    })
+  }
+
   private settle(): void {
     this.isSettled = true
     this.freeSlot()
@@ -132,18 +151,34 @@ export class Job<Payload = JsonData> {
   private async ackIn(tx: Transaction): Promise<void> {
     const finishing = await finishingOf(this.context, this.record)
     if ((await this.deleteIn(tx)) === 'replaced') return
+    this.ackedIn.add(tx)
     const { scope } = this.context.keys
     if (finishing?.op === 'delete') tx.delete(finishing.key, scope)
     else if (finishing) tx.put(finishing.key, finishing.value, { ...scope, ttlMs: finishing.ttlMs })
   }
 
+  /** Makes room for the job's replacement. */
+  private async removeIn(tx: Transaction): Promise<Candidate> {
+    const record = await withKeepTime(this.context, this.record)
+    if (await this.leaveSlot(tx)) keepReplaced(this.context, tx, this.record)
+    // The acknowledgment has freed the id, which the same transaction may have used again.
+    else if (this.ackedIn.delete(tx)) await removeJob(this.context, tx, this.id)
+    else throw this.lost()
+    return { key: this.key, timestamp: this.timestamp, record }
+  }
+
+  /** Deletes the slot if it holds this delivery, and returns whether it did. */
+  private async leaveSlot(tx: Transaction): Promise<boolean> {
+    const { scope } = this.context.keys
+    // The snapshot may be older than the last extension, and a locking read moves it forward.
+    if (!this.isOwn(await tx.get(this.key, { ...scope, forUpdate: true }))) return false
+    tx.delete(this.key, scope)
+    return true
+  }
+
   private async deleteIn(tx: Transaction): Promise<'active' | 'replaced'> {
     const { keys } = this.context
-    // The snapshot may be older than the last extension, and a locking read moves it forward.
-    if (this.isOwn(await tx.get(this.key, { ...keys.scope, forUpdate: true }))) {
-      tx.delete(this.key, keys.scope)
-      return 'active'
-    }
+    if (await this.leaveSlot(tx)) return 'active'
     await this.checkIsReplaced(tx)
     tx.delete(keys.replacedKey(this.record), keys.scope)
     return 'replaced'
@@ -181,10 +216,13 @@ export class Job<Payload = JsonData> {
   /** For a delivery that has left its slot. */
   private async checkIsReplaced(tx: Transaction): Promise<void> {
     const { keys } = this.context
-    if ((await tx.get(keys.replacedKey(this.record), keys.scope)) !== undefined) return
-    throw new LeaseLost(
-      `the job ${printable(this.id)} of the queue "${keys.name}" no longer belongs to this ` +
-        'delivery: it was acknowledged or failed, or its visibility timeout has passed',
+    if ((await tx.get(keys.replacedKey(this.record), keys.scope)) === undefined) throw this.lost()
+  }
+
+  private lost(): LeaseLost {
+    return new LeaseLost(
+      `the job ${printable(this.id)} of the queue "${this.context.keys.name}" no longer belongs to this ` +
+        'delivery: it was acknowledged, failed or replaced, or its visibility timeout has passed',
     )
   }
 }

@@ -7,12 +7,13 @@ import type { Transaction } from '../api/transactions/transaction.ts'
 import { dataOf, documentText, type JsonData } from '../wire/documents.ts'
 import { checkText } from '../wire/texts.ts'
 import { checkRange, checkStepOptions } from './arguments.ts'
-import { DELAY_MS_MAX } from './job.ts'
 import { checkIdType, inOrder, isTaken, takeCancellation } from './queue-ids.ts'
 import type { Candidate, QueueContext } from './queue-keys.ts'
 import type { Producer, Schedule } from './queue-producer.ts'
 import { removeJob } from './queue-replace.ts'
 
+/** Ten years, in milliseconds. */
+export const DELAY_MS_MAX = 3_650 * 86_400_000
 /** It leaves room in a value for a job's other fields, which change after it is enqueued. */
 const PAYLOAD_BYTES_MAX = 512 * 1024
 const ID_BYTES_MAX = 256
@@ -42,7 +43,7 @@ export interface EnqueueOptions {
   readonly tx?: Transaction | undefined
 }
 
-/** Options of `queue.replace`. `keepIdMs` defaults to that of the job that is replaced. */
+/** Options of `queue.replace` and `job.replace`. `keepIdMs` defaults to that of the old job. */
 export type ReplaceOptions = Omit<EnqueueOptions, 'id'>
 
 interface Enqueued {
@@ -50,6 +51,9 @@ interface Enqueued {
   readonly isAdded: boolean
   readonly replaced?: Candidate | undefined
 }
+
+/** Deletes the job that is being replaced, and returns it. */
+type Remove = (tx: Transaction) => Promise<Candidate | undefined>
 
 const KEYS = { keepIdMs: 1, delayMs: 1, dueAt: 1, tx: 1 }
 export const REPLACE_KEYS = new KnownKeys<ReplaceOptions>('the options of replace', KEYS)
@@ -60,7 +64,7 @@ export async function enqueue(
   producer: Producer,
   payload: unknown,
   options: EnqueueOptions,
-  call: 'enqueue' | 'tryEnqueue' | 'replace',
+  call: 'enqueue' | 'tryEnqueue' | Remove,
 ): Promise<Enqueued> {
   checkStepOptions(ENQUEUE_KEYS, options)
   const { id, tx } = options
@@ -79,9 +83,10 @@ export async function enqueue(
     inOrder(context, within, id, async () => {
       // After a `cancel` that came too late, `enqueue` has no way to report that the job is lost.
       const followsCancel = takeCancellation(context, within, id) && call === 'enqueue'
-      const replaces = call === 'replace' || followsCancel
-      if (!replaces && (await isTaken(context, within, id))) return { id, isAdded: false }
-      const replaced = replaces ? await removeJob(context, within, id) : undefined
+      let replaced: Candidate | undefined
+      if (typeof call === 'function') replaced = await call(within)
+      else if (followsCancel) replaced = await removeJob(context, within, id)
+      else if (await isTaken(context, within, id)) return { id, isAdded: false }
       const keepIdMs = Math.ceil(keepMs ?? replaced?.record.keepIdMs ?? KEEP_ID_MS_DEFAULT)
       await producer.addIn(within, { ...job, id, keepIdMs }, schedule)
       return { id, isAdded: true, replaced }

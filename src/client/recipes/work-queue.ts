@@ -31,6 +31,7 @@ import {
   type ListJobsOptions,
 } from './queue-listing.ts'
 import { Producer } from './queue-producer.ts'
+import { removeJob } from './queue-replace.ts'
 import { processJobs, type ProcessOptions } from './queue-worker.ts'
 import { Runtime } from './runtime.ts'
 
@@ -128,7 +129,8 @@ export class WorkQueue<Payload = JsonData> {
   /**
    * Adds a job in place of the one with this id, in whatever state that is, and returns that state;
    * `undefined` if there was none. A worker that has the old job can still acknowledge or fail it,
-   * which neither retries it nor affects the new one.
+   * which neither retries it nor affects the new one. To replace its own job, a worker calls
+   * `job.replace`.
    */
   replace(
     id: string,
@@ -138,7 +140,8 @@ export class WorkQueue<Payload = JsonData> {
     return stepOf(transactionOf(options), async () => {
       checkStepOptions(REPLACE_KEYS, options)
       const all = { ...options, id: checkIdType(id) }
-      const { replaced } = await enqueue(this.context, this.producer, payload, all, 'replace')
+      const remove = (tx: Transaction) => removeJob(this.context, tx, id)
+      const { replaced } = await enqueue(this.context, this.producer, payload, all, remove)
       return replaced && infoOf(this.context, replaced).state
     })
   }

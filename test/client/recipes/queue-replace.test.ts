@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import sinon from 'sinon'
 import { isLeaseLost, type Job, type WorkQueue } from '../../../src/client/index.ts'
 import { QueueKeys } from '../../../src/client/recipes/queue-keys.ts'
-import { EMPTY, Setup } from './setup.ts'
+import { EMPTY, Setup, TIMEOUT_MS } from './setup.ts'
 
 const KEYS = new QueueKeys('mail', { keyspace: 'default' })
 const LATER = { delayMs: 86_400_000 }
@@ -84,6 +84,76 @@ describe('a work queue', () => {
       ),
     )
     await assertOnlyNew('a')
+  })
+
+  it('lets a worker replace its own job, before or after it acknowledges it', async () => {
+    const { client } = setup.first
+    const ways: ((job: Job<unknown>) => Promise<unknown>)[] = [
+      (job) => job.replace('new', LATER).then(() => job.ack()),
+      (job) => client.transact((tx) => Promise.all([job.replace('new', { tx }), job.ack(tx)])),
+      (job) => client.transact((tx) => Promise.all([job.ack(tx), job.replace('new', { tx })])),
+      (job) =>
+        client.transact(async (tx) => {
+          await job.ack(tx)
+          await queue.replace(job.id, 'between', { tx })
+          await job.replace('new', { tx })
+        }),
+    ]
+    for (const way of ways) {
+      for (const given of ['a', undefined]) {
+        const id = await run(queue.enqueue('old', { id: given, keepIdMs: given ? 7 : undefined }))
+        const job = await receive()
+        await assert.rejects(run(job.replace(1, { id: 'b' } as never)), {
+          code: 'INVALID_ARGUMENT',
+        })
+        await run(way(job))
+        await assert.rejects(run(job.replace('again')), isLeaseLost)
+        const stored = await run(client.getJson<{ keepIdMs: number }>(KEYS.idKey(id)))
+        assert.equal(stored?.keepIdMs, given ? 7 : 86_400_000)
+        await assertOnlyNew(id)
+      }
+    }
+  })
+
+  it('lets no call of a worker that has lost its job change anything', async () => {
+    const { client } = setup.first
+    const other = setup.queueOf(setup.second, { visibilityTimeoutMs: 60_000 })
+    const take = async () =>
+      (await other.receive({ waitMs: 10 * TIMEOUT_MS })) ?? assert.fail('no job')
+    const losses: ((id: string) => Promise<unknown>)[] = [
+      (id) => other.replace(id, 'new', LATER),
+      (id) => other.replace(id, 'new').then(take),
+      (id) => other.replace(id, 'new').then(() => other.cancel(id)),
+      take,
+      async () => (await take()).ack(),
+      async () => (await take()).fail('x', { retry: false }),
+    ]
+    const stored = async () => {
+      const { rows } = await run(client.scanPage(KEYS.range(KEYS.all)))
+      const ranges = [KEYS.ready, KEYS.active, KEYS.dead, KEYS.ids]
+      return rows.filter(({ key }) => ranges.some((range) => key.startsWith(range)))
+    }
+    for (const [at, lose] of losses.entries()) {
+      for (const ending of ['ack', 'fail'] as const) {
+        const id = await run(queue.enqueue('old', { id: `${ending}${at}` }))
+        const job = await receive()
+        await run(lose(id))
+        const before = await stored()
+        await assert.rejects(run(job.replace('stale')), isLeaseLost)
+        const inTransaction = client.transact(async (tx) => {
+          tx.put('result', 1)
+          await job.replace('stale', { tx })
+        })
+        await assert.rejects(run(inTransaction), isLeaseLost)
+        for (const call of [
+          () => job.extend(),
+          () => (ending === 'ack' ? job.ack() : job.fail('x')),
+        ])
+          await run(call().catch((error: unknown) => assert(isLeaseLost(error))))
+        assert.deepEqual(await stored(), before)
+      }
+    }
+    assert.equal(await run(client.get('result')), undefined)
   })
 
   it('does not replace another job that takes the slot after the search', async () => {

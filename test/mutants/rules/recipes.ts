@@ -120,7 +120,7 @@ export const RECIPES: MutantGroup = {
       name: 'job-id-used-twice',
       rule: 'a job whose id is taken is not added',
       where: 'src/client/recipes/queue-enqueue.ts',
-      find: 'if (!replaces && (await isTaken(context, within, id))) return { id, isAdded: false }',
+      find: 'else if (await isTaken(context, within, id)) return { id, isAdded: false }',
       put: '',
       caughtBy: { ...IDS, sim: JOBS },
     },
@@ -219,6 +219,17 @@ export const RECIPES: MutantGroup = {
       find: 'entry?.value.id !== id',
       put: 'entry === undefined',
       caughtBy: { tests: ['test/client/recipes/queue-replace.test.ts'] },
+    },
+    {
+      name: 'job-replaced-by-former-worker',
+      rule: 'a worker that has lost its job cannot replace it',
+      where: 'src/client/recipes/job.ts',
+      find: 'this.ackedIn.delete(tx)',
+      put: 'this.ackedIn.delete(tx) || this.attempts > 0',
+      caughtBy: {
+        sim: { workloads: ['jobs'] },
+        tests: ['test/client/recipes/queue-replace.test.ts'],
+      },
     },
     {
       name: 'job-never-runs-alone',

@@ -5,6 +5,7 @@
  * two keyspaces take turns under the queue's name (operator.ts).
  * Some jobs compete for an id, and one client lists the waiting jobs and cancels some.
  * In a second queue, clients replace and work on one job, which must never exist twice.
+ * In a third, workers make a job recur, and must never undo a replacement by its owner.
  * Every added job is acknowledged or canceled exactly once, or ends as a dead letter [ONCE, DUR].
  * Of the jobs that share an id, at most one is added to each keyspace.
  */
@@ -50,6 +51,8 @@ export class Jobs implements Workload {
   /** The cancellations, and the acknowledgments outside transactions. */
   private readonly acks: { readonly number: number; outcome: Outcome }[] = []
   private readonly deliveries = new Set<string>()
+  /** The payloads of the recurring job: the last sent, the last confirmed, and those in doubt. */
+  private readonly schedule = { sent: 0, confirmed: 0, unknown: new Set<number>() }
 
   constructor(world: World) {
     this.world = world
@@ -76,7 +79,13 @@ export class Jobs implements Workload {
         return () => replaceOrWork(actor, queue)
       }),
     )
-    await Promise.all([operator.run(), canceler, ...clients, ...replacers])
+    const recurring = [true, false].map((isOwner) =>
+      repeat(world, 400, (actor) => {
+        const queue = new WorkQueue<number>(actor.process.client, 'recurring', OPTIONS)
+        return () => (isOwner ? this.reschedule(queue) : recur(actor, queue))
+      }),
+    )
+    await Promise.all([operator.run(), canceler, ...clients, ...replacers, ...recurring])
   }
 
   async verify(): Promise<void> {
@@ -186,6 +195,21 @@ export class Jobs implements Workload {
     ack.outcome = await outcomeOf(process, choose(random, ways)())
   }
 
+  private async reschedule(queue: WorkQueue<number>): Promise<void> {
+    const { schedule } = this
+    const payload = (await queue.get('daily'))?.payload ?? 0
+    // A replacement whose outcome is unknown may still commit after a later one.
+    assert(
+      payload === schedule.confirmed || schedule.unknown.has(payload),
+      `the payload ${payload} has undone the replacement ${schedule.confirmed}`,
+    )
+    const next = ++schedule.sent
+    schedule.unknown.add(next)
+    await queue.replace('daily', next)
+    schedule.unknown.delete(next)
+    schedule.confirmed = next
+  }
+
   private async work({ process, random, freeze }: Actor, queue: WorkQueue<number>) {
     const job = await queue.receive({ waitMs: choose(random, [0, 1_000]) })
     if (job === undefined) return
@@ -263,6 +287,18 @@ async function replaceOrWork({ random }: Actor, queue: WorkQueue<number>): Promi
   if (!endsFirst) await choose(random, [fail, () => job?.ack()])()
   const { waiting, active, dead } = await queue.count()
   assert.equal(waiting + active + dead, 1, 'a replaced job is lost or doubled')
+}
+
+async function recur({ process, random, freeze }: Actor, queue: WorkQueue<number>): Promise<void> {
+  const job = await queue.receive()
+  if (job === undefined) return
+  await freeze(choose(random, [1, 300, FREEZE_MS]))
+  const ways = [
+    () => job.replace(job.payload),
+    () =>
+      process.client.transact((tx) => Promise.all([job.ack(tx), job.replace(job.payload, { tx })])),
+  ]
+  await choose<() => Promise<unknown>>(random, ways)()
 }
 
 /** A call that returns false has done nothing. */
