@@ -18,13 +18,21 @@ import { blindVersion, evaluateWrite, type Evaluation } from '../../../versions/
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
-import { asList, notAList, popList } from '../../../versions/list-access.ts'
+import {
+  asList,
+  listRange,
+  notAList,
+  popList,
+  type ListBounds,
+} from '../../../versions/list-access.ts'
 import { editedVersion, editValue } from '../../../versions/operations.ts'
+import { LIST, listLength } from '../../../versions/types/list.ts'
 import type { Scalar, Value } from '../../../versions/value.ts'
 import type { Version } from '../../../versions/version.ts'
 import type { IncomingWrite, WriteInput } from '../../../versions/write-input.ts'
 import { copyValue, decodeValue, encodeValue, typedValue, untypedValue } from '../../wire/values.ts'
-import type { Entry } from '../../wire/entries.ts'
+import { expectList, type Entry } from '../../wire/entries.ts'
+import type { ListPart } from '../writes/lists.ts'
 import { readMergeInputs, versionOf } from './merge-inputs.ts'
 import { decodePolicy, encodePolicy } from '../options/options.ts'
 import type { FetchedRow } from './reservation.ts'
@@ -44,12 +52,26 @@ export interface BufferedWrite {
   pinned?: readonly Operation[]
 }
 
+/** The progress of applying a key's writes, which all its reads share. */
+interface Replay {
+  /** The index of the first write that matters. */
+  readonly start: number
+  /** It starts from the stored version. */
+  readonly needsRow: boolean
+  /** The index of the first write that `version` lacks. */
+  next: number
+  version: Version | undefined
+}
+
 /** The buffered writes of one key. */
 export class Overlay {
   readonly name: KeyName
   readonly writes: BufferedWrite[] = []
   private readonly reads: TransactionReads
   private readonly actor: string
+  private replay = replayFrom(0, true)
+  /** The number of writes that `replay` was chosen for. */
+  private classified = 0
 
   constructor(name: KeyName, reads: TransactionReads, actor: string) {
     this.name = name
@@ -59,22 +81,55 @@ export class Overlay {
 
   /** Reads the key with its writes applied. Throws as the shard would if an edit does not apply. */
   async read(): Promise<Entry | undefined> {
-    const { writes } = this
-    // A blind write makes the stored version irrelevant, unless a later write compares with it.
-    const blind = writes.findLastIndex(({ operation }) => isBlind(operation))
-    const needsRow = blind < 0 || writes.slice(blind).some(({ operation }) => compares(operation))
-    const count = writes.length
-    let version = needsRow ? versionOf(await this.reads.point(this.name)) : undefined
-    for (const write of writes.slice(Math.max(0, blind), count)) {
-      // Only the result of a comparison is kept, because it decides what is committed.
-      if (!compares(write.operation)) version = this.apply(write.operation, version)
-      else version = await (write.result ??= this.compare(write, version))
-    }
-    // The program may have written the key while a read was in flight.
-    if (writes.length > count) return this.read()
+    const version = await this.version()
     if (version?.value === undefined) return undefined
     const value = copyValue(untypedValue(version.value))
     return { value, context: new Uint8Array(0), timestamp: 0, author: '', expiry: version.expiry }
+  }
+
+  /** Like `read`, but decodes only a part of a list. */
+  async readList(bounds: ListBounds): Promise<ListPart> {
+    const value = (await this.version())?.value
+    const list = asList(value)
+    // A value of another type fails as it does in `getList`.
+    const part = list === undefined ? value! : listRange(list, bounds)
+    const elements = expectList(keyText(this.name.key), copyValue(untypedValue(part)))
+    return { length: listLength(list!), elements }
+  }
+
+  /** Applies the writes that no earlier read has applied. */
+  private async version(): Promise<Version | undefined> {
+    const { writes } = this
+    const count = writes.length
+    const replay = this.currentReplay()
+    if (replay.needsRow) {
+      const row = await this.reads.point(this.name)
+      if (replay.next === replay.start) replay.version = versionOf(row)
+    }
+    while (replay.next < count) {
+      const { next, version } = replay
+      const write = writes[next]!
+      const result = compares(write.operation)
+        ? await (write.result ??= this.compare(write, version))
+        : this.apply(write.operation, version)
+      // A concurrent read may have passed this write.
+      if (replay.next !== next) continue
+      replay.version = result
+      replay.next++
+    }
+    // The program may have written the key while a read was in flight.
+    return writes.length > count ? this.version() : replay.version
+  }
+
+  /** A blind write makes the stored version irrelevant, unless a later write compares with it. */
+  private currentReplay(): Replay {
+    for (; this.classified < this.writes.length; this.classified++) {
+      const { operation } = this.writes[this.classified]!
+      if (isBlind(operation)) this.replay = replayFrom(this.classified, false)
+      else if (compares(operation) && !this.replay.needsRow)
+        this.replay = replayFrom(this.replay.start, true)
+    }
+    return this.replay
   }
 
   private apply(operation: Operation, current: Version | undefined): Version | undefined {
@@ -87,9 +142,12 @@ export class Overlay {
       return blindVersion(current, value, expiry, at, incarnation, '')
     }
     const { listPop, increment } = operation
+    // This puts a long list into chunks, so that an edit does not visit all its elements.
+    const before =
+      current?.value?.type === 'list' ? LIST.withOwnBytes(current.value) : current?.value
     const value = listPop
-      ? popped(keyName, current?.value, listPop)
-      : edited(keyName, current?.value, editOf(operation))
+      ? popped(keyName, before, listPop)
+      : edited(keyName, before, editOf(operation))
     const expiry = increment?.ttlMicros ? timestamp(at + increment.ttlMicros) : NEVER
     return value === undefined
       ? current
@@ -182,6 +240,10 @@ export class Overlay {
     const now = this.reads.context.core.dispatcher.clusterClock.now()
     return timestamp(Math.max(now, (version?.timestamp ?? 0) + 1))
   }
+}
+
+function replayFrom(start: number, needsRow: boolean): Replay {
+  return { start, needsRow, next: start, version: undefined }
 }
 
 /** Whether another policy than `abort` could accept the write. */

@@ -6,6 +6,7 @@
 import { hasCode } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import type { ListBounds } from '../../../versions/list-access.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import type { Scalar } from '../../wire/values.ts'
 import { KnownKeys } from '../options/known-keys.ts'
@@ -42,7 +43,8 @@ export interface ListHost {
   writesOf(keyspace: string, key: Key): number
   /** Reads at the transaction's snapshot, and adds the key to the read set. */
   readRange(keyspace: string, key: Key, range: wire.ListRangeRequest.$Properties): Promise<ListPart>
-  getList(key: KeyInput, options: InKeyspace): Promise<readonly Scalar[] | undefined>
+  /** Reads the whole list once, and applies the buffered writes to it. */
+  readOverlaid(keyspace: string, key: Key, bounds: ListBounds): Promise<ListPart>
   write(operation: AnyWriteOperation): void
 }
 
@@ -96,7 +98,7 @@ async function readPart(
   key: Key,
   positions: ListPositions,
 ): Promise<ListPart> {
-  const { start, end } = listBoundsOf(positions)
+  const bounds = listBoundsOf(positions)
   if (host.writesOf(keyspace, key) === 0) {
     try {
       const part = await host.readRange(keyspace, key, rangeRequest(keyspace, key, positions))
@@ -106,6 +108,5 @@ async function readPart(
       if (!hasCode(error, 'TYPE_MISMATCH')) throw error
     }
   }
-  const list = (await host.getList(keyBytes(key), { keyspace })) ?? []
-  return { length: list.length, elements: list.slice(start, end) }
+  return host.readOverlaid(keyspace, key, bounds)
 }

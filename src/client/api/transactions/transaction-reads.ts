@@ -43,6 +43,8 @@ export class TransactionReads {
   /** Number of reads that have their snapshot, but are not in the read set yet. */
   private inFlight = 0
   private readonly points = new Map<string, Promise<FetchedRow>>()
+  /** The `pointId` of each of `keys`. */
+  private readonly keyIds = new Set<string>()
   /** The id of each keyspace name that was read so far. */
   private readonly keyspaceIds = new Map<string, number>()
   /** Rows that came with a reservation, as of the read timestamp. */
@@ -87,10 +89,7 @@ export class TransactionReads {
 
   listRange(name: KeyName, range: wire.ListRangeRequest.$Properties): Promise<ListPart> {
     const decode = ({ listRange }: WireResponse): ListPart => {
-      const bytes = keyBytes(name.key)
-      const isKnown = this.keys.some(
-        (read) => read.keyspace === name.keyspace && Buffer.compare(read.key!, bytes) === 0,
-      )
+      const isKnown = this.keyIds.has(pointId(name))
       const keyspaceId = this.sameKeyspace(name.keyspace, listRange?.keyspaceId)
       if (!isKnown) this.addKey(name, listRange?.timestamp ?? 0, keyspaceId)
       return decodeListPart(listRange!)
@@ -221,6 +220,7 @@ export class TransactionReads {
 
   private addKey(name: KeyName, timestamp: number, keyspaceId: number): void {
     if (this.context.isSnapshot) return
+    this.keyIds.add(pointId(name))
     this.keys.push(readKeyOf(name, timestamp, this.snapshot.at, keyspaceId))
   }
 

@@ -19,6 +19,8 @@ import type { ScanOptions } from '../reads/scan.ts'
 
 /** Maximum number of stored rows in a page, and in a scan that the commit validates. */
 const ROWS_MAX = 1000
+/** The most rows that a first page has beyond the limit, in case own writes hide some. */
+const SPARE_ROWS_MAX = 16
 const NO_RULE =
   'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
   "the transaction's own writes: upgrade the server"
@@ -32,8 +34,8 @@ interface Source {
   readonly isValidated: boolean
   /** Reads a page at the transaction's snapshot timestamp. */
   readPage(request: wire.ScanRequest.$Properties): Promise<Page>
-  /** The keys that have buffered writes. */
-  writtenKeys(): Key[]
+  /** The keys that have buffered writes, in ascending order. */
+  writtenKeys(range: Range): Key[]
   /** Reads a key with the buffered writes applied. */
   get(key: Key): Promise<Entry | undefined>
 }
@@ -81,10 +83,13 @@ export async function scanInTransaction(
 ): Promise<{ readonly rows: KeyedEntry[]; readonly range: wire.ReadRange.$Properties }> {
   const range = { partitionKey, ...boundsOf(options), reverse: isReverse(options) }
   const limit = limitOf(options, source.isValidated ? ROWS_MAX : Number.MAX_SAFE_INTEGER)
-  // Each own write may hide one stored row.
-  const pageRows = Math.min(limit + keysInside(source, range).length, ROWS_MAX)
+  // Each own write may hide one stored row, but only deletions do.
+  const pageRows = Math.min(limit + source.writtenKeys(range).length, ROWS_MAX)
   const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
-  const first = await source.readPage(request)
+  const first = await source.readPage({
+    ...request,
+    limit: Math.min(pageRows, limit + SPARE_ROWS_MAX),
+  })
   const stored = new StoredRows(source, request, first)
   const rows = await merge(stored, ownKeys(source, range, first), source, range, limit)
   checkPartition(range, first, rows.length === 0)
@@ -139,50 +144,46 @@ class StoredRows {
   }
 }
 
-/** @param own the keys with buffered writes, in ascending order */
+/** @param own the keys with buffered writes, in scan order */
 async function merge(
   stored: StoredRows,
-  own: readonly Key[],
+  own: Iterator<Key, undefined>,
   source: Source,
   { reverse }: Range,
   limit: number,
 ): Promise<KeyedEntry[]> {
   const rows: KeyedEntry[] = []
-  const pending = reverse ? [...own] : own.toReversed()
+  let key = own.next().value
   while (rows.length < limit) {
     const next = await stored.peek()
     const storedKey = next && keyOfBytes(next.keyBytes)
-    const key = pending.at(-1)
     const isStoredFirst =
       storedKey !== undefined &&
       (key === undefined || (reverse ? storedKey > key : storedKey < key))
     if (isStoredFirst) rows.push(stored.take())
     else if (key === undefined) break
     else {
-      pending.pop()
       if (storedKey === key) stored.take()
       const entry = await source.get(key)
       if (entry !== undefined) rows.push({ ...entry, key: keyString(key), keyBytes: keyBytes(key) })
+      key = own.next().value
     }
   }
   return rows
 }
 
 /**
- * The written keys in the range, in ascending order. Partition membership uses the rule returned
+ * The written keys in the range, in scan order. Partition membership uses the rule returned
  * with the rows, because the client's cached rule may be stale.
  */
-function ownKeys(source: Source, range: Range, { partition }: Page): Key[] {
-  const keys = keysInside(source, range)
-  if (keys.length === 0) return keys
+function* ownKeys(source: Source, range: Range, { partition }: Page): Generator<Key, undefined> {
+  const keys = source.writtenKeys(range)
+  if (keys.length === 0) return
   if (!partition) throw new RingKvError('UNIMPLEMENTED', NO_RULE)
   const rule = decodePartitionRule(partition)
   const wanted = partitionOf(range.partitionKey, rule)
-  return keys.filter((key) => partitionOf(key, rule) === wanted).sort()
-}
-
-function keysInside(source: Source, { start, end }: Range): Key[] {
-  return source.writtenKeys().filter((key) => key >= start && (end === '' || key < end))
+  for (const key of range.reverse ? keys.reverse() : keys)
+    if (partitionOf(key, rule) === wanted) yield key
 }
 
 /** The part of the range that a scan has covered when it stops at `last`, inclusive. */

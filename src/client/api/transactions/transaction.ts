@@ -44,6 +44,7 @@ import type { TransactionCalls } from './transaction-calls.ts'
 import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
 import type { TransactionReads } from './transaction-reads.ts'
 import { pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
+import { WrittenKeys } from './written-keys.ts'
 import type { AnyValueInput, Scalar, ScalarInput, Value } from '../../wire/values.ts'
 
 const READ_KEYS = new KnownKeys<TransactionRead>('a read in a transaction', {
@@ -122,6 +123,7 @@ export class Transaction {
   private readonly calls: TransactionCalls
   private readonly actor: string
   private readonly overlays = new Map<string, Overlay>()
+  private readonly writtenKeys = new WrittenKeys()
   private readonly writes: BufferedWrite[] = []
   /** The `pointId` of each context that `readWithContext` has returned for a missing key. */
   private readonly missingKeys = new WeakMap<Uint8Array, string>()
@@ -262,10 +264,7 @@ export class Transaction {
         scanInTransaction(key, options, {
           readPage,
           isValidated: !this.reads.context.isSnapshot,
-          writtenKeys: () =>
-            [...this.overlays.values()].flatMap(({ name }) =>
-              name.keyspace === keyspace ? [name.key] : [],
-            ),
+          writtenKeys: (range) => this.writtenKeys.inside(keyspace, range),
           get: async (written) => (await this.find({ keyspace, key: written })).entry,
         }),
       )
@@ -476,6 +475,7 @@ export class Transaction {
     if (overlay === undefined) {
       overlay = new Overlay(name, this.reads, this.actor || this.core.defaults.actor)
       this.overlays.set(id, overlay)
+      this.writtenKeys.add(name)
     }
     return overlay
   }
@@ -486,7 +486,12 @@ export class Transaction {
       writesOf: (keyspace, key) =>
         this.overlays.get(pointId({ keyspace, key }))?.writes.length ?? 0,
       readRange: (keyspace, key, range) => this.reads.listRange({ keyspace, key }, range),
-      getList: (key, options) => this.value(key, options, expectList),
+      readOverlaid: async (keyspace, key, bounds) => {
+        const name = { keyspace, key }
+        if (!this.overlays.has(pointId(name))) await this.reads.point(name)
+        const overlay = this.overlays.get(pointId(name)) ?? new Overlay(name, this.reads, '')
+        return overlay.readList(bounds)
+      },
       write: (operation) => this.write(operation),
     }
   }
