@@ -47,5 +47,21 @@ export const LIVE_QUERIES: MutantGroup = {
       put: '',
       caughtBy: { tests },
     },
+    {
+      name: 'live-query-found-only-by-position',
+      rule: 'a change reaches the live queries that have its key among their rows',
+      where: 'src/client/api/live/interests.ts',
+      find: '.keys.has(key))',
+      put: '.keys.size < 0)',
+      caughtBy: { tests },
+    },
+    {
+      name: 'live-query-keeps-legacy-order',
+      rule: 'all live queries of an index run again once it has the current order',
+      where: 'src/client/api/live/collection-feed.ts',
+      find: 'for (const other of others) other.invalidate()',
+      put: '',
+      caughtBy: { tests: ['test/server/common/indexes/legacy-format.test.ts'] },
+    },
   ],
 }

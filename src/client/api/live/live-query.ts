@@ -18,6 +18,7 @@ import {
   type FeedListener,
   type FeedTarget,
 } from './collection-feed.ts'
+import type { Interest } from './interests.ts'
 import { storedDocument, storedFilter } from './stored-form.ts'
 
 /** The least time between two runs, in milliseconds. It coalesces a stream of changes. */
@@ -35,6 +36,8 @@ interface Change {
 }
 
 export class LiveQuery implements FeedListener {
+  readonly indexName: string
+  isWaiting = false
   private readonly core: ClientCore
   private readonly prefix: Key
   private readonly request: QueryRequest
@@ -59,6 +62,7 @@ export class LiveQuery implements FeedListener {
     this.core = core
     this.prefix = target.prefix
     this.request = request
+    this.indexName = request.index!
     this.feed = CollectionFeed.join(core, target, this)
     onAbort(signal, () => this.fail(reasonOf(signal)))
   }
@@ -68,6 +72,7 @@ export class LiveQuery implements FeedListener {
     const { core } = this
     const { dispatcher } = core
     const { signal } = this.stop
+    this.isWaiting = true
     while (!this.isStale && !signal.aborted) {
       const leftMs = (this.expiry - dispatcher.clusterClock.now()) / 1000
       if (leftMs <= 0) break
@@ -77,6 +82,7 @@ export class LiveQuery implements FeedListener {
         this.woken(),
       )
     }
+    this.isWaiting = false
     const pauseMs = this.nextRunMs - dispatcher.nowMs()
     if (pauseMs > 0) await core.pause(pauseMs, signal)
     for (let failures = 1; ; failures++) {
@@ -84,6 +90,8 @@ export class LiveQuery implements FeedListener {
       try {
         return await this.run()
       } catch (error) {
+        // The next run reads every change until then.
+        this.isStale = true
         if (!isTransient(error) && !(await this.isOfLaggingNode(error))) throw error
       }
       await backOff(core, failures, signal)
@@ -103,7 +111,7 @@ export class LiveQuery implements FeedListener {
   }
 
   checkIndex(): void {
-    const index = this.feed.indexNamed(this.request.index!)
+    const index = this.feed.indexNamed(this.indexName)
     if (index === undefined || index.id !== this.index?.id) this.invalidate()
   }
 
@@ -129,14 +137,14 @@ export class LiveQuery implements FeedListener {
     if (!hasCode(error, 'NOT_FOUND')) return false
     await this.lookUp()
     this.feed.checkPrefix()
-    return this.feed.indexNamed(this.request.index!) !== undefined
+    return this.feed.indexNamed(this.indexName) !== undefined
   }
 
   private async run(): Promise<QuerySnapshot> {
     const { core, feed, request } = this
-    if (!feed.indexNamed(request.index!)) await this.lookUp()
+    if (!feed.indexNamed(this.indexName)) await this.lookUp()
     feed.checkPrefix()
-    const index = feed.indexNamed(request.index!)
+    const index = feed.indexNamed(this.indexName)
     this.index = index && {
       id: index.id,
       filter: storedFilter(this.prefix, index, request.filter!),
@@ -144,15 +152,33 @@ export class LiveQuery implements FeedListener {
     this.nextRunMs = core.dispatcher.nowMs() + RUN_INTERVAL_MS
     this.isStale = false
     const pending: Change[] = (this.pending = [])
+    this.listenTo('all')
     // The gateway's clock may be behind. The floor also covers the changes that did not affect the
     // last result, because a refill may need them.
     const expired = this.expiry <= core.dispatcher.clusterClock.now() ? this.expiry : 0
     const floor = Math.max(feed.floor, this.readAt, expired)
     const snapshot = await querySnapshot(core, request, floor, this.stop.signal)
     this.remember(snapshot)
+    this.listenTo(this.interest())
+    feed.noteOrder(this, snapshot.hasCurrentOrder)
     this.pending = undefined
     if (pending.some((change) => this.isAffectedBy(change))) this.invalidate()
     return snapshot
+  }
+
+  /** A query that has ended must not return to the feed. */
+  private listenTo(interest: Interest | 'all'): void {
+    this.stop.signal.throwIfAborted()
+    this.feed.interests.set(this, interest)
+  }
+
+  private interest(): Interest | 'all' {
+    if (this.index === undefined) return 'all'
+    const { id, filter } = this.index
+    const range = this.request.reverse
+      ? { start: this.end ?? filter.start, end: filter.end }
+      : { start: filter.start, end: this.end ?? filter.end }
+    return { keys: this.keys, indexId: id, layout: filter.layout, range }
   }
 
   private remember({ rows, readAt }: QuerySnapshot): void {

@@ -110,7 +110,10 @@ export interface IndexName {
 }
 
 export type QueryRequest = wire.QueryRequest.$Properties
-export type QuerySnapshot = Pick<QueryPage, 'rows' | 'readAt'>
+export interface QuerySnapshot extends Pick<QueryPage, 'rows' | 'readAt'> {
+  /** False if the rows may be in the order of release 0.10.0. */
+  readonly hasCurrentOrder: boolean
+}
 
 /** See `RingKvClient.query`. */
 export function query(
@@ -216,7 +219,7 @@ export async function querySnapshot(
 ): Promise<QuerySnapshot> {
   const floor = Math.max(least, core.dispatcher.newestWriteTimestamp)
   const rows: KeyedEntry[] = []
-  let [cursor, readAt] = [new Uint8Array(), 0]
+  let [cursor, readAt, hasCurrentOrder] = [new Uint8Array(), 0, true]
   const take = (page: wire.QueryResponse.$Properties): void => {
     if ((readAt ||= page.readAt!) !== page.readAt) {
       const message =
@@ -224,6 +227,7 @@ export async function querySnapshot(
       throw new RingKvError('UNIMPLEMENTED', message)
     }
     relayWarning('RINGKV_RANGE_TYPES', page.warning)
+    hasCurrentOrder &&= page.currentOrder === true
     rows.push(...(page.rows ?? []).map(decodeKeyedRow))
     cursor = new Uint8Array(page.cursor ?? [])
   }
@@ -234,7 +238,7 @@ export async function querySnapshot(
       take(response.query!),
     )
   } while (cursor.length > 0 && rows.length < request.limit!)
-  return { rows, readAt }
+  return { rows, readAt, hasCurrentOrder }
 }
 
 export function pageLimit({ limit }: QueryOptions): number {

@@ -69,7 +69,9 @@ export function readOrderedPage(reads: PageReads): void {
       const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at, isLegacy })
       const page = { rows: held.map(encodeRow), cursor, readAt: at }
       if (query !== undefined)
-        reads.respond({ query: { ...page, warning: otherTypeWarning(reads.page, held) } })
+        reads.respond({
+          query: { ...page, currentOrder: !isLegacy, warning: otherTypeWarning(reads.page, held) },
+        })
       else reads.respond({ scan: { ...page, keyspaceId: keyspace, reverse, keyOrder: true } })
     },
   })

@@ -1,7 +1,10 @@
 /** Live queries on three simulated nodes. The simulator's `live` workload adds faults. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { RingKvError } from '../../../../src/base/errors.ts'
+import { SeededRandom } from '../../../../src/base/random.ts'
 import type { Client } from '../../../../src/client/api/client.ts'
+import { LiveQuery } from '../../../../src/client/api/live/live-query.ts'
 import type { WireRequest } from '../../../../src/client/dispatch/session.ts'
 import type {
   Collection,
@@ -92,6 +95,7 @@ describe('a live query', () => {
     }
   })
   afterEach(async () => {
+    sinon.restore()
     await run(reader.close())
     cluster.assertHealthy()
   })
@@ -118,6 +122,65 @@ describe('a live query', () => {
     assert.equal(new Set(sent.flatMap(({ watch }) => watch?.watch ?? [])).size, 1)
     await write({ c: -1 })
     assert.deepEqual([first.at(-1), queries().length], ['bc +c ~ -d', 3])
+  })
+
+  it('is not shown a write outside its result, whatever its filter', async () => {
+    await write({ a: -5, z: 500 })
+    const filters = (n: number): [WatchQueryOptions, string?][] => [
+      [{ equals: [n] }],
+      [{ gte: n, lt: n + 1 }],
+      [{ startsWith: `user${n}` }],
+      [{ limit: 1 }],
+      [{ limit: 1, reverse: true }],
+      [{ equals: [n] }, 'byTag'],
+    ]
+    const results = [1, 2, 3]
+      .flatMap(filters)
+      .map(([options, index]) => live.watchQuery(index ?? 'byN', options))
+    await run(Promise.all(results.map((each) => each.next())))
+    const changed = sinon.spy(LiveQuery.prototype, 'changed')
+    await write({ b: 100, aa: { n: 0, tags: ['x', 7] } })
+    await write({ b: null })
+    assert.equal(changed.callCount, 0)
+    await write({ c: { n: 2, tags: ['x', 3] } })
+    assert.equal(changed.callCount, 3)
+  })
+
+  it('equals a query after random writes, beside others of its collection', async () => {
+    const random = new SeededRandom(7)
+    const values = [null, -2, 0, 1, 1.5, 'a', 'ab', 'x'.repeat(3000), `${'x'.repeat(3000)}y`, [1]]
+    const pick = <Item>(items: readonly Item[]) => items[random.integer(0, items.length - 1)]!
+    const followed = Array.from({ length: 16 }, (_, at) => {
+      const [index, filter] = pick<[string, WatchQueryOptions]>([
+        ['byN', {}],
+        ['byN', { equals: [pick(values)] }],
+        ['byN', { [pick(['gt', 'gte', 'lt', 'lte'])]: pick(values) }],
+        ['byN', { startsWith: pick(['a', 'x'.repeat(2999)]) }],
+        ['byTag', { equals: [pick(values)] }],
+      ])
+      const state = {
+        index,
+        options: { ...filter, limit: pick([1, 2, 9]), reverse: at % 2 === 0 },
+        shown: '',
+      }
+      const loop = async () => {
+        for await (const { rows } of live.watchQuery(index, state.options)) state.shown = ids(rows)
+      }
+      loop().catch(() => (state.shown = 'ended'))
+      return state
+    })
+    sinon.stub(process, 'emitWarning')
+    for (let round = 0; round < 14; round++) {
+      const document = { n: pick(values), tags: [pick(values), pick(values)] }
+      await write({ [pick(['a', 'b', 'c', 'd', 'e'])]: pick([document, document, null]) })
+      const pages = await run(
+        Promise.all(followed.map(({ index, options }) => docs.query(index, options))),
+      )
+      assert.deepEqual(
+        followed.map(({ shown }) => shown),
+        pages.map(({ rows }) => ids(rows)),
+      )
+    }
   })
 
   it('compares elements and times as the nodes do', async () => {

@@ -1,5 +1,7 @@
 /** The change from the index format of release 0.10.0 to the current one. */
 import assert from 'node:assert/strict'
+import { isDeepStrictEqual } from 'node:util'
+import sinon from 'sinon'
 import { RELEASE } from '../../../../src/base/release.ts'
 import { FIELD_INDEX_STATES } from '../../../../src/shard/rows/keys.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
@@ -67,5 +69,54 @@ describe('indexes in the legacy format', () => {
     assert.deepEqual((await page({ gte: 0 }, positive.cursor)).keys, placeKeys(1100, 1150))
     await assert.rejects(page({ lt: -100 }, negative.cursor), /start again without a cursor/)
     await data.run(assertPlaces(kv))
+  })
+
+  it('give way to the current order in live queries, which poll with one query', async () => {
+    const diskReserve = 2 ** 26
+    const data = await OrderedData.started({
+      nodes: 1,
+      release: releaseAt(10),
+      settings: { diskReserve, initialShards: 1 },
+    })
+    const { cluster, kv } = data
+    const node = cluster.node(1)
+    await data.run(isAccepted(node, defineCommand(COLLECTION, PLACE_INDEXES)))
+    await data.run(writePlaces(kv))
+    await data.put(placeKeys(3000, 5500))
+    await cluster.time.pass(5000)
+    const places = await data.run(kv.collection('places'))
+    const shown: string[][] = []
+    const follow = async (at: number) => {
+      for await (const { rows } of places.watchQuery('byHeight', { lt: -100, gt: -2000, limit: 5 }))
+        shown[at] = rows.map(({ key }) => key)
+    }
+    const isRight = (at: number) => isDeepStrictEqual(shown[at], placeKeys(0, 5))
+    const invoke = sinon.spy(kv.core, 'invoke')
+    const queriesIn = async (ms: number) => {
+      invoke.resetHistory()
+      await cluster.time.pass(ms)
+      return invoke.args.filter(([{ request }]) => request.query).length
+    }
+    const following = Promise.allSettled([0, 1, 2, 3].map(follow))
+    await cluster.time.pass(1000)
+    assert.equal(await queriesIn(10_000), 2)
+    assert(shown.length === 4 && ![0, 1, 2, 3].some(isRight))
+
+    await cluster.install(1, RELEASE)
+    await cluster.time.until(() => node.node.cluster.view.clusterVersion.number > 10, 'the version')
+    await cluster.time.pass(8000)
+    assert([0, 1, 2, 3].every(isRight))
+    assert.equal(await queriesIn(10_000), 0)
+
+    // The cluster version does not tell the order: a node that is still building serves the old.
+    node.leaveFree(1.45 * diskReserve)
+    await cluster.time.pass(5000)
+    for (const index of indexesOn(node)) if (!index.definition.isLegacy) index.rebuild()
+    const late = follow(4).catch(() => undefined)
+    await cluster.time.pass(12_000)
+    assert(shown[4] !== undefined && !isRight(4))
+    node.capacityBytes = Infinity
+    await cluster.time.until(() => isRight(4), 'the current order')
+    await data.run(Promise.all([kv.close(), following, late]))
   })
 })
