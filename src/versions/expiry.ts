@@ -1,5 +1,6 @@
 /** The rules for the expiry of a put that clients, gateways and shards share. */
 import { timestamp, type Timestamp } from '../base/ids.ts'
+import type { Version } from './version.ts'
 
 /**
  * The range of Unix times since 2001 in seconds or milliseconds. As microseconds, they are all
@@ -17,6 +18,14 @@ export function expiryProblem(expiry: number): string | undefined {
 export function timeUnitProblem(what: string, micros: number): string | undefined {
   if (!(micros >= WRONG_UNIT_FROM && micros < WRONG_UNIT_BELOW)) return undefined
   return `${what} ${micros} looks like seconds or milliseconds, but must be in microseconds since 1970`
+}
+
+/**
+ * When a key last changed, as a reader sees its newest version. An expiry counts as a deletion, so
+ * an expired version has changed at its expiry.
+ */
+export function lastChangeOf(seen: Pick<Version, 'timestamp' | 'value' | 'expiry'>): Timestamp {
+  return seen.value === undefined && seen.expiry > seen.timestamp ? seen.expiry : seen.timestamp
 }
 
 /** The expiry of a value written at `at`, or the greatest timestamp if that is earlier. */

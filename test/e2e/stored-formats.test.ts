@@ -10,7 +10,7 @@ import {
   type RingKvClient,
   type ScanOptions,
 } from '../../src/client/index.ts'
-import { assertCollection, readContents, type Kvctl } from '../formats/contents.ts'
+import { assertCollection, assertLateEdits, readContents, type Kvctl } from '../formats/contents.ts'
 import {
   ENDINGS,
   nodeFlags,
@@ -128,6 +128,7 @@ describe('stored data of earlier releases', () => {
         if (format >= 10) await assertCollection(client)
         if (format >= 11) await assertPlaces(client)
         if (format >= 11) await assertTypedPlaces(client)
+        if (format >= 12) await assertLateEdits(client)
         if (ending === 'killed') await assertKeyIndex(client)
       })
     }

@@ -133,6 +133,32 @@ export async function writeOfflineEdits(kv: Sdk.RingKvClient): Promise<void> {
   assert.deepEqual(await kv.getJson('ticket'), { state: 'done', notes: 'called' })
 }
 
+/** From format 12 on: pages of pruned clock entries, and a key that was created again. */
+export async function writeLateEdits(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<void> {
+  await kvctl('config', 'set', 'clockActors=2')
+  await setTimeout(1000)
+  await kv.put('poll', 0n)
+  await kv.put('account', { owner: 'ada' })
+  await kv.delete('account')
+  await kv.put('account', { owner: 'bob' })
+  await assertLateEdits(kv)
+}
+
+/** Sends edits of the first versions. Those that are stored already must have no effect. */
+export async function assertLateEdits(kv: Sdk.RingKvClient): Promise<void> {
+  const first = async (key: string) =>
+    kv.read(key, { at: (await kv.history(key)).versions.at(-1)!.timestamp })
+  const { context, timestamp } = await first('poll')
+  for (let device = 8; device > 0; device--) {
+    await kv.put('poll', 1n, { context, actor: `device-${device}`, ownDots: [timestamp + device] })
+  }
+  assert.equal(await kv.getInt('poll'), 8n)
+  const stale = { context: (await first('account')).context }
+  await assert.rejects(kv.put('account', { owner: 'ada', admin: true }, stale), {
+    code: 'CONFLICT',
+  })
+}
+
 /** From format 10 on: a collection, with index rows from its build and from later writes. */
 export async function writeCollection(kv: Sdk.RingKvClient): Promise<void> {
   await kv.put('task:1', { owner: 'ada', rank: 2, votes: 0, tags: ['a', 'b'] })

@@ -17,6 +17,7 @@ import {
   writeCollection,
   writeContents,
   writeDocuments,
+  writeLateEdits,
   writeListDeltas,
   writeOfflineEdits,
   writeRestoredKeyspace,
@@ -78,6 +79,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (format >= 9) await writeDocuments(kv)
   if (format >= 10) await writeOfflineEdits(kv)
   if (format >= 10) await writeCollection(kv)
+  if (format >= 12) await writeLateEdits(kv, kvctl)
   if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   if (format >= 10) {
     await writePlaces(kv)

@@ -178,7 +178,8 @@ class RowSearch implements CommandVisitor {
   private pages({ keyspace, key, context }: Compared): void {
     const entry = this.state.heads.get(keyspace, key)
     if (entry?.hasHead !== true || entry.isSimple) return
-    const since = decodeContext(keyspace, key, context)?.clock.dropped ?? 0
+    const since = context.length === 0 ? 0 : decodeContext(keyspace, key, context)?.clock.dropped
+    if (since === undefined) return
     this.prunedSince ??= new Map()
     this.prunedSince.set(entry, Math.min(since, this.prunedSince.get(entry) ?? since))
   }

@@ -3,6 +3,7 @@
  * of a key.
  */
 import { unreachable } from '../../base/assert.ts'
+import { lastChangeOf } from '../../versions/expiry.ts'
 import { valueOrder, valuesEqual } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
@@ -11,10 +12,12 @@ import type { Compare } from '../messages/command.ts'
 /**
  * @param head the key's newest version at the command's timestamp; a tombstone counts as absent but
  *   has a timestamp
+ * @param isLegacy an expired version keeps its timestamp, as below evaluation version 8
  */
 export function evaluateCompare(
   compare: Compare,
-  head: Pick<Version, 'timestamp' | 'value'> | undefined,
+  head: Pick<Version, 'timestamp' | 'value' | 'expiry'> | undefined,
+  isLegacy = false,
 ): boolean {
   const value = head?.value
   switch (compare.kind) {
@@ -24,8 +27,10 @@ export function evaluateCompare(
       return value === undefined
     case 'value':
       return valueRelation(compare.relation, value, compare.value)
-    case 'timestamp':
-      return numberRelation(compare.relation, head?.timestamp ?? 0, compare.timestamp)
+    case 'timestamp': {
+      const at = head === undefined ? 0 : isLegacy ? head.timestamp : lastChangeOf(head)
+      return numberRelation(compare.relation, at, compare.timestamp)
+    }
     default:
       return unreachable(compare)
   }

@@ -29,7 +29,7 @@ import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from './entry-context.ts'
 import { conflictRejection } from './conflict-rejection.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
-import { hasExpired, readRowOf, withAbsentContext } from '../reads/read-rows.ts'
+import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
 import { hasLegacyDeletions } from './successor.ts'
@@ -120,7 +120,13 @@ export class TransactionWork {
     }
     for (let i = 0; i < reads.length; i++) {
       const check = reads[i]!
-      const validity = validateRead(state, check, entries[i]!, writeTimestamp)
+      const validity = validateRead(
+        state,
+        check,
+        entries[i]!,
+        writeTimestamp,
+        hasLegacyDeletions(this.context),
+      )
       if (validity.kind === 'changed')
         return validationFailed(`key "${describeValue(keyText(check.key))}"`)
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
@@ -146,7 +152,10 @@ export class TransactionWork {
   /** Evaluates a condition. Call `lockCompares` first. */
   evaluateCondition(compare: Compare): boolean {
     const entry = this.readable(compare.keyspace, compare.key)
-    return !isStop(entry) && evaluateCompare(compare, this.context.head(entry))
+    const { context } = this
+    return (
+      !isStop(entry) && evaluateCompare(compare, context.head(entry), hasLegacyDeletions(context))
+    )
   }
 
   /** Evaluates the operations in order. Each one sees the results of those before it. */
@@ -262,9 +271,7 @@ export class TransactionWork {
   private rowOf(entry: HeadEntry): ReadRow {
     const { context } = this
     const version = this.tentative.get(entry)?.version ?? context.head(entry)
-    const row = readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
-    const isMarked = hasExpired(row) && !hasLegacyDeletions(context)
-    return isMarked ? withAbsentContext(entry.keyspace, row) : row
+    return readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
   }
 
   private readable(keyspace: KeyspaceId, key: Key): HeadEntry | Stop {

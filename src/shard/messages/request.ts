@@ -234,11 +234,6 @@ export interface ReadRow {
   readonly isContended?: true
 }
 
-/** When the row was written, or when it expired. */
-export function lastChangeOf(row: ReadRow): number {
-  return row.value === undefined ? Math.max(row.timestamp, row.expiry) : row.timestamp
-}
-
 /** The timestamps at which rows are valid, including both ends. */
 export interface ValidInterval {
   readonly from: Timestamp

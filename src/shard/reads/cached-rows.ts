@@ -9,7 +9,7 @@ import type { Batch, KeyspaceRules } from '../messages/command.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
-import { pageOf, type RangeRow, type RowFetch } from './row-fetch.ts'
+import type { RangeRow, RowFetch } from './row-fetch.ts'
 
 /**
  * The keyspace's rules from the entry's header. Returns undefined for a dropped keyspace, even if
@@ -36,8 +36,9 @@ export function versionInCache(entry: HeadEntry, at: number): HistoryVersion | u
 }
 
 /**
- * The page of pruned clock entries in the key's version at `at`: undefined if that version was
- * collected, and `missing` if it must be fetched.
+ * The page of pruned clock entries in the key's version at `at`: `missing` if it must be
+ * fetched, and undefined once the GC point has passed that version. A context that needs the page is
+ * older still, and has then lost its base.
  */
 export function prunedPageAt(
   state: ShardState,
@@ -45,11 +46,10 @@ export function prunedPageAt(
   at: Timestamp,
   fetched: RowFetch | undefined,
 ): PrunedPage | undefined | 'missing' {
-  if (entry.timestamp === at) return entry.version!.pruned
-  const cached = versionInCache(entry, at)
-  const found = cached ? pageOf(cached) : fetched?.foundPage(entry.keyspace, entry.key, at)
-  if (found === undefined) return 'missing'
-  return found.supersededAt > state.gcPoint(entry.keyspace) ? found.page : undefined
+  if (at <= state.gcPoint(entry.keyspace)) return undefined
+  const cached = entry.timestamp === at ? entry.version : versionInCache(entry, at)?.version
+  if (cached !== undefined) return cached.pruned
+  return fetched === undefined ? 'missing' : fetched.foundPage(entry.keyspace, entry.key, at)
 }
 
 /** The heads in a range that the engine may not have written yet. */

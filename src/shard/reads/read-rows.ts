@@ -1,6 +1,6 @@
 /** Converts versions to the rows that reads return. */
 import { NEVER, type Key, type KeyspaceId } from '../../base/ids.ts'
-import { absentContext, encodeContext } from '../../versions/context.ts'
+import { encodeContext } from '../../versions/context.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadRow } from '../messages/request.ts'
 
@@ -28,15 +28,4 @@ export function readRowOf(
   const row = { key, timestamp: at, value, expiry, author, context }
   const dated = editedSince === undefined ? row : { ...row, editedSince }
   return prunedDot === undefined ? dated : { ...dated, prunedDot }
-}
-
-/** Gives a row without a value a context that says so. */
-export function withAbsentContext(keyspace: KeyspaceId, row: ReadRow): ReadRow {
-  if (row.value !== undefined) return row
-  return { ...row, context: absentContext(keyspace, row.key, row.context) }
-}
-
-/** The context of such a row must be marked as absent, or a write with it has missed the expiry. */
-export function hasExpired({ value, expiry }: ReadRow): boolean {
-  return value === undefined && expiry !== NEVER
 }

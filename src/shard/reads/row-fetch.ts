@@ -32,16 +32,6 @@ export interface WantedVersion extends HeadPosition {
   readonly at: Timestamp
 }
 
-/** What remains of a version that was fetched for its page of pruned clock entries. */
-interface FoundPage {
-  readonly page: PrunedPage | undefined
-  readonly supersededAt: number
-}
-
-export function pageOf(found: HistoryVersion | undefined): FoundPage {
-  return { page: found?.version.pruned, supersededAt: found?.supersededAt ?? 0 }
-}
-
 export interface RangeRow {
   readonly key: Key
   readonly version: Version
@@ -80,8 +70,8 @@ export class RowFetch {
   private readonly segment: Segment
   private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
   private readonly wantedHeads = new Set<string>()
-  /** Undefined = requested, but not filled yet. */
-  private pages: Map<string, FoundPage | undefined> | undefined
+  /** The requested pages of pruned clock entries, which are `missing` until they are filled. */
+  private pages: Map<string, PrunedPage | undefined | 'missing'> | undefined
   private isFilled = false
 
   /** @param earlier a fetch for the same entry, whose pages this one keeps */
@@ -120,7 +110,7 @@ export class RowFetch {
   /** Requests the page of pruned clock entries in the version at `at`. */
   wantPage(keyspace: KeyspaceId, key: Key, token: Token, at: Timestamp): void {
     this.pages ??= new Map()
-    this.pages.set(nameOf({ keyspace, key, at }), undefined)
+    this.pages.set(nameOf({ keyspace, key, at }), 'missing')
     this.wantVersion(keyspace, key, token, at)
   }
 
@@ -151,7 +141,10 @@ export class RowFetch {
       const [name, found] = [nameOf(wanted), versions[i]]
       this.foundVersions.set(name, found)
       if (this.pages?.has(name) !== true) return
-      this.pages.set(name, pageOf(found?.version.timestamp === wanted.at ? found : undefined))
+      this.pages.set(
+        name,
+        found?.version.timestamp === wanted.at ? found.version.pruned : undefined,
+      )
     })
     this.checks.forEach((wanted, i) => (wanted.found = ranges[i]))
     this.isFilled = true
@@ -167,9 +160,10 @@ export class RowFetch {
     return version !== undefined || this.foundVersions.has(name) ? version : 'missing'
   }
 
-  /** Undefined if neither this fetch nor an earlier one has read it. */
-  foundPage(keyspace: KeyspaceId, key: Key, at: Timestamp): FoundPage | undefined {
-    return this.pages?.get(nameOf({ keyspace, key, at }))
+  /** `missing` if neither this fetch nor an earlier one has read the version. */
+  foundPage(keyspace: KeyspaceId, key: Key, at: Timestamp): PrunedPage | undefined | 'missing' {
+    const name = nameOf({ keyspace, key, at })
+    return this.pages?.has(name) === true ? this.pages.get(name) : 'missing'
   }
 
   /** The heads of a requested range: first the engine's, then the frozen ones, which are newer. */

@@ -14,6 +14,7 @@ import { partitionOf, type PartitionRule } from '../../base/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
+import { lastChangeOf } from '../../versions/expiry.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { dirtyInRange } from './cached-rows.ts'
@@ -27,11 +28,13 @@ export type Validity =
 
 const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
 
+/** @param isLegacy an expired version is known only by its own timestamp, not by its expiry too */
 export function validateRead(
   state: ShardState,
   check: ReadCheck,
   entry: HeadEntry,
   at: Timestamp,
+  isLegacy = false,
 ): Validity {
   const { keyspace, key } = check
   const gcPoint = state.gcPoint(keyspace)
@@ -39,7 +42,10 @@ export function validateRead(
   if (version === undefined) {
     return check.timestamp === 0 && gcPoint <= check.readAt ? VALID : changed(keyspace, key)
   }
-  if (version.timestamp !== check.timestamp) return changed(keyspace, key)
+  const isSame =
+    version.timestamp === check.timestamp ||
+    (!isLegacy && lastChangeOf(version) === check.timestamp)
+  if (!isSame) return changed(keyspace, key)
   // Use the head as it was written, because `version` becomes a tombstone at its expiry.
   if (version.value === undefined && isExpired(entry.version!, at)) {
     return entry.version!.expiry <= check.readAt ? VALID : changed(keyspace, key)

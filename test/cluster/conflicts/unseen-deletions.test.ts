@@ -130,6 +130,23 @@ describe('a write that has not seen', () => {
     }
   })
 
+  it('an expiry fails a condition on the timestamp, on one shard and across shards', async () => {
+    for (const isAcross of [false, true]) {
+      const [key, other] = newKeys()
+      const swap = async (timestamp: number): Promise<boolean> => {
+        const then = (isAcross ? [key, other] : [key]).map((each) => {
+          return { op: 'put', key: each, value: NEW } as const
+        })
+        const compare = [{ key, is: '=', timestamp } as const]
+        return (await run(kv.transactOnce({ compare, then }))).succeeded
+      }
+      const { timestamp } = await run(kv.put(key, OLD, { ttlMs: TTL_MS }))
+      await cluster.time.pass(TTL_MS)
+      assert.equal(await swap(timestamp), false)
+      assert.equal(await swap((await run(kv.read(key))).timestamp), true)
+    }
+  })
+
   it('a creation merges with it, if a transaction has read the missing document', async () => {
     const carts = await run(kv.defineCollection('carts', { prefix: 'cart:' }))
     for (const consistency of ['strict', 'snapshot'] as const) {
@@ -165,6 +182,11 @@ describe('below cluster version 12, a write', () => {
 
     const brief = await run(kv.put(expired, OLD, { ttlMs: TTL_MS }))
     await cluster.time.pass(TTL_MS)
+    assert.equal((await run(kv.read(expired))).timestamp, brief.timestamp)
+    const compare = [{ key: expired, is: '=', timestamp: brief.timestamp } as const]
+    for (const key of [expired, deleted]) {
+      assert.ok((await run(kv.transactOnce({ compare, then: [{ op: 'get', key }] }))).succeeded)
+    }
     const revived = await run(kv.put(expired, OLD, { context: brief.context }))
     assert.equal(revived.outcome, 'APPLIED')
 

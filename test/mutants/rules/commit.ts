@@ -403,8 +403,8 @@ export const COMMIT: MutantGroup = {
       name: 'absence-despite-a-tombstone',
       rule: 'a read of an absent key is validated against its tombstone',
       where: 'src/shard/reads/validation.ts',
-      find: 'if (version.timestamp !== check.timestamp) return changed(keyspace, key)',
-      put: `if (version.timestamp !== check.timestamp && version.value !== undefined) {
+      find: 'if (!isSame) return changed(keyspace, key)',
+      put: `if (!isSame && version.value !== undefined) {
     return changed(keyspace, key)
   }`,
       caughtBy: { tests: [PARTICIPANT] },

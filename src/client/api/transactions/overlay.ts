@@ -199,7 +199,9 @@ export class Overlay {
         ...this.pin(request, evaluation, head),
       ]
     } else if (evaluation.kind === 'conflict' && incoming.ownDots.length > 0) {
-      write.pinned = [operation, ...this.pin(request, evaluation, head)]
+      // A duplicate writes nothing, so only the second guard would conflict.
+      const guard = this.pin(request, evaluation, head)
+      write.pinned = [operation, ...guard, ...guard]
     }
     // A rejected write reads back as it was given, and the commit explains the rejection.
     return 'version' in evaluation ? evaluation.version : this.apply(operation, current)

@@ -26,7 +26,7 @@ import { PageReads } from './page-reads.ts'
 import { QueryTimestamps } from './query-timestamps.ts'
 import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
-import { withContext } from '../shared/row-contexts.ts'
+import { asNewest, withContext } from '../shared/row-contexts.ts'
 import { readForTransaction } from './transaction-read.ts'
 
 export class GatewayReads {
@@ -57,9 +57,8 @@ export class GatewayReads {
         return
       }
       const found = reply.rows[0]!
-      const row = encodeRow(
-        withContext(context.cluster.view, read.keyspace, found, contextIfMissing),
-      )
+      const present = read.at === 0 ? asNewest : withContext
+      const row = encodeRow(present(context.cluster.view, read.keyspace, found, contextIfMissing))
       const { readAt } = reply
       const get = routed.at === 0 ? { row, readAt } : { row, readAt, keyspaceId: routed.keyspace }
       from.respond(id, { get })
@@ -79,8 +78,9 @@ export class GatewayReads {
       if ('error' in result) context.respondError(from, request.id, result.error)
       else {
         const { readAt } = result
+        const present = requested.at === 0 && body.inTransaction !== true ? asNewest : withContext
         const rows = result.rows.map((row) =>
-          withContext(context.cluster.view, read.keyspace, row, body.contextIfMissing === true),
+          present(context.cluster.view, read.keyspace, row, body.contextIfMissing === true),
         )
         const batchGet: wire.BatchGetResponse.$Properties = { rows: rows.map(encodeRow), readAt }
         if (body.inTransaction === true) {

@@ -1,18 +1,41 @@
-/** Chooses the context that a client gets for a key without a value. */
+/** Chooses the context and the timestamp that a client gets for a key without a value. */
 import { hasFeature, type Versioned } from '../../../base/features.ts'
-import type { KeyspaceId } from '../../../base/ids.ts'
+import { NEVER, type KeyspaceId } from '../../../base/ids.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import { hasExpired, withAbsentContext } from '../../../shard/reads/read-rows.ts'
+import { absentContext } from '../../../versions/context.ts'
+import { lastChangeOf } from '../../../versions/expiry.ts'
 
-/** @param isWanted the client has asked for a context even if the key has no value */
+/**
+ * Marks the context as absent. That of an expired value always needs the mark, or a write with it
+ * would have missed the expiry.
+ * @param isWanted the client has asked for a context even if the key has no value
+ */
 export function withContext(
   view: Versioned,
   keyspace: KeyspaceId,
   row: ReadRow,
   isWanted: boolean,
 ): ReadRow {
-  const isMarked = isWanted
-    ? hasFeature(view, 'documents')
-    : hasExpired(row) && hasFeature(view, 'seenDeletions')
-  return isMarked ? withAbsentContext(keyspace, row) : row
+  if (row.value !== undefined) return row
+  const isMarked = isWanted ? hasFeature(view, 'documents') : countsAsDeleted(view, row)
+  return isMarked ? { ...row, context: absentContext(keyspace, row.key, row.context) } : row
+}
+
+/**
+ * As `withContext`, for a read of the newest version, whose timestamp a condition may compare. A
+ * read at a given timestamp instead identifies the version, as history does.
+ */
+export function asNewest(
+  view: Versioned,
+  keyspace: KeyspaceId,
+  row: ReadRow,
+  isWanted: boolean,
+): ReadRow {
+  if (row.value !== undefined) return row
+  const marked = withContext(view, keyspace, row, isWanted)
+  return countsAsDeleted(view, row) ? { ...marked, timestamp: lastChangeOf(row) } : marked
+}
+
+function countsAsDeleted(view: Versioned, { expiry }: ReadRow): boolean {
+  return expiry !== NEVER && hasFeature(view, 'seenDeletions')
 }

@@ -9,12 +9,8 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
 import { RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
-import {
-  lastChangeOf,
-  type ReadRow,
-  type ReservedKey,
-  type ReserveRead,
-} from '../../../shard/messages/request.ts'
+import type { ReadRow, ReservedKey, ReserveRead } from '../../../shard/messages/request.ts'
+import { lastChangeOf } from '../../../versions/expiry.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'

@@ -26,6 +26,7 @@ import { explainConflicts } from '../write/explain-conflicts.ts'
 import { ResultRebuilder, type CommittedTransaction } from './result-rebuilder.ts'
 import { errorOfOutcome, isWrite, unknownOutcome } from './transaction-results.ts'
 import { isReadOnly, type Transaction } from './transaction-plan.ts'
+import { asNewest } from '../shared/row-contexts.ts'
 import { addContexts } from './write-contexts.ts'
 import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt } from '../shared/earlier-attempt.ts'
@@ -110,12 +111,16 @@ export class TransactionCall {
   /** Responds with success. Results that exceed the response size limit are omitted. */
   respondCommitted(outcome: TransactOutcome): void {
     if (outcome.resultsTooLarge !== true && this.fits(outcome)) {
-      if (this.message.transact?.returnContexts !== true) this.succeed(outcome)
-      else {
-        const operations = this.operationsOf(outcome)
-        const { context, from, deadlineMs } = this
-        addContexts(context, from, operations, outcome, deadlineMs, (all) => this.succeed(all))
-      }
+      const operations = this.operationsOf(outcome)
+      const { context, from, deadlineMs } = this
+      const results = outcome.results.map((row, i) =>
+        'outcome' in row
+          ? row
+          : asNewest(context.cluster.view, operations[i]!.keyspace, row, false),
+      )
+      const shown = { ...outcome, results }
+      if (this.message.transact?.returnContexts !== true) this.succeed(shown)
+      else addContexts(context, from, operations, shown, deadlineMs, (all) => this.succeed(all))
       return
     }
     // A read-only branch has no effect, so without its rows there is no success to report.

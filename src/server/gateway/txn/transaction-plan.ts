@@ -113,16 +113,18 @@ export function planTransaction(
 
 /**
  * Chooses the branch of a one-shot transaction from the result of its read phase, and plans it.
+ * @param isLegacy see `evaluateCompare`
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planBranch(
   locator: KeyLocator,
   { compares, then, otherwise }: Transaction,
   readPhase: ReadPhaseResult,
+  isLegacy = false,
 ): OneShardPlan | MultiShardPlan | ValidationPlan {
   const { rows } = readPhase
   const succeeded = compares.every((compare) =>
-    evaluateCompare(compare, rows.get(qualifiedKey(compare.keyspace, compare.key))),
+    evaluateCompare(compare, rows.get(qualifiedKey(compare.keyspace, compare.key)), isLegacy),
   )
   const operations = succeeded ? then : otherwise
   const checks = readSetOf(compares, operations, readPhase)

@@ -4,6 +4,7 @@
  * the response.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
 import { storedRulesOf } from '../codec/document-codec.ts'
 import { decodePop } from '../codec/list-codec.ts'
@@ -185,7 +186,10 @@ function execute(call: TransactionCall, plan: TransactionPlan): void {
   const { context, request } = call
   switch (plan.kind) {
     case 'read-first':
-      runReadPhase(call, (found) => execute(call, planBranch(context, request.transaction, found)))
+      runReadPhase(call, (found) => {
+        const isLegacy = !hasFeature(context.cluster.view, 'seenDeletions')
+        execute(call, planBranch(context, request.transaction, found, isLegacy))
+      })
       break
     case 'one-shard':
       commitOnePhase(call, plan, () => start(call))

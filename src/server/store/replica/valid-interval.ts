@@ -6,7 +6,8 @@
 import { timestamp } from '../../../base/ids.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import type { KeyspaceRules } from '../../../shard/messages/command.ts'
-import { lastChangeOf, type ReadRow, type ValidInterval } from '../../../shard/messages/request.ts'
+import type { ReadRow, ValidInterval } from '../../../shard/messages/request.ts'
+import { lastChangeOf } from '../../../versions/expiry.ts'
 import type { ReplicaContext } from './replica-context.ts'
 
 /**
