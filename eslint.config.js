@@ -8,7 +8,17 @@ const SPREAD_LITERAL = {
 }
 
 export default tseslint.config(
-  { ignores: ['dist', '.compiled', 'data', 'coverage', 'src/gen', 'node_modules'] },
+  {
+    ignores: [
+      'dist',
+      '.compiled',
+      'data',
+      'coverage',
+      'src/gen',
+      'node_modules',
+      'test/surface/programs',
+    ],
+  },
   {
     files: ['**/*.ts', '**/*.tsx'],
     extends: [tseslint.configs.strictTypeChecked],
@@ -83,10 +93,10 @@ export default tseslint.config(
   },
   {
     // The last overload of a generic method declares an unused type parameter: see client.ts.
-    files: ['src/client/api/{client,transactions/transaction}.ts'],
+    files: ['src/client/api/{client,transactions/transaction,collections/collection}.ts'],
     rules: {
       '@typescript-eslint/no-unnecessary-type-parameters': 'off',
-      '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_V$' }],
+      '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_(V|Erased)$' }],
     },
   },
   {

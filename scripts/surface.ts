@@ -7,7 +7,7 @@
  *
  * For a compatible change, edit the recorded entry by hand. A wider parameter or option type is not
  * one by itself, because wrappers and fakes read those types: add such uses of the former type to
- * released-program.ts first.
+ * test/surface/programs/ first.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -240,7 +240,9 @@ class SdkWriter {
 
   /** The signature without the name. `indent` is the length of the name, for line wrapping. */
   private signatureOf(symbol: ts.Symbol, indent: number): string {
-    const node = symbol.declarations![0]!
+    const first = symbol.declarations![0]!
+    // An overload for options of the type `any` tells a reader nothing.
+    const node = first.getText().includes('OnlyAny<') ? symbol.declarations!.at(-2)! : first
     if (ts.isPropertyDeclaration(node) || ts.isGetAccessor(node)) {
       return `: ${node.type?.getText() ?? this.checker.typeToString(this.typeOf(symbol))}`
     }

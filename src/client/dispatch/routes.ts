@@ -7,6 +7,7 @@
 import { keyspaceId, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../../base/token.ts'
 import { wire } from '../../net/wire/protobuf.ts'
+import { CollectionPrefixes } from './collection-prefixes.ts'
 import type { WireRoutes } from './session.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../wire/keys.ts'
 
@@ -34,6 +35,7 @@ export class Routes {
   maxSkewMicros = 0
   /** The highest cluster version in any routes; 0 = none. */
   clusterVersion = 0
+  readonly collections = new CollectionPrefixes()
   private readonly nodes = new Map<number, string>()
   private shards = new Map<number, Shard>()
   private readonly keyspaces = new Map<string, Keyspace>()
@@ -73,6 +75,7 @@ export class Routes {
         rule: decodePartitionRule(keyspace.partition),
       })
     }
+    this.collections.applyRoutes(update)
     this.ring = [...this.shards.values()].sort((left, right) => left.start - right.start)
   }
 

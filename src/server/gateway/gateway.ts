@@ -164,7 +164,9 @@ export class Gateway implements SessionHandler {
     this.sessions.add(session)
     if (this.isDraining) session.notifyLeaving()
     if (this.isCutOff) session.notifyCutOff(true)
-    if (session.wantsRoutes && this.isAuthenticated(session)) this.routes.add(session)
+    if (!session.wantsRoutes || !this.isAuthenticated(session)) return
+    const { access } = this.context.options
+    this.routes.add(session, (keyspace) => access.seesKeyspace(session.identity, keyspace))
   }
 
   private isAuthenticated({ identity }: SessionRequester): boolean {

@@ -1,11 +1,13 @@
 /**
  * Pushes the shard map and leader changes to sessions, so that clients can send each request
  * directly to the shard leader. These are only hints: the gateway still routes the requests of a
- * client whose routes are stale or that does not subscribe.
+ * client whose routes are stale or that does not subscribe. The routes also tell a client the
+ * current prefixes of collections.
  */
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
-import type { ShardId } from '../../base/ids.ts'
+import { keyBytes, type ShardId } from '../../base/ids.ts'
+import { collectionDigest } from '../../net/wire/collection-digest.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { SessionRequester } from '../../net/session/request-handler.ts'
@@ -18,13 +20,18 @@ import type { ShardRouter } from '../common/routing/shard-router.ts'
  */
 const PUSH_DELAY_MS = 50
 
+/** Whether a session's user may learn of the collections of a keyspace. */
+type KeyspaceFilter = (keyspace: string) => boolean
+
 export class RouteFeed {
   private readonly cluster: ClusterState
   private readonly router: ShardRouter
   private readonly scheduler: Scheduler
-  private readonly sessions = new Set<SessionRequester>()
+  private readonly sessions = new Map<SessionRequester, KeyspaceFilter>()
   private readonly changedShards = new Set<ShardId>()
   private mapChanged = false
+  /** The version of the map that last changed a collection. */
+  private collectionsVersion = 0
   private timer: Timer | undefined
 
   constructor(cluster: ClusterState, router: ShardRouter, scheduler: Scheduler) {
@@ -33,13 +40,15 @@ export class RouteFeed {
     this.scheduler = scheduler
     cluster.onChange(() => {
       this.mapChanged = true
-      this.schedule()
+      // A client writes under a collection's former prefix until it has the new one.
+      if (this.noteCollections()) this.pushAtOnce()
+      else this.schedule()
     })
   }
 
-  add(session: SessionRequester): void {
-    this.sessions.add(session)
-    session.pushRoutes(this.fullUpdate())
+  add(session: SessionRequester, seesCollections: KeyspaceFilter): void {
+    this.sessions.set(session, seesCollections)
+    session.pushRoutes(filtered(this.fullUpdate(), seesCollections))
   }
 
   remove(session: SessionRequester): void {
@@ -64,9 +73,23 @@ export class RouteFeed {
     this.sessions.clear()
   }
 
-  private schedule(): void {
+  /** Returns whether a collection has changed since the previous call. */
+  private noteCollections(): boolean {
+    const before = this.collectionsVersion
+    for (const { collectionsVersion = 0 } of this.cluster.view.keyspaces())
+      this.collectionsVersion = Math.max(this.collectionsVersion, collectionsVersion)
+    return this.collectionsVersion > before
+  }
+
+  private pushAtOnce(): void {
+    this.timer?.cancel()
+    this.timer = undefined
+    this.schedule(0)
+  }
+
+  private schedule(delayMs = PUSH_DELAY_MS): void {
     if (this.timer !== undefined || this.sessions.size === 0) return
-    this.timer = this.scheduler.after(PUSH_DELAY_MS, () => {
+    this.timer = this.scheduler.after(delayMs, () => {
       this.timer = undefined
       this.push()
     })
@@ -76,7 +99,7 @@ export class RouteFeed {
     const routes = this.mapChanged ? this.fullUpdate() : this.incrementalUpdate()
     this.mapChanged = false
     this.changedShards.clear()
-    for (const session of this.sessions) session.pushRoutes(routes)
+    for (const [session, sees] of this.sessions) session.pushRoutes(filtered(routes, sees))
   }
 
   private incrementalUpdate(): wire.Routes.$Properties {
@@ -99,11 +122,15 @@ export class RouteFeed {
       full: true,
       maxSkewMicros: maxSkewMicros(this.cluster.limits),
       clusterVersion: view.clusterVersion.number,
+      mapVersion: view.version,
       shards,
       nodes: view.nodes().map(({ id, addresses }) => ({ id, address: addresses.rpc })),
-      keyspaces: view
-        .keyspaces()
-        .map(({ id, name, partition }) => ({ id, name, partition: encodePartition(partition) })),
+      keyspaces: view.keyspaces().map(({ id, name, partition, collections = [] }) => ({
+        id,
+        name,
+        partition: encodePartition(partition),
+        collections: collections.map((each) => collectionDigest(each.name, keyBytes(each.prefix))),
+      })),
     }
   }
 
@@ -120,4 +147,12 @@ export class RouteFeed {
       replicas: replicas.map(({ node }) => node),
     }
   }
+}
+
+function filtered(routes: wire.Routes.$Properties, sees: KeyspaceFilter): wire.Routes.$Properties {
+  if (!routes.keyspaces) return routes
+  const keyspaces = routes.keyspaces.map((each) =>
+    each.collections?.length && !sees(each.name!) ? { ...each, collections: [] } : each,
+  )
+  return { ...routes, keyspaces }
 }

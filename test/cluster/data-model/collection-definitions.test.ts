@@ -217,6 +217,21 @@ describe('the permissions on a collection', () => {
     })
   })
 
+  it('decide whether routes carry the digests of the collections of a keyspace', () => {
+    const { access, gateway } = cluster.node(1).node.requests
+    const digestsFor = (user: string): number => {
+      const client = Object.assign(cluster.client(1), { wantsRoutes: true })
+      const token = tokens[user]
+      client.identity = access.identify({ certificate: undefined, untilMs: Infinity, token })
+      const pushRoutes = sinon.spy<(routes: wire.Routes.$Properties) => void>(() => undefined)
+      gateway.opened(Object.assign(client, { pushRoutes }))
+      gateway.closed(client)
+      return pushRoutes.firstCall.args[0].keyspaces!.flatMap((each) => each.collections!).length
+    }
+    // The neighbor may hold a handle from before the prefix changed.
+    assert.deepEqual(['tenant', 'neighbor', 'stranger'].map(digestsFor), [1, 1, 0])
+  })
+
   it('decide whether a query of an unknown collection suggests it', async () => {
     const { access } = cluster.node(1).node.requests
     const unknown = { collection: 'none', index: 'mine' }

@@ -128,10 +128,10 @@ export async function defineCollection(
     })
     for (const warning of warnings) relayWarning('RINGKV_DEFINITION', warning)
     const names = wait ? definition.indexes.map((index) => index.name!) : []
-    let info = collectionInfo(collection!)
+    let info = collectionInfo(core, collection!)
     while (!names.every((index) => isBuilt(info, index))) {
       await core.pause(POLL_MS, signal)
-      info = collectionInfo(await call('ShowCollection', { ...target, mapVersion }))
+      info = collectionInfo(core, await call('ShowCollection', { ...target, mapVersion }))
     }
     return info
   })
@@ -145,7 +145,10 @@ export async function getCollection(
 ): Promise<CollectionInfo> {
   CALL_KEYS.require(options)
   const request = { keyspace: core.keyspaceOf(options), name: checkName('a collection', name) }
-  return collectionInfo(await withAdmin(core, options, (call) => call('ShowCollection', request)))
+  return collectionInfo(
+    core,
+    await withAdmin(core, options, (call) => call('ShowCollection', request)),
+  )
 }
 
 /** See `RingKvClient.listCollections`. */
@@ -156,7 +159,7 @@ export async function listCollections(
   CALL_KEYS.require(options)
   const request = { keyspace: core.keyspaceOf(options) }
   const { collections } = await withAdmin(core, options, (call) => call('ListCollections', request))
-  return collections.map(collectionInfo)
+  return collections.map((info) => collectionInfo(core, info))
 }
 
 /** See `RingKvClient.dropCollection`. */
@@ -272,7 +275,9 @@ function checkName(of: string, name: unknown): string {
   throw invalid(`the name of ${of} must be a string, not ${describeTyped(name)}`)
 }
 
-function collectionInfo(info: wire.CollectionInfo.$Properties): CollectionInfo {
+/** Decodes a definition, and records its prefix for the client's handles. */
+function collectionInfo(core: ClientCore, info: wire.CollectionInfo.$Properties): CollectionInfo {
+  core.dispatcher.routes.collections.applyDefinition(info)
   const prefixBytes = new Uint8Array(info.prefix ?? [])
   const indexes = (info.indexes ?? []).map((index) => {
     const { name, ...spec } = decodeIndexInfo(index)

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid } from '../../../base/errors.ts'
 import { keyOfBytes, keyString } from '../../../base/ids.ts'
+import type { HeldPrefix } from '../../dispatch/collection-prefixes.ts'
 import { isDocument, type JsonObject } from '../../wire/documents.ts'
 import type { Entry, KeyedEntry, WriteResult } from '../../wire/entries.ts'
 import {
@@ -13,26 +14,27 @@ import {
 import { watchQuery, type WatchQueryOptions, type WatchQueryResult } from '../live/watch-query.ts'
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
-import type { CallOptions, OverwriteOptions, PutOptions, ReadOptions } from '../options/options.ts'
+import type { CallOptions, OverwriteOptions, ReadOptions } from '../options/options.ts'
 import {
   checkTransactionOption,
   refuseTransaction,
   stepOf,
   transactionOf,
 } from '../options/transaction-option.ts'
-import type { CountOptions, QueryFilter, QueryOptions, QueryPage } from '../reads/query.ts'
+import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
 import type { CollectionClient, DocumentClient } from './collection-client.ts'
+import type { ChangesOf, IndexesOf, MergeRulesOf, PatchOperationOf } from './document-types.ts'
 import type {
-  ChangesOf,
-  EqualsOf,
-  FilterOf,
-  IndexesOf,
-  MergeRulesOf,
-  PatchOperationOf,
-} from './document-types.ts'
+  InTransaction,
+  OnlyAny,
+  OptionallyInTransaction,
+  PutOptionsOf,
+  WithFilterOf,
+  WithoutKeyspace,
+} from './handle-options.ts'
 import { documentsIn } from './transaction-documents.ts'
 
 /** The definition of a collection of `T`, and the options of the call. */
@@ -95,45 +97,11 @@ export type CollectionEvent<T> =
   | WatchProgress
   | WatchSynced
 
-/** The options of a call, without the keyspace, which is the collection's. */
-type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
-
-/**
- * The options of a call in a transaction, which has its own timeout, signal and actor. They are a
- * subtype of the call's other options, so that one wrapper can pass on both.
- */
-type InTransaction<Options, Refused extends string = never> = WithoutKeyspace<Options> &
-  Partial<Record<Refused | 'timeoutMs' | 'signal' | 'actor', never>> & {
-    /** The call is a step of this transaction. With `undefined`, it runs on its own. */
-    readonly tx: Transaction | undefined
-  }
-
-/** The options of a query or count, with `equals` typed by the fields of the index. */
-type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
-  Options,
-  'keyspace' | 'equals'
-> & {
-  readonly equals?: EqualsOf<T, Fields> | undefined
-}
-
-/**
- * The options of a query or count, with bounds that fit the types of the index's fields. They are
- * looked up by the number of fields, because a conditional type would not resolve in a wrapper that
- * is generic in the indexes.
- */
-type WithFilterOf<Options, T, Fields extends readonly unknown[]> = (Record<
-  number,
-  WithEqualsOf<Options, T, Fields>
-> &
-  Record<
-    1 | 2 | 3 | 4,
-    Fields extends readonly string[]
-      ? WithEqualsOf<Options, T, Fields>
-      : Omit<Options, 'keyspace' | keyof QueryFilter> & FilterOf<T, Fields>
-  >)[Fields['length']]
-
 /** The fields of indexes, by name. */
 type AnyIndexes = Readonly<Record<string, readonly unknown[]>>
+
+/** The options of a read that may be a step of a transaction. */
+type ReadInTransaction = OptionallyInTransaction<ReadOptions, TransactionRead, keyof ReadOptions>
 
 const WATCH_KEYS = new KnownKeys<CollectionWatchOptions>("the options of a collection's watch", {
   id: 1,
@@ -163,6 +131,9 @@ const COUNT_KEYS = new KnownKeys<CallOptions & Pick<CountOptions, 'limit'>>(
  *
  * With the option `tx`, a call for one document is part of that transaction. `put`, `patch` and
  * `delete` then return nothing, and `transact` throws the errors that depend on stored values.
+ *
+ * Once the collection has been defined again with another prefix, every method fails with
+ * `NOT_FOUND`. Nodes before release 0.12.0 do not report that to the client.
  */
 export class Collection<T extends object = JsonObject, Indexes extends AnyIndexes = AnyIndexes> {
   /** The collection's name. */
@@ -172,6 +143,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   /** The prefix of its keys. */
   readonly prefix: string
   private readonly prefixBytes: Uint8Array
+  private readonly held: HeldPrefix
   private readonly kv: CollectionClient
 
   /** @internal */
@@ -181,6 +153,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     this.keyspace = keyspace
     this.prefix = prefix
     this.prefixBytes = prefixBytes
+    this.held = kv.core.dispatcher.routes.collections.hold(keyspace, name, prefixBytes)
   }
 
   /**
@@ -189,40 +162,41 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
    * @throws `INVALID_ARGUMENT` unless `id` is a string that is not empty.
    */
   key(id: string): string {
-    if (typeof id !== 'string' || id === '') {
-      throw invalid(`an id must be a string that is not empty, not ${describeTyped(id)}`)
-    }
-    if (isUtf8(this.prefixBytes)) return this.prefix + id
-    throw invalid(`the prefix of "${this.name}" is not text: address its documents by key`)
+    this.checkPrefix()
+    return this.keyOf(id)
   }
 
   /** Reads a document, with the context for a later `put`. Returns `undefined` if there is none. */
-  get(
-    id: string,
-    options: InTransaction<TransactionRead, keyof ReadOptions>,
-  ): Promise<Entry<T> | undefined>
+  get(id: string, options: ReadInTransaction): Promise<Entry<T> | undefined>
   get(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Entry<T> | undefined>
   get(id: string, options: object = {}): Promise<Entry<T> | undefined> {
     return this.call(options, (client, own) => client.get<T>(this.key(id), own))
   }
 
   /** Like `get`, but also returns a context if there is no document, so creations merge. */
-  read(id: string, options: InTransaction<TransactionRead, keyof ReadOptions>): Promise<Reading<T>>
+  read(id: string, options: ReadInTransaction): Promise<Reading<T>>
   read(id: string, options?: WithoutKeyspace<ReadOptions>): Promise<Reading<T>>
   read(id: string, options: object = {}): Promise<Reading<T>> {
     return this.call(options, (client, own) => client.read<T>(this.key(id), own))
   }
 
   /** Writes a document. With a `context`, it merges under the collection's rules. */
-  put(
+  // The compiler reads `_Erased` as `any` when it compares a fake with these overloads. A fake then
+  // need fit only the last. The overloads share their type parameter, as in client.ts.
+  put<_Erased extends never = never>(
     id: string,
     document: T,
-    options: InTransaction<Omit<PutOptions, 'merge'>> & { readonly merge?: MergeRulesOf<T> },
+    options: OnlyAny<PutOptionsOf<T>> | _Erased,
+  ): Promise<WriteResult<T>>
+  put<_Erased extends never = never>(
+    id: string,
+    document: T,
+    options: InTransaction<PutOptionsOf<T>> | _Erased,
   ): Promise<unknown>
-  put(
+  put<_Erased extends never = never>(
     id: string,
     document: T,
-    options?: Omit<PutOptions, 'keyspace' | 'merge'> & { readonly merge?: MergeRulesOf<T> },
+    options?: PutOptionsOf<T>,
   ): Promise<WriteResult<T>>
   put(id: string, document: T, options: object = {}): Promise<unknown> {
     return this.call(options, (client, own) => client.put(this.key(id), checked(document), own))
@@ -233,6 +207,11 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
    * array a JSON Patch. `ifExists` defaults to true.
    * @throws `NOT_FOUND` if there is no such document.
    */
+  patch(
+    id: string,
+    patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
+    options: OnlyAny<PatchOptions>,
+  ): Promise<WriteResult<T>>
   patch(
     id: string,
     patch: ChangesOf<T> | readonly PatchOperationOf<T>[],
@@ -259,7 +238,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   update(
     id: string,
     change: (document: T | undefined) => T | Promise<T>,
-    options: InTransaction<UpdateOptions>,
+    options: OptionallyInTransaction<UpdateOptions>,
   ): Promise<T>
   update(
     id: string,
@@ -276,21 +255,19 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Deletes a document. Succeeds if there is none. */
+  delete(id: string, options: OnlyAny<OverwriteOptions>): Promise<WriteResult<T>>
   delete(id: string, options: InTransaction<OverwriteOptions>): Promise<unknown>
   delete(id: string, options?: WithoutKeyspace<OverwriteOptions>): Promise<WriteResult<T>>
   delete(id: string, options: object = {}): Promise<unknown> {
     return this.call(options, (client, own) => client.delete(this.key(id), own))
   }
 
-  /**
-   * Returns one page of documents in the order of an index.
-   * @throws `NOT_FOUND` if the collection has been defined again, and a key lacks this prefix.
-   */
+  /** Returns one page of documents in the order of an index. */
   async query<Index extends keyof Indexes & string>(
     index: Index,
     options: WithFilterOf<QueryOptions, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
-    const page = await this.kv.query<T>(this.name, index, this.own(options))
+    const page = await this.whileCurrent(this.kv.query<T>(this.name, index, this.own(options)))
     return { ...page, rows: page.rows.map((row) => this.withId(row)) }
   }
 
@@ -305,7 +282,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
       prefix: this.prefixBytes,
       ...(after !== undefined && { after: this.key(after) }),
     }
-    const page = await this.kv.scanPage<T>({ ...own, ...range })
+    const page = await this.whileCurrent(this.kv.scanPage<T>({ ...own, ...range }))
     return { ...page, rows: page.rows.map((row) => this.withId(row)) }
   }
 
@@ -316,12 +293,13 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   ): Promise<number>
   count(options?: CallOptions & Pick<CountOptions, 'limit'>): Promise<number>
   async count(index?: string | CallOptions, options?: object): Promise<number> {
-    if (typeof index === 'string') return this.kv.count(this.name, index, this.own(options ?? {}))
+    if (typeof index === 'string')
+      return this.whileCurrent(this.kv.count(this.name, index, this.own(options ?? {})))
     if (options !== undefined || !(index === undefined || isDocument(index)))
       throw invalid(`the name of an index must be a string, not ${describeTyped(index)}`)
     const all = (index ?? {}) as CallOptions
     COUNT_KEYS.require(all)
-    return this.kv.count({ ...this.own(all), prefix: this.prefixBytes })
+    return this.whileCurrent(this.kv.count({ ...this.own(all), prefix: this.prefixBytes }))
   }
 
   /**
@@ -332,12 +310,15 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     WATCH_KEYS.require(options)
     const { id, initial = false, ...rest } = options
     // An `id` that is undefined by mistake must not select every document.
-    const keys = 'id' in options ? { key: this.key(id!) } : { prefix: this.prefixBytes }
+    const keys = 'id' in options ? { key: this.keyOf(id!) } : { prefix: this.prefixBytes }
     const events = this.kv.watch<T>({ ...this.own(rest), ...keys, initial })
     // A generator around it could not be ended while it waits for an event.
     const next = events.next.bind(events)
     events.next = async () => {
-      const step = await next()
+      const end = (): void => void events.return()
+      if (this.held.isReplaced()) end()
+      const unsubscribe = this.held.onChange(end)
+      const step = await this.whileCurrent(next().finally(unsubscribe))
       if (step.done === true || !('key' in step.value)) return step
       return { done: false, value: this.withId(step.value) }
     }
@@ -370,6 +351,25 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
       if (tx !== null) checkTransactionOption(options)
       return run(tx ? documentsIn(tx) : this.kv, this.own(rest))
     })
+  }
+
+  private keyOf(id: string): string {
+    if (typeof id !== 'string' || id === '') {
+      throw invalid(`an id must be a string that is not empty, not ${describeTyped(id)}`)
+    }
+    if (isUtf8(this.prefixBytes)) return this.prefix + id
+    throw invalid(`the prefix of "${this.name}" is not text: address its documents by key`)
+  }
+
+  private checkPrefix(): void {
+    if (this.held.isReplaced()) throw redefinedError(this.name)
+  }
+
+  /** Checks after the read, because a new prefix may arrive together with its response. */
+  private async whileCurrent<Result>(read: Promise<Result>): Promise<Result> {
+    const result = await read
+    this.checkPrefix()
+    return result
   }
 
   private own<Options extends object>(options: Options): Options & { keyspace: string } {

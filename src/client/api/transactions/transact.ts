@@ -11,7 +11,12 @@ import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { operationKeys } from '../writes/operations.ts'
 import { KnownKeys } from '../options/known-keys.ts'
-import { actorOf, type ActorOption, type CallOptions } from '../options/options.ts'
+import {
+  actorOf,
+  type ActorOption,
+  type CallOptions,
+  type Consistency,
+} from '../options/options.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
 import type { Snapshot } from './snapshot.ts'
 import { TransactionCalls, type Failure } from './transaction-calls.ts'
@@ -36,9 +41,10 @@ export interface TransactOptions extends CallOptions, ActorOption {
   /**
    * With `'snapshot'`, `body` may only read. It runs once, sees the state at one timestamp, is not
    * validated, and has no limit on its reads. That state includes this client's writes, and may
-   * trail those of others by the clock skew between nodes. Default: `'strict'`.
+   * trail those of others by the clock skew between nodes. `'stale'` is accepted for options that
+   * are shared with reads, and runs as `'strict'` with a warning. Default: `'strict'`.
    */
-  readonly consistency?: 'strict' | 'snapshot'
+  readonly consistency?: Consistency
 }
 
 /** The result of `transactWithTimestamp`. */
@@ -54,7 +60,7 @@ export interface Committed<Result> {
 
 type Body<Result> = (transaction: Transaction) => Promise<Result> | Result
 
-const LEVELS = new KnownKeys<Record<Required<TransactOptions>['consistency'], 1>>(
+const LEVELS = new KnownKeys<Record<Exclude<Consistency, 'stale'>, 1>>(
   'the consistency levels of transact',
   { strict: 1, snapshot: 1 },
 )

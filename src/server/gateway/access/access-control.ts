@@ -163,6 +163,13 @@ export class AccessControl {
     )
   }
 
+  /** Whether the caller may list the collections of the keyspace. */
+  seesKeyspace(identity: Identity | undefined, keyspace: string): boolean {
+    if (!this.isSecure) return true
+    if (!this.isReady || !this.isStillValid(identity)) return false
+    return this.byUser.get(identity!.user)!.seesCollection(keyspace)
+  }
+
   /**
    * @param from the caller's address, without its port
    * @throws RingKvError UNAUTHENTICATED, OVERLOADED

@@ -104,7 +104,7 @@ export class Authorizer {
   }
 
   /** Whether the user may read the definition of a collection with this prefix. */
-  seesCollection(keyspace: string, prefix: Key): boolean {
+  seesCollection(keyspace: string, prefix = '' as Key): boolean {
     const { permissions } = this
     return (
       permissions.allows('observe') ||
@@ -114,7 +114,7 @@ export class Authorizer {
 
   /** Requires `seesCollection`. Without a collection, that is a permission on any key. */
   collection(keyspace: string, collection?: Pick<Collection, 'name' | 'prefix'>): void {
-    if (this.seesCollection(keyspace, collection?.prefix ?? ('' as Key))) return
+    if (this.seesCollection(keyspace, collection?.prefix)) return
     const keys = collection === undefined ? 'the keys' : `collection "${collection.name}"`
     throw this.permissionDenied('read', `${keys} of keyspace "${truncatedForMessage(keyspace)}"`)
   }

@@ -82,12 +82,15 @@ export async function describeCollections(
   timeoutMs: number,
   withProgress = true,
 ): Promise<Info[]> {
-  const all = keyspaces.flatMap(({ name: keyspace, collections = [] }) =>
-    collections.map((collection) => ({ ...collection, keyspace })),
-  )
+  const all = keyspaces.flatMap(({ name: keyspace, collections = [], collectionsVersion = 0 }) => {
+    // A keyspace in a reply of placement can be ahead of this node's map.
+    const mapVersion = Math.max(node.cluster.view.version, collectionsVersion)
+    return collections.map((collection) => ({ ...collection, keyspace, mapVersion }))
+  })
   const ids = all.flatMap(({ indexes }) => indexes.map(({ id }) => id))
   const builds = await unfinishedBuilds(node, withProgress ? ids : [], timeoutMs)
-  return all.map(({ keyspace, name, prefix, merge, indexes }) => ({
+  return all.map(({ keyspace, name, prefix, merge, indexes, mapVersion }) => ({
+    mapVersion,
     keyspace,
     name,
     prefix: keyBytes(prefix),

@@ -88,6 +88,56 @@ describe('the handle of a collection', () => {
     assert.equal(await run(issues.count()), 1)
   })
 
+  describe('that is dropped', () => {
+    const issue = { votes: 1 }
+    const indexes = { mine: ['/assignee', '/votes'] } as const
+    let other: RingKvClient
+    const define = (prefix: string) =>
+      run(other.defineCollection<Issue>(issues.name, { keyspace, prefix, indexes }))
+
+    before(async () => (other = await sdk.connect('bob')))
+    beforeEach(() => run(other.dropCollection(issues.name, { keyspace })))
+
+    it('keeps working, also after a definition with the same prefix', async () => {
+      await run(issues.put('a', issue))
+      await define(issues.prefix)
+      await run(issues.put('b', issue))
+      assert.deepEqual([await run(issues.count()), await run(issues.count('mine'))], [2, 2])
+    })
+
+    it('fails every call and open watch after a definition with another prefix', async () => {
+      const watch = issues.watch({ initial: true })
+      assert.equal((await run(watch.next())).value?.type, 'synced')
+      const waiting = watch.next().catch((error: unknown) => error)
+      const current = await define(`new${count}:`)
+      const calls = [
+        () => issues.put('a', issue),
+        () => issues.get('a'),
+        () => issues.read('a'),
+        () => issues.patch('a', issue, { ifExists: false }),
+        () => issues.update('a', () => issue),
+        () => issues.delete('a'),
+        () => issues.query('mine'),
+        () => issues.list(),
+        () => issues.count(),
+        () => issues.count('mine'),
+        () => issues.watch({ id: 'a' }).next(),
+        () => issues.watchQuery('mine').next(),
+        () => kv.transact((tx) => void issues.put('a', issue, { tx })),
+        () => kv.transact((tx) => tx.put(issues.key('a'), issue, { keyspace })),
+        () => waiting.then((error) => Promise.reject(error as Error)),
+      ]
+      for (const call of calls) {
+        const { code, message } = await sdk.errorOf(call())
+        assert.deepEqual([code, /another prefix/.test(message)], ['NOT_FOUND', true], String(call))
+      }
+      assert.equal(await run(kv.count({ keyspace, prefix: issues.prefix })), 0)
+      const opened = await run(kv.collection<Issue>(issues.name, { keyspace }))
+      await run(opened.put('a', issue))
+      assert.equal(await run(current.count()), 1)
+    })
+  })
+
   it('watches all documents or one, and can be ended while it waits', async () => {
     for (const id of ['a', 'b']) await run(issues.put(id, { votes: 1 }))
     const watches = [issues.watch({ initial: true }), issues.watch({ initial: true, id: 'b' })]

@@ -1,11 +1,6 @@
-/**
- * Uses of the SDK's types that compiled with earlier releases, and that a wider type or another
- * overload would break. The
- * file is never run: `npm run check:types` compiles it.
- */
+/** Release 0.8: the types of values before documents, and expiries as dates. */
 import type {
   BatchEntry,
-  Collection,
   Compare,
   Entry,
   OfflineSession,
@@ -17,7 +12,7 @@ import type {
   ValueType,
   WatchEvent,
   WriteResult,
-} from '../src/client/index.ts'
+} from 'ringkv-client'
 
 declare const kv: RingKvClient
 declare const tx: Transaction
@@ -80,15 +75,5 @@ export const stepWrapper: Pick<Transaction, 'get' | 'getMany' | 'scan' | 'put'> 
   put: (key, value, options) => tx.put(key, value, options),
 }
 
-type Issues = Collection<{ votes: number }>
-declare const issues: Issues
-
-/** Wraps the handle of a collection. */
-export const wrappedIssues: Pick<Issues, 'get' | 'read' | 'put' | 'patch' | 'update' | 'delete'> = {
-  get: (id, options) => issues.get(id, options),
-  read: (id, options) => issues.read(id, options),
-  put: (id, document, options) => issues.put(id, document, options),
-  patch: (id, patch, options) => issues.patch(id, patch, options),
-  update: (id, change, options) => issues.update(id, change, options),
-  delete: (id, options) => issues.delete(id, { ...options, timeoutMs: options?.timeoutMs ?? 1 }),
-}
+await kv.put('k', input, { expiry: new Date() })
+await kv.batchPut([{ key: 'k', value: input, expiry: new Date() }])

@@ -1,0 +1,65 @@
+/**
+ * The types of the options of a handle's methods. Programs wrap and fake those methods, so the
+ * programs in test/surface/programs/ pin each of these forms.
+ */
+import type { PutOptions } from '../options/options.ts'
+import type { QueryFilter } from '../reads/query.ts'
+import type { Transaction } from '../transactions/transaction.ts'
+import type { EqualsOf, FilterOf, MergeRulesOf } from './document-types.ts'
+
+/** The options of a call, without the keyspace, which is the collection's. */
+export type WithoutKeyspace<Options> = Omit<Options, 'keyspace'>
+
+/** The options of a put, with merge rules for the fields of `T`. */
+export type PutOptionsOf<T> = Omit<PutOptions, 'keyspace' | 'merge'> & {
+  readonly merge?: MergeRulesOf<T>
+}
+
+/**
+ * The options of a call in a transaction, which has its own timeout, signal and actor. They are a
+ * subtype of the call's other options, so that one wrapper can pass on both.
+ */
+export type InTransaction<Options, Refused extends string = never> = WithoutKeyspace<Options> &
+  Partial<Record<Refused | 'timeoutMs' | 'signal' | 'actor', never>> & {
+    /** The call is a step of this transaction. With `undefined`, it runs on its own. */
+    readonly tx: Transaction | undefined
+  }
+
+/** For a call with the same result in a transaction. A fake that knows no `tx` fits it. */
+export type OptionallyInTransaction<Options, Step = Options, Refused extends string = never> =
+  InTransaction<Step, Refused> | (WithoutKeyspace<Options> & { readonly tx?: undefined })
+
+/**
+ * Matches only options of the type `any`. Those select the first overload, which must therefore
+ * have the result of a call outside a transaction.
+ */
+export type OnlyAny<Options> = WithoutKeyspace<Options> & { readonly tx: never }
+
+/** The options of a query or count, with `equals` typed by the fields of the index. */
+type WithEqualsOf<Options, T, Fields extends readonly unknown[]> = Omit<
+  Options,
+  'keyspace' | 'equals'
+> & {
+  readonly equals?: EqualsOf<T, Fields> | undefined
+}
+
+/**
+ * The options of a query or count, with bounds that fit the types of the index's fields. In a
+ * generic wrapper a conditional type does not resolve, whereas a lookup uses the constraint of its
+ * key. The number of fields serves a wrapper that is generic in the indexes, and `KindOf` one that
+ * is generic in the name of the index.
+ */
+export type WithFilterOf<Options, T, Fields extends readonly unknown[]> = (Record<
+  number,
+  WithEqualsOf<Options, T, Fields>
+> &
+  Record<
+    1 | 2 | 3 | 4,
+    {
+      untyped: WithEqualsOf<Options, T, Fields>
+      typed: Omit<Options, 'keyspace' | keyof QueryFilter> & FilterOf<T, Fields>
+    }[KindOf<Fields>]
+  >)[Fields['length']]
+
+/** Whether any of the fields has a type. */
+type KindOf<Fields> = Fields extends readonly string[] ? 'untyped' : 'typed'

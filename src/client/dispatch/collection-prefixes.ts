@@ -1,0 +1,66 @@
+/**
+ * The newest prefix that the client has seen for each collection, in routes and in definitions. It
+ * tells a handle, without a request, that its collection has been defined again with another one.
+ */
+import { collectionDigest } from '../../net/wire/collection-digest.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
+import type { WireRoutes } from './session.ts'
+
+/** The prefix of one handle. */
+export interface HeldPrefix {
+  isReplaced(): boolean
+  /** Calls `listener` when the collection gets another prefix. Returns the way to unsubscribe. */
+  onChange(listener: () => void): () => void
+}
+
+interface Known {
+  /** The digest of the prefix. */
+  prefix: number
+  /** The version of the cluster map that had it. Nodes receive a map at different times. */
+  mapVersion: number
+  listeners?: Set<() => void>
+}
+
+export class CollectionPrefixes {
+  /** By keyspace and digest of the name. Dropping a collection does not remove it. */
+  private readonly known = new Map<string, Known>()
+
+  applyRoutes({ keyspaces, mapVersion }: WireRoutes): void {
+    for (const { name: keyspace, collections } of keyspaces ?? []) {
+      for (const { name, prefix } of collections ?? [])
+        this.learn(idOf(keyspace!, name!), prefix!, mapVersion!)
+    }
+  }
+
+  applyDefinition(info: wire.CollectionInfo.$Properties): void {
+    const { name, prefix } = collectionDigest(info.name ?? '', info.prefix ?? new Uint8Array(0))
+    const id = idOf(info.keyspace ?? '', name)
+    // A node before release 0.12.0 reports no version, so its answer counts as the newest so far.
+    this.learn(id, prefix, info.mapVersion || (this.known.get(id)?.mapVersion ?? 0))
+  }
+
+  /** For a definition that has been applied. */
+  hold(keyspace: string, collection: string, prefixBytes: Uint8Array): HeldPrefix {
+    const { name, prefix } = collectionDigest(collection, prefixBytes)
+    const known = this.known.get(idOf(keyspace, name))!
+    return {
+      isReplaced: () => known.prefix !== prefix,
+      onChange(listener) {
+        const listeners = (known.listeners ??= new Set()).add(listener)
+        return () => listeners.delete(listener)
+      },
+    }
+  }
+
+  private learn(id: string, prefix: number, mapVersion: number): void {
+    const known = this.known.get(id) ?? { prefix, mapVersion }
+    if (mapVersion < known.mapVersion) return
+    const isChanged = known.prefix !== prefix
+    this.known.set(id, Object.assign(known, { prefix, mapVersion }))
+    if (isChanged) for (const listener of known.listeners ?? []) listener()
+  }
+}
+
+function idOf(keyspace: string, nameDigest: number): string {
+  return `${nameDigest}/${keyspace}`
+}
