@@ -12,6 +12,8 @@
 // - The root namespace, the reader and the writer are private to the module, because the
 //   application or a second copy of RingKV may share the library.
 // - Unknown fields are skipped (the library's default), and the code to retain them is removed.
+// - The elements of a list pass a hook of the reader, and may write themselves, so that a node
+//   needs no object for each; see src/net/wire/scalar-run.ts.
 import { strict as assert } from 'node:assert'
 
 /**
@@ -30,6 +32,7 @@ export function slim(source) {
   for (const leftover of ['hasOwnProperty.call(message', 'delete message', '$unknowns', '.Long']) {
     assert(!slimmed.includes(leftover), `generated code still contains ${leftover}`)
   }
+  for (const hook of ['reader.readElement(', '.writeRun(']) assert(slimmed.includes(hook))
   const marker = '// Exported root namespace'
   assert(slimmed.includes(marker))
   return (
@@ -39,6 +42,8 @@ export function slim(source) {
 }
 
 const PRIVATE_CLASSES = `export class Reader extends $protobuf.BufferReader {
+    readElement = undefined;
+
     static create(bytes) {
         return new Reader(Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
     }
@@ -55,6 +60,7 @@ const $Reader = Reader, $Writer = Writer,`
 const PRIVATE_CLASS_TYPES = `
 /** The reader and the writer of these messages. */
 export class Reader extends $protobuf.BufferReader {
+    readElement: ((reader: Reader, elements: ringkv.v1.Scalar.$Properties[]) => void) | undefined;
     static create(bytes: Uint8Array): Reader;
 }
 export class Writer extends $protobuf.BufferWriter {}
@@ -91,7 +97,19 @@ export function slimTypes(source) {
 }
 
 function slimMessage(body, name) {
-  return encoder(decoder(fields(body, name)))
+  return listElements(encoder(decoder(fields(body, name))))
+}
+
+function listElements(body) {
+  return body
+    .replace(
+      /(message\.\w+)\.push\(\$root\.ringkv\.v1\.Scalar\.decode\(/g,
+      'if (reader.readElement) reader.readElement(reader, $1); else $&',
+    )
+    .replace(
+      /\$root\.ringkv\.v1\.Scalar\.encode\((message\.\w+\[i\]), writer\.(uint32\([^)]*?(\d+)\))/g,
+      'if ($1.writeRun) $1.writeRun(writer, $3); else $&',
+    )
 }
 
 /**

@@ -3,14 +3,15 @@
  * type in types/ defines the edits that it supports.
  */
 import type { PatchStep } from './json/patch-steps.ts'
-import type { JsonValue, Scalar, Value } from './value.ts'
+import type { Elements } from './types/list-chunks.ts'
+import type { JsonValue, Value } from './value.ts'
 
 /** Append, prepend (keeping the given order), or remove all equal elements. */
 export const LIST_EDITS = ['append', 'prepend', 'remove'] as const
 
 export interface ListEdit {
   readonly op: (typeof LIST_EDITS)[number]
-  readonly elements: readonly Scalar[]
+  readonly elements: Elements
 }
 
 /** A JSON Patch or a JSON Merge Patch of a document. Needs evaluation version 5. */

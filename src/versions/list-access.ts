@@ -7,7 +7,7 @@
  */
 
 import { typeOf } from './types/index.ts'
-import { listLength, sliceList } from './types/list.ts'
+import { listLength, reversedList, sliceList } from './types/list.ts'
 import type { ListValue, Value } from './value.ts'
 
 const NO_ELEMENTS: ListValue = { type: 'list', value: [] }
@@ -48,8 +48,8 @@ export function popList(list: ListValue, { back, count }: Pop): Popped {
   const taken = Math.min(count, length)
   if (taken === 0) return { taken: NO_ELEMENTS, rest: undefined }
   if (!back) return { taken: sliceList(list, 0, taken), rest: sliceList(list, taken, length) }
-  const last = sliceList(list, length - taken, length).value.toReversed()
-  return { taken: { type: 'list', value: last }, rest: sliceList(list, 0, length - taken) }
+  const last = reversedList(sliceList(list, length - taken, length))
+  return { taken: last, rest: sliceList(list, 0, length - taken) }
 }
 
 export function listRange(list: ListValue, { start, end }: ListBounds): ListValue {

@@ -10,6 +10,7 @@
  */
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
+import { ARRAY_ELEMENTS_MAX } from './types/list-chunks.ts'
 import { listLength } from './types/list.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
 import {
@@ -25,10 +26,9 @@ export type PackedVersion = string | Version
 
 /**
  * A value is large if its encoding exceeds this many bytes, or if it is a list of more than
- * `ELEMENTS_MAX` elements.
+ * `ARRAY_ELEMENTS_MAX` elements.
  */
 const VALUE_BYTES_MAX = 2048
-const ELEMENTS_MAX = 16
 /** Estimated memory overhead, in bytes, of a string and of a decoded version. */
 const STRING_BYTES = 16
 const DECODED_BYTES = 400
@@ -50,7 +50,7 @@ export function packEncoded(version: Version, encoded: Buffer): PackedVersion {
 
 function isLarge({ value }: Version): boolean {
   if (value === undefined) return false
-  if (value.type === 'list' && listLength(value) > ELEMENTS_MAX) return true
+  if (value.type === 'list' && listLength(value) > ARRAY_ELEMENTS_MAX) return true
   return valueBytes(value) > VALUE_BYTES_MAX
 }
 

@@ -9,8 +9,7 @@
 import type { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { readTagged } from './types/encoding.ts'
 import { TYPES_BY_TAG, typeOf } from './types/index.ts'
-import { SCALARS_BY_TAG } from './types/scalars.ts'
-import type { Scalar, Value } from './value.ts'
+import type { Value } from './value.ts'
 
 /** Appends `value`, which must be well-formed. */
 export function writeValue(writer: ByteWriter, value: Value): void {
@@ -20,11 +19,6 @@ export function writeValue(writer: ByteWriter, value: Value): void {
 /** @throws MalformedBytes if the bytes are not a value */
 export function readValue(reader: ByteReader): Value {
   return readTagged(TYPES_BY_TAG, reader)
-}
-
-/** @throws MalformedBytes if the bytes are not a value, or are a list */
-export function readScalar(reader: ByteReader): Scalar {
-  return readTagged(SCALARS_BY_TAG, reader)
 }
 
 /** Exactly the number of bytes that `writeValue` appends. */

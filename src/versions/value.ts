@@ -27,8 +27,8 @@ export interface BytesValue {
 export interface ListValue {
   readonly type: 'list'
   /**
-   * A long list decodes all of its elements on each access. Prefer `listLength` and `sliceList`
-   * (types/list.ts).
+   * All but the smallest lists decode their elements on each access. Prefer `listLength` and
+   * `sliceList` (types/list.ts).
    */
   readonly value: readonly Scalar[]
 }

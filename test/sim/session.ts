@@ -13,6 +13,7 @@ import type {
   Receiver,
 } from '../../src/client/dispatch/session.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
+import { requestReader } from '../../src/net/wire/scalar-run.ts'
 import type { SessionHandler, SessionRequester } from '../../src/net/session/request-handler.ts'
 import type { Endpoint, RigNetwork } from '../cluster/rig/rig-network.ts'
 import type { NodeTime } from '../cluster/rig/rig-time.ts'
@@ -246,7 +247,7 @@ class ServerEnd implements SessionRequester {
   requests(frame: readonly Uint8Array[]): void {
     if (!this.connected || !this.boot.isAlive) return
     for (const bytes of frame) {
-      const request = wire.Request.decode(bytes)
+      const request = wire.Request.decode(requestReader(bytes))
       this.open.add(request.id)
       this.gateway.request(this, request)
     }

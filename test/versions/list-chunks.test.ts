@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../src/base/bytes.ts'
+import { popList } from '../../src/versions/list-access.ts'
 import { editValue } from '../../src/versions/operations.ts'
 import {
   CHUNK_BYTES,
@@ -9,7 +10,7 @@ import {
   type Chunks,
 } from '../../src/versions/types/list-chunks.ts'
 import { diffChunks } from '../../src/versions/types/list-diff.ts'
-import { listLength, sliceList } from '../../src/versions/types/list.ts'
+import { LIST, listLength, sliceList } from '../../src/versions/types/list.ts'
 import { readValue, valueBytes, valuesEqual, writeValue } from '../../src/versions/value-codec.ts'
 import type { ListValue, Scalar } from '../../src/versions/value.ts'
 
@@ -29,6 +30,8 @@ const aHistory = fc.tuple(
   fc.array(anEdit, { maxLength: 12 }),
 )
 type Edit = typeof anEdit extends fc.Arbitrary<infer Item> ? Item : never
+
+const MERGE_RULES = { text: false, mineIsHigher: true, checksMoves: true, valueByteLimit: Infinity }
 
 const plain = (value: readonly Scalar[]): ListValue => ({ type: 'list', value })
 const chunked = (value: readonly Scalar[]): ListValue => encodeChunks(value).toList()
@@ -74,6 +77,28 @@ describe('a list that is held as chunks', () => {
         }
         assert.deepEqual(readValue(new ByteReader(encoded(list))), plain(model))
         assert.deepEqual(first, plain(initial))
+      }),
+    )
+  })
+
+  it('is merged, compared, popped, truncated and edited by chunks like an array', () => {
+    fc.assert(
+      fc.property(aHistory, anEdit, anEdit, ([base], their, my) => {
+        const [theirs, mine] = [expected(base, their), expected(base, my)]
+        const resultsOf = (form: typeof plain) => [
+          LIST.merge(form(base), form(theirs), form(mine), MERGE_RULES),
+          valuesEqual(form(theirs), plain(mine)),
+          popList(form(base), { back: true, count: 18 }),
+          LIST.truncate(form(base), 1000),
+        ]
+        assert.deepEqual(resultsOf(chunked), resultsOf(plain))
+        if (my.op === 'slice') return
+        const byChunks = editValue(
+          plain(base),
+          { ...my, elements: encodeChunks(my.elements) },
+          Infinity,
+        )
+        assert.deepEqual(byChunks, { kind: 'edited', value: plain(mine) })
       }),
     )
   })

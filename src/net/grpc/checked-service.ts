@@ -23,8 +23,12 @@ export interface CheckedMethod {
 /** A stream of requests has no `request`. Its handler decodes the frames. */
 export type EncodedCall = ServerUnaryCall<Buffer | undefined, unknown>
 export type Refusal = Partial<StatusObject>
-/** Returns the status with which to refuse the call; undefined to serve it. */
-export type CallCheck = (call: EncodedCall, method: CheckedMethod) => Refusal | undefined
+/** Calls `done`, now or later, with a status to refuse the call, or with none to serve it. */
+export type CallCheck = (
+  call: EncodedCall,
+  method: CheckedMethod,
+  done: (refusal?: Refusal) => void,
+) => void
 
 type Handler = (call: EncodedCall, callback?: sendUnaryData<unknown>) => void
 
@@ -37,12 +41,13 @@ export function addCheckedService(
   const checked = Object.entries(service).map(([name, { path, requestDeserialize }]) => {
     const method = { name, requestType: REQUESTS[path] ?? '' }
     const handler = handlers[name] as Handler
-    const serve: Handler = (call, callback) => {
-      const refusal = check(call, method) ?? decodeInPlace(call, requestDeserialize)
-      if (refusal === undefined) handler(call, callback)
-      else if (callback === undefined) call.emit('error', refusal)
-      else callback(refusal)
-    }
+    const serve: Handler = (call, callback) =>
+      check(call, method, (problem) => {
+        const refusal = problem ?? decodeInPlace(call, requestDeserialize)
+        if (refusal === undefined) handler(call, callback)
+        else if (callback === undefined) call.emit('error', refusal)
+        else callback(refusal)
+      })
     return [name, serve] as const
   })
   server.addService(withoutDecoding(service), Object.fromEntries(checked))

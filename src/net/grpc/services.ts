@@ -6,7 +6,7 @@
 import type { MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js'
 import { Admin, Internal, Kv, Raft } from '../../gen/methods.js'
 import { REQUEST_BYTES_MAX } from './channel.ts'
-import { encodeMessage, type MessageType } from '../wire/protobuf.ts'
+import { encodeMessage, type MessageType, type WireReader } from '../wire/protobuf.ts'
 import { decodeChecked } from '../wire/request-check.ts'
 
 /** A method whose messages are typed on both sides. */
@@ -50,7 +50,7 @@ function method({ request, response, ...rpc }: Rpc): Method<unknown, unknown> {
  * response.
  */
 function checked(rpc: Rpc): Method<unknown, unknown> {
-  const decode = (bytes: Uint8Array) => rpc.request.decode(bytes)
+  const decode = (reader: WireReader) => rpc.request.decode(reader)
   return {
     ...method(rpc),
     // A response that the handler has already encoded, to measure its size, is passed through.

@@ -93,11 +93,10 @@ export function addPeerService<Service extends ServiceDefinition>(
     }
     return [name, guard] as const
   })
-  addCheckedService(server, service, Object.fromEntries(guarded), (call, { requestType }) => {
+  addCheckedService(server, service, Object.fromEntries(guarded), (call, { requestType }, done) => {
     const rejection = checks.secure ? rejectNonNode(call, checks) : undefined
-    if (rejection !== undefined || call.request === undefined) return rejection
-    const problem = boundsProblem(requestType, call.request)
-    return problem && statusOfError(encodeError(problem))
+    const problem = rejection ? undefined : call.request && boundsProblem(requestType, call.request)
+    done(rejection ?? (problem && statusOfError(encodeError(problem))))
   })
 }
 

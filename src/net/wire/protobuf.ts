@@ -21,10 +21,10 @@ export interface MessageType<Properties, Message> {
   decode(bytes: Uint8Array | protobuf.Reader, length?: number): Message
 }
 
-export type WireReader = protobuf.Reader
+export type WireReader = Reader
 
 /** A reader over one frame; `bytes` fields read from it are views. */
-export function wireReader(frame: Uint8Array): protobuf.Reader {
+export function wireReader(frame: Uint8Array): WireReader {
   return Reader.create(frame)
 }
 

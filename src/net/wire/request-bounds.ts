@@ -1,32 +1,63 @@
 /**
- * Bounds what decoding a request allocates. Two bytes on the wire can become a large object,
- * so the fields of a large request are counted before it is decoded. The bounds are above every
- * valid request; the handlers enforce the exact limits.
+ * Counts the elements of a request before it is decoded, because two bytes on the wire can become a
+ * large object. The count decides what the request is charged. A request with far more than any
+ * valid one is refused; the handlers enforce the exact limits.
  */
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { messageOf } from '../../base/message-of.ts'
+import { RESERVED_KEYS_MAX } from '../../base/reservation-limits.ts'
 import { MESSAGES } from '../../gen/schema.js'
+import { ARRAY_ELEMENTS_MAX } from '../../versions/types/list-chunks.ts'
 import { wireReader, type WireReader } from './protobuf.ts'
 
-/** A request of up to this many bytes is too small to need counting. */
-export const UNCOUNTED_REQUEST_BYTES = 128 << 10
+/** A client's request of up to this many bytes is too small to need counting. */
+export const UNCOUNTED_REQUEST_BYTES = 512
+/** The same for a message of another node, which is only checked and never charged. */
+const UNCOUNTED_PEER_BYTES = 128 << 10
 /** Largest request of a method that needs no credentials, in bytes. */
 export const ANONYMOUS_REQUEST_BYTES_MAX = 64 << 10
+/** The most keys or puts in one batch. */
+export const BATCH_MAX = 10_000
 
 /** The largest `transactionOperations`, and room for the fields beside them. */
 const FIELDS_MAX = 65_536 + 1024
-/** The fewest bytes of a valid list element in a stored value, and on the wire. */
-const STORED_SCALAR_BYTES = 2
+/** The fewest bytes on the wire of a valid list element. */
 const WIRE_SCALAR_BYTES = 4
 /** The fewest bytes on the wire of a scanned row or merge rule, which can also be numerous. */
 const WIRE_ELEMENT_BYTES = 8
 /** By how many bytes the elements of a request may fall short of those sizes together. */
 const SPARE_BYTES = 2 << 20
+/** The fewest bytes of a message that has a key. */
+const KEYED_BYTES = 3
+/** Up to this many elements without a key or value are left to the handler and its better error. */
+const EMPTY_MAX = 64
+/** This many repeated numbers take the memory of one element. */
+const NUMBERS_PER_ELEMENT = 32
 
 const LENGTH_DELIMITED = 2
 const TRANSACTION = /^(Transact|Commit|Resolve|Reserve|Reservation)Request$/
 /** The requests in which elements of repeated fields may have many elements of their own. */
 const NESTING = /^(Transact|Commit|BatchPut|Heartbeat)Request$/
+
+/** The requests whose own elements each need a key, and the limit on those. */
+function keysMaxOf(request: string, operationsMax: number): number | undefined {
+  switch (request) {
+    case 'TransactRequest':
+    case 'CommitRequest':
+    case 'ResolveRequest':
+      return operationsMax
+    case 'ReserveRequest':
+    case 'ReservationRequest':
+      return RESERVED_KEYS_MAX
+    case 'BatchGetRequest':
+    case 'BatchPutRequest':
+      return BATCH_MAX
+    case 'BeginRequest':
+      return Infinity
+    default:
+      return undefined
+  }
+}
 
 interface Field {
   /** Undefined unless the field is a message. */
@@ -45,35 +76,48 @@ interface Counts {
 }
 
 /**
- * Why the request must not be decoded; undefined if it may be.
- * @param valueBytes the cluster's limit on the size of a value
+ * The number of elements that decoding builds, or why the request must not be decoded. A list
+ * counts only with its first elements, because the others do not become objects (scalar-run.ts).
+ * @param operationsMax the cluster's limit on the operations of a transaction
  */
-export function boundsProblem(
+export function countElements(
   type: string,
   bytes: Uint8Array,
-  valueBytes = Infinity,
-): RingKvError | undefined {
-  if (bytes.length <= UNCOUNTED_REQUEST_BYTES) return undefined
+  operationsMax = Infinity,
+): number | RingKvError {
+  if (bytes.length <= UNCOUNTED_REQUEST_BYTES) return 0
   try {
-    new FieldCounter(bytes, valueBytes).count(type, type, bytes.length, { fields: 0, scalars: 0 })
-    return undefined
+    const counter = new FieldCounter(bytes, operationsMax)
+    counter.count(type, type, bytes.length, { fields: 0, scalars: 0 })
+    return Math.ceil(counter.elements + counter.parts)
   } catch (error) {
     if (error instanceof RingKvError) return error
     return invalid(`the request cannot be decoded: ${messageOf(error)}`)
   }
 }
 
+/** Why a message of another node must not be decoded; undefined if it may be. */
+export function boundsProblem(type: string, bytes: Uint8Array): RingKvError | undefined {
+  const counted = bytes.length <= UNCOUNTED_PEER_BYTES ? 0 : countElements(type, bytes)
+  return typeof counted === 'number' ? undefined : counted
+}
+
 class FieldCounter {
+  /** The elements of all repeated fields so far, except those of lists, and numbers. */
+  elements = 0
+  /** What those lists and numbers count for, in elements. */
+  parts = 0
   private readonly reader: WireReader
-  private readonly valueBytes: number
+  private readonly operationsMax: number
   /** The size that the elements so far would have at least, if they were valid. */
   private elementBytes = 0
-  /** The elements of all repeated fields so far, except those of lists. */
-  private elements = 0
+  /** The request's own elements so far, and those too short to have a key or value. */
+  private keys = 0
+  private empty = 0
 
-  constructor(bytes: Uint8Array, valueBytes: number) {
+  constructor(bytes: Uint8Array, operationsMax: number) {
     this.reader = wireReader(bytes)
-    this.valueBytes = valueBytes
+    this.operationsMax = operationsMax
   }
 
   /** @param request the type of the whole request, or in a session that of its body */
@@ -84,14 +128,20 @@ class FieldCounter {
       const tag = reader.tag()
       const field = fields[tag >>> 3]
       if (field?.type === 'Scalar') this.addScalar(request, counts)
-      else this.addFields(request, counts, 1, field?.isRepeated === true && !field.isPacked)
+      else if (field?.isPacked === true) this.addNumbers(request, counts, 1)
+      else this.addField(request, counts, field?.isRepeated === true)
       if (field === undefined || (tag & 7) !== LENGTH_DELIMITED) {
         reader.skipType(tag & 7, 0, tag >>> 3)
         continue
       }
-      const fieldEnd = reader.size() + reader.pos
+      const size = reader.size()
+      const fieldEnd = size + reader.pos
       if (fieldEnd > end) throw new RangeError('a field extends beyond its message')
-      if (field.isPacked) this.addFields(request, counts, this.varintsUntil(fieldEnd), false)
+      if (field.type === 'Scalar' && size === 0) this.addEmpty(request)
+      else if (field.isRepeated && type === request) {
+        this.addKey(request, size >= (field.type === undefined ? 1 : KEYED_BYTES))
+      }
+      if (field.isPacked) this.addNumbers(request, counts, this.varintsUntil(fieldEnd))
       else if (field.type !== undefined && field.type !== 'Scalar') {
         const own = field.isRepeated ? { fields: 0, scalars: 0 } : counts
         this.count(type === 'Request' ? field.type : request, field.type, fieldEnd, own)
@@ -100,20 +150,36 @@ class FieldCounter {
     }
   }
 
-  private addFields(request: string, counts: Counts, added: number, isElement: boolean): void {
-    if ((counts.fields += added) > FIELDS_MAX) throw tooManyElements(request)
+  private addField(request: string, counts: Counts, isElement: boolean): void {
+    if (++counts.fields > FIELDS_MAX) throw tooManyElements(request)
     if (!isElement) return
     this.addElement(request, WIRE_ELEMENT_BYTES)
     if (++this.elements > FIELDS_MAX && !NESTING.test(request)) throw tooManyElements(request)
   }
 
+  private addNumbers(request: string, counts: Counts, added: number): void {
+    if ((counts.fields += added) > FIELDS_MAX) throw tooManyElements(request)
+    this.parts += added / NUMBERS_PER_ELEMENT
+  }
+
   private addScalar(request: string, counts: Counts): void {
-    // A put of a batch fails by itself, and the others must still be stored.
-    if (++counts.scalars * STORED_SCALAR_BYTES > this.valueBytes && request !== 'BatchPutRequest') {
-      const message = `a list has more elements than fit the limit of ${this.valueBytes} bytes of a value`
-      throw new RingKvError('VALUE_TOO_LARGE', message)
-    }
+    if (++counts.scalars <= ARRAY_ELEMENTS_MAX) this.parts++
     this.addElement(request, WIRE_SCALAR_BYTES)
+  }
+
+  private addKey(request: string, mayHaveKey: boolean): void {
+    const limit = keysMaxOf(request, this.operationsMax)
+    if (limit === undefined) return
+    // The handler states the exact number of a request that is only somewhat too large.
+    if (++this.keys > 2 * limit + EMPTY_MAX) throw tooManyElements(request, limit)
+    if (!mayHaveKey) this.addEmpty(request)
+  }
+
+  private addEmpty(request: string): void {
+    // A put of a batch fails by itself, and the others must still be stored.
+    if (request !== 'BatchPutRequest' && ++this.empty > EMPTY_MAX) {
+      throw invalid('the request has too many elements without a key or value')
+    }
   }
 
   private addElement(request: string, leastBytes: number): void {
@@ -129,9 +195,10 @@ class FieldCounter {
   }
 }
 
-function tooManyElements(request: string): RingKvError {
+function tooManyElements(request: string, limit?: number): RingKvError {
   const code = TRANSACTION.test(request) ? 'TXN_TOO_LARGE' : 'INVALID_ARGUMENT'
-  return new RingKvError(code, 'the request has too many elements; send fewer at once')
+  const excess = limit === undefined ? '' : `, more than the limit of ${limit}`
+  return new RingKvError(code, `the request has too many elements${excess}; send fewer at once`)
 }
 
 const fieldTables = new Map<string, readonly (Field | undefined)[]>()

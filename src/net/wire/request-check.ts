@@ -8,6 +8,7 @@ import { messageOf } from '../../base/message-of.ts'
 import { ENUMS, MESSAGES, REQUESTS } from '../../gen/schema.js'
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { readUint64, wireReader, type wire, type WireReader } from './protobuf.ts'
+import { requestReader } from './scalar-run.ts'
 
 const VARINT = 0
 const LENGTH_DELIMITED = 2
@@ -36,14 +37,14 @@ export class UndecodableRequest {
  */
 export function decodeChecked<Message>(
   path: string,
-  decode: (bytes: Uint8Array) => Message,
+  decode: (reader: WireReader) => Message,
   bytes: Uint8Array,
   bytesMax: number,
 ): Message | UndecodableRequest {
   if (bytes.length > bytesMax) return new UndecodableRequest(tooLarge(bytes.length, bytesMax))
   const type = REQUESTS[path]!
   try {
-    const message = decode(bytes)
+    const message = decode(requestReader(bytes))
     sizes.set(message as object, bytes.length)
     const problem = unknownEnum(type, message as Fields)
     return problem === undefined ? message : new UndecodableRequest(problem)
@@ -74,10 +75,15 @@ export function undecodable(type: string, bytes: Uint8Array, error: unknown): Ri
   return invalid(scalarProblem(type, bytes) ?? `the request cannot be decoded: ${reason}`)
 }
 
-/** The id (0 = none) and kind of a session's request, which may otherwise be malformed. */
-export function summaryOf(request: Uint8Array): { id: number; body: wire.Request['body'] } {
+/** The id (0 = none), timeout and kind of a session's request, which may otherwise be malformed. */
+export function summaryOf(request: Uint8Array): {
+  id: number
+  timeoutMs: number
+  body: wire.Request['body']
+} {
   const reader = wireReader(request)
   let id = 0
+  let timeoutMs = 0
   let body: wire.Request['body']
   try {
     for (let left = SUMMARY_FIELDS_MAX; left > 0 && reader.pos < reader.len; left--) {
@@ -86,12 +92,13 @@ export function summaryOf(request: Uint8Array): { id: number; body: wire.Request
         MESSAGES['Request']!.find(([number]) => number === tag >>> 3) ?? []
       if (kind?.startsWith('message ')) body = property as typeof body
       if (id === 0 && property === 'id' && (tag & 7) === VARINT) id = readUint64(reader)
+      else if (property === 'timeoutMs' && (tag & 7) === VARINT) timeoutMs = reader.uint32()
       else reader.skipType(tag & 7, 0, tag >>> 3)
     }
   } catch {
     // What was read before the damage still counts.
   }
-  return { id, body }
+  return { id, timeoutMs, body }
 }
 
 /** The first enum field with a number that this version does not know. */

@@ -3,13 +3,14 @@
  * because a request's value is encoded into a command within the same event loop turn, and a
  * response's value is never modified.
  */
-import { unreachable } from '../../base/assert.ts'
 import { invalid } from '../../base/errors.ts'
 import { parseJson } from '../../versions/json/canonicalize.ts'
 import { fromUtf8 } from '../../versions/json/text.ts'
+import { heldChunks, listOf, type Elements } from '../../versions/types/list-chunks.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { wire } from './protobuf.ts'
 import { kindOf } from './oneof.ts'
+import { encodeScalar, ScalarRun } from './scalar-run.ts'
 
 /**
  * @throws RingKvError INVALID_ARGUMENT for an absent value or a kind that this server does not know
@@ -24,7 +25,7 @@ export function decodeValue(value: wire.Value.$Properties | null | undefined): V
     case 'bytes':
       return { type: kind, value: value!.bytes! }
     case 'list':
-      return { type: kind, value: decodeScalars(value!.list!.elements) }
+      return listOf(decodeScalars(value!.list!.elements))
     case 'json':
       return parseJson(value!.json!)
     default:
@@ -36,26 +37,14 @@ export function decodeValue(value: wire.Value.$Properties | null | undefined): V
 /** @throws RingKvError INVALID_ARGUMENT */
 export function decodeScalars(
   elements: readonly wire.Scalar.$Properties[] | null | undefined,
-): Scalar[] {
+): Elements {
+  if (elements?.[0] instanceof ScalarRun) return elements[0].chunks
   return (elements ?? []).map(decodeValue) as Scalar[]
 }
 
 export function encodeValue(value: Value): wire.Value.$Properties {
   if (value.type === 'json') return { json: fromUtf8(value.value) }
-  return value.type === 'list'
-    ? { list: { elements: value.value.map(encodeScalar) } }
-    : encodeScalar(value)
-}
-
-function encodeScalar(scalar: Scalar): wire.Scalar.$Properties {
-  switch (scalar.type) {
-    case 'int':
-      return { int: scalar.value }
-    case 'string':
-      return { string: scalar.value }
-    case 'bytes':
-      return { bytes: scalar.value }
-    default:
-      return unreachable(scalar)
-  }
+  if (value.type !== 'list') return encodeScalar(value)
+  const chunks = heldChunks(value)
+  return { list: { elements: chunks ? [new ScalarRun(chunks)] : value.value.map(encodeScalar) } }
 }

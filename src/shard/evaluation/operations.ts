@@ -7,7 +7,8 @@ import { type Edit, type ListEdit } from '../../versions/edit.ts'
 import { fieldsBytes } from '../../versions/json/field-order.ts'
 import { asList, popList } from '../../versions/list-access.ts'
 import { editValue } from '../../versions/operations.ts'
-import { readScalar, valueBytes, writeValue } from '../../versions/value-codec.ts'
+import { elementBytes, readElements, writeElements } from '../../versions/types/list.ts'
+import { valueBytes, writeValue } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Version, WriteOutcome } from '../../versions/version.ts'
 import type { OperationOf, TransactOperation, WriteOperation } from '../messages/command.ts'
@@ -186,9 +187,9 @@ function listEdit<Op extends ListEdit['op']>(
   op: Op,
 ): WriteSpec<OperationOf<ListEdit['op']> & { op: Op }> {
   return {
-    encode: (writer, { elements }) => writeList(writer, elements, writeValue),
-    decode: (from, keyspace, key) => ({ op, keyspace, key, elements: readList(from, readScalar) }),
-    bytes: ({ key, elements }) => elements.reduce((sum, it) => sum + valueBytes(it), key.length),
+    encode: (writer, { elements }) => writeElements(writer, elements),
+    decode: (from, keyspace, key) => ({ op, keyspace, key, elements: readElements(from) }),
+    bytes: ({ key, elements }) => key.length + elementBytes(elements),
     evaluate: evaluateEdit,
     rebuild: rebuildEdit,
   }

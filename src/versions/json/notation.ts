@@ -13,6 +13,8 @@ import { fitsInt64, fromUtf8 } from './text.ts'
 /** Results have the form of the protocol's messages. */
 type Scalar = { string: string } | { int: bigint } | { bytes: Buffer }
 type Value = Scalar | { list: { elements: Scalar[] } } | { json: string }
+/** Appends an element. It may keep the list in a more compact form. */
+type AddElement = (list: Scalar[], element: Scalar) => void
 type Tagged = readonly [tag: string, enclosed: string]
 
 interface NotationOptions {
@@ -25,18 +27,20 @@ interface NotationOptions {
 const TAGS: ReadonlySet<string> = new Set(['int', 'bytes', 'json'])
 const UNTAGGED: Tagged = ['', '']
 const INTEGER = /^-?(?:0|[1-9]\d*)$/
-/** An element takes at least two bytes in storage, and many more in memory. */
+/** Bounds the time to parse one request. An element takes at least two bytes in storage. */
 const ELEMENTS_MAX = 1 << 19
 
 /** Converts the values of one request, and bounds the work and memory that they take together. */
 export class NotationReader {
   private readonly options: NotationOptions
+  private readonly add: AddElement
   private elements = 0
   private documentBytes = 0
   private sliceLength = 0
 
-  constructor(options: NotationOptions) {
+  constructor(options: NotationOptions, add: AddElement = (list, element) => list.push(element)) {
     this.options = options
+    this.add = add
   }
 
   /** @throws RingKvError INVALID_ARGUMENT, VALUE_TOO_LARGE, TXN_TOO_LARGE */
@@ -77,7 +81,7 @@ export class NotationReader {
         throw new RingKvError('VALUE_TOO_LARGE', message)
       }
       try {
-        if (problem === undefined) scalars.push(read())
+        if (problem === undefined) this.add(scalars, read())
       } catch (error) {
         if (!(error instanceof RingKvError)) throw error
         // The array may still turn out to be a document, in which this element is valid.

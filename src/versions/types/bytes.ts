@@ -7,7 +7,7 @@ import type { BytesValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
 import type { Type } from './type.ts'
 
-const TAG = 3
+export const TAG_BYTES = 3
 
 /** A byte string is copied if it retains more than this multiple of its own size. */
 export const RETAINED_RATIO_MAX = 2
@@ -15,9 +15,9 @@ export const RETAINED_RATIO_MAX = 2
 export const BYTES: Type<BytesValue> = {
   noun: 'bytes',
 
-  tags: [TAG],
+  tags: [TAG_BYTES],
   write(writer, { value }) {
-    writer.u8(TAG).bytes(value)
+    writer.u8(TAG_BYTES).bytes(value)
   },
   read(reader) {
     return { type: 'bytes', value: reader.bytes() }

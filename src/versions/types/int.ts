@@ -9,15 +9,15 @@ import { merged, unmergeable } from '../merge-result.ts'
 import type { IntValue } from '../value.ts'
 import type { Type } from './type.ts'
 
-const TAG = 0
+export const TAG_INT = 0
 export const INT_BYTES = 8
 
 export const INT: Type<IntValue> = {
   noun: 'an int',
 
-  tags: [TAG],
+  tags: [TAG_INT],
   write(writer, { value }) {
-    writer.u8(TAG).i64(value)
+    writer.u8(TAG_INT).i64(value)
   },
   read(reader) {
     return { type: 'int', value: reader.i64() }

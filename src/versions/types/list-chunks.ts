@@ -1,6 +1,7 @@
 /**
- * The in-memory form of a long list: its encoded elements, cut into immutable chunks. An edit
- * replaces only the chunks that it touches, and the new list shares the others with the old one.
+ * The in-memory form of all but the smallest lists: their encoded elements, cut into immutable
+ * chunks. An element of two bytes would take over a hundred as an object. An edit replaces only the
+ * chunks that it touches, and the new list shares the others with the old one.
  *
  * Where the chunks are cut depends on how a replica obtained the list, so no result may depend on
  * it.
@@ -13,6 +14,8 @@ import { TAG_ASCII } from './string.ts'
 
 /** A list is *long* if its encoded elements exceed this many bytes. */
 export const SHORT_LIST_BYTES = 2048
+/** A list with more elements is held as chunks, even if it is short. */
+export const ARRAY_ELEMENTS_MAX = 16
 /** Maximum size of a chunk, in bytes, unless it is a single element. */
 export const CHUNK_BYTES = 4096
 
@@ -22,6 +25,9 @@ interface Chunk {
   readonly text: string
   readonly count: number
 }
+
+/** The elements of a list, or of an edit. */
+export type Elements = readonly Scalar[] | Chunks
 
 const scratch = new ByteWriter(CHUNK_BYTES)
 const CHUNKS = Symbol('chunks')
@@ -69,8 +75,9 @@ export class Chunks {
   }
 
   /** The elements that equal none of `gone`. Equal scalars have equal encodings. */
-  without(gone: readonly Scalar[]): Chunks {
-    const texts = new Set(gone.map(textOf))
+  without(gone: Chunks): Chunks {
+    const texts = new Set<string>()
+    for (const chunk of gone.items) for (const text of textsOf(chunk)) texts.add(text)
     const searched = texts.size <= SEARCHED_MAX ? [...texts] : undefined
     const kept = new Chunks()
     for (const chunk of this.items) {
@@ -78,6 +85,11 @@ export class Chunks {
       kept.add(mayHaveOne ? filtered(chunk, texts) : chunk)
     }
     return kept
+  }
+
+  /** The encoding of each element, as a Latin-1 string. */
+  texts(): string[] {
+    return this.items.flatMap(textsOf)
   }
 
   /** Bytes of the chunks that `other` does not share. */
@@ -101,9 +113,11 @@ export class Chunks {
     return joined
   }
 
-  /** A long list keeps the chunks and decodes them on each access to `value`. */
+  /** A list that keeps the chunks decodes them on each access to `value`. */
   toList(): ListValue {
-    if (this.bytes <= SHORT_LIST_BYTES) return { type: 'list', value: decoded(this) }
+    if (this.count <= ARRAY_ELEMENTS_MAX && this.bytes <= SHORT_LIST_BYTES) {
+      return { type: 'list', value: decoded(this) }
+    }
     const list = Object.defineProperty({ type: 'list' }, 'value', DECODED_ON_ACCESS)
     return Object.defineProperty(list, CHUNKS, { value: this }) as ChunkedList
   }
@@ -129,7 +143,19 @@ export function chunksOf(list: ListValue): Chunks {
   return heldChunks(list) ?? encodeChunks(list.value)
 }
 
-export function encodeChunks(elements: readonly Scalar[]): Chunks {
+export function listOf(elements: Elements): ListValue {
+  return elements instanceof Chunks ? elements.toList() : { type: 'list', value: elements }
+}
+
+/** The inverse of `Chunks.texts`. */
+export function chunksOfTexts(texts: readonly string[]): Chunks {
+  scratch.reset()
+  for (const text of texts) scratch.rawLatin1(text)
+  return readChunks(new ByteReader(scratch.finish()), texts.length)
+}
+
+export function encodeChunks(elements: Elements): Chunks {
+  if (elements instanceof Chunks) return elements
   scratch.reset()
   for (const element of elements) typeOfScalar(element).write(scratch, element)
   return readChunks(new ByteReader(scratch.finish()), elements.length)
@@ -154,10 +180,13 @@ export function readChunks(reader: ByteReader, count: number): Chunks {
 
 function decoded({ items }: Chunks): Scalar[] {
   const elements: Scalar[] = []
-  for (const chunk of items) {
-    const reader = readerOf(chunk)
-    while (!reader.done) elements.push(readElement(reader, chunk.text))
-  }
+  for (const chunk of items) decodeChunk(chunk, elements)
+  return elements
+}
+
+export function decodeChunk(chunk: Chunk, elements: Scalar[] = []): Scalar[] {
+  const reader = readerOf(chunk)
+  while (!reader.done) elements.push(readElement(reader, chunk.text))
   return elements
 }
 
@@ -178,21 +207,20 @@ function partOf(chunk: Chunk, from: number, to: number): Chunk {
 }
 
 function filtered(chunk: Chunk, gone: ReadonlySet<string>): Chunk {
-  const kept: string[] = []
+  const kept = textsOf(chunk).filter((text) => !gone.has(text))
+  return kept.length === chunk.count ? chunk : { text: kept.join(''), count: kept.length }
+}
+
+function textsOf(chunk: Chunk): string[] {
+  const texts: string[] = []
   for (const reader = readerOf(chunk); !reader.done;) {
     const start = reader.offset
     skipScalar(reader)
-    const text = chunk.text.slice(start, reader.offset)
-    if (!gone.has(text)) kept.push(text)
+    texts.push(chunk.text.slice(start, reader.offset))
   }
-  return kept.length === chunk.count ? chunk : { text: kept.join(''), count: kept.length }
+  return texts
 }
 
 function readerOf({ text }: Chunk): ByteReader {
   return new ByteReader(Buffer.from(text, 'latin1'))
-}
-
-function textOf(element: Scalar): string {
-  typeOfScalar(element).write(scratch.reset(), element)
-  return scratch.finish().toString('latin1')
 }

@@ -1,25 +1,31 @@
 /**
  * The `list` value type: a sequence of scalars, which may have different types. A merge preserves
- * concurrent insertions and deletions. A short list is an array of elements, and a long one is held
- * as encoded chunks (list-chunks.ts).
+ * concurrent insertions and deletions. A list of a few elements is an array, and any other is held
+ * as encoded chunks (list-chunks.ts), which only a description decodes as a whole.
  *
  * The size-limit message is stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
-import { MalformedBytes, varintBytes } from '../../base/bytes.ts'
+import { MalformedBytes, varintBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
 import type { Edit, ListEdit } from '../edit.ts'
-import { mergeLists } from '../merge-list.ts'
+import { mergeLists, mergeSequences } from '../merge-list.ts'
+import { merged } from '../merge-result.ts'
+import { Interner, WORK_STEPS_MAX } from '../sequence-diff.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { RETAINED_RATIO_MAX } from './bytes.ts'
 import { readTagged } from './encoding.ts'
 import {
+  ARRAY_ELEMENTS_MAX,
   Chunks,
   chunksOf,
+  chunksOfTexts,
   encodeChunks,
   heldChunks,
+  listOf,
   readChunks,
   SHORT_LIST_BYTES,
+  type Elements,
 } from './list-chunks.ts'
 import { SCALARS_BY_TAG, scalarsEqual, typeOfScalar } from './scalars.ts'
 import type { Type } from './type.ts'
@@ -31,27 +37,13 @@ export const LIST: Type<ListValue> = {
 
   tags: [TAG],
   write(writer, list) {
-    writer.u8(TAG).varint(listLength(list))
-    const chunks = heldChunks(list)
-    if (chunks !== undefined) for (const { text } of chunks.items) writer.rawLatin1(text)
-    else for (const element of list.value) typeOfScalar(element).write(writer, element)
+    writeElements(writer.u8(TAG), elementsOf(list))
   },
   read(reader) {
-    const count = reader.varint()
-    // Every element takes at least two bytes, so a larger count means corruption. Without this
-    // check it could allocate a huge array.
-    if (count > reader.remaining) {
-      throw new MalformedBytes(
-        `a list of ${count} elements does not fit in ${reader.remaining} bytes`,
-      )
-    }
-    if (reader.remaining > SHORT_LIST_BYTES) return readChunks(reader, count).toList()
-    const elements: Scalar[] = []
-    for (let i = 0; i < count; i++) elements.push(readTagged(SCALARS_BY_TAG, reader))
-    return { type: 'list', value: elements }
+    return listOf(readElements(reader, reader.remaining > SHORT_LIST_BYTES))
   },
   encodedBytes(list) {
-    return 1 + varintBytes(listLength(list)) + elementBytes(list)
+    return 1 + varintBytes(listLength(list)) + elementBytes(elementsOf(list))
   },
   isWellFormed({ value: elements }) {
     return elements.every((element) => typeOfScalar(element).isWellFormed(element))
@@ -60,7 +52,8 @@ export const LIST: Type<ListValue> = {
    * All elements share one buffer, because a buffer for each would cost more than their contents.
    */
   withOwnBytes(list) {
-    if (isLongList(list)) return heldChunks(list) ? list : chunksOf(list).toList()
+    if (heldChunks(list) !== undefined) return list
+    if (list.value.length > ARRAY_ELEMENTS_MAX || isLongList(list)) return chunksOf(list).toList()
     const buffers = new Set<ArrayBufferLike>()
     let bytes = 0
     for (const { type, value } of list.value) {
@@ -82,9 +75,12 @@ export const LIST: Type<ListValue> = {
     return { type: 'list', value: elements }
   },
 
-  isEqual({ value: elements }, { value: others }) {
-    if (elements.length !== others.length) return false
-    return elements.every((element, at) => scalarsEqual(element, others[at]!))
+  isEqual(a, b) {
+    if (listLength(a) !== listLength(b)) return false
+    if (heldChunks(a) === undefined && heldChunks(b) === undefined) {
+      return a.value.every((element, at) => scalarsEqual(element, b.value[at]!))
+    }
+    return chunksOf(a).text(0, Infinity) === chunksOf(b).text(0, Infinity)
   },
   order: undefined,
 
@@ -104,7 +100,16 @@ export const LIST: Type<ListValue> = {
     return { type: 'list', value: [] }
   },
   merge(base, theirs, mine, { mineIsHigher, checksMoves }) {
-    return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
+    if (!(heldChunks(base) ?? heldChunks(theirs) ?? heldChunks(mine))) {
+      return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
+    }
+    // Equal scalars have equal encodings, which take far less memory than decoded elements.
+    const texts = (list: ListValue): string[] => chunksOf(list).texts()
+    const interner = new Interner()
+    const number = (text: string): number => interner.text(text)
+    const rules = { number, mineIsHigher, checksMoves, budget: { steps: WORK_STEPS_MAX } }
+    const result = mergeSequences(texts(base), texts(theirs), texts(mine), rules)
+    return 'kind' in result ? result : merged(chunksOfTexts(result).toList())
   },
 
   describe({ value: elements }, maxBytes, isWhole) {
@@ -131,15 +136,15 @@ export const LIST: Type<ListValue> = {
   },
   parts: {
     noun: 'element',
-    describe({ value: elements }, start, end, maxBytes) {
-      return elements.slice(start, end).map((element) => describeElement(element, maxBytes))
+    describe(list, start, end, maxBytes) {
+      return sliceList(list, start, end).value.map((element) => describeElement(element, maxBytes))
     },
   },
   /** Keeps as many leading elements as fit. */
-  truncate({ value: elements }, maxBytes) {
+  truncate(list, maxBytes) {
     const kept: Scalar[] = []
     let size = 0
-    for (const element of elements) {
+    for (const element of sliceList(list, 0, maxBytes).value) {
       size += typeOfScalar(element).encodedBytes(element)
       if (size > maxBytes) break
       kept.push(element)
@@ -153,39 +158,82 @@ export function listLength(list: ListValue): number {
   return heldChunks(list)?.count ?? list.value.length
 }
 
-/** The elements [start, end), where 0 ≤ start ≤ end. A long list is not decoded. */
+/** The elements [start, end), where 0 ≤ start ≤ end. Chunks are not decoded. */
 export function sliceList(list: ListValue, start: number, end: number): ListValue {
   const sliced = heldChunks(list)?.slice(start, end)
   return sliced?.toList() ?? { type: 'list', value: list.value.slice(start, end) }
 }
 
-export function isLongList(list: ListValue): boolean {
-  return elementBytes(list) > SHORT_LIST_BYTES
+export function reversedList(list: ListValue): ListValue {
+  const chunks = heldChunks(list)
+  return listOf(chunks ? chunksOfTexts(chunks.texts().reverse()) : list.value.toReversed())
 }
 
-function elementBytes(list: ListValue): number {
-  const chunks = heldChunks(list)
-  if (chunks !== undefined) return chunks.bytes
+export function isLongList(list: ListValue): boolean {
+  return elementBytes(elementsOf(list)) > SHORT_LIST_BYTES
+}
+
+function elementsOf(list: ListValue): Elements {
+  return heldChunks(list) ?? list.value
+}
+
+/** The encoded size of the elements, without their count. */
+export function elementBytes(elements: Elements): number {
+  if (elements instanceof Chunks) return elements.bytes
   let total = 0
-  for (const element of list.value) total += typeOfScalar(element).encodedBytes(element)
+  for (const element of elements) total += typeOfScalar(element).encodedBytes(element)
   return total
+}
+
+/** Writes the count, and then the elements. */
+export function writeElements(writer: ByteWriter, elements: Elements): void {
+  if (elements instanceof Chunks) {
+    writer.varint(elements.count)
+    for (const { text } of elements.items) writer.rawLatin1(text)
+    return
+  }
+  writer.varint(elements.length)
+  for (const element of elements) typeOfScalar(element).write(writer, element)
+}
+
+/**
+ * @param mayBeLong read even a few elements as chunks
+ * @throws MalformedBytes
+ */
+export function readElements(reader: ByteReader, mayBeLong = false): Elements {
+  const count = reader.varint()
+  if (count > reader.remaining) {
+    throw new MalformedBytes(
+      `a list of ${count} elements does not fit in ${reader.remaining} bytes`,
+    )
+  }
+  if (mayBeLong || count > ARRAY_ELEMENTS_MAX) return readChunks(reader, count)
+  const elements: Scalar[] = []
+  for (let i = 0; i < count; i++) elements.push(readTagged(SCALARS_BY_TAG, reader))
+  return elements
 }
 
 function edited(list: ListValue, edit: Edit): ListValue | undefined {
   if (!('elements' in edit)) return undefined
-  const chunks = heldChunks(list)
-  if (chunks === undefined) return { type: 'list', value: editedArray(list.value, edit) }
-  switch (edit.op) {
+  const { op, elements } = edit
+  const isArray = heldChunks(list) === undefined && !(elements instanceof Chunks)
+  if (isArray) return listOf(editedArray(list.value, op, elements))
+  const [chunks, given] = [chunksOf(list), encodeChunks(elements)]
+  switch (op) {
     case 'append':
-      return new Chunks().addAll(chunks).addAll(encodeChunks(edit.elements)).toList()
+      return new Chunks().addAll(chunks).addAll(given).toList()
     case 'prepend':
-      return new Chunks().addAll(encodeChunks(edit.elements)).addAll(chunks).toList()
+      return new Chunks().addAll(given).addAll(chunks).toList()
     case 'remove':
-      return chunks.without(edit.elements).toList()
+      return chunks.without(given).toList()
   }
 }
 
-function editedArray(list: readonly Scalar[], { op, elements }: ListEdit): readonly Scalar[] {
+function editedArray(
+  list: readonly Scalar[],
+  op: ListEdit['op'],
+  elements: readonly Scalar[],
+): readonly Scalar[] {
   switch (op) {
     case 'append':
       return list.concat(elements)

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { boundsProblem } from '../../../src/net/wire/request-bounds.ts'
+import { boundsProblem, countElements } from '../../../src/net/wire/request-bounds.ts'
 import { field, times, withManyElements } from './repeated-fields.ts'
 
-const VALUE_BYTES = 100_000
 const key = Buffer.from('k')
 const many = <T>(count: number, element: T): T[] => new Array<T>(count).fill(element)
 const list = (count: number) => ({
@@ -13,9 +12,14 @@ const list = (count: number) => ({
 })
 
 /** @param copies protobuf merges the copies of a message, and joins their repeated fields */
-function codeOf(request: wire.Request.$Properties, copies = 1): string | undefined {
+function countOf(
+  request: wire.Request.$Properties,
+  copies = 1,
+  operationsMax = 65_536,
+): number | string {
   const bytes = times(copies, encodeMessage(wire.Request, request))
-  return boundsProblem('Request', bytes, VALUE_BYTES)?.code
+  const counted = countElements('Request', bytes, operationsMax)
+  return typeof counted === 'number' ? counted : counted.code
 }
 
 describe('the bounds on the elements of a request', () => {
@@ -26,11 +30,7 @@ describe('the bounds on the elements of a request', () => {
         type,
         type === 'BatchPutRequest' ? 2e6 : 140_000,
       )) {
-        assert.match(
-          boundsProblem(type, bytes, VALUE_BYTES)?.message ?? '',
-          /elements/,
-          `${type}.${path}`,
-        )
+        assert.match(boundsProblem(type, bytes)?.message ?? '', /elements/, `${type}.${path}`)
         fields++
       }
     }
@@ -38,8 +38,7 @@ describe('the bounds on the elements of a request', () => {
   })
 
   it('count elements that are spread over many messages', () => {
-    assert.equal(codeOf({ put: list(1000) }, 51), 'VALUE_TOO_LARGE')
-    assert.equal(codeOf({ commit: { ranges: [{ rows: many(1000, {}) }] } }, 1000), 'TXN_TOO_LARGE')
+    assert.equal(countOf({ commit: { ranges: [{ rows: many(1000, {}) }] } }, 1000), 'TXN_TOO_LARGE')
     const index = encodeMessage(wire.IndexDefinition, { fields: many(300, '/a/field') })
     const problem = boundsProblem('DefineCollectionRequest', times(300, field(5, index)))
     assert.equal(problem?.code, 'INVALID_ARGUMENT')
@@ -48,15 +47,29 @@ describe('the bounds on the elements of a request', () => {
   it('admit the largest requests that any settings allow', () => {
     const rows = many(1000, { key, timestamp: 1.7e15 })
     const merge = many(32, { path: '/a', rule: 'lww' })
-    assert.equal(codeOf({ put: list(1000) }, VALUE_BYTES / 2000), undefined)
-    assert.equal(codeOf({ transact: { then: many(1024, { get: { key } }) } }, 64), undefined)
-    assert.equal(codeOf({ commit: { ranges: [{ rows }] } }, 1024), undefined)
-    assert.equal(codeOf({ batchPut: { puts: [{ key, merge }] } }, 10_000), undefined)
-    assert.equal(codeOf({ batchPut: { puts: [list(1000)] } }, 2000), undefined)
+    assert.equal(countOf({ transact: { then: many(1024, { get: { key } }) } }, 64), 65_536)
+    assert.equal(countOf({ commit: { ranges: [{ rows }] } }, 1024), 1024 * 1001)
+    assert.equal(countOf({ batchPut: { puts: [{ key, merge }] } }, 10_000), 10_000 * 33)
   })
 
-  it('leave a list that is too long to fail alone in its batch', () => {
-    assert.equal(codeOf({ batchPut: { puts: [list(VALUE_BYTES), list(1)] } }), undefined)
+  it('count a list by its first elements, and numbers by their memory', () => {
+    assert.equal(countOf({ put: list(1000) }, 100), 16)
+    assert.equal(countOf({ batchPut: { puts: [list(1000), list(3)] } }, 100), 100 * (17 + 4))
+    assert.equal(countOf({ put: { key, ownDots: many(1023, 1) } }), 32)
+  })
+
+  it('refuse a request of a few kilobytes that is far beyond its limit', () => {
+    const then = many(3000, { get: { key } })
+    assert.equal(countOf({ transact: { then } }, 1, 1024), 'TXN_TOO_LARGE')
+    assert.equal(countOf({ commit: { reads: many(3000, { key }) } }, 1, 1024), 'TXN_TOO_LARGE')
+    assert.equal(countOf({ batchGet: { keys: many(30_000, key) } }), 'INVALID_ARGUMENT')
+    assert.equal(countOf({ batchPut: { puts: many(30_000, {}) } }), 'INVALID_ARGUMENT')
+  })
+
+  it('refuse many elements without a key, except in a batch, whose puts fail alone', () => {
+    assert.equal(countOf({ transact: { then: many(1000, { get: {} }) } }), 'INVALID_ARGUMENT')
+    assert.equal(countOf({ batchGet: { keys: many(1000, Buffer.alloc(0)) } }), 'INVALID_ARGUMENT')
+    assert.equal(countOf({ batchPut: { puts: [...many(1000, {}), { key }] } }), 1001)
   })
 
   it('refuse a large request that is malformed', () => {

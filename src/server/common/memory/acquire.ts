@@ -1,6 +1,6 @@
 /**
- * How every read waits for memory: for at most half of its time. Otherwise a standing queue would
- * start each read just before its deadline, and none would finish.
+ * How a read or an encoded request waits for memory: for at most half of its time. Otherwise a
+ * standing queue would start each one just before its deadline, and none would finish.
  */
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'

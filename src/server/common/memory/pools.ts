@@ -11,6 +11,8 @@ import { ResponsePool } from './response-pool.ts'
 
 /** Estimated memory of an open request besides its message, in bytes. */
 export const REQUEST_BYTES = 2048
+/** The same for one of its operations, keys or rows, in all the forms that a gateway gives it. */
+export const ELEMENT_BYTES = 512
 /** An unread message of up to this many bytes takes less memory than its call does anyway. */
 export const UNCOUNTED_BYTES = 4096
 /** The largest page of an export, in bytes. Every page is charged this much. */
@@ -28,6 +30,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
   return {
     /** Admitted requests, until their responses. */
     requests: new Pool(requestsMax),
+    /** The decoded elements of those that have many. */
+    elements: new WaitingPool(...size(1 / 8, 1)),
     /** The parts of `requests` that long polls may take, so that reads and writes have room. */
     watches: new FixedPool(requestsMax * 0.6),
     listWaits: new FixedPool(requestsMax * 0.2),

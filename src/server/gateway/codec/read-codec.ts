@@ -23,6 +23,7 @@ import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import type { IndexQuery } from '../../../versions/indexes/types.ts'
 import { decodeKeyCursor, KEY_CURSOR_VERSION, type CursorScope } from './key-cursor.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { BATCH_MAX } from '../../../net/wire/request-bounds.ts'
 import {
   boundOf,
   bytesOf,
@@ -85,9 +86,6 @@ type RingCursor = Pick<ScanPage, 'at' | 'until'> & { readonly position: ScanPosi
 export const SCAN_ROWS_DEFAULT = 1000
 export const SCAN_ROWS_MAX = 10_000
 
-/** Maximum keys per `BatchGet`. */
-const BATCH_KEYS_MAX = 10_000
-
 /** The first version did not name the keyspace. */
 const CURSOR_VERSION_BARE = 1
 const CURSOR_VERSION = 2
@@ -112,8 +110,8 @@ export function decodeBatchGet(
   request: wire.BatchGetRequest.$Properties,
 ): PointRead {
   const wanted = request.keys ?? []
-  if (wanted.length > BATCH_KEYS_MAX) {
-    throw invalid(`${wanted.length} keys in one request, more than the limit of ${BATCH_KEYS_MAX}`)
+  if (wanted.length > BATCH_MAX) {
+    throw invalid(`${wanted.length} keys in one request, more than the limit of ${BATCH_MAX}`)
   }
   const keyspace = keyspaceOf(context, request.keyspace).id
   const keys = wanted.map((key) => keyOf(context, key))

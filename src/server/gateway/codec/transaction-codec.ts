@@ -11,6 +11,7 @@ import type { Compare, TransactOperation, WriteOperation } from '../../../shard/
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../../txn/types.ts'
 import { listRange, type ListBounds } from '../../../versions/list-access.ts'
+import { listOf } from '../../../versions/types/list-chunks.ts'
 import { isOrdered, valueBytes } from '../../../versions/value-codec.ts'
 import { encodeListRange, type VersionedContext } from './list-codec.ts'
 import { encodeOperationId } from '../../../net/wire/operation-id-codec.ts'
@@ -259,8 +260,7 @@ function checkBytes(
   let bytes = readBytes
   for (const each of operations) {
     // Unlike a shard, the gateway counts a list's header with the elements of a list edit.
-    if ('elements' in each)
-      bytes += each.key.length + valueBytes({ type: 'list', value: each.elements })
+    if ('elements' in each) bytes += each.key.length + valueBytes(listOf(each.elements))
     else bytes += CODECS[each.op].bytes(each)
   }
   const limit = context.limits.transactionBytes

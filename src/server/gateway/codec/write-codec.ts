@@ -10,6 +10,7 @@ import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { WriteResult } from '../../../txn/types.ts'
 import type { ListEdit } from '../../../versions/edit.ts'
 import { expiryProblem } from '../../../versions/expiry.ts'
+import { listOf } from '../../../versions/types/list-chunks.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import { encodeOutcome } from '../../../net/wire/conflict-codec.ts'
 import { withStoredRules } from '../../common/cluster/stored-rules.ts'
@@ -120,7 +121,7 @@ export function decodeListEdit(
   const keyspace = keyspaceOf(context, request.keyspace).id
   const key = keyOf(context, request.key)
   const elements = decodeScalars(request.elements)
-  checkValueSize(context, key, valueBytes({ type: 'list', value: elements }))
+  checkValueSize(context, key, valueBytes(listOf(elements)))
   const edit = { op, keyspace, key, elements }
   return request.omitValue === true && hasFeature(context.view, 'listQueues')
     ? { ...edit, omitValue: true }

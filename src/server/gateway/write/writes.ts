@@ -6,6 +6,7 @@ import { hasFeature } from '../../../base/features.ts'
 import { decodeDeleteRange } from '../codec/delete-range-codec.ts'
 import { keyOfBytes, type Token } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { BATCH_MAX } from '../../../net/wire/request-bounds.ts'
 import { bytesOf } from '../../../net/wire/request-context.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import { decodePut, encodeWriteResult, type Written } from '../codec/write-codec.ts'
@@ -22,9 +23,6 @@ import { errorOfRejection, type ResultOf } from '../../common/routing/replies.ts
 import { explainConflicts } from './explain-conflicts.ts'
 import { idReused, isOtherRequest } from '../shared/request-hash.ts'
 import { findEarlierAttempt, findWrittenVersion } from '../shared/earlier-attempt.ts'
-
-/** Maximum number of puts in one `BatchPut`. */
-const BATCH_PUTS_MAX = 10_000
 
 /** The fields common to all single-write requests. */
 export interface WriteBody {
@@ -74,8 +72,8 @@ export class GatewayWrites {
   batchPut(from: Requester, request: wire.Request, body: wire.BatchPutRequest.$Properties): void {
     const { context } = this
     const puts = body.puts ?? []
-    if (puts.length > BATCH_PUTS_MAX) {
-      throw invalid(`${puts.length} puts in one request, more than the limit of ${BATCH_PUTS_MAX}`)
+    if (puts.length > BATCH_MAX) {
+      throw invalid(`${puts.length} puts in one request, more than the limit of ${BATCH_MAX}`)
     }
     const deadlineMs = context.deadlineOf(request)
     const results = new Array<wire.BatchPutResult.$Properties>(puts.length)

@@ -27,6 +27,8 @@ type ResponseBody = Exclude<NonNullable<wire.Response['body']>, 'error'>
 type GrpcCall = ServerWritableStream<object, EncodedResponse> & {
   /** Set by request-checks.ts in a secure cluster. */
   readonly identity?: Identity
+  /** Set by request-checks.ts if it has counted any. */
+  readonly elements?: number
 }
 
 /** Every call carries one request, so its id is constant. */
@@ -160,6 +162,7 @@ class Call implements TicketOwner, Evictable {
       return
     }
     this.ticket = ticket
+    if (call.elements !== undefined) ticket.holdElements(call.elements)
     this.marginMs = responseMarginMs(leftMs)
     // gRPC also emits `cancelled` after the last byte has been sent.
     call.on('cancelled', () => {

@@ -1,6 +1,7 @@
 /**
- * What a client's gRPC request passes before it is decoded: its caller is authenticated, and its
- * elements are counted. Permissions depend on its content, so the handlers check them afterward.
+ * What a client's gRPC request passes before it is decoded: its caller is authenticated, its
+ * elements are counted, and it waits for their memory. Permissions depend on its content, so the
+ * handlers check them afterward.
  */
 import type { ServerInterceptor } from '@grpc/grpc-js'
 import type { RingKvError } from '../../../base/errors.ts'
@@ -11,7 +12,7 @@ import { limitDecompression } from '../../../net/grpc/grpc-internals.ts'
 import { verifiedPeerOf } from '../../../net/grpc/verified-peer.ts'
 import { ADMIN_CALLS, type AdminMethod } from '../../../net/wire/admin-calls.ts'
 import { encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
-import { ANONYMOUS_REQUEST_BYTES_MAX, boundsProblem } from '../../../net/wire/request-bounds.ts'
+import { ANONYMOUS_REQUEST_BYTES_MAX, countElements } from '../../../net/wire/request-bounds.ts'
 import { tooLarge } from '../../../net/wire/request-check.ts'
 import { isNodeCertificate } from '../../../security/subject.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
@@ -33,24 +34,39 @@ export class RequestChecks {
     this.intake = intake
   }
 
-  readonly kv: CallCheck = (call, { name, requestType }) => {
+  readonly kv: CallCheck = (call, { name, requestType }, done) => {
+    const { request } = call
     // A session checks each of its requests.
-    if (call.request === undefined) return undefined
+    if (request === undefined) {
+      done()
+      return
+    }
     const [body] = METHODS[name as keyof typeof METHODS]
-    const problem =
-      this.authenticate(call, 'kv.', body) ?? this.sizeProblem(requestType, call.request)
-    if (problem === undefined) return undefined
-    this.intake.bytes.received += call.request.length
-    this.intake.rejected(body, problem.code)
-    return statusOfError(encodeError(problem))
+    const counted = this.authenticate(call, 'kv.', body) ?? this.count(requestType, request)
+    this.awaitRoom(call, counted, (problem) => {
+      if (problem !== undefined) {
+        this.intake.bytes.received += request.length
+        this.intake.rejected(body, problem.code)
+      }
+      done(problem && statusOfError(encodeError(problem)))
+    })
   }
 
-  readonly admin: CallCheck = (call, { name, requestType }) => {
-    const problem =
+  /** An admin call has no ticket, so it holds its elements itself. */
+  readonly admin: CallCheck = (call, { name, requestType }, done) => {
+    const counted =
       ADMIN_CALLS[name as AdminMethod].permission === 'none'
-        ? this.sizeProblem(requestType, call.request!, ANONYMOUS_REQUEST_BYTES_MAX)
-        : (this.authenticate(call, '', name) ?? this.sizeProblem(requestType, call.request!))
-    return problem && statusOfError(encodeError(problem))
+        ? this.count(requestType, call.request!, ANONYMOUS_REQUEST_BYTES_MAX)
+        : (this.authenticate(call, '', name) ?? this.count(requestType, call.request!))
+    this.awaitRoom(call, counted, (problem) => {
+      if (problem === undefined && !call.cancelled) {
+        const { decoding } = this.intake
+        decoding.hold(call, counted as number)
+        // gRPC also emits `cancelled` after the last byte has been sent.
+        call.on('cancelled', () => decoding.release(call))
+      }
+      done(problem && statusOfError(encodeError(problem)))
+    })
   }
 
   /** Why the caller is not a user, which is reported as a denial; undefined if it is one. */
@@ -65,15 +81,34 @@ export class RequestChecks {
     return problem
   }
 
-  sizeProblem(
-    type: string,
-    bytes: Uint8Array,
-    bytesMax = REQUEST_BYTES_MAX,
-  ): RingKvError | undefined {
+  /** The elements of a request, or why it must not be decoded. */
+  count(type: string, bytes: Uint8Array, bytesMax = REQUEST_BYTES_MAX): number | RingKvError {
     if (bytes.length > bytesMax) return tooLarge(bytes.length, bytesMax)
     // A request that arrives before the cluster's settings waits for them in the gateway.
     const { shards, settings } = this.cluster.view
-    return boundsProblem(type, bytes, shards.size > 0 ? settings.valueBytes : Infinity)
+    return countElements(type, bytes, shards.size > 0 ? settings.transactionOperations : Infinity)
+  }
+
+  /** Leaves the number of elements on the call, for its ticket. */
+  private awaitRoom(
+    call: EncodedCall & { elements?: number },
+    elements: number | RingKvError,
+    done: (problem?: RingKvError) => void,
+  ): void {
+    const { decoding, options } = this.intake
+    if (typeof elements !== 'number') {
+      done(elements)
+      return
+    }
+    if (elements > 0) call.elements = elements
+    if (decoding.hasRoom(elements)) {
+      done()
+      return
+    }
+    const timeoutMs = Number(call.getDeadline()) - options.clock.wallMicros() / 1000
+    decoding.wait({ elements, size: call.request!.length, timeoutMs }, (refusal) => {
+      if (!call.cancelled) done(refusal)
+    })
   }
 
   /** Leaves the identity on the call, so that its handler need not verify a token again. */

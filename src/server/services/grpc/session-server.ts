@@ -28,6 +28,7 @@ import { decodeClientId } from '../../../net/wire/operation-id-codec.ts'
 import { wire, wireReader, type WireReader } from '../../../net/wire/protobuf.ts'
 import { UNCOUNTED_REQUEST_BYTES } from '../../../net/wire/request-bounds.ts'
 import { summaryOf, undecodable, unknownEnumInBody } from '../../../net/wire/request-check.ts'
+import { requestReader } from '../../../net/wire/scalar-run.ts'
 import { actorOf } from '../../../net/wire/request-context.ts'
 import { noSlot, type Connections } from '../intake/connections.ts'
 import { tooManyOpen, type Intake } from '../intake/intake.ts'
@@ -64,7 +65,7 @@ interface SessionChecks {
     identity: Identity | undefined,
     describe: () => { readonly address: string; readonly action: string },
   ): RingKvError | undefined
-  sizeProblem(type: string, bytes: Uint8Array): RingKvError | undefined
+  count(type: string, bytes: Uint8Array): number | RingKvError
 }
 
 /** A frame is closed once it reaches this many bytes. */
@@ -74,6 +75,8 @@ const FRAME_BYTES = 1 << 18
  * lets Raft work run in between, and pipelines the batch with the client and other nodes.
  */
 const REQUESTS_PER_TURN = 64
+/** This many elements of a request count as one more request in its turn. */
+const ELEMENTS_PER_REQUEST = 64
 /** Bounds the memory used by a first frame that consists of empty hellos. */
 const HELLO_PARTS_MAX = 1024
 
@@ -115,8 +118,10 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   /** Requests without a response yet, by id. */
   private readonly open = new HighChurnMap<number, Ticket>()
   private openBytes = 0
+  /** The number of requests that wait to be decoded. */
+  private waiting = 0
   private hasHello = false
-  /** Once set, only large requests are checked here. The gateway authorizes all of them. */
+  /** Once set, only counted requests are checked here. The gateway authorizes all of them. */
   private hasPassedChecks = false
   private draining = false
   /** True while further requests wait for the next turn. */
@@ -223,9 +228,11 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     if (!this.connected || this.draining || !(this.hasHello || this.takeSlot())) return
     try {
       const frame = this.hasHello ? whole : this.readHello(whole)
-      const reader = wireReader(frame)
+      const reader = requestReader(frame)
       let handled = 0
-      for (; handled < REQUESTS_PER_TURN && reader.pos < reader.len; handled++) this.field(reader)
+      while (handled < REQUESTS_PER_TURN && reader.pos < reader.len) {
+        handled += 1 + Math.floor(this.field(reader) / ELEMENTS_PER_REQUEST)
+      }
       // Also yield at the end of a frame: handling the next one would delay these responses.
       if (handled >= REQUESTS_PER_TURN / 2) this.deferRemainder(frame.subarray(reader.pos))
     } catch (error) {
@@ -262,16 +269,19 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     else this.call.resume()
   }
 
-  private field(reader: WireReader): void {
+  /** Handles one field of a frame, and returns the number of its elements. */
+  private field(reader: WireReader): number {
     const tag = reader.tag()
     const field = tag >>> 3
     const wireType = tag & 7
-    if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_REQUESTS) this.request(reader)
-    else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_HELLO) {
+    if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_REQUESTS)
+      return this.request(reader)
+    if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_HELLO) {
       throw invalid('a session must send only one hello')
     } else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_RENEWAL) {
       this.renew(wire.Renewal.decode(reader, reader.size()).token)
     } else reader.skipType(wireType, 0, field)
+    return 0
   }
 
   /**
@@ -314,45 +324,73 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     this.identity = next
   }
 
-  private request(reader: WireReader): void {
+  /** Returns the number of its elements. */
+  private request(reader: WireReader): number {
     const size = reader.size()
     const start = reader.pos
     const end = start + size
     if (end > reader.len) throw new RangeError('a request extends beyond its frame')
-    const frameEnd = reader.len
     this.intake.bytes.received += size
     const isCheckDue = !this.hasPassedChecks || size > UNCOUNTED_REQUEST_BYTES
-    if (isCheckDue && !this.check(reader.buf.subarray(start, end))) {
-      reader.pos = end
-      return
-    }
-    let request: wire.Request
-    try {
-      request = wire.Request.decode(reader, size)
-    } catch (error) {
-      reader.len = frameEnd
-      reader.pos = end
-      const bytes = reader.buf.subarray(start, end)
-      this.malformed(bytes, undecodable('Request', bytes, error))
-      return
-    }
-    this.accept(request, size)
+    const elements = isCheckDue ? this.check(reader.buf.subarray(start, end)) : 0
+    const request = elements === undefined ? undefined : this.decode(reader, size)
+    if (request !== undefined) this.accept(request, size, elements!)
+    reader.pos = end
+    return elements ?? 0
   }
 
-  /** Returns whether the request may be decoded, and otherwise rejects it. */
-  private check(bytes: Uint8Array): boolean {
+  /** Returns the number of elements if the request may be decoded now. If not, deals with it. */
+  private check(bytes: Uint8Array): number | undefined {
     const { checks } = this.options
     const describe = () => ({
       address: this.peer,
       action: `kv.${summaryOf(bytes).body ?? 'unknown'}`,
     })
-    const problem =
-      checks.callerProblem(this.identity, describe) ?? checks.sizeProblem('Request', bytes)
-    if (problem !== undefined) this.malformed(bytes, problem, summaryOf(bytes).body)
-    return (this.hasPassedChecks = problem === undefined)
+    const counted = checks.callerProblem(this.identity, describe) ?? checks.count('Request', bytes)
+    this.hasPassedChecks = typeof counted === 'number'
+    if (typeof counted !== 'number') this.malformed(bytes, counted, summaryOf(bytes).body)
+    else if (this.intake.decoding.hasRoom(counted)) return counted
+    // The copy does not retain the frame.
+    else this.decodeLater(Buffer.from(bytes), counted)
+    return undefined
   }
 
-  private accept(request: wire.Request, size: number): void {
+  /** Later requests may overtake this one, since those that hold the memory may wait for them. */
+  private decodeLater(bytes: Buffer, elements: number): void {
+    const { decoding, options } = this.intake
+    const { timeoutMs, body } = summaryOf(bytes)
+    const size = bytes.length
+    const sinceMs = options.clock.monotonicMs()
+    this.waiting++
+    decoding.wait({ elements, size, timeoutMs }, (refusal) => {
+      this.waiting--
+      if (!this.connected) return
+      if (refusal !== undefined) {
+        this.malformed(bytes, refusal, body)
+        return
+      }
+      const request = this.decode(requestReader(bytes), size)
+      if (request === undefined) return
+      const waitedMs = Math.floor(options.clock.monotonicMs() - sinceMs)
+      if (request.timeoutMs > 0) request.timeoutMs = Math.max(1, request.timeoutMs - waitedMs)
+      this.accept(request, size, elements)
+    })
+  }
+
+  /** Rejects a request that cannot be decoded. */
+  private decode(reader: WireReader, size: number): wire.Request | undefined {
+    const { pos: start, len: frameEnd } = reader
+    try {
+      return wire.Request.decode(reader, size)
+    } catch (error) {
+      reader.len = frameEnd
+      const bytes = reader.buf.subarray(start, start + size)
+      this.malformed(bytes, undecodable('Request', bytes, error))
+      return undefined
+    }
+  }
+
+  private accept(request: wire.Request, size: number, elements: number): void {
     const { id, body } = request
     if (id === 0 || this.open.has(id)) {
       const why = id === 0 ? 'a request needs an id' : `request id ${id} is already in use`
@@ -364,6 +402,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
       this.reject(id, ticket, body)
       return
     }
+    if (elements > 0) ticket.holdElements(elements)
     this.open.set(id, ticket)
     this.openBytes += size
     const { timeoutMs } = request
@@ -432,7 +471,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     if (!this.connected) return
     if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
     this.pauseOrResume()
-    if (this.draining && unsentBytes === 0 && this.open.size === 0) {
+    if (this.draining && unsentBytes === 0 && this.open.size + this.waiting === 0) {
       this.draining = false
       this.call.end()
     }

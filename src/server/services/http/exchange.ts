@@ -6,8 +6,10 @@ import type { Sliced } from '../../../base/sliced.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { addElement } from '../../../net/wire/scalar-run.ts'
 import { requestOf, TIMEOUT_MS_MIN, type RequestBody } from '../grpc/kv-service.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
+import { NotationReader } from '../../../versions/json/notation.ts'
 import { SLICE_LENGTH } from '../../../versions/json/reader.ts'
 import type { ApiOptions } from './options.ts'
 import type { Pacer } from './pacer.ts'
@@ -67,6 +69,36 @@ export class Exchange implements TicketOwner {
   /** Charges bytes to the ticket. Returns false if they do not fit. */
   reserve(bytes: number): boolean {
     return this.ticket!.charge(bytes)
+  }
+
+  /**
+   * Waits for the memory of this many decoded elements, and charges it to the ticket.
+   * @throws RingKvError OVERLOADED
+   */
+  async holdElements(elements: number): Promise<void> {
+    const { decoding } = this.options.intake
+    const ticket = this.ticket!
+    if (decoding.hasRoom(elements)) {
+      ticket.holdElements(elements)
+      return
+    }
+    // Calls that wait must not keep others from starting.
+    ticket.detach()
+    await new Promise<void>((resolve, reject) => {
+      decoding.wait({ elements, size: 0, timeoutMs: this.leftMs }, (refusal) => {
+        if (refusal !== undefined) {
+          reject(refusal)
+          return
+        }
+        ticket.holdElements(elements)
+        resolve()
+      })
+    })
+  }
+
+  /** Converts the values of one body. */
+  notationReader(): NotationReader {
+    return new NotationReader(this.options.cluster.limits, addElement)
   }
 
   detach(): void {

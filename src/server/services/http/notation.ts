@@ -1,6 +1,7 @@
 /** The keys and values of the gateway in the JSON notation (src/versions/json/notation.ts). */
 import { isUtf8 } from 'node:buffer'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import { ScalarRun } from '../../../net/wire/scalar-run.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
 import { RawJson } from './json-writer.ts'
 
@@ -34,7 +35,9 @@ export function jsonOfValue(value: Value | null | undefined): RawJson | undefine
 }
 
 export function jsonOfList(elements: readonly Scalar[] | null | undefined): RawJson {
-  return new RawJson(`[${(elements ?? []).map(scalarText).join(',')}]`)
+  const parts = elements?.[0] instanceof ScalarRun ? elements[0].parts() : [elements ?? []]
+  const texts = Array.from(parts, (part) => part.map(scalarText).join(','))
+  return new RawJson(`[${texts.join(',')}]`)
 }
 
 /** An integer that a double cannot hold is tagged, so that no JSON library rounds it. */

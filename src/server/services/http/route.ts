@@ -10,6 +10,9 @@ import { validatedBody } from './request-schemas.ts'
 import type { Responder } from './responder.ts'
 import { jsonOfBody } from './target.ts'
 
+/** JSON cannot be counted without parsing it, so this many bytes are taken for one operation. */
+const OPERATION_BYTES = 24
+
 export const KEYSPACE_PATH = '/v1/keyspaces/{keyspace}'
 /** At the end of a path: the rest of the URL's path, or else the query parameter of that name. */
 export const KEY_PATH = '/{key}'
@@ -70,6 +73,8 @@ export async function envelopeOf<Schema extends z.ZodObject>(
   hasUserData = true,
 ): Promise<z.output<Schema>> {
   const { transactionOperations } = exchange.options.cluster.limits
+  const operations = Math.min(transactionOperations, Math.floor(body.length / OPERATION_BYTES))
+  await exchange.holdElements(operations)
   const envelope = await exchange.sliced(
     readEnvelope(jsonOfBody(body), transactionOperations, hasUserData),
   )

@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto'
 import { invalid } from '../../../base/errors.ts'
 import { CLIENT_BYTES, EXPIRY_MICROS } from '../../../base/operation-ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import { NotationReader } from '../../../versions/json/notation.ts'
 import { keyOfJson } from './notation.ts'
 import { operationText, parseOperation, writeHeaderOf } from './operation-header.ts'
 import { transactionOf } from './operations.ts'
@@ -30,7 +29,7 @@ export const transactionRoute: Route = {
     const header = writeHeaderOf(headers)
     const given = await envelopeOf(transactionBody, request)
     if (given.else?.length && !given.if?.length) throw invalid('"else" needs a condition in "if"')
-    const reader = new NotationReader(exchange.options.cluster.limits)
+    const reader = exchange.notationReader()
     const transaction = await exchange.sliced(transactionOf(given, keyspace, reader))
     await exchange.turnFor(body.length)
     return exchange.ask('transact', { ...transaction, header }, ({ transact }) =>

@@ -8,7 +8,6 @@ import type { Sliced } from '../../../base/sliced.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import { decodeContext, peekContext } from '../../../versions/context.ts'
-import { NotationReader } from '../../../versions/json/notation.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { JSON_PATCH_TYPE, MERGE_PATCH_TYPE, NOTATION_TYPE, valueOfBody } from './media-types.ts'
 import { jsonOfValue, opaqueText } from './notation.ts'
@@ -101,7 +100,7 @@ export const mergeRoute: Route<WriteQuery> = {
   body: { [JSON_TYPE]: mergeBody, '': mergeBody },
   handle: async (request) => {
     const { exchange } = request
-    const reader = new NotationReader(exchange.options.cluster.limits)
+    const reader = exchange.notationReader()
     const put = await exchange.sliced(fieldsOf(await envelopeOf(mergeBody, request), reader))
     const written = await write(request, 'put', put)
     const isOwn = written.outcome === 'APPLIED' || written.outcome === 'WON'
@@ -115,7 +114,7 @@ function* valueInNotation({ exchange, body }: WriteRequest): Sliced<wire.Value.$
   const reader = new JsonReader(jsonOfBody(body))
   const raw = yield* reader.raw()
   reader.end()
-  return yield* new NotationReader(exchange.options.cluster.limits).value(raw)
+  return yield* exchange.notationReader().value(raw)
 }
 
 /** `fetch` sends a string as text/plain unless it is told otherwise. */

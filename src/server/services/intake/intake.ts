@@ -8,6 +8,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { type NodeContext } from '../../common/context/node-context.ts'
 import { REQUESTS } from '../../gateway/access/request-table.ts'
 import { CallQueue, type Load } from './call-queue.ts'
+import { Decoding } from './decoding.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
 import { Ticket, type TicketOwner } from './ticket.ts'
 
@@ -33,6 +34,7 @@ export class Intake {
   readonly pools: Pools
   /** Where unary calls and HTTP requests wait before their messages are read. */
   readonly queue: CallQueue
+  readonly decoding: Decoding
   /** The total size of encoded requests and responses. */
   readonly bytes: { received: number; sent: number }
   /** The number of tickets that are not released. */
@@ -42,6 +44,7 @@ export class Intake {
     this.options = options
     this.pools = options.pools
     this.queue = new CallQueue(options, options.pools.calls)
+    this.decoding = new Decoding(options)
     this.bytes = options.meters.clientBytes
   }
 

@@ -18,6 +18,7 @@ import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
 import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
+import type { Decoding } from './decoding.ts'
 
 /** The session or call on which a request arrived. */
 export interface TicketOwner extends Requester {
@@ -29,6 +30,7 @@ interface Issuer {
   readonly pools: Pools
   readonly options: { readonly log: NetLog; readonly scheduler: Scheduler }
   readonly queue: { run(): () => void }
+  readonly decoding: Decoding
   tickets: number
 }
 
@@ -47,6 +49,7 @@ export class Ticket implements RequestScope, ReadAccount {
   /** The bytes of its rows, and what the pool holds for them and for those that are expected. */
   private rowBytes = 0
   private heldBytes = 0
+  private hasElements = false
   private hasWaited = false
   private mayBeLogged = false
   private operation: OperationId | undefined = undefined
@@ -83,6 +86,13 @@ export class Ticket implements RequestScope, ReadAccount {
     if (this.bytes === 0 || !this.intake.pools.requests.take(bytes)) return false
     this.bytes += bytes
     return true
+  }
+
+  /** Holds the memory of the request's decoded elements until `release`. */
+  holdElements(elements: number): void {
+    if (this.bytes === 0) return
+    this.hasElements = true
+    this.intake.decoding.hold(this, elements)
   }
 
   /** A write never waits, because it could not be refused any more. */
@@ -127,6 +137,7 @@ export class Ticket implements RequestScope, ReadAccount {
     this.intake.pools.requests.release(this.bytes)
     this.intake.tickets--
     this.bytes = 0
+    if (this.hasElements) this.intake.decoding.release(this)
     if (this.heldBytes > 0) this.keepRows(0, 0)
     this.detach()
   }

@@ -60,8 +60,8 @@ export function testConnections(overrides: Partial<ConnectionOptions> = {}): Con
 
 export function serviceOptions(
   intake: Intake,
-  overrides: Partial<KvServiceOptions> = {},
-): KvServiceOptions {
+  overrides: Partial<Omit<KvServiceOptions, 'checks'>> = {},
+): KvServiceOptions & { readonly checks: RequestChecks } {
   const connections = testConnections()
   const cluster = { view: new ClusterView() } as unknown as ClusterState
   const access = new AccessControl({

@@ -1,0 +1,161 @@
+/**
+ * The elements of a list inside a protobuf message on a node. As objects, they would take up to a
+ * hundred times their size. So if there are more than a few, the field `elements` has a single
+ * `ScalarRun` in their place, which holds them in the stored encoding. The generated code fills and
+ * writes it through two hooks (scripts/slim-generated.mjs). The bytes on the wire are the same.
+ */
+import { unreachable } from '../../base/assert.ts'
+import { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import { TAG_BYTES } from '../../versions/types/bytes.ts'
+import { INT_BYTES, TAG_INT } from '../../versions/types/int.ts'
+import {
+  ARRAY_ELEMENTS_MAX,
+  CHUNK_BYTES,
+  Chunks,
+  decodeChunk,
+} from '../../versions/types/list-chunks.ts'
+import { STRING, TAG_ASCII } from '../../versions/types/string.ts'
+import type { Scalar } from '../../versions/value.ts'
+import { wire, wireReader, type WireReader, type WireWriter } from './protobuf.ts'
+
+type WireScalar = wire.Scalar.$Properties
+
+/** The protobuf tags of the members of `Scalar`. */
+const WIRE_INT = 0x08
+const WIRE_STRING = 0x12
+const WIRE_BYTES = 0x1a
+/** A varint below this takes one byte. */
+const ONE_BYTE = 0x80
+
+export class ScalarRun implements WireScalar {
+  declare readonly kind?: never
+  private readonly complete: Chunks
+  /** The elements that are not yet in a chunk, and their number. */
+  private pending: ByteWriter | undefined
+  private count = 0
+
+  constructor(chunks = new Chunks()) {
+    this.complete = chunks
+  }
+
+  get chunks(): Chunks {
+    this.cut()
+    this.pending = undefined
+    return this.complete
+  }
+
+  /** The elements as objects, a few thousand at a time. */
+  *parts(): Generator<WireScalar[]> {
+    for (const chunk of this.chunks.items) yield decodeChunk(chunk).map(encodeScalar)
+  }
+
+  /** @param element must have a value */
+  add({ int, string, bytes }: WireScalar): void {
+    // A character takes at most three bytes.
+    const writer = this.next(1 + INT_BYTES + (bytes?.length ?? 3 * (string?.length ?? 0)))
+    if (typeof string === 'string') STRING.write(writer, { type: 'string', value: string })
+    else if (bytes) writer.u8(TAG_BYTES).bytes(bytes)
+    else writer.u8(TAG_INT).i64(int!)
+  }
+
+  /**
+   * Copies the reader's next element if it is short, and is bytes or ASCII text. That is several
+   * times faster than decoding it. Returns false, and reads nothing, for any other.
+   */
+  copy(reader: WireReader): boolean {
+    const { buf, pos } = reader
+    const size = buf[pos]!
+    const tag = buf[pos + 1]
+    const end = pos + 1 + size
+    if (size >= ONE_BYTE || end > reader.len || buf[pos + 2] !== size - 2) return false
+    if (tag === WIRE_STRING) {
+      for (let at = pos + 3; at < end; at++) if (buf[at]! >= 0x80) return false
+    } else if (tag !== WIRE_BYTES) return false
+    const writer = this.next(size).u8(tag === WIRE_STRING ? TAG_ASCII : TAG_BYTES)
+    for (let at = pos + 2; at < end; at++) writer.u8(buf[at]!)
+    reader.pos = end
+    return true
+  }
+
+  /** The generated encoders call this in place of `Scalar.encode`. */
+  writeRun(writer: WireWriter, fieldTag: number): void {
+    for (const { text } of this.chunks.items) {
+      for (const reader = new ByteReader(Buffer.from(text, 'latin1')); !reader.done;) {
+        const tag = reader.u8()
+        writer.uint32(fieldTag)
+        if (tag === TAG_INT) {
+          // The library declares another type for `sint64`.
+          writer
+            .fork()
+            .uint32(WIRE_INT)
+            .sint64(reader.i64() as unknown as number)
+            .ldelim()
+          continue
+        }
+        const start = reader.offset
+        const size = reader.varint()
+        writer.uint32(1 + reader.offset - start + size)
+        writer.uint32(tag === TAG_BYTES ? WIRE_BYTES : WIRE_STRING)
+        if (size === 0) writer.uint32(0)
+        else writer.bytes(reader.raw(size))
+      }
+    }
+  }
+
+  /** The writer for one more element of at most this many bytes. */
+  private next(bytesMax: number): ByteWriter {
+    this.pending ??= new ByteWriter()
+    if (this.pending.size + bytesMax > CHUNK_BYTES) this.cut()
+    this.count++
+    return this.pending
+  }
+
+  private cut(): void {
+    if (this.pending === undefined) return
+    this.complete.add({ text: this.pending.asLatin1(), count: this.count })
+    this.pending.reset()
+    this.count = 0
+  }
+}
+
+/** A reader for the requests of clients, which gathers the elements of lists in runs. */
+export function requestReader(bytes: Uint8Array): WireReader {
+  const reader = wireReader(bytes)
+  reader.readElement = readElement
+  return reader
+}
+
+function readElement(reader: WireReader, elements: WireScalar[]): void {
+  const first = elements[0]
+  if (first instanceof ScalarRun && first.copy(reader)) return
+  addElement(elements, wire.Scalar.decode(reader, reader.size()))
+}
+
+/** Appends to a field `elements`. An element without a value replaces all, to be rejected later. */
+export function addElement(elements: WireScalar[], element: WireScalar): void {
+  const first = elements[0]
+  if (isEmpty(element)) elements.splice(0, elements.length, element)
+  else if (first instanceof ScalarRun) first.add(element)
+  else if (first !== undefined && isEmpty(first)) return
+  else if (elements.push(element) > ARRAY_ELEMENTS_MAX) {
+    const run = new ScalarRun()
+    for (const each of elements.splice(0, elements.length, run)) run.add(each)
+  }
+}
+
+function isEmpty({ int, string, bytes }: WireScalar): boolean {
+  return (int ?? string ?? bytes ?? undefined) === undefined
+}
+
+export function encodeScalar(scalar: Scalar): WireScalar {
+  switch (scalar.type) {
+    case 'int':
+      return { int: scalar.value }
+    case 'string':
+      return { string: scalar.value }
+    case 'bytes':
+      return { bytes: scalar.value }
+    default:
+      return unreachable(scalar)
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Charges requests for their elements: operations, keys, rows and rules. Each becomes several
+ * objects, so their number, and not the size of a request, decides what decoding it costs. A
+ * request with many waits, still encoded, until the `elements` pool has room.
+ */
+import type { RingKvError } from '../../../base/errors.ts'
+import type { MemoryQueue } from '../../../base/request-scope.ts'
+import { acquire } from '../../common/memory/acquire.ts'
+import type { NodeContext } from '../../common/context/node-context.ts'
+import { ELEMENT_BYTES } from '../../common/memory/pools.ts'
+import { overloaded } from './call-queue.ts'
+
+/** A request with up to this many elements is not charged for them, and never waits. */
+const FREE_ELEMENTS = 32
+/** The timeout, in milliseconds, that limits the wait of a request without one. */
+const DEFAULT_TIMEOUT_MS = 10_000
+
+interface EncodedRequest {
+  readonly elements: number
+  /** The bytes that it keeps while it waits, unless a ticket holds them. */
+  readonly size: number
+  /** 0 or infinite = none. */
+  readonly timeoutMs: number
+}
+
+export class Decoding {
+  private readonly context: Pick<NodeContext, 'clock' | 'scheduler' | 'pools'>
+
+  constructor(context: Decoding['context']) {
+    this.context = context
+  }
+
+  /** Whether a request may be decoded without a call of `wait`. */
+  hasRoom(elements: number): boolean {
+    return elements <= FREE_ELEMENTS || this.context.pools.elements.hasRoom
+  }
+
+  /**
+   * Calls `done` once: when the request may be decoded, which must `hold` its elements at once, or
+   * with `OVERLOADED`.
+   */
+  wait({ elements, size, timeoutMs }: EncodedRequest, done: (refusal?: RingKvError) => void): void {
+    const { clock, scheduler, pools } = this.context
+    if (size > 0 && !pools.requests.take(size)) {
+      done(overloaded())
+      return
+    }
+    const queue: MemoryQueue = (start) =>
+      pools.elements.queue(() => {
+        this.hold(start, elements)
+        // Not within the response of another request.
+        scheduler.endOfTurn(() => {
+          start()
+          this.release(start)
+        })
+      })
+    const hasTimeout = timeoutMs !== 0 && timeoutMs !== Infinity
+    const deadlineMs = clock.monotonicMs() + (hasTimeout ? timeoutMs : DEFAULT_TIMEOUT_MS)
+    acquire(queue, this.context, { deadlineMs }, (refusal) => {
+      pools.requests.release(size)
+      done(refusal && overloaded())
+    })
+  }
+
+  hold(holder: object, elements: number): void {
+    if (elements > FREE_ELEMENTS) this.context.pools.elements.hold(holder, elements * ELEMENT_BYTES)
+  }
+
+  release(holder: object): void {
+    this.context.pools.elements.release(holder)
+  }
+}
