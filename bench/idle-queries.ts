@@ -14,7 +14,7 @@ import { Traffic } from './lib/traffic.ts'
 const { shards, rate, seconds } = parseFlags('idle-queries', {
   shards: [384, 'number of shards'],
   rate: [10, 'queries per second'],
-  seconds: [3, 'simulated duration'],
+  seconds: [8, 'simulated duration'],
 })
 const DOCUMENTS = 200
 const SETTLE_MS = 3_000
@@ -51,5 +51,6 @@ const rows = results.map((traffic, at) => [
   ...COUNTS.map((name) => traffic[name] / seconds),
 ])
 console.log(table(['per second', 'entries', 'messages', 'heartbeats', 'log writes'], rows))
-checkTargets({ requirements: [['log entries', results[1]!.entries, '≤', 0]] })
+const perShard = results[1]!.entries / shards / seconds
+checkTargets({ requirements: [['log entries per shard and second', perShard, '≤', 0.7]] })
 process.exit()

@@ -59,12 +59,12 @@ describe('the timestamp of a query of unchanged data', () => {
       return (await data.run(data.cluster.client(1).ask(request))).query!.readAt!
     }
     await data.cluster.time.pass(3_000)
+    await data.run(writer.put('price', 3n, { keyspace: 'brief' }))
     await query()
-    for (const price of [1n, 2n, 3n]) {
-      await data.run(writer.put('price', price, { keyspace: 'brief' }))
-      await data.cluster.time.pass(30_000)
-    }
+    await data.cluster.time.pass(1_000)
+    const now = node.clock.now()
     const at = await query()
+    assert(at >= now - 2_000_000 / 16)
     assert.equal(await data.run(reader.getInt('price', { keyspace: 'brief', at })), 3n)
   })
 })

@@ -267,6 +267,14 @@ export const READS_GROUP: MutantGroup = {
       caughtBy: { tests: [QUERIES] },
     },
     {
+      name: 'earlier-query-stands-still',
+      rule: 'an earlier timestamp is within 2 s of the present',
+      where: 'src/server/gateway/read/query-timestamps.ts',
+      find: 'Math.min(AGE_MICROS_MAX, ',
+      put: 'Math.max(AGE_MICROS_MAX, ',
+      caughtBy: { tests: [QUERIES] },
+    },
+    {
       name: 'earlier-query-forgets-old-writes',
       rule: 'a replica counts the versions that it starts with as changes',
       where: 'src/shard/state/shard-state.ts',

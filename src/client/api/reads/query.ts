@@ -78,8 +78,8 @@ export interface QueryPage<V = KeyedEntry['value']> {
    */
   readonly cursor: string | undefined
   /**
-   * The timestamp at which the rows were read, in microseconds since 1970. It can be minutes old if
-   * no key has changed since.
+   * The timestamp at which the rows were read, in microseconds since 1970. It is at most 2 s before
+   * the call, and other keys can be read at it.
    */
   readonly readAt: number
   /**

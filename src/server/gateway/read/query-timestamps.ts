@@ -1,6 +1,6 @@
 /**
  * Finds an earlier timestamp for a query while the cluster seems unchanged, so that idle shards
- * need not raise their read-timestamp bounds. The choice is only a prediction: each leader checks
+ * seldom raise their read-timestamp bounds. The choice is only a prediction: each leader checks
  * it, and the page starts again at the current time if it was wrong. See
  * docs/internals/transactions.md "Queries of unchanged data".
  */
@@ -11,9 +11,11 @@ import type { ScanPage } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 
 /**
- * The greatest age of a timestamp, as a share of the shortest retention. Callers may read any
- * keyspace at it.
+ * The greatest age of a timestamp, in microseconds. Callers take it for the present, and are
+ * promised 2 s, of which the rest is for this node's clock offset.
  */
+const AGE_MICROS_MAX = 1_500_000
+/** The same as a share of the shortest retention, because callers may read any keyspace at it. */
 const RETENTION_SHARE = 1 / 16
 /**
  * How long to use the current time after a wrong prediction, in microseconds. The pause doubles
@@ -66,7 +68,8 @@ export class QueryTimestamps {
   private oldestFor({ keyspace, at }: ScanPage): number {
     const { view, lastRestoredAt, leastRetentionMs } = this.context.cluster
     const { createdAt = at } = view.keyspace(keyspace) ?? {}
-    return Math.max(createdAt, lastRestoredAt, at - leastRetentionMs * 1000 * RETENTION_SHARE)
+    const ageMicros = Math.min(AGE_MICROS_MAX, leastRetentionMs * 1000 * RETENTION_SHARE)
+    return Math.max(createdAt, lastRestoredAt, at - ageMicros)
   }
 
   private localMachines(): Pick<ShardMachine, 'lastChangeBy' | 'lastTimestamp'>[] {

@@ -1,4 +1,4 @@
-/** Queries of unchanged data log nothing, and every kind of change is noticed. */
+/** Queries of unchanged data seldom log an entry, and every kind of change is noticed. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Client } from '../../../../src/client/api/client.ts'
@@ -40,6 +40,13 @@ describe('repeated queries', () => {
     return { keys: rows!.map(({ key }) => Buffer.from(key!).toString()), readAt: readAt! }
   }
 
+  /** Passes the time with a query just before its end, whose timestamp the next can use. */
+  async function passQuerying(ms: number, node = 1): Promise<void> {
+    await data.cluster.time.pass(ms - 300)
+    await query(node)
+    await data.cluster.time.pass(300)
+  }
+
   const count = async () =>
     (await data.run(data.cluster.client(1).ask({ count: BY_N }))).count!.count
 
@@ -71,18 +78,22 @@ describe('repeated queries', () => {
   })
 
   for (const reads of ['lease', 'read-index']) {
-    it(`log nothing on any gateway, with ${reads}`, async () => {
+    it(`stay within 2 s of the present, and log once in that time, with ${reads}`, async () => {
       await start({ settings: { reads } })
-      for (const node of [2, 3]) await query(node)
-      await count()
-      for (const [at, pauseMs] of [150, 150, 150, 3_000, 150, 10_000].entries()) {
-        await data.cluster.time.pass(pauseMs)
-        const entries = await entriesOf(async () => {
-          assert.deepEqual((await query(1 + (at % 3))).keys, KEYS)
-          assert.equal(await count(), KEYS.length)
-        })
-        assert.equal(entries, 0, `query ${at}`)
-      }
+      const { cluster } = data
+      const entries = await entriesOf(async () => {
+        for (let at = 0; at < 24; at++) {
+          await cluster.time.pass(250)
+          const client = cluster.client(1 + (at % 3))
+          const now = cluster.node(1).time.wallMicros()
+          const { keys, readAt } = await query(1 + (at % 3))
+          assert.deepEqual(keys, KEYS)
+          const counted = (await data.run(client.ask({ count: BY_N }))).count!
+          assert.equal(counted.count, KEYS.length)
+          assert(Math.min(readAt, counted.readAt!) >= now - 1_500_000, `query ${at}`)
+        }
+      })
+      assert(entries <= 4 * cluster.shards.length, `${entries} entries`)
     })
   }
 
@@ -91,8 +102,8 @@ describe('repeated queries', () => {
     hideLocalReplicas()
     const added = keysFrom('doc:t', 8)
     const changes: Record<string, () => Promise<unknown>> = {
-      put: () => data.run(writer.put('doc:brief', { n: 1 }, { ttlMs: 3_000 })),
-      expiry: () => data.cluster.time.pass(3_000),
+      put: () => data.run(writer.put('doc:brief', { n: 1 }, { ttlMs: 2_900 })),
+      expiry: () => passQuerying(2_000),
       delete: () => data.run(writer.delete(KEYS[0]!)),
       transaction: () => putAll(added),
       'prefix deletion': () => data.run(writer.deletePrefix('doc:t')),
@@ -140,7 +151,7 @@ describe('repeated queries', () => {
       await check(3_000)
       for (const key of others) {
         await data.run(writer.put(key, 'v', { ttlMs: 3_000 }))
-        for (const pauseMs of [0, 5_000, 3_000]) await check(pauseMs)
+        for (const pauseMs of [0, 2_500, 1_000, 4_000, 500]) await check(pauseMs)
       }
     })
   }
@@ -154,12 +165,11 @@ describe('repeated queries', () => {
     }
   })
 
-  it('get no page from a hibernating leader that has been cut off', async () => {
-    await start({ settings: { initialShards: 1 } })
+  it('get no page from a leader without a lease that has been cut off', async () => {
+    await start({ settings: { initialShards: 1, reads: 'read-index' } })
     const { cluster } = data
     const { id } = cluster.leader(cluster.shards[0]!).node
-    await query(id)
-    await cluster.time.pass(3_000)
+    await passQuerying(3_000, id)
     cluster.network.isolate(id)
     const response = await data.run(cluster.client(id).exchange({ query: BY_N, timeoutMs: 500 }))
     assert(response.error, 'the leader cannot know that the collection is unchanged')
@@ -171,8 +181,8 @@ describe('repeated queries', () => {
     const timestamp = data.cluster.node(1).node.clock.now()
     assert((await query(1, timestamp)).readAt >= timestamp)
     await data.retain(16_000)
-    await data.cluster.time.pass(1_500)
-    assert((await query()).readAt >= timestamp + 1_500_000)
+    await data.cluster.time.pass(1_200)
+    assert((await query()).readAt >= timestamp + 1_200_000)
   })
 
   it('read at the current time while a node may run release 0.10.0', async () => {
