@@ -132,6 +132,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/server/gateway/lists/list-wait.test.ts',
   'test/server/gateway/read/ordered-scans.test.ts',
   'test/server/gateway/read/queries.test.ts',
+  'test/server/gateway/read/query-run.test.ts',
   'test/server/gateway/read/query-timestamps.test.ts',
   'test/server/gateway/read/typed-queries.test.ts',
   'test/server/gateway/read/scans.test.ts',

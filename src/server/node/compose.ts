@@ -129,7 +129,7 @@ export class ComposedNode implements Subsystems {
       emit: (event) => this.onReplicaEvent(event),
       propose: (command) => this.membership.placement.propose(command),
     })
-    const requests = new RequestPath(context, peers, store)
+    const requests = new RequestPath(context, peers, store, this.pipelining)
     const { router } = requests
     const maintenance = new Maintenance(context, { peers, driver, store, router })
 

@@ -35,7 +35,12 @@ export class RequestPath {
   readonly slow: SlowRequests
   readonly meters: Meters
 
-  constructor(context: NodeContext, peers: Peers, store: Store) {
+  constructor(
+    context: NodeContext,
+    peers: Peers,
+    store: Store,
+    links: { readonly farthestLinkMicros: number },
+  ) {
     const { self, config, cluster, meters, clock, scheduler, log } = context
     const { time } = peers
     const slowMs = config.slowRequest === 0 ? Infinity : config.slowRequest
@@ -93,6 +98,7 @@ export class RequestPath {
         commitBacklog: store.commitBacklog,
         clock: peers.clock,
         possibleLagMicros: () => time.possibleLagMicros(),
+        farthestLinkMicros: () => links.farthestLinkMicros,
         timeKnown: () => time.known,
         timeGuessed: () => time.guessed,
         monotonic: time,

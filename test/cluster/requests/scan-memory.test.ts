@@ -177,6 +177,19 @@ describe('the reads of scans', () => {
     assert.deepEqual([size, (await data.run(response)).scan?.rows?.length], [1, 10])
   })
 
+  it('of a query take their timestamp after the wait for memory', async () => {
+    await data.run(data.kv.defineCollection('docs', { prefix: 'doc:', indexes: { byN: ['/n'] } }))
+    const empty = fill(gateway().pools.responses)
+    const { response } = ask(gateway(), { query: { collection: 'docs', index: 'byN' } })
+    await data.cluster.time.pass(500)
+    const { timestamp } = await data.run(data.kv.put('doc:1', { n: 1 }))
+    empty()
+    const { query } = await data.run(response)
+    assert.equal(query?.rows?.length, 1)
+    assert(query.readAt! >= timestamp)
+    await data.run(data.kv.delete('doc:1'))
+  })
+
   it('take many small heads from the engine at once', async () => {
     const trips = recordTrips(data)
     for (const keyOrder of [true, false]) {

@@ -84,10 +84,18 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'walks-run-together',
       rule: 'pages that read a whole keyspace take turns',
-      where: 'src/server/gateway/read/page-reads.ts',
-      find: 'turns.holdRows(this, PAGE_BYTES)',
-      put: '',
+      where: 'src/server/gateway/shared/context.ts',
+      find: 'new Turns(options.router.options, 1)',
+      put: 'new Turns(options.router.options, Infinity)',
       caughtBy: SCANS,
+    },
+    {
+      name: 'queries-run-together',
+      rule: 'a backlog of queries waits on the gateway, where it has no timestamp',
+      where: 'src/server/gateway/read/query-run.ts',
+      find: 'const RUNNING_MIN = 16',
+      put: 'const RUNNING_MIN = Infinity',
+      caughtBy: { tests: ['test/server/gateway/read/query-run.test.ts'] },
     },
     {
       name: 'scan-outlives-its-caller',

@@ -130,7 +130,7 @@ export class OrderedRound {
     const limit = Math.min(Math.ceil((share + 3 * Math.sqrt(share) + 1) * growth), merge.limit)
     const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
     const scan = { keyspace, at, ...rest, limit, maxBytes, keysOnly, reverse, anyReplica }
-    const currentAt = this.reads.prediction?.currentAt
+    const currentAt = this.reads.queryRun?.currentAt
     const read = { kind: 'ordered' as const, ...scan, currentAt, ranges, shards: group.shards }
     this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.reads.fail(reply)
@@ -230,7 +230,7 @@ export class OrderedRound {
     }
     this.isSending = false
     if (this.inFlight > 0 || this.reads.isFinished) return
-    this.reads.endTurn()
+    this.reads.endWalk()
     if (this.unindexed.length === 0) this.done()
     else this.reads.whenTurnToWalk(() => this.startWalks())
   }

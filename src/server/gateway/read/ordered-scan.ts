@@ -38,7 +38,7 @@ interface Consumer {
 
 /** The page must have a timestamp and `cursorScope`. */
 export function readOrderedPage(reads: PageReads): void {
-  const { at, reverse, keyspace, limit, query, cursorScope } = reads.page
+  const { reverse, keyspace, limit, query, cursorScope } = reads.page
   const held: ReadRow[] = []
   let bytes = 0
   let rounds = 0
@@ -65,6 +65,7 @@ export function readOrderedPage(reads: PageReads): void {
     },
     end: (completeTo) => {
       const key = longEnd === undefined ? completeTo : next && shortened(longEnd, next)
+      const { at } = reads.page
       const isLegacy = query?.isLegacy
       const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at, isLegacy })
       const page = { rows: held.map(encodeRow), cursor, readAt: at }
@@ -103,10 +104,10 @@ export function countOrdered(reads: PageReads, limit: number): void {
       reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
       // A write could otherwise make a long count start again when it is nearly done.
       const hasMore = count < limit && merge.completeTo !== undefined
-      if (hasMore && reads.prediction) reads.abandonPrediction()
+      if (hasMore && reads.queryRun?.currentAt) reads.abandonPrediction()
       return hasMore
     },
-    end: () => reads.respond({ count: { count, readAt: page.at, warning } }),
+    end: () => reads.respond({ count: { count, readAt: reads.page.at, warning } }),
   })
 }
 

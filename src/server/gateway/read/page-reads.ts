@@ -7,8 +7,7 @@
  */
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import type { Timestamp } from '../../../base/ids.ts'
-import { bindToScope, currentScope } from '../../../base/request-scope.ts'
+import { currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
@@ -16,10 +15,10 @@ import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import { rowsMemory } from '../../common/calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
 import { acquire, type Refusal } from '../../common/memory/acquire.ts'
-import { ResponsePool } from '../../common/memory/response-pool.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import type { QueryTimestamps } from './query-timestamps.ts'
+import type { Turn } from '../shared/turns.ts'
+import type { QueryRun } from './query-run.ts'
 import { PAGE_BYTES, scanError } from './scan-cursors.ts'
 
 /** The size of a row until it is known, in bytes. */
@@ -41,48 +40,48 @@ const NO_TURN = `other scans are ahead of this one: retry with backoff; ${NO_IND
 
 export class PageReads {
   readonly context: GatewayContext
-  readonly page: ScanPage
+  /** With a `queryRun`, its timestamp is final only once `whenRoomFor` has started it. */
+  page: ScanPage
+  /** Set if the page takes its own timestamp, and a later one if it starts again. */
+  readonly queryRun: QueryRun | undefined
   readonly startMs: number
   readonly deadlineMs: number
   isFinished = false
   /** Why the page may be slow, for the error at its deadline. */
   timeoutAdvice: string | undefined
-  /** Set if the page may start again at a later timestamp, which this returns. */
-  newTimestamp: (() => Timestamp) | undefined
-  /** Set if the page reads at an earlier timestamp, expecting no change up to `currentAt`. */
-  prediction: { readonly currentAt: Timestamp; readonly source: QueryTimestamps } | undefined
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
   private readonly account = currentScope()?.account
   private readonly routeOptions = { isAbandoned: () => this.isFinished }
   private timer: Timer | undefined
-  private turns: ResponsePool | undefined
-  private cancelWait: (() => void) | undefined
+  private walk: Turn | undefined
   private estimate = 0
   private bytes = 0
 
-  /** @param run reads the page from its start */
+  /**
+   * @param run reads the page from its start
+   * @param shared what all attempts of the request have in common
+   */
   constructor(
     context: GatewayContext,
     from: Requester,
     request: wire.Request,
     page: ScanPage,
     run: (reads: PageReads) => void,
-    earlier?: PageReads,
+    shared?: Partial<Pick<PageReads, 'queryRun' | 'startMs' | 'deadlineMs'>>,
   ) {
     this.context = context
     this.page = page
     this.from = from
     this.request = request
     this.run = run
-    this.newTimestamp = earlier?.newTimestamp
-    this.prediction = earlier?.prediction
-    this.deadlineMs = earlier?.deadlineMs ?? context.deadlineOf(request)
-    this.startMs = earlier?.startMs ?? context.options.monotonic.monotonicMs()
+    this.queryRun = shared?.queryRun
+    this.deadlineMs = shared?.deadlineMs ?? context.deadlineOf(request)
+    this.startMs = shared?.startMs ?? context.options.monotonic.monotonicMs()
   }
 
-  /** Connections take turns to walk. */
+  /** Identifies the connection. */
   get peer(): string {
     return this.from.peer
   }
@@ -103,6 +102,7 @@ export class PageReads {
       this.timer = this.context.router.options.scheduler.every(ESTIMATE_MS, () => {
         if (this.isLate || !this.context.options.load.isOverloaded) this.dropEstimate()
       })
+      if (this.queryRun) this.page = { ...this.page, at: this.queryRun.timestampFor(this.page) }
       start()
     }
     if (account === undefined || account.takeRows(bytes, true)) begin()
@@ -117,32 +117,20 @@ export class PageReads {
    * the processor, none would finish in time. A later round may wait until the deadline.
    */
   whenTurnToWalk(start: () => void): void {
-    const { walks, router } = this.context
     const { deadlineMs } = this
-    const call = this.turns === undefined ? this : { startMs: deadlineMs, deadlineMs }
-    const turns = (this.turns = walks.get(this.page.keyspace) ?? new ResponsePool(PAGE_BYTES))
-    walks.set(this.page.keyspace, turns)
+    const call = this.walk === undefined ? this : { startMs: deadlineMs, deadlineMs }
+    this.walk = this.context.walks.turnOf(this.page.keyspace)
     this.timeoutAdvice = NO_INDEX
     this.dropEstimate()
     currentScope()?.onFailure?.(() => this.finish())
-    const done = (refusal?: Refusal): void => {
+    this.walk.wait(this.peer, call, (refusal) => {
       if (refusal) this.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
-      else {
-        turns.holdRows(this, PAGE_BYTES)
-        // Not within the response of another request.
-        router.options.scheduler.endOfTurn(bindToScope(start))
-      }
-    }
-    if (turns.hasRoom(this)) done()
-    else this.cancelWait = acquire((next) => turns.wait(this, next), router.options, call, done)
+      else start()
+    })
   }
 
-  endTurn(): void {
-    if (this.turns === undefined) return
-    const { walks } = this.context
-    this.cancelWait?.()
-    this.turns.holdRows(this, 0)
-    if (walks.get(this.page.keyspace)?.usedBytes === 0) walks.delete(this.page.keyspace)
+  endWalk(): void {
+    this.walk?.end()
   }
 
   read<Kind extends 'scan' | 'ordered'>(
@@ -164,7 +152,7 @@ export class PageReads {
   respond(response: wire.Response.$Properties): void {
     if (this.isFinished) return
     this.finish()
-    this.prediction?.source.predicted()
+    this.queryRun?.succeeded()
     const retentionMicros = this.context.cluster.rules(this.page.keyspace)?.retentionMicros ?? 0
     if (response.scan) response.scan.retentionMs = Math.floor(retentionMicros / 1000)
     this.from.respond(this.request.id, response)
@@ -177,27 +165,25 @@ export class PageReads {
     this.run(new PageReads(this.context, this.from, this.request, page, this.run, this))
   }
 
-  /** Starts a page with a `prediction` again, at the current time. */
+  /** Starts a page that reads at an earlier timestamp again, at the current time. */
   abandonPrediction(): void {
     if (this.isFinished) return
-    const at = this.newTimestamp!()
-    this.prediction!.source.mispredicted(at)
-    this.prediction = undefined
-    this.restartAs({ ...this.page, at })
+    this.queryRun!.mispredicted()
+    this.restartAs(this.page)
   }
 
   fail(error: RingKvError): void {
-    if (error.code === 'SNAPSHOT_TOO_OLD' && this.prediction) this.abandonPrediction()
+    const { queryRun, timeoutAdvice, page } = this
+    if (error.code === 'SNAPSHOT_TOO_OLD' && queryRun?.currentAt) this.abandonPrediction()
     if (this.isFinished) return
     this.finish()
-    const { newTimestamp, timeoutAdvice, page } = this
-    if (error.code === 'SNAPSHOT_TOO_OLD' && newTimestamp !== undefined && !this.isLate) {
+    if (error.code === 'SNAPSHOT_TOO_OLD' && queryRun !== undefined && !this.isLate) {
       const { context, from, request, run } = this
-      const again = (): void =>
-        run(new PageReads(context, from, request, { ...page, at: newTimestamp() }, run, this))
+      const again = (): void => run(new PageReads(context, from, request, page, run, this))
       this.context.router.options.scheduler.after(TOO_OLD_PAUSE_MS, again)
       return
     }
+    queryRun?.endTurn()
     const isSlow = timeoutAdvice && (error.code === 'DEADLINE' || error.code === 'NO_QUORUM')
     const advised = isSlow
       ? new RingKvError(error.code, `${error.message}; ${timeoutAdvice}`)
@@ -214,6 +200,6 @@ export class PageReads {
     this.isFinished = true
     this.timer?.cancel()
     this.account?.keepRows(0, 0)
-    this.endTurn()
+    this.endWalk()
   }
 }

@@ -23,7 +23,7 @@ import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { countOrdered, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
-import { QueryTimestamps } from './query-timestamps.ts'
+import { QueryRun, QueryRuns } from './query-run.ts'
 import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 import { asNewest, withContext } from '../shared/row-contexts.ts'
@@ -31,12 +31,12 @@ import { readForTransaction } from './transaction-read.ts'
 
 export class GatewayReads {
   private readonly context: GatewayContext
-  /** Separate, because the predictions for a large count always fail. */
-  private readonly timestamps: Record<'query' | 'count', QueryTimestamps>
+  /** Separate, because a large count takes long, and the predictions for it always fail. */
+  private readonly runs: Record<'query' | 'count', QueryRuns>
 
   constructor(context: GatewayContext) {
     this.context = context
-    this.timestamps = { query: new QueryTimestamps(context), count: new QueryTimestamps(context) }
+    this.runs = { query: new QueryRuns(context), count: new QueryRuns(context) }
   }
 
   get(from: Requester, request: wire.Request, body: wire.GetRequest.$Properties): void {
@@ -131,7 +131,6 @@ export class GatewayReads {
     return access.isSecure ? access.authorizerFor(identity) : undefined
   }
 
-  /** A shard may not serve the timestamp just after a split, so the page can take a later one. */
   private readNow(
     from: Requester,
     request: wire.Request,
@@ -148,12 +147,9 @@ export class GatewayReads {
       run(new PageReads(context, from, request, { ...current, at: floor }, run))
       return
     }
-    const source = this.timestamps[request.count ? 'count' : 'query']
-    const earlier = source.earlier(current, floor)
-    const reads = new PageReads(context, from, request, { ...current, at: earlier ?? at }, run)
-    if (earlier !== undefined) reads.prediction = { currentAt: at, source }
-    reads.newTimestamp = () => timestamp(Math.max(context.options.clock.now(), at))
-    run(reads)
+    const queryRun = new QueryRun(this.runs[request.count ? 'count' : 'query'], at, floor)
+    const reads = new PageReads(context, from, request, current, run, { queryRun })
+    queryRun.whenDue(reads, () => run(reads))
   }
 
   /**

@@ -30,10 +30,10 @@ import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import type { ClusterState } from '../../common/cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import { boundId } from '../access/bound-ids.ts'
-import type { ResponsePool } from '../../common/memory/response-pool.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { requestHashOf, type RequestContent } from './request-hash.ts'
+import { Turns } from './turns.ts'
 import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
@@ -67,6 +67,8 @@ export interface GatewayOptions extends Pick<NodeContext, 'cluster' | 'meters' |
    */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
+  /** The round trip to the farthest node without queueing, in microseconds. */
+  readonly farthestLinkMicros: () => number
   readonly load: { readonly isOverloaded: boolean }
   readonly clusterId: string
   /**
@@ -103,12 +105,13 @@ export class GatewayContext {
   readonly options: GatewayOptions
   readonly formerKeyspaces: FormerKeyspaces
   /** The turns of the pages that read a whole keyspace, for lack of a key index. */
-  readonly walks = new Map<KeyspaceId, ResponsePool>()
+  readonly walks: Turns<KeyspaceId>
   /** Mints operation ids for unary calls that supply none. */
   private readonly ids: OperationIds
 
   constructor(options: GatewayOptions) {
     this.options = options
+    this.walks = new Turns(options.router.options, 1)
     this.formerKeyspaces = new FormerKeyspaces(options.cluster.view)
     const { clientId, monotonic, clock } = options
     this.ids = new OperationIds(Buffer.from(clientId, 'hex'), monotonic, () => clock.peek())

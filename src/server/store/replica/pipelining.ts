@@ -20,16 +20,26 @@ export class Pipelining {
   entriesInFlightMax = 1
   /** The round trip to a typical peer, in microseconds; 0 unless the link is slow. */
   slowLinkMicros = 0
-  private readonly samples: number[] = []
+  /** The round trip to the farthest peer, in microseconds. */
+  farthestLinkMicros = 0
+  private readonly typical: number[] = []
+  private readonly farthest: number[] = []
 
   /** @param roundTrips the latest round trip to each peer that has one, in microseconds */
   everySecond(roundTrips: readonly number[], idleShare: number): void {
+    const sorted = roundTrips.toSorted((a, b) => a - b)
+    this.farthestLinkMicros = leastWith(this.farthest, sorted.at(-1))
     // The lower median, because the nearer half of the followers completes a quorum.
-    const typical = roundTrips.toSorted((a, b) => a - b)[(roundTrips.length - 1) >> 1]
-    if (typical !== undefined && this.samples.push(typical) > SAMPLES) this.samples.shift()
-    const least = typical === undefined ? 0 : Math.min(...this.samples)
+    const least = leastWith(this.typical, sorted[(sorted.length - 1) >> 1])
     const isSlow = least >= SLOW_LINK_MICROS
     this.slowLinkMicros = isSlow ? Math.round(least) : 0
     this.entriesInFlightMax = isSlow && idleShare >= IDLE_SHARE_MIN ? PIPELINED_ENTRIES : 1
   }
+}
+
+/** Adds a sample, and returns the least of the recent ones; 0 without a sample. */
+function leastWith(samples: number[], sample: number | undefined): number {
+  if (sample === undefined) return 0
+  if (samples.push(sample) > SAMPLES) samples.shift()
+  return Math.min(...samples)
 }

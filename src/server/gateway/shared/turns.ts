@@ -1,0 +1,108 @@
+/**
+ * Limits how many pages of one kind a gateway reads at once, where each would slow the others down.
+ * The connections take turns, and the pages of a connection start in order of arrival.
+ */
+import { bindToScope } from '../../../base/request-scope.ts'
+import { acquire, type Refusal } from '../../common/memory/acquire.ts'
+
+type Time = Parameters<typeof acquire>[1]
+
+/** Has a queue for each name that is in use. */
+export class Turns<Name> {
+  private readonly queues = new Map<Name, TurnQueue>()
+  private readonly time: Time
+  private readonly limit: number
+
+  /** @param limit that of a new queue */
+  constructor(time: Time, limit: number) {
+    this.time = time
+    this.limit = limit
+  }
+
+  get size(): number {
+    return this.queues.size
+  }
+
+  /** The caller must `wait` for the turn at once, and `end` it. */
+  turnOf(name: Name): Turn {
+    const queue = this.queues.get(name) ?? new TurnQueue(this.limit, () => this.queues.delete(name))
+    this.queues.set(name, queue)
+    return new Turn(queue, this.time)
+  }
+}
+
+class TurnQueue {
+  limit: number
+  readonly running = new Set<Turn>()
+  /** The turns that run or wait. */
+  readonly all = new Set<Turn>()
+  /** By connection. One that was served moves to the end. */
+  private readonly waiting = new Map<string, Set<() => void>>()
+  private readonly onEmpty: () => void
+
+  constructor(limit: number, onEmpty: () => void) {
+    this.limit = limit
+    this.onEmpty = onEmpty
+  }
+
+  /** Returns a function that ends the wait. */
+  enqueue(peer: string, start: () => void): () => void {
+    const starts = (this.waiting.get(peer) ?? new Set()).add(start)
+    this.waiting.set(peer, starts)
+    return () => {
+      if (starts.delete(start) && starts.size === 0) this.waiting.delete(peer)
+    }
+  }
+
+  remove(turn: Turn): void {
+    if (!this.all.delete(turn)) return
+    this.running.delete(turn)
+    if (this.all.size === 0) this.onEmpty()
+    for (const [peer, starts] of this.waiting) {
+      if (this.running.size >= this.limit) return
+      const [first] = starts
+      this.waiting.delete(peer)
+      this.waiting.set(peer, starts)
+      first!()
+    }
+  }
+}
+
+export class Turn {
+  readonly queue: TurnQueue
+  private readonly time: Time
+  private cancelWait: (() => void) | undefined
+
+  constructor(queue: TurnQueue, time: Time) {
+    this.queue = queue
+    this.time = time
+  }
+
+  /** Calls `done` once: when the turn begins, which may be now, or when `acquire` gives up. */
+  wait(peer: string, call: Parameters<typeof acquire>[2], done: (refusal?: Refusal) => void): void {
+    const { queue, time } = this
+    queue.all.add(this)
+    if (queue.running.size < queue.limit) {
+      queue.running.add(this)
+      done()
+      return
+    }
+    const enqueue = (start: () => void) => queue.enqueue(peer, start)
+    this.cancelWait = acquire(enqueue, time, call, (refusal) => {
+      if (refusal) {
+        this.end()
+        done(refusal)
+        return
+      }
+      queue.running.add(this)
+      // Not within the response of another request.
+      time.scheduler.endOfTurn(bindToScope(() => done()))
+    })
+  }
+
+  /** Ends the turn, or the wait for it. A further call does nothing. */
+  end(): void {
+    this.cancelWait?.()
+    this.queue.remove(this)
+  }
+}
