@@ -36,6 +36,7 @@ export const BENCHMARKS = {
   scrape: 'how long a scrape of the metrics blocks the event loop',
   shards: 'idle cost, restart time and election time with thousands of shards',
   soak: 'whether memory levels off under a long, steady load',
+  stall: 'time until each workload of kvbench has recovered from a pause of all nodes',
   start: 'startup time of the SDK and kvctl',
   transfers: 'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
   trouble: 'tail latency during splits, moves and restarts',
