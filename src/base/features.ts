@@ -75,6 +75,8 @@ export const FEATURES = {
   readIntervals: gated(11, 'reads in transactions without a Begin request or a log entry'),
   unloggedQueries: gated(11, 'queries of unchanged data without log entries'),
   manyParticipants: gated(11, 'transactions on up to 1,024 shards by default'),
+  // Every gateway does this at once. The version tells the SDK that all of them do.
+  validatedRefusals: gated(12, 'refusing a transaction only if its reads on all shards hold'),
   seenDeletions: applied(
     12,
     'conflicts with unseen deletions and expiries, merges after pruning, and `max` of times',

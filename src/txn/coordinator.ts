@@ -37,7 +37,7 @@ import type {
   RejectedWrite,
   WriteResult,
 } from './types.ts'
-import { sameParticipants, Votes } from './votes.ts'
+import { isRefusal, sameParticipants, Votes } from './votes.ts'
 
 export interface CoordinatorActions extends RecoveryActions {
   /**
@@ -66,8 +66,8 @@ export interface CoordinatorOptions extends Omit<RecoveryOptions, 'lookupBy'> {
 }
 
 /**
- * How long, in milliseconds, to wait for the remaining votes after the first rejection with a
- * conflict. They may report more conflicts, and the client should receive all of them at once.
+ * How long, in milliseconds, to wait for the remaining votes after the first refusal. They may
+ * report more conflicts, which the client should receive at once, and show that its reads held.
  */
 const EXPLAIN_MS = 200
 
@@ -109,6 +109,11 @@ export class Coordinator {
     return this.recovery?.isDone ?? false
   }
 
+  /** See `Votes.readsHeldUntil`. */
+  get readsHeldUntil(): number | undefined {
+    return this.votes.readsHeldUntil
+  }
+
   /** When `tick` must be called next; `Infinity` once finished. */
   get wakeAtMs(): number {
     if (this.recovery !== undefined) return this.recovery.wakeAtMs
@@ -139,7 +144,7 @@ export class Coordinator {
         }
         break
       case 'rejected':
-        if (response.rejection.conflicts.length > 0) this.recordConflicts(nowMs, ticket, response)
+        if (isRefusal(response.rejection)) this.recordRefusal(nowMs, ticket, response)
         else this.recoverWith(nowMs, ticket, response)
         break
       case 'locked':
@@ -169,7 +174,7 @@ export class Coordinator {
     if (this.recovery !== undefined) {
       this.recovery.failed(nowMs, ticket)
     } else if (this.votes.verdict !== 'open') {
-      this.recover(nowMs)
+      this.handOver(nowMs, finalRejection(rejection)).start(nowMs)
     } else if (!this.votes.isKnown(ticket)) {
       const recovery = this.handOver(nowMs, finalRejection(rejection))
       recovery.startWith(nowMs, ticket, this.votesByMs)
@@ -231,18 +236,20 @@ export class Coordinator {
   ): void {
     this.round.close(ticket)
     this.votes.record(ticket, vote)
-    // If there are conflicts to report, wait for the other votes too, up to `votesByMs`.
-    const decided = this.votes.verdict !== 'open' && this.conflicts.length === 0
+    // After a refusal, wait for the other votes too, up to `votesByMs`.
+    const { verdict, rejection } = this.votes
+    const decided = verdict !== 'open' && (rejection === undefined || !isRefusal(rejection))
     if (decided || this.votes.complete) this.recover(nowMs)
   }
 
-  private recordConflicts(
+  private recordRefusal(
     nowMs: number,
     ticket: number,
     vote: Extract<ParticipantResponse, { kind: 'rejected' }>,
   ): void {
     if (this.votes.isKnown(ticket)) return
-    if (this.conflicts.length === 0) this.votesByMs = Math.min(this.votesByMs, nowMs + EXPLAIN_MS)
+    // With conditions, a refusal is reported only together with all other votes.
+    if (this.options.anchor === 'any') this.votesByMs = Math.min(this.votesByMs, nowMs + EXPLAIN_MS)
     this.conflicts.push(...vote.rejection.conflicts)
     this.recordVote(nowMs, ticket, vote)
   }

@@ -51,7 +51,7 @@ import {
   type Rejection,
   type RequestFacts,
 } from './types.ts'
-import { sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
+import { isRefusal, sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
 
 export interface RecoveryOptions {
   readonly id: OperationId
@@ -96,6 +96,12 @@ const SUPERSEDED: AbortRecord = {
 const ABANDONED: Rejection = {
   code: 'RETRY',
   message: 'the transaction was given up: a participant had not prepared it in time',
+  conflicts: [],
+}
+
+const UNCONFIRMED_REFUSAL: Rejection = {
+  code: 'RETRY',
+  message: 'a write was refused, but what the transaction had read may have changed before that',
   conflicts: [],
 }
 
@@ -452,7 +458,20 @@ export class Recovery {
   }
 
   private rejectionToReport(found: Rejection): Rejection {
-    return found.code === 'RETRY' ? (this.hint ?? found) : found
+    const isUnconfirmed = isRefusal(found) && !this.mayReportRefusal
+    const rejection = isUnconfirmed ? UNCONFIRMED_REFUSAL : found
+    return rejection.code === 'RETRY' ? (this.hint ?? rejection) : rejection
+  }
+
+  /**
+   * A request with one branch carries its reads, so its gateway can validate them afterwards. With
+   * conditions, the refusal may be that of another copy, whose reads only the records can vouch
+   * for. A coordinator then still validates its own, which covers refusals with several codes.
+   */
+  private get mayReportRefusal(): boolean {
+    const { anchor, votes } = this
+    if (anchor === 'any') return true
+    return anchor === 'all' ? votes.readsHeldUntil !== undefined : votes.isOnlyRefused
   }
 
   private get hasAnchorRecord(): boolean {

@@ -20,6 +20,7 @@
  *
  * Any other result (locked, wrong shard, no response) is not a vote.
  */
+import { ERROR_TABLE, type ErrorCode } from '../base/errors.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
 import {
   factsOf,
@@ -74,6 +75,11 @@ const REQUEST_MISMATCH_REJECTION: Rejection = {
   conflicts: [],
 }
 
+/** Whether a rejection would be the transaction's result, instead of a reason to run it again. */
+export function isRefusal({ code }: Pick<Rejection, 'code'>): boolean {
+  return ERROR_TABLE[code].retry === 'no'
+}
+
 export class Votes {
   private readonly states: VoteState[]
   private readonly lookupBy: LookupBy
@@ -86,6 +92,10 @@ export class Votes {
   private request: RequestFacts = {}
   private hasInherited = false
   private firstRejection: Rejection | undefined
+  /** The code of all refusals so far, unless they differ. */
+  private refusalCode: ErrorCode | 'several' | undefined
+  /** A response was neither a refusal nor a yes vote for the same plan as the others. */
+  private hasLost = false
   private current: Verdict = 'open'
 
   constructor(size: number, lookupBy: LookupBy) {
@@ -124,6 +134,20 @@ export class Votes {
   /** Whether every participant has reported its durable state. */
   get complete(): boolean {
     return this.unknown === 0
+  }
+
+  /** Whether every participant has voted yes or refused, so that none found a changed read. */
+  get isOnlyRefused(): boolean {
+    return this.complete && !this.hasLost && this.refusalCode !== undefined
+  }
+
+  /**
+   * If all no votes are refusals with one code, only such a refusal can have caused an `Abort`. The
+   * locks of the yes votes have then protected their reads up to it, except against expiry. The
+   * result is the earliest such expiry or `Infinity`, and undefined for any other votes.
+   */
+  get readsHeldUntil(): number | undefined {
+    return this.isOnlyRefused && this.refusalCode !== 'several' ? this.leastExpiry : undefined
   }
 
   isKnown(index: number): boolean {
@@ -166,9 +190,8 @@ export class Votes {
       case 'prepared':
         this.states[index] = 'prepared'
         if (this.prepared > 0 && response.requestHash !== this.request.requestHash)
-          this.firstRejection ??= REQUEST_MISMATCH_REJECTION
-        if (this.prepared > 0 && response.plan !== this.plan)
-          this.firstRejection ??= PLAN_MISMATCH_REJECTION
+          this.reject(REQUEST_MISMATCH_REJECTION)
+        if (this.prepared > 0 && response.plan !== this.plan) this.reject(PLAN_MISMATCH_REJECTION)
         this.prepared++
         this.request = response
         this.plan = response.plan
@@ -182,15 +205,23 @@ export class Votes {
         break
       case 'rejected':
         this.states[index] = 'rejected'
-        this.firstRejection ??= response.rejection
+        this.reject(response.rejection)
         break
       case 'gone':
       case 'no-vote':
         this.states[index] = 'gone'
+        this.hasLost = true
         break
     }
     if (this.current === 'open') this.current = this.conclude()
     return this.current
+  }
+
+  private reject(rejection: Rejection): void {
+    const { code } = rejection
+    this.firstRejection ??= rejection
+    if (!isRefusal(rejection)) this.hasLost = true
+    else this.refusalCode = (this.refusalCode ?? code) === code ? code : 'several'
   }
 
   private conclude(): Verdict {

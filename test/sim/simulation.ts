@@ -598,6 +598,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'current',
     'live',
     'available',
+    'refusals',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -619,6 +620,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 14 === 1) workloads.push('outcomes')
   if (options.seed % 14 === 8) workloads.push('names')
   if (options.seed % 14 === 10 || options.seed % 14 === 13) workloads.push('collections')
+  if (options.seed % 3 === 0) workloads.push('refusals')
   if (checksAvailability) workloads.push('available')
   // `bulk` makes followers need snapshots.
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')

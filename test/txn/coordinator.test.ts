@@ -117,14 +117,56 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(3)
     script.respond(0, prepared(20, list(3)))
     script.take()
-    const reported = script.respond(1, { kind: 'rejected', rejection: rejection('CONFLICT') })
-    assert.deepEqual(reported, [
+    script.respond(1, { kind: 'rejected', rejection: rejection('CONFLICT') })
+    assert.deepEqual(script.wake(), [
       'decided aborted CONFLICT',
       'abort 0 [0 1 2] CONFLICT',
       'abort 2 [0 1 2] CONFLICT',
     ])
     script.respond(0, { kind: 'rejected', rejection: rejection('CONFLICT') })
     assert.deepEqual(script.respond(2, GONE), ['done'])
+  })
+
+  describe('when a participant refuses a write', () => {
+    const no = (code: Rejection['code']) =>
+      ({ kind: 'rejected', rejection: rejection(code) }) as const
+
+    it('counts on the locks of yes votes only if no other cause can have released them', () => {
+      for (const [last, heldUntil] of [
+        [prepared(20, list(3)), 90],
+        [no('OVERFLOW'), 90],
+        [no('NOT_FOUND'), undefined],
+        [no('RETRY'), undefined],
+        [prepared(20, list(3), 0, 7), undefined],
+        [GONE, undefined],
+      ] as const) {
+        const script = new CoordinatorScript(3)
+        script.respond(0, prepared(20, list(3), 90))
+        script.respond(1, no('OVERFLOW'))
+        assert.equal(script.machine.readsHeldUntil, undefined)
+        assert.equal(script.respond(2, last)[0], 'decided aborted OVERFLOW')
+        assert.equal(script.machine.readsHeldUntil, heldUntil)
+      }
+    })
+
+    it('reports and records that for a branch only if all other votes support it', () => {
+      for (const [last, code] of [
+        [prepared(20, list(3)), 'OVERFLOW'],
+        [no('NOT_FOUND'), 'OVERFLOW'],
+        [no('RETRY'), 'RETRY'],
+        [undefined, 'RETRY'],
+      ] as const) {
+        const script = new CoordinatorScript(3, 0)
+        script.respond(0, prepared(20, list(3)))
+        script.respond(1, no('OVERFLOW'))
+        const reported = last === undefined ? script.wake() : script.respond(2, last)
+        assert.deepEqual(reported.slice(0, 2), [
+          `decided aborted ${code}`,
+          `abort 0 [0 1 2] ${code}`,
+        ])
+        assert.equal(script.nowMs, last === undefined ? TIMING.voteTimeoutMs : 0)
+      }
+    })
   })
 
   it('ignores a yes vote that arrives after the decision to abort', () => {

@@ -348,10 +348,8 @@ export const COMMIT: MutantGroup = {
       name: 'votes-of-two-plans',
       rule: 'votes for two different plans do not add up to a commit',
       where: 'src/txn/votes.ts',
-      find: `        if (this.prepared > 0 && response.plan !== this.plan)
-          this.firstRejection ??= PLAN_MISMATCH_REJECTION
-`,
-      put: '',
+      find: 'this.reject(PLAN_MISMATCH_REJECTION)',
+      put: 'void 0',
       caughtBy: { tests: [COORDINATOR] },
     },
     {

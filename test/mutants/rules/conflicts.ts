@@ -123,8 +123,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'conflicts-of-one-shard-only',
       rule: 'the conflicts of all participants are reported',
       where: 'src/txn/coordinator.ts',
-      find: 'if (response.rejection.conflicts.length > 0) this.recordConflicts(nowMs, ticket, response)',
-      put: 'if (response.rejection.conflicts.length < 0) this.recordConflicts(nowMs, ticket, response)',
+      find: 'if (isRefusal(response.rejection)) this.recordRefusal(nowMs, ticket, response)',
+      put: 'if (false) this.recordRefusal(nowMs, ticket, response)',
       caughtBy: { tests: ['test/cluster/conflicts/conflicts.test.ts'] },
     },
     {

@@ -34,6 +34,7 @@ import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
 import { RECIPES } from './recipes.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
+import { REFUSALS } from './refusals.ts'
 import { READ_INTERVALS } from './read-intervals.ts'
 import { RESERVATIONS_GROUP } from './reservations.ts'
 import { ROLLING_GROUP } from './rolling.ts'
@@ -63,6 +64,7 @@ export const GROUPS: readonly MutantGroup[] = [
   COMMIT,
   RESERVATIONS_GROUP,
   READ_INTERVALS,
+  REFUSALS,
   CONFLICTS,
   READS_GROUP,
   GARBAGE_GROUP,

@@ -27,6 +27,7 @@ import { Pairs } from './pairs.ts'
 import { Past } from './past.ts'
 import { Patches } from './patches.ts'
 import { Queue } from './queue.ts'
+import { Refusals } from './refusals.ts'
 import { Reserved } from './reserved.ts'
 import { Rooms } from './rooms.ts'
 import { Stale } from './stale.ts'
@@ -69,6 +70,7 @@ export const WORKLOADS = {
   current: (world) => new Current(world),
   available: (world) => new Available(world),
   live: (world) => new Live(world),
+  refusals: (world) => new Refusals(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

@@ -86,17 +86,13 @@ export class Intervals implements Workload {
       if (way === 'throw') throw Object.assign(new Refusal(), { writes })
       return writes
     }
-    const { time } = this.world.cluster
-    const endMs = time.nowMs + timeoutMs / 2
     const ended = await worker.ask(`read and ${way}`, timeoutMs, () =>
       worker.client.transact(body, { timeoutMs, consistency }).catch((error: unknown) => {
         if (error instanceof Refusal) return error.writes
         throw error
       }),
     )
-    // Like a snapshot, an error whose validation has timed out may trail by the clock skew.
-    const isValidated = way === 'return' || (way === 'throw' && time.nowMs < endMs)
-    if (ended.type === 'ok' && isValidated)
+    if (ended.type === 'ok' && way !== 'snapshot')
       assert(
         ended.response >= acknowledged,
         `a transaction saw ${ended.response} of ${acknowledged} writes`,

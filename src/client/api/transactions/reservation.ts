@@ -30,7 +30,7 @@ export interface TransactionContext {
   readonly age: number
   readonly deadlineMs: number
   readonly signal: AbortSignal | undefined
-  /** With `consistency: 'snapshot'`: it only reads, and keeps no read set. */
+  /** With `consistency: 'snapshot'`: it keeps no read set, and never commits. */
   readonly isSnapshot: boolean
   /** The caller gets the commit timestamp, which must therefore be recent. */
   readonly returnsTimestamp: boolean

@@ -2,7 +2,8 @@
  * The retry loop of an interactive transaction. The first attempt is optimistic, unless the program
  * names keys to lock. Each later one first reserves the keys that the lost attempts used.
  */
-import { hasCode, RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError, type ErrorCode } from '../../../base/errors.ts'
+import { FEATURES } from '../../../base/features.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
@@ -28,7 +29,7 @@ import {
   starved,
   starvedOr,
 } from './transaction-retries.ts'
-import { notInSnapshot, Transaction } from './transaction.ts'
+import { Transaction } from './transaction.ts'
 import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
 /** Options of `transact`. */
@@ -39,10 +40,11 @@ export interface TransactOptions extends CallOptions, ActorOption {
    */
   readonly lock?: readonly LockedKey[]
   /**
-   * With `'snapshot'`, `body` may only read. It runs once, sees the state at one timestamp, is not
+   * With `'snapshot'`, a `body` that only reads runs once, sees the state at one timestamp, is not
    * validated, and has no limit on its reads. That state includes this client's writes, and may
-   * trail those of others by the clock skew between nodes. `'stale'` is accepted for options that
-   * are shared with reads, and runs as `'strict'` with a warning. Default: `'strict'`.
+   * trail those of others by the clock skew between nodes. A `body` that writes or reserves a key
+   * runs again as a strict transaction. `'stale'` is accepted for options that are shared with
+   * reads, and runs as `'strict'` with a warning. Default: `'strict'`.
    */
   readonly consistency?: Consistency
 }
@@ -74,6 +76,24 @@ const LONG_LOSSES_MAX = 2
 const LATE_CONFIRM_MS = 1000
 /** An attempt that took longer, or a larger share of its timeout, sends its commit in any case. */
 const SKIPPED_ATTEMPT_MAX = { ms: 100, share: 0.25 }
+/** The errors of a commit that a shard derives from the stored values. */
+const DATA_ERRORS: readonly ErrorCode[] = [
+  'CONFLICT',
+  'NOT_FOUND',
+  'TYPE_MISMATCH',
+  'OVERFLOW',
+  'PATCH_FAILED',
+  'QUOTA_EXCEEDED',
+]
+/** The errors with which a node can refuse a commit before any read is validated. */
+const REQUEST_ERRORS: readonly ErrorCode[] = [
+  'TXN_TOO_LARGE',
+  'VALUE_TOO_LARGE',
+  'KEY_INVALID',
+  'INVALID_ARGUMENT',
+  'KEYSPACE_UNKNOWN',
+  'PERMISSION_DENIED',
+]
 const CONTENDED = 'another transaction has reserved a key; try again'
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 const SNAPSHOT_HINT =
@@ -109,18 +129,13 @@ async function run<Result>(
   const deadlineMs = core.deadline(options)
   // Older transactions go first. The age is kept across attempts to prevent starvation.
   const age = core.dispatcher.clusterClock.now()
-  const context = {
-    core,
-    age,
-    deadlineMs,
-    signal,
-    isSnapshot: isSnapshot(options),
-    returnsTimestamp,
-  }
+  const context = { core, age, deadlineMs, signal, isSnapshot: false, returnsTimestamp }
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
-  if (!context.isSnapshot) return await runUntilCommitted(context, body, actor, locked)
-  if (locked.length > 0) throw notInSnapshot('lock')
-  return await runOnSnapshot(context, body)
+  if (isSnapshot(options) && locked.length === 0) {
+    const report = await runOnSnapshot({ ...context, isSnapshot: true }, body, actor)
+    if (report !== undefined) return report
+  }
+  return await runUntilCommitted(context, body, actor, locked)
 }
 
 /** Programs share options with plain reads, so another level only causes a warning. */
@@ -129,14 +144,18 @@ function isSnapshot({ consistency }: TransactOptions): boolean {
   return consistency === 'snapshot'
 }
 
+/** Returns undefined if the body needs a strict transaction. Its run is then discarded. */
 async function runOnSnapshot<Result>(
   context: TransactionContext,
   body: Body<Result>,
-): Promise<Committed<Result>> {
+  actor: string,
+): Promise<Committed<Result> | undefined> {
   const { core } = context
   const reads = new TransactionReads(context, true)
   const calls = new TransactionCalls(core.dispatcher.scheduler)
-  const { result, error } = await runBody(new Transaction(core, reads, calls, ''), calls, body)
+  const transaction = new Transaction(core, reads, calls, actor)
+  const { result, error } = await runBody(transaction, calls, body)
+  if (transaction.intendsToWrite) return undefined
   if (error !== undefined) throw error.thrown
   return { result: result as Result, timestamp: reads.snapshot.at }
 }
@@ -170,12 +189,12 @@ async function runUntilCommitted<Result>(
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
-      mayWrite ||= transaction.hasWrites || reads.hasLockingReads
+      mayWrite ||= transaction.intendsToWrite
       const isFutile = attempt === 1 && bodyResult.error === undefined && transaction.expectsToLose
       context.skippedCommit = isFutile && canAffordRetry(context, sinceMs)
       ending = context.skippedCommit
         ? new RingKvError('RETRY', CONTENDED)
-        : await finishAttempt(context, transaction, reads, bodyResult)
+        : await finishAttempt(context, transaction, reads, bodyResult, attempt)
     } catch (error) {
       return giveUp(starvedOr(error, lost, attempt))
     } finally {
@@ -253,6 +272,7 @@ async function finishAttempt(
   transaction: Transaction,
   { reservation, snapshot }: TransactionReads,
   bodyResult: BodyResult<unknown>,
+  attempt: number,
 ): Promise<RingKvError | number> {
   const thrown = bodyResult.error?.thrown
   if (thrown instanceof RingKvError && thrown.retry !== 'no') {
@@ -270,18 +290,44 @@ async function finishAttempt(
     request.reads = reads!.map((read) => ({ ...read, readAt }))
   }
   try {
-    if (bodyResult.error === undefined) return await commit(context, request, reservation)
-    await confirmError(context, request, snapshot, thrown)
-    return 0
+    if (bodyResult.error !== undefined) {
+      await confirmError(context, request, snapshot, thrown)
+      return 0
+    }
+    try {
+      return await commit(context, request, reservation)
+    } catch (error) {
+      if (mayStemFromOldReads(context.core, request, error, attempt))
+        await confirmError(context, { ...request, writes: [] }, snapshot, error)
+      throw error
+    }
   } catch (error) {
     if (error instanceof RingKvError && error.retry === 'new-id') return error
     throw error
   }
 }
 
+/** Whether the cluster may have refused the writes of a commit without validating its reads. */
+function mayStemFromOldReads(
+  { dispatcher: { routes } }: ClientCore,
+  request: wire.CommitRequest.$Properties,
+  error: unknown,
+  attempt: number,
+): boolean {
+  const keys = commitKeys(request)
+  const { reads, ranges, writes } = request
+  if (writes!.length === 0 || reads!.length + ranges!.length === 0) return false
+  // Shards use these codes too, and a hot key could fail every check. Retries read final rows.
+  if (attempt === 1 && hasCode(error, ...REQUEST_ERRORS)) return true
+  if (routes.clusterVersion >= FEATURES.validatedRefusals.since) return false
+  const shards = new Set(keys.map(({ keyspace, key }) => routes.shardOf(keyspace, keyOfBytes(key))))
+  const isOneShard = shards.size === 1 && !shards.has(undefined)
+  return !isOneShard && hasCode(error, ...DATA_ERRORS, ...REQUEST_ERRORS)
+}
+
 /**
- * Returns if the body's error may be rethrown. If its reads cannot be validated, they must at least
- * be final as of the read timestamp: those of a deposed leader can be of any age.
+ * Returns if the attempt's error may be thrown. Reads that can never be validated, such as too many,
+ * must at least be final as of the read timestamp: those of a deposed leader can be of any age.
  */
 async function confirmError(
   context: TransactionContext,
@@ -292,13 +338,13 @@ async function confirmError(
   const nowMs = context.core.dispatcher.nowMs()
   const deadlineMs = nowMs < context.deadlineMs ? context.deadlineMs : nowMs + LATE_CONFIRM_MS
   try {
-    await commit({ ...context, deadlineMs }, request, undefined)
-  } catch (error) {
-    if (error instanceof RingKvError && error.retry === 'new-id') throw error
-    await snapshot.finalize().catch((failure: unknown) => {
-      if (failure instanceof RingKvError && failure !== thrown) failure.cause ??= thrown
-      throw failure
+    await commit({ ...context, deadlineMs }, request, undefined).catch((error: unknown) => {
+      if (error instanceof RingKvError && error.retry !== 'no') throw error
+      return snapshot.finalize()
     })
+  } catch (failure) {
+    if (failure instanceof RingKvError && failure !== thrown) failure.cause ??= thrown
+    throw failure
   }
 }
 

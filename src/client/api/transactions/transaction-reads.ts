@@ -59,10 +59,6 @@ export class TransactionReads {
     this.snapshot = new Snapshot(context, this.read.bind(this), 0, isFinal)
   }
 
-  get hasLockingReads(): boolean {
-    return this.locked.length > 0
-  }
-
   /** Reserves keys before the body runs. The grant sets the read timestamp. */
   async reserveFirst(uses: readonly KeyUse[]): Promise<void> {
     const grant = await this.acquire(uses, 0)

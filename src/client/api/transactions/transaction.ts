@@ -118,6 +118,8 @@ export type TransactionTagScan = Omit<TransactionScan, 'partitionOf'> & {
  * the handle after that throws `INVALID_ARGUMENT`.
  */
 export class Transaction {
+  /** @internal Whether the body has called a write, a pop or a locking read. */
+  intendsToWrite = false
   private readonly core: ClientCore
   private readonly reads: TransactionReads
   private readonly calls: TransactionCalls
@@ -210,7 +212,7 @@ export class Transaction {
   listPop(key: KeyInput, options: KeyspaceOption & PopEnd = {}): Promise<Scalar | undefined> {
     return this.call(async () => {
       checkListOptions('listPop', options)
-      this.requireStrict('a pop')
+      this.intendsToWrite = true
       return (await popIn(this.listHost(), key, 1, withoutCallOptions(options)))[0]
     })
   }
@@ -223,7 +225,7 @@ export class Transaction {
   ): Promise<Scalar[]> {
     return this.call(async () => {
       checkPopMany(count, options)
-      this.requireStrict('a pop')
+      this.intendsToWrite = true
       return popIn(this.listHost(), key, count, withoutCallOptions(options))
     })
   }
@@ -381,11 +383,6 @@ export class Transaction {
     return this.overlays.get(pointId(name))?.writes.length ?? 0
   }
 
-  /** @internal Whether a write has been buffered. */
-  get hasWrites(): boolean {
-    return this.writes.length > 0
-  }
-
   /**
    * @internal Whether it writes a contended key without a reservation. It must write all keys that
    * it has read, or a retry would wait for reservations that do not stop this commit.
@@ -417,10 +414,6 @@ export class Transaction {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
   }
 
-  private requireStrict(what: string): void {
-    if (this.reads.context.isSnapshot) throw notInSnapshot(what)
-  }
-
   private async entry(key: KeyInput, options: TransactionRead): Promise<Entry | undefined> {
     return (await this.reading(key, options)).entry
   }
@@ -429,8 +422,8 @@ export class Transaction {
     READ_KEYS.require(withoutCallOptions(options))
     const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
     if (flagOf('forUpdate', options.forUpdate)) {
-      this.requireStrict('forUpdate')
-      await this.reads.lock(name)
+      this.intendsToWrite = true
+      if (!this.reads.context.isSnapshot) await this.reads.lock(name)
     }
     return this.find(name)
   }
@@ -457,12 +450,12 @@ export class Transaction {
 
   private write(input: AnyWriteOperation): void {
     if (this.calls.hasEnded) throw ended()
+    this.intendsToWrite = true
     const given = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
-    const write = this.calls.trackWrite(() => {
-      this.requireStrict('a write')
-      return { operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock) }
-    })
+    const write = this.calls.trackWrite(() => ({
+      operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock),
+    }))
     this.writes.push(write)
     this.overlayOf({ keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }).writes.push(
       write,
@@ -495,10 +488,6 @@ export class Transaction {
       write: (operation) => this.write(operation),
     }
   }
-}
-
-export function notInSnapshot(what: string): Error {
-  return invalid(`${what} needs a strict transaction: one with consistency 'snapshot' only reads`)
 }
 
 function ended(): Error {

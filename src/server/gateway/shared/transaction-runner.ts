@@ -70,6 +70,8 @@ export interface TransactionResult {
   readonly results: readonly (readonly WriteResult[] | undefined)[]
   /** The conflicts that made participants vote no. */
   readonly conflicts: readonly RejectedWrite[]
+  /** See `Votes.readsHeldUntil`. */
+  readonly readsHeldUntil: number | undefined
 }
 
 /** A transaction that is ready to be prepared. */
@@ -161,8 +163,8 @@ export class TransactionRunner {
     )
     execution.onDecided = (outcome) => {
       this.deadlines.remove(execution)
-      const { results, conflicts } = coordinator
-      done({ outcome, results, conflicts })
+      const { results, conflicts, readsHeldUntil } = coordinator
+      done({ outcome, results, conflicts, readsHeldUntil })
     }
     execution.deadlineMs = deadlineMs
     this.deadlines.add(execution)

@@ -6,7 +6,7 @@
  * no longer available. This class therefore keeps everything that the response needs, for every
  * branch that another attempt may have taken.
  */
-import type { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import type { Timestamp, Token } from '../../../base/ids.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -17,15 +17,17 @@ import {
   type TransactOutcome,
 } from '../codec/transaction-codec.ts'
 import type { Participant, RequestFacts } from '../../../txn/types.ts'
+import { isRefusal } from '../../../txn/votes.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import { resultsBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
 import { locateCommit } from './locate-commit.ts'
+import { validateReads } from './read-only-validation.ts'
 import { participantsOf } from '../shared/shard-fragments.ts'
 import { explainConflicts } from '../write/explain-conflicts.ts'
 import { ResultRebuilder, type CommittedTransaction } from './result-rebuilder.ts'
 import { errorOfOutcome, isWrite, unknownOutcome } from './transaction-results.ts'
-import { isReadOnly, type Transaction } from './transaction-plan.ts'
+import { isReadOnly, planValidation, type Transaction } from './transaction-plan.ts'
 import { asNewest } from '../shared/row-contexts.ts'
 import { addContexts } from './write-contexts.ts'
 import { idReused, isOtherRequest } from '../shared/request-hash.ts'
@@ -40,6 +42,8 @@ export interface TransactionRequest {
   readonly age: Timestamp
 }
 
+type ReadSet = Pick<Transaction, 'reads' | 'ranges'>
+
 /** The record of a committed transaction. */
 interface CommitRecord extends RequestFacts {
   readonly at: Timestamp
@@ -47,6 +51,8 @@ interface CommitRecord extends RequestFacts {
   /** Empty for a one-phase commit. */
   readonly participants: readonly Participant[]
 }
+
+const UNCONFIRMED = 'a write was refused, and the reads that led to it could not be validated'
 
 export class TransactionCall {
   readonly context: GatewayContext
@@ -129,6 +135,28 @@ export class TransactionCall {
     } else this.fail(responseTooLarge())
   }
 
+  /**
+   * Responds for an aborted transaction. A shard refuses a write without knowing whether the reads
+   * on other shards hold, so the refusal stands only if those are still valid afterwards.
+   * @param unconfirmed the reads that are not known to have been valid at the refusal
+   */
+  respondAborted(error: RingKvError, unconfirmed: readonly ReadSet[]): void {
+    const reads = unconfirmed.flatMap((each) => each.reads)
+    const ranges = unconfirmed.flatMap((each) => each.ranges)
+    if (!isRefusal(error) || reads.length + ranges.length === 0) {
+      this.respondRejected(error)
+      return
+    }
+    this.resume(() => {
+      const plan = planValidation(this.context, reads, ranges)
+      validateReads(this.context, plan, this.deadlineMs, (failure) => {
+        if (failure === undefined) this.respondRejected(error)
+        else if (hasCode(failure, 'RETRY', 'KEYSPACE_UNKNOWN')) this.fail(failure)
+        else this.fail(new RingKvError('RETRY', UNCONFIRMED))
+      })
+    })
+  }
+
   respondRejected(error: RingKvError): void {
     const { then, otherwise } = this.request.transaction
     const writes = [...then, ...otherwise].filter(isWrite)
@@ -154,7 +182,9 @@ export class TransactionCall {
       else if (this.hasLostName(mapVersion)) this.fail(unknownOutcome())
       else {
         const error = errorOfOutcome(outcome, [])
-        this.respondRejected(error.code === 'RETRY' ? (fallbackError ?? error) : error)
+        if (error.code === 'RETRY') this.fail(fallbackError ?? error)
+        else if (outcome.kind !== 'aborted') this.fail(error)
+        else this.respondAborted(error, participants.length > 1 ? [this.request.transaction] : [])
       }
     })
   }

@@ -2,10 +2,11 @@
  * Two-phase commit for a transaction that spans several shards: builds one prepare per participant,
  * hands them to the coordinator and converts its outcome to the client's response.
  */
+import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { factsOf, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
-import { isSingleShard } from '../shared/shard-fragments.ts'
+import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
 import { errorOfOutcome, gatherWriteResults, isWrite, resultsOf } from './transaction-results.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { MultiShardPlan } from './transaction-plan.ts'
@@ -79,13 +80,26 @@ function planOf(
   return requestHash === undefined ? digest : digest + id.expiry
 }
 
-function respond(
-  call: TransactionCall,
-  plan: MultiShardPlan,
-  { outcome, results, conflicts }: TransactionResult,
-): void {
+/**
+ * The fragments whose reads no lock has protected up to a refusal. Validating the others would
+ * starve the transaction on a hot key, because the `Abort` hands that key to the next writer.
+ */
+function unprotected(
+  { context }: TransactionCall,
+  { fragments }: MultiShardPlan,
+  { results, readsHeldUntil = 0 }: TransactionResult,
+): readonly ShardFragment[] {
+  const latest = context.options.clock.peek() + maxSkewMicros(context.cluster.limits)
+  if (readsHeldUntil <= latest) return fragments
+  return fragments.filter((_, i) => results[i] === undefined)
+}
+
+function respond(call: TransactionCall, plan: MultiShardPlan, result: TransactionResult): void {
+  const { outcome, results, conflicts } = result
   if (outcome.kind !== 'committed') {
-    call.respondRejected(errorOfOutcome(outcome, conflicts))
+    const error = errorOfOutcome(outcome, conflicts)
+    if (outcome.kind !== 'aborted') call.fail(error)
+    else call.respondAborted(error, unprotected(call, plan, result))
     return
   }
   const { fragments, succeeded, operations, rows } = plan

@@ -76,15 +76,29 @@ describe("a transaction with consistency 'snapshot'", () => {
     }
   })
 
-  it('refuses to write or reserve', async () => {
-    const calls: (() => Promise<unknown>)[] = [
-      () => kv.transact((tx) => tx.put('refused', 1n), SNAPSHOT),
-      () => kv.transact((tx) => tx.listPop('refused'), SNAPSHOT),
-      () => kv.transact((tx) => tx.get('refused', { forUpdate: true }), SNAPSHOT),
-      () => kv.transact(() => 0, { ...SNAPSHOT, lock: ['refused'] }),
-    ]
-    for (const call of calls)
-      await assert.rejects(run(call()), { code: 'INVALID_ARGUMENT', message: /snapshot/ })
-    assert.equal(await run(kv.get('refused')), undefined)
+  it('runs again as a strict one if it writes, and commits only that run', async () => {
+    for (const throwsOnOldValue of [false, true]) {
+      await run(kv.put('visits', 1n))
+      const visit = async (tx: Transaction): Promise<bigint> => {
+        const visits = (await tx.getInt('visits'))!
+        if (visits === 1n) await kv.put('visits', 10n)
+        tx.put('visits', visits + 1n)
+        if (visits === 1n && throwsOnOldValue) throw new Error('a discarded run has decided')
+        return (await tx.getInt('visits'))!
+      }
+      assert.equal(await run(kv.transact(visit, SNAPSHOT)), 11n)
+      assert.equal(await run(kv.getInt('visits')), 11n)
+    }
+  })
+
+  it('is strict if it pops or reserves', async () => {
+    await run(kv.listAppend('jobs', ['a', 'b']))
+    assert.equal(await run(kv.transact((tx) => tx.listPop('jobs'), SNAPSHOT)), 'a')
+    assert.deepEqual(await run(kv.getList('jobs')), ['b'])
+    let runs = 0
+    await run(kv.transact((tx) => (runs++, tx.get('jobs', { forUpdate: true })), SNAPSHOT))
+    assert.equal(runs, 2)
+    await run(kv.transact((tx) => (runs++, tx.delete('jobs')), { ...SNAPSHOT, lock: ['jobs'] }))
+    assert.deepEqual([runs, await run(kv.get('jobs'))], [3, undefined])
   })
 })

@@ -113,7 +113,8 @@ describe('client: the snapshot of a transaction', () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.routes = { full: true, clusterVersion: 11 }
     cluster.behaviour = ({ request, reply, reject }) => {
-      if (request.batchGet?.minValidUntil !== 0) reject('NO_QUORUM')
+      if (request.commit) reject('TXN_TOO_LARGE')
+      else if (request.batchGet?.minValidUntil !== 0) reject('NO_QUORUM')
       else reply({ batchGet: { rows: [{}], readAt: 9, valid: { from: 0, until: 1 } } })
     }
     const kv = await cluster.client()

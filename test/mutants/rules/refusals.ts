@@ -1,0 +1,94 @@
+/** The errors of transactions, each of which some serial order must give. */
+import type { MutantGroup } from '../mutant.ts'
+
+const CALL = 'src/server/gateway/txn/transaction-call.ts'
+const TWO_PHASE = 'src/server/gateway/txn/two-phase-commit.ts'
+const TRANSACT = 'src/client/api/transactions/transact.ts'
+const CLUSTER = { tests: ['test/cluster/transactions/refusals.test.ts'] }
+const VOTES = { tests: ['test/txn/coordinator.test.ts'] }
+
+export const REFUSALS: MutantGroup = {
+  title: 'Refusals',
+  mutants: [
+    {
+      name: 'refusal-on-changed-reads',
+      rule: 'a refusal is reported only if the reads on all shards hold',
+      where: CALL,
+      find: '!isRefusal(error) || reads.length + ranges.length === 0',
+      put: 'reads.length >= 0',
+      caughtBy: { ...CLUSTER, sim: { workloads: ['refusals'], faults: ['pause'], shards: 6 } },
+    },
+    {
+      name: 'resent-refusal-on-changed-reads',
+      rule: 'a refusal from an abort record is validated too',
+      where: CALL,
+      find: 'participants.length > 1 ? [this.request.transaction] : []',
+      put: '[]',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'refusal-after-expiry',
+      rule: 'a yes vote does not vouch for a read that may have expired before the refusal',
+      where: TWO_PHASE,
+      find: 'readsHeldUntil <= latest',
+      put: 'readsHeldUntil === 0',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'refusal-starves',
+      rule: 'reads that were locked at the refusal are not validated again',
+      where: TWO_PHASE,
+      find: 'results[i] === undefined',
+      put: 'i >= 0',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'yes-vote-outlives-abort',
+      rule: 'yes votes vouch for reads only if nothing but the refusal can have released them',
+      where: 'src/txn/votes.ts',
+      find: "this.isOnlyRefused && this.refusalCode !== 'several'",
+      put: 'this.complete',
+      caughtBy: VOTES,
+    },
+    {
+      name: 'refusal-of-another-branch',
+      rule: 'with conditions, a refusal is reported or copied only if all records support it',
+      where: 'src/txn/recovery.ts',
+      find: 'isRefusal(found) && !this.mayReportRefusal',
+      put: 'false',
+      caughtBy: VOTES,
+    },
+    {
+      name: 'invalid-request-from-changed-reads',
+      rule: 'the SDK validates the reads of a first attempt whose request is refused',
+      where: TRANSACT,
+      find: 'attempt === 1 && hasCode(',
+      put: 'attempt === 0 && hasCode(',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'refusal-of-older-gateway-trusted',
+      rule: 'before cluster version 12, the SDK validates the reads of a refused commit',
+      where: TRANSACT,
+      find: '>= FEATURES.validatedRefusals.since',
+      put: '>= 0',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'error-thrown-without-validation',
+      rule: "a function's error is not thrown if the validation of its reads times out",
+      where: TRANSACT,
+      find: "error instanceof RingKvError && error.retry !== 'no'",
+      put: "hasCode(error, 'RETRY')",
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'snapshot-run-drops-writes',
+      rule: 'a snapshot transaction that writes runs again as a strict one',
+      where: TRANSACT,
+      find: '  if (transaction.intendsToWrite) return undefined\n',
+      put: '',
+      caughtBy: { tests: ['test/client/api/transactions/snapshot-consistency.test.ts'] },
+    },
+  ],
+}
