@@ -95,53 +95,54 @@ describe('the commit of a transaction', () => {
     assert.equal(await run(kv.get('half')), undefined)
   })
 
-  describe('with a helper that is not awaited and throws an error of its own', () => {
-    const soldOut = new Error('sold out')
+  describe("beside the program's own rejections", () => {
+    const declined = new Error('the card of another customer was declined')
     const logged: unknown[] = []
     let listeners: NodeJS.UnhandledRejectionListener[]
-    const failAfter = async (tx: Transaction, reads: number): Promise<void> => {
-      for (let i = 0; i < reads; i++) await tx.get(`stock${i}`)
-      throw soldOut
+
+    /** Starts other work that fails as soon as the returned function releases it. */
+    function otherRequest(): () => void {
+      let release = ignore as () => void
+      void new Promise<void>((resolve) => (release = resolve)).then(() => Promise.reject(declined))
+      return release
     }
-    const logRejections = () => process.on('unhandledRejection', (reason) => logged.push(reason))
 
     beforeEach(() => {
       logged.length = 0
       listeners = process.listeners('unhandledRejection')
       process.removeAllListeners('unhandledRejection')
+      process.on('unhandledRejection', (reason) => logged.push(reason))
     })
     afterEach(() => {
       process.removeAllListeners('unhandledRejection')
       for (const listener of listeners) process.on('unhandledRejection', listener)
     })
 
-    const helpers: Record<string, (tx: Transaction) => unknown> = {
-      'after a read': (tx) => failAfter(tx, 1),
-      'after several reads': (tx) => failAfter(tx, 3),
-      'beside others': (tx) => Promise.all([tx.get('x'), failAfter(tx, 2), failAfter(tx, 1)]),
-      'after a scan': (tx) => tx.scan({ partitionOf: 'x' }).then(() => failAfter(tx, 0)),
-    }
-    for (const [when, helper] of Object.entries(helpers)) {
-      it(`fails if it throws ${when}, whether or not the program logs rejections`, async () => {
-        for (const count of [0, 1]) {
-          const attempt = kv.transact((tx) => (tx.put('half', 1n), void helper(tx)))
-          await assert.rejects(run(attempt), soldOut)
-          assert.equal(await run(kv.get('half')), undefined)
-          assert.equal(process.listenerCount('unhandledRejection'), count)
-          logRejections()
-        }
-      })
-    }
+    it('succeeds if a helper resumes other work that fails, and adds no listener', async () => {
+      const [release, events] = [otherRequest(), [] as unknown[]]
+      const onListener = (event: unknown): void => void events.push(event)
+      process.on('newListener', onListener)
+      const attempt = kv.transact((tx) => (tx.put('order', 1n), void tx.get('x').then(release)))
+      await run(attempt).finally(() => process.off('newListener', onListener))
+      assert.deepEqual([await run(kv.getInt('order')), logged, events], [1n, [declined], []])
+    })
 
-    it('succeeds if the error is handled, or belongs to other work', async () => {
-      logRejections()
-      const failing = kv.transact((tx) => void failAfter(tx, 2))
-      const handling = kv.transact((tx) => {
-        failAfter(tx, 2).catch(() => tx.put('handled', 1n))
-        void tx.get('x').then(() => cluster.time.after(0, () => void failAfter(tx, 0)))
+    it('hides only its own error when a call of a helper fails', async () => {
+      const release = otherRequest()
+      const wrapped = new Error('no stock')
+      const attempt = kv.transact((tx) => {
+        void (async () => await tx.getInt('text').finally(release))()
+        void (async () => {
+          try {
+            await tx.getInt('text')
+          } catch (cause) {
+            throw Object.assign(wrapped, { cause })
+          }
+        })()
       })
-      await run(Promise.all([assert.rejects(failing, soldOut), handling]))
-      assert.deepEqual([await run(kv.getInt('handled')), logged.length], [1n, 2])
+      await assert.rejects(run(attempt), { code: 'TYPE_MISMATCH' })
+      await run(sleep(10))
+      assert.deepEqual(new Set(logged), new Set([declined, wrapped]))
     })
   })
 

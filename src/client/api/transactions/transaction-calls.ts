@@ -7,19 +7,11 @@
  * A helper that the body forgot to await also awaits its calls, and must not count. A failure is
  * therefore held back until no read is in flight and all continuations have run. If the body
  * returns before that, it was not waiting for the failure.
- *
- * After the body has returned, only such helpers are left. An error of their own that nothing
- * handles then fails the attempt too.
  */
 import type { Scheduler } from '../../../base/clock.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 import { failedCall } from '../caller-stack.ts'
-import {
-  findUnhandledRejections,
-  markHandled,
-  rethrown,
-  withoutUnhandledRejections,
-} from './unhandled-rejections.ts'
+import { markHandled, rethrown, withoutUnhandledRejections } from './unhandled-rejections.ts'
 
 interface Call {
   /** The program has awaited the call's promise, or one derived from it. */
@@ -87,8 +79,8 @@ export class TransactionCalls {
   private readonly held: FailedCall[] = []
   /** Set once the body has returned. */
   private onDrained: (() => void) | undefined
-  /** The first error of a helper after the body has returned. */
-  private failedHelper: Failure | undefined
+  /** The first write that has thrown after the body has returned. */
+  private failedWrite: Failure | undefined
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
@@ -101,8 +93,7 @@ export class TransactionCalls {
     return new CallPromise<Result>((settle) => {
       running.then(
         (result) => {
-          if (this.onDrained === undefined) settle(result)
-          else this.resumeHelper(() => settle(result))
+          settle(result)
           this.closed(kind)
         },
         (thrown: unknown) => {
@@ -118,7 +109,7 @@ export class TransactionCalls {
     try {
       return write()
     } catch (thrown) {
-      if (this.onDrained !== undefined) this.failedHelper ??= { thrown }
+      if (this.onDrained !== undefined) this.failedWrite ??= { thrown }
       throw thrown
     }
   }
@@ -134,7 +125,7 @@ export class TransactionCalls {
     })
     const missed = this.delivered.find(({ call }) => !call.isAwaited) ?? this.held[0]
     this.end()
-    return missed ?? this.failedHelper
+    return missed ?? this.failedWrite
   }
 
   /** Ends the attempt at once. Calls that fail from now on have nothing left to fail. */
@@ -142,17 +133,9 @@ export class TransactionCalls {
     this.hasEnded = true
     const failures = this.held.splice(0)
     const reject = (): void => failures.forEach((each) => deliver(each, rethrown))
+    const errors = failures.map(({ thrown }) => thrown)
     if (!failures.some(({ call }) => call.isAwaited)) reject()
-    else withoutUnhandledRejections(this.scheduler, reject)
-  }
-
-  /** The commit waits for this as for a read. */
-  private resumeHelper(resume: () => void): void {
-    this.open.read++
-    findUnhandledRejections(this.scheduler, resume, (reasons) => {
-      if (reasons.length > 0) this.failedHelper ??= { thrown: reasons[0] }
-      this.closed('read')
-    })
+    else withoutUnhandledRejections(this.scheduler, errors, reject)
   }
 
   private closed(kind: 'read' | 'step'): void {

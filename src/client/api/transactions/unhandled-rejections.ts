@@ -1,42 +1,33 @@
 /**
- * Observes async functions that nobody awaits. The SDK never gets their promises, but it can resume
- * such a function in a task of its own: whatever settles in that task is a consequence.
+ * Keeps an error that a transaction has reported or retried from also ending the process, by way of
+ * an async function that awaited the failed call and that nobody awaits. Only promises that are
+ * rejected with that very error are touched. Any other rejection is the program's.
  */
+import { inspect } from 'node:util'
 import v8 from 'node:v8'
 import type { Scheduler } from '../../../base/clock.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 
-/** The promises whose unhandled rejection has an observer, and that observer's list. */
-const observed = new WeakMap<Promise<unknown>, unknown[]>()
-let observers = 0
-
-/**
- * Runs `resume` in a later task, and reports the rejections that it causes and that nothing
- * handles. Only the runtime knows which those are, and tells it at the end of that task.
- */
-export function findUnhandledRejections(
+/** Runs `reject` in a later task, and marks the promises that `errors` reach in it as handled. */
+export function withoutUnhandledRejections(
   scheduler: Scheduler,
-  resume: () => void,
-  done: (reasons: readonly unknown[]) => void,
+  errors: readonly unknown[],
+  reject: () => void,
 ): void {
-  const reasons: unknown[] = []
-  runAlone(scheduler, resume, (settled) => {
-    for (const promise of settled) observed.set(promise, reasons)
-    observers++
-    process.off('unhandledRejection', onUnhandled).on('unhandledRejection', onUnhandled)
-    scheduler.after(0, () => {
-      if (--observers === 0) process.off('unhandledRejection', onUnhandled)
-      done(reasons)
+  scheduler.after(0, () => {
+    const settled: Promise<unknown>[] = []
+    let stop: (() => void) | undefined
+    try {
+      stop = v8.promiseHooks.onSettled((promise) => settled.push(promise)) as () => void
+    } catch {
+      // Bun and Deno lack the hooks.
+    }
+    reject()
+    afterMicrotasks(() => {
+      stop?.()
+      settledWith(errors, settled).forEach(markHandled)
     })
   })
-}
-
-/**
- * Runs `resume` in a later task, and marks the rejections that it causes as handled. They would end
- * the process with an error that the transaction has reported or retried.
- */
-export function withoutUnhandledRejections(scheduler: Scheduler, resume: () => void): void {
-  runAlone(scheduler, resume, (settled) => settled.forEach(markHandled))
 }
 
 export function markHandled(promise: Promise<unknown>): void {
@@ -50,35 +41,28 @@ export function rethrown(error: unknown): Promise<never> {
   })
 }
 
-function runAlone(
-  scheduler: Scheduler,
-  run: () => void,
-  done: (settled: readonly Promise<unknown>[]) => void,
-): void {
-  scheduler.after(0, () => {
-    const settled: Promise<unknown>[] = []
-    let stop: (() => void) | undefined
+/** A handler would mark a promise as handled. Only `inspect` sees its result without one. */
+function settledWith(
+  errors: readonly unknown[],
+  promises: readonly Promise<unknown>[],
+): Promise<unknown>[] {
+  let visits = 0
+  const probe = { configurable: true, value: () => String(visits++) }
+  const probed = errors.filter(
+    (error): error is object =>
+      error === Object(error) &&
+      !Object.hasOwn(error as object, inspect.custom) &&
+      Reflect.defineProperty(error as object, inspect.custom, probe),
+  )
+  const found = promises.filter((promise) => {
+    const before = visits
     try {
-      stop = v8.promiseHooks.onSettled((promise) => settled.push(promise)) as () => void
+      inspect(promise, { depth: 0, customInspect: true, showProxy: false })
     } catch {
-      // Bun and Deno lack the hooks.
+      // Another result has an inspector that throws.
     }
-    run()
-    afterMicrotasks(() => {
-      stop?.()
-      done(settled)
-    })
+    return visits > before
   })
-}
-
-function onUnhandled(reason: unknown, promise: Promise<unknown>): void {
-  const reasons = observed.get(promise)
-  if (reasons !== undefined) reasons.push(reason)
-  else if (process.listenerCount('unhandledRejection') === 1) {
-    // A listener turns off the default handling, which the program's other rejections must get.
-    afterMicrotasks(() => {
-      process.off('unhandledRejection', onUnhandled)
-      void rethrown(reason)
-    })
-  }
+  for (const error of probed) Reflect.deleteProperty(error, inspect.custom)
+  return found
 }
