@@ -102,7 +102,7 @@ describe('the commit of a transaction', () => {
 
     /** Starts other work that fails as soon as the returned function releases it. */
     function otherRequest(): () => void {
-      let release = ignore as () => void
+      let release: () => void = ignore
       void new Promise<void>((resolve) => (release = resolve)).then(() => Promise.reject(declined))
       return release
     }

@@ -3,7 +3,7 @@
  * serial order within the call's time [SER].
  *
  * The serial order is known, because all keys are a function of a step number that transactions
- * advance by one: at each step, the contents of the slots rotate. A transaction learns the step from
+ * advance by one, which rotates the contents of the slots. A transaction learns the step from
  * a key, a scan or a condition, and edits slots that are usually in other shards. An attempt that
  * has read an old step therefore meets contents that it cannot meet in any serial order.
  */

@@ -326,8 +326,8 @@ function mayStemFromOldReads(
 }
 
 /**
- * Returns if the attempt's error may be thrown. Reads that can never be validated, such as too many,
- * must at least be final as of the read timestamp: those of a deposed leader can be of any age.
+ * Returns if the attempt's error may be thrown. Reads that can never be validated, such as too
+ * many, must at least be final as of the read timestamp: a deposed leader's can be of any age.
  */
 async function confirmError(
   context: TransactionContext,

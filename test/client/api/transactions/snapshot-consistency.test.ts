@@ -98,7 +98,11 @@ describe("a transaction with consistency 'snapshot'", () => {
     let runs = 0
     await run(kv.transact((tx) => (runs++, tx.get('jobs', { forUpdate: true })), SNAPSHOT))
     assert.equal(runs, 2)
-    await run(kv.transact((tx) => (runs++, tx.delete('jobs')), { ...SNAPSHOT, lock: ['jobs'] }))
+    const clear = (tx: Transaction): void => {
+      runs++
+      tx.delete('jobs')
+    }
+    await run(kv.transact(clear, { ...SNAPSHOT, lock: ['jobs'] }))
     assert.deepEqual([runs, await run(kv.get('jobs'))], [3, undefined])
   })
 })
