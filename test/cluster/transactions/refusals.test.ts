@@ -103,7 +103,7 @@ describe('a refused transaction', () => {
       const count = async (tx: Transaction) => tx.put(keys.read, (await tx.getInt(keys.read))! + 1n)
       let isOver = false
       const rivals = [1, 2, 3].map(async () => {
-        while (!isOver) await kv.transact(count, { lock: [keys.read] })
+        while (!isOver) await kv.increment(keys.read)
       })
       for (const [code, , edit] of [REFUSALS[0]!, REFUSALS[2]!]) {
         let runs = 0
