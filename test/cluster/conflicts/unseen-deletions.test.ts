@@ -143,7 +143,11 @@ describe('a write that has not seen', () => {
       const { timestamp } = await run(kv.put(key, OLD, { ttlMs: TTL_MS }))
       await cluster.time.pass(TTL_MS)
       assert.equal(await swap(timestamp), false)
-      assert.equal(await swap((await run(kv.read(key))).timestamp), true)
+      const { listRange } = await run(
+        cluster.client(1).ask({ listLength: { key: Buffer.from(key) } }),
+      )
+      assert.equal(listRange!.timestamp, (await run(kv.read(key))).timestamp)
+      assert.equal(await swap(listRange!.timestamp!), true)
     }
   })
 

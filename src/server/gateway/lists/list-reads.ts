@@ -10,6 +10,7 @@ import { decodeGet } from '../codec/read-codec.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { notAList, type ListBounds } from '../../../versions/list-access.ts'
 import type { GatewayContext } from '../shared/context.ts'
+import { asNewest } from '../shared/row-contexts.ts'
 import { chooseReadTimestamp, isStrict } from '../read/read-timestamp.ts'
 
 export function readListRange(
@@ -32,7 +33,8 @@ export function readListRange(
       context.respondError(from, request.id, reply)
       return
     }
-    const row = reply.rows[0]!
+    const found = reply.rows[0]!
+    const row = get.at === 0 ? asNewest(context.cluster.view, get.keyspace, found, false) : found
     const range = encodeListRange(row, bounds)
     const keyspaceId = read.at === 0 ? 0 : read.keyspace
     if (range === undefined) context.respondError(from, request.id, typeMismatch('the read', row))

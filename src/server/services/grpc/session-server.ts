@@ -360,10 +360,17 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     const { decoding, options } = this.intake
     const { timeoutMs, body } = summaryOf(bytes)
     const size = bytes.length
+    const full = this.limitProblem(size)
+    if (full !== undefined) {
+      this.malformed(bytes, full, body)
+      return
+    }
     const sinceMs = options.clock.monotonicMs()
     this.waiting++
+    this.openBytes += size
     decoding.wait({ elements, size, timeoutMs }, (refusal) => {
       this.waiting--
+      this.openBytes -= size
       if (!this.connected) return
       if (refusal !== undefined) {
         this.malformed(bytes, refusal, body)
@@ -411,16 +418,21 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   }
 
   private problemOf(request: wire.Request, size: number): RingKvError | undefined {
-    const { open, openBytes, limits } = this
     if (request.body === undefined) {
       const unknown = unknownRequest('a request without a body, or with a new one')
       return new RingKvError('UNIMPLEMENTED', unknown)
     }
     const problem = unknownEnumInBody(request as wire.Request & Readonly<Record<string, unknown>>)
-    const fits = open.size < limits.openRequests && openBytes + size <= limits.openBytes
-    if (problem !== undefined || fits) return problem
+    return problem ?? this.limitProblem(size)
+  }
+
+  /** Requests that wait to be decoded count as open. */
+  private limitProblem(size: number): RingKvError | undefined {
+    const { openBytes, limits } = this
+    const count = this.open.size + this.waiting
+    if (count < limits.openRequests && openBytes + size <= limits.openBytes) return undefined
     return tooManyOpen(
-      `this session has ${open.size} requests with ${openBytes} bytes open; wait for responses before sending more`,
+      `this session has ${count} requests with ${openBytes} bytes open; wait for responses before sending more`,
     )
   }
 

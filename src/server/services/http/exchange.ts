@@ -96,6 +96,11 @@ export class Exchange implements TicketOwner {
     })
   }
 
+  /** Replaces the estimate that was given to `holdElements`. */
+  correctElements(elements: number): void {
+    this.ticket!.holdElements(elements)
+  }
+
   /** Converts the values of one body. */
   notationReader(): NotationReader {
     return new NotationReader(this.options.cluster.limits, addElement)

@@ -10,7 +10,7 @@ import { validatedBody } from './request-schemas.ts'
 import type { Responder } from './responder.ts'
 import { jsonOfBody } from './target.ts'
 
-/** JSON cannot be counted without parsing it, so this many bytes are taken for one operation. */
+/** JSON cannot be counted without parsing it, so until then this many bytes are one operation. */
 const OPERATION_BYTES = 24
 
 export const KEYSPACE_PATH = '/v1/keyspaces/{keyspace}'
@@ -78,5 +78,8 @@ export async function envelopeOf<Schema extends z.ZodObject>(
   const envelope = await exchange.sliced(
     readEnvelope(jsonOfBody(body), transactionOperations, hasUserData),
   )
-  return exchange.sliced(validatedBody(schema, envelope))
+  const valid = await exchange.sliced(validatedBody(schema, envelope))
+  const lists = Object.values(valid).filter((member) => Array.isArray(member))
+  exchange.correctElements(lists.reduce((sum, { length }) => sum + length, 0))
+  return valid
 }

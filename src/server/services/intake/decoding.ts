@@ -12,6 +12,8 @@ import { overloaded } from './call-queue.ts'
 
 /** A request with up to this many elements is not charged for them, and never waits. */
 const FREE_ELEMENTS = 32
+/** One with up to this many may also use the half of the pool for which larger ones wait. */
+const MODERATE_ELEMENTS = 2048
 /** The timeout, in milliseconds, that limits the wait of a request without one. */
 const DEFAULT_TIMEOUT_MS = 10_000
 
@@ -32,7 +34,9 @@ export class Decoding {
 
   /** Whether a request may be decoded without a call of `wait`. */
   hasRoom(elements: number): boolean {
-    return elements <= FREE_ELEMENTS || this.context.pools.elements.hasRoom
+    if (elements <= FREE_ELEMENTS) return true
+    const pool = this.context.pools.elements
+    return pool.hasRoom || (elements <= MODERATE_ELEMENTS && pool.fits(elements * ELEMENT_BYTES))
   }
 
   /**
@@ -62,8 +66,10 @@ export class Decoding {
     })
   }
 
+  /** Replaces the holder's charge. */
   hold(holder: object, elements: number): void {
     if (elements > FREE_ELEMENTS) this.context.pools.elements.hold(holder, elements * ELEMENT_BYTES)
+    else this.release(holder)
   }
 
   release(holder: object): void {

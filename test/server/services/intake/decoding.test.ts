@@ -83,6 +83,14 @@ describe('the charge for the elements of a request', () => {
     })
   }
 
+  it('lets a moderate request use the half of the pool for which large ones wait', async () => {
+    elements.hold(elements, 0.6 * CHARGE)
+    const moderate = session.request({ batchGet: { keys: batchGet.keys.slice(KEYS * 0.6) } })
+    await until(() => held.length === 1)
+    held[0]!()
+    assert.equal(errorOf(await moderate), undefined)
+  })
+
   it('refuses a request that finds no room within half of its timeout', async () => {
     elements.hold(elements, CHARGE)
     assert.equal(errorOf(await session.request({ batchGet, timeoutMs: 20 })), 'OVERLOADED')
