@@ -4,13 +4,18 @@
  */
 import type { PatchStep } from './json/patch-steps.ts'
 import type { Elements } from './types/list-chunks.ts'
-import type { JsonValue, Value } from './value.ts'
+import type { JsonValue, Scalar, Value } from './value.ts'
 
 /** Append, prepend (keeping the given order), or remove all equal elements. */
 export const LIST_EDITS = ['append', 'prepend', 'remove'] as const
 
 export interface ListEdit {
   readonly op: (typeof LIST_EDITS)[number]
+  readonly elements: readonly Scalar[]
+}
+
+/** A list edit on a node, where many elements stay encoded. */
+export interface EncodedListEdit extends Pick<ListEdit, 'op'> {
   readonly elements: Elements
 }
 
@@ -23,7 +28,8 @@ export type DocumentEdit = (
   readonly ifExists?: true
 }
 
-export type Edit = { readonly op: 'increment'; readonly by: bigint } | ListEdit | DocumentEdit
+export type Edit<Lists = EncodedListEdit> =
+  { readonly op: 'increment'; readonly by: bigint } | Lists | DocumentEdit
 
 const ZERO: Value = { type: 'int', value: 0n }
 const NO_ELEMENTS: Value = { type: 'list', value: [] }

@@ -16,7 +16,6 @@ import { fromUtf8 } from '../../../versions/json/text.ts'
 import { encodeRules } from '../options/document-options.ts'
 import type { MergeRules } from '../options/options.ts'
 import type { Scalar, Value } from '../../../versions/value.ts'
-import { listOf } from '../../../versions/types/list-chunks.ts'
 import { isWellFormedValue } from '../../../versions/value-codec.ts'
 import { POLICIES } from '../../../versions/version.ts'
 import type { OfflineClockState } from './offline-clock.ts'
@@ -200,7 +199,7 @@ function operationJson(
     case 'delete':
       return each
     default:
-      return { ...each, elements: listOf(each.elements).value.map(scalarJson) }
+      return { ...each, elements: each.elements.map(scalarJson) }
   }
 }
 

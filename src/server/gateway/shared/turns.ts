@@ -33,7 +33,8 @@ export class Turns<Name> {
 
 class TurnQueue {
   limit: number
-  readonly running = new Set<Turn>()
+  /** With their connections. */
+  readonly running = new Map<Turn, string>()
   /** The turns that run or wait. */
   readonly all = new Set<Turn>()
   /** By connection. One that was served moves to the end. */
@@ -43,6 +44,19 @@ class TurnQueue {
   constructor(limit: number, onEmpty: () => void) {
     this.limit = limit
     this.onEmpty = onEmpty
+  }
+
+  /**
+   * A connection that reads its responses slowly keeps its turns for long. While one has most of
+   * them, each other connection may therefore have one beyond the limit.
+   */
+  admits(peer: string): boolean {
+    const { running, limit } = this
+    if (running.size < limit) return true
+    if (running.size >= 2 * limit || this.waiting.has(peer)) return false
+    const counts = new Map<string, number>()
+    for (const each of running.values()) counts.set(each, (counts.get(each) ?? 0) + 1)
+    return !counts.has(peer) && Math.max(...counts.values()) > Math.max(1, limit / 2)
   }
 
   /** Returns a function that ends the wait. */
@@ -82,8 +96,8 @@ export class Turn {
   wait(peer: string, call: Parameters<typeof acquire>[2], done: (refusal?: Refusal) => void): void {
     const { queue, time } = this
     queue.all.add(this)
-    if (queue.running.size < queue.limit) {
-      queue.running.add(this)
+    if (queue.admits(peer)) {
+      queue.running.set(this, peer)
       done()
       return
     }
@@ -94,7 +108,7 @@ export class Turn {
         done(refusal)
         return
       }
-      queue.running.add(this)
+      queue.running.set(this, peer)
       // Not within the response of another request.
       time.scheduler.endOfTurn(bindToScope(() => done()))
     })
