@@ -114,6 +114,11 @@ export class Coordinator {
     return this.votes.readsHeldUntil
   }
 
+  /** See `Votes.validatedRefusers`. */
+  get validatedRefusers(): readonly number[] {
+    return this.votes.validatedRefusers
+  }
+
   /** When `tick` must be called next; `Infinity` once finished. */
   get wakeAtMs(): number {
     if (this.recovery !== undefined) return this.recovery.wakeAtMs
@@ -273,13 +278,10 @@ export class Coordinator {
   }
 
   private handOver(nowMs: number, hint: Rejection | undefined): Recovery {
-    const { id, participants, anchor, requestHash, deadlineMs, timing, random } = this.options
-    this.recovery = new Recovery(
-      { id, participants, lookupBy: 'list', anchor, requestHash, deadlineMs, timing, random },
-      this.actions,
-      nowMs,
-      { votes: this.votes, hint },
-    )
+    this.recovery = new Recovery({ ...this.options, lookupBy: 'list' }, this.actions, nowMs, {
+      votes: this.votes,
+      hint,
+    })
     return this.recovery
   }
 }

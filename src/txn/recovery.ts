@@ -26,9 +26,9 @@
  * - An abort record proves that its list can never commit. Only the anchor participant
  *   (recovery-actions.ts) can prove that the id as a whole is aborted.
  *
- * The machine is deterministic: each event carries the time, and the only randomness is the
- * injected jitter. Call `tick` at `wakeAtMs`. `RecoveryActions` are called from within event
- * handlers and must not re-enter the machine.
+ * The machine is deterministic: each event carries the time, and the cluster time and the jitter
+ * are injected. Call `tick` at `wakeAtMs`. `RecoveryActions` are called from within event handlers
+ * and must not re-enter the machine.
  *
  * The file is long because the meaning of a response in one phase depends on the lists and proofs
  * found in the others.
@@ -48,6 +48,7 @@ import {
   factsOf,
   type Participant,
   type ParticipantResponse,
+  type Plan,
   type Rejection,
   type RequestFacts,
 } from './types.ts'
@@ -64,6 +65,10 @@ export interface RecoveryOptions {
   readonly anchor: AnchorParticipant
   /** The request that is being decided, if the caller knows it. */
   readonly requestHash?: number | undefined
+  /** The plan whose reads the caller validates after a refusal, if it is a coordinator. */
+  readonly plan?: Plan
+  /** An upper bound on the timestamps that any shard has issued so far. */
+  readonly latestTimestamp: () => number
   /** When the caller must receive an outcome, even if it is `unknown`. */
   readonly deadlineMs: number
   readonly timing: TransactionTiming
@@ -466,12 +471,24 @@ export class Recovery {
   /**
    * A request with one branch carries its reads, so its gateway can validate them afterwards. With
    * conditions, the refusal may be that of another copy, whose reads only the records can vouch
-   * for. A coordinator then still validates its own, which covers refusals with several codes.
+   * for. A coordinator can also validate the reads of its own plan afterwards.
    */
   private get mayReportRefusal(): boolean {
     const { anchor, votes } = this
-    if (anchor === 'any') return true
-    return anchor === 'all' ? votes.readsHeldUntil !== undefined : votes.isOnlyRefused
+    if (this.mayCopyRefusal) return true
+    return anchor !== 'all' && votes.isOnlyRefused && votes.areFor(this.options.plan)
+  }
+
+  /** Whether another copy of the request, which may have read other values, can rely on it. */
+  private get mayCopyRefusal(): boolean {
+    if (this.anchor === 'any') return true
+    return (this.votes.readsHeldUntil ?? 0) > this.options.latestTimestamp()
+  }
+
+  private get abortRecord(): AbortRecord {
+    const { rejection, hint } = this
+    const isUnconfirmed = isRefusal(rejection) && rejection !== hint && !this.mayCopyRefusal
+    return abortRecordOf(isUnconfirmed ? UNCONFIRMED_REFUSAL : rejection)
   }
 
   private get hasAnchorRecord(): boolean {
@@ -601,7 +618,7 @@ export class Recovery {
         break
       case 'aborting': {
         const list = this.underCrossedList.has(index) ? this.crossedList! : this.list
-        this.actions.abort(ticket, participant, list, abortRecordOf(this.rejection))
+        this.actions.abort(ticket, participant, list, this.abortRecord)
         break
       }
       case 'cleaning-up':

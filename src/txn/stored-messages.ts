@@ -66,3 +66,13 @@ export function clientMessageOf(message: string): string {
   }
   return message
 }
+
+const MESSAGE_CHARACTERS_MAX = 200
+
+/**
+ * Keeps abort records small, and replaces lone surrogates so that the message survives a round trip
+ * through UTF-8.
+ */
+export function recordable(message: string): string {
+  return message.slice(0, MESSAGE_CHARACTERS_MAX).replace(/\p{Surrogate}/gu, '?')
+}

@@ -22,11 +22,13 @@
  */
 import { ERROR_TABLE, type ErrorCode } from '../base/errors.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
+import { recordable } from './stored-messages.ts'
 import {
   factsOf,
   NO_PLAN,
   type Participant,
   type ParticipantResponse,
+  type Plan,
   type Rejection,
   type RequestFacts,
 } from './types.ts'
@@ -75,6 +77,18 @@ const REQUEST_MISMATCH_REJECTION: Rejection = {
   conflicts: [],
 }
 
+/** The refusals that a prepare can give only after it has validated its reads. */
+const REFUSALS_AFTER_READS: readonly ErrorCode[] = [
+  'CONFLICT',
+  'NOT_FOUND',
+  'TYPE_MISMATCH',
+  'OVERFLOW',
+  'PATCH_FAILED',
+  'QUOTA_EXCEEDED',
+  'VALUE_TOO_LARGE',
+  'INVALID_ARGUMENT',
+]
+
 /** Whether a rejection would be the transaction's result, instead of a reason to run it again. */
 export function isRefusal({ code }: Pick<Rejection, 'code'>): boolean {
   return ERROR_TABLE[code].retry === 'no'
@@ -92,6 +106,8 @@ export class Votes {
   private request: RequestFacts = {}
   private hasInherited = false
   private firstRejection: Rejection | undefined
+  /** By participant index. */
+  private readonly rejections = new Map<number, Rejection>()
   /** The code of all refusals so far, unless they differ. */
   private refusalCode: ErrorCode | 'several' | undefined
   /** A response was neither a refusal nor a yes vote for the same plan as the others. */
@@ -150,6 +166,33 @@ export class Votes {
     return this.isOnlyRefused && this.refusalCode !== 'several' ? this.leastExpiry : undefined
   }
 
+  /**
+   * The participants that validated their reads in the entry that gave the first refusal's code. An
+   * `Abort` copies a refusal to shards that have validated nothing. A copy has no conflicts and
+   * repeats the original's message, so it stands out once all have voted.
+   */
+  get validatedRefusers(): number[] {
+    const code = this.firstRejection?.code
+    if (code === undefined || !REFUSALS_AFTER_READS.includes(code)) return []
+    const refusals = [...this.rejections].filter(([, each]) => each.code === code)
+    // A reply has a replacement character where its record has a question mark.
+    const messages = refusals.map(([, { message }]) =>
+      recordable(message).replaceAll('\uFFFD', '?'),
+    )
+    const isUnique = (text: string) => messages.indexOf(text) === messages.lastIndexOf(text)
+    return refusals
+      .filter(
+        ([, { conflicts }], i) =>
+          conflicts.length > 0 || (this.isOnlyRefused && isUnique(messages[i]!)),
+      )
+      .map(([index]) => index)
+  }
+
+  /** Whether no yes vote is for another plan, unless the votes also differ among themselves. */
+  areFor(plan: Plan | undefined): boolean {
+    return this.prepared === 0 || this.plan === plan
+  }
+
   isKnown(index: number): boolean {
     return this.states[index] !== 'unknown'
   }
@@ -205,6 +248,7 @@ export class Votes {
         break
       case 'rejected':
         this.states[index] = 'rejected'
+        this.rejections.set(index, response.rejection)
         this.reject(response.rejection)
         break
       case 'gone':

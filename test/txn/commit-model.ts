@@ -195,6 +195,7 @@ export class World {
       id: { ...ID, expiry },
       deadlineMs: this.nowMs + this.random.integer(200, 6_000),
       timing: TIMING,
+      latestTimestamp: () => 0,
       random: this.random.fork(),
     }
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, timestamp } from '../../src/base/ids.ts'
-import type { Rejection } from '../../src/txn/types.ts'
+import { NO_PLAN, type Rejection } from '../../src/txn/types.ts'
 import type { ConflictSide } from '../../src/versions/version.ts'
 import { rejection, TIMING } from './commit-model.ts'
 import { committed, CoordinatorScript, GONE, list, listOf, prepared } from './script.ts'
@@ -149,12 +149,50 @@ describe('coordinator', () => {
       }
     })
 
+    it('counts on the reads of a refuser only if its own prepare has validated them', () => {
+      const said = (message: string) =>
+        ({ kind: 'rejected', rejection: rejection('OVERFLOW', message) }) as const
+      const yes = prepared(20, list(2))
+      for (const [first, second, refusers] of [
+        [said('a'), yes, [0]],
+        [said('a'), said('b'), [0, 1]],
+        [said('a'), no('NOT_FOUND'), [0]],
+        [said('a'), said('a'), []],
+        [said('a'.repeat(300)), said('a'.repeat(200)), []],
+        [said('a'), GONE, []],
+        [no('TXN_TOO_LARGE'), yes, []],
+      ] as const) {
+        const script = new CoordinatorScript(2)
+        script.respond(0, first)
+        assert.deepEqual(script.machine.validatedRefusers, [])
+        script.respond(1, second)
+        assert.deepEqual(script.machine.validatedRefusers, refusers)
+      }
+    })
+
+    it('leaves a refusal of a branch to its own plan if a read may have expired', () => {
+      for (const [latest, plan, reported, recorded] of [
+        [89, NO_PLAN, 'OVERFLOW', 'OVERFLOW'],
+        [89, 7, 'OVERFLOW', 'OVERFLOW'],
+        [90, NO_PLAN, 'OVERFLOW', 'RETRY'],
+        [90, 7, 'RETRY', 'RETRY'],
+      ] as const) {
+        const script = new CoordinatorScript(2, 0)
+        script.latestTimestamp = latest
+        script.respond(0, prepared(20, PAIR, 90, plan))
+        assert.deepEqual(script.respond(1, no('OVERFLOW')), [
+          `decided aborted ${reported}`,
+          `abort 0 [0 1] ${recorded}`,
+        ])
+      }
+    })
+
     it('reports and records that for a branch only if all other votes support it', () => {
-      for (const [last, code] of [
-        [prepared(20, list(3)), 'OVERFLOW'],
-        [no('NOT_FOUND'), 'OVERFLOW'],
-        [no('RETRY'), 'RETRY'],
-        [undefined, 'RETRY'],
+      for (const [last, code, recorded] of [
+        [prepared(20, list(3)), 'OVERFLOW', 'OVERFLOW'],
+        [no('NOT_FOUND'), 'OVERFLOW', 'RETRY'],
+        [no('RETRY'), 'RETRY', 'RETRY'],
+        [undefined, 'RETRY', 'RETRY'],
       ] as const) {
         const script = new CoordinatorScript(3, 0)
         script.respond(0, prepared(20, list(3)))
@@ -162,7 +200,7 @@ describe('coordinator', () => {
         const reported = last === undefined ? script.wake() : script.respond(2, last)
         assert.deepEqual(reported.slice(0, 2), [
           `decided aborted ${code}`,
-          `abort 0 [0 1 2] ${code}`,
+          `abort 0 [0 1 2] ${recorded}`,
         ])
         assert.equal(script.nowMs, last === undefined ? TIMING.voteTimeoutMs : 0)
       }

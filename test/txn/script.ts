@@ -20,6 +20,7 @@ const DEADLINE_MS = 5_000
 abstract class Script {
   abstract readonly machine: Coordinator | Recovery
   nowMs = 0
+  latestTimestamp = 0
   outcome: Outcome | undefined
   private log: string[] = []
   /** Latest ticket by participant. */
@@ -90,6 +91,7 @@ export class CoordinatorScript extends Script {
       anchor,
       deadlineMs: DEADLINE_MS,
       timing: TIMING,
+      latestTimestamp: () => this.latestTimestamp,
     }
     this.machine = new Coordinator({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     this.machine.start(0)
@@ -118,6 +120,7 @@ export class RecoveryScript extends Script {
       anchor,
       deadlineMs: DEADLINE_MS,
       timing: TIMING,
+      latestTimestamp: () => this.latestTimestamp,
     }
     this.machine = new Recovery({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     start(this.machine)

@@ -78,8 +78,22 @@ export function isOutcomeUnknown(
   return hasCode(error, 'OUTCOME_UNKNOWN') && error.details !== undefined
 }
 
+/** Kept apart from `details`, which programs see. */
+const validatedRefusals = new WeakSet<object>()
+
+/** Whether the gateway has stated that the reads of the refused transaction held. */
+export function isValidatedRefusal(error: unknown): boolean {
+  return error instanceof RingKvError && validatedRefusals.has(error)
+}
+
 /** Decodes the error of a response. */
 export function decodeError(encoded: WireError): RingKvError {
+  const error = errorOf(encoded)
+  if (encoded.readsValidated === true) validatedRefusals.add(error)
+  return error
+}
+
+function errorOf(encoded: WireError): RingKvError {
   const code = errorCodeOfWire(encoded.code ?? 0)
   const message = messageOr(encoded.message, code)
   if (code === 'CONFLICT') {

@@ -21,6 +21,8 @@ interface ErrorDetails {
   readonly retryAfterMs?: number
   /** For `OUTCOME_UNKNOWN`: the id to resolve, if the gateway generated it. */
   readonly operation?: OperationId
+  /** For a refused transaction: its reads held on all shards. */
+  readonly readsValidated?: true
 }
 
 /** Trailer of a failed unary call: the encoded `Error`. */
@@ -48,7 +50,7 @@ export function encodeError(
   keyspaceName: KeyspaceNames = () => '',
 ): wire.Error.$Properties {
   const details = (error.details ?? {}) as ErrorDetails
-  const { conflicts, retryAfterMs, operation } = details
+  const { conflicts, retryAfterMs, operation, readsValidated } = details
   return {
     code: ERROR_TABLE[error.code].wire,
     name: error.code,
@@ -57,6 +59,7 @@ export function encodeError(
     conflicts: conflicts === undefined ? null : encodeRejectedWrites(conflicts, keyspaceName),
     retryAfterMs: retryAfterMs === undefined ? 0 : Math.ceil(retryAfterMs),
     id: operation === undefined ? null : encodeOperationId(operation),
+    ...(readsValidated && { readsValidated }),
   }
 }
 

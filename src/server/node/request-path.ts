@@ -3,6 +3,7 @@
  * transaction runner coordinates multi-shard work, and the router delivers each request to its
  * shard's leader, locally or by forwarding it to a peer.
  */
+import { maxSkewMicros } from '../../base/clock-skew.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import { SlowRequests } from '../../metrics/slow-requests.ts'
 import { AccessControl } from '../gateway/access/access-control.ts'
@@ -63,6 +64,7 @@ export class RequestPath {
     this.transactions = new TransactionRunner({
       ...context,
       router,
+      latestTimestamp: () => peers.clock.peek() + maxSkewMicros(cluster.limits),
       onViolation: (message) => log('error', message),
     })
     this.access = new AccessControl({

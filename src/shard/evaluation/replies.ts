@@ -12,6 +12,7 @@
 import type { OperationId } from '../../base/ids.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { voteOf } from '../../txn/participant.ts'
+import { recordable } from '../../txn/stored-messages.ts'
 import {
   factsOf,
   type Participant,
@@ -144,16 +145,6 @@ export function reject(
   const { code, message } = rejected
   record(context, command, { kind: 'rejected', code, message: recordable(message) })
   return { kind: 'rejected', rejection: rejected, recorded: true }
-}
-
-const MESSAGE_CHARACTERS_MAX = 200
-
-/**
- * Keeps abort records small, and replaces lone surrogates so that the message survives a round trip
- * through UTF-8.
- */
-function recordable(message: string): string {
-  return message.slice(0, MESSAGE_CHARACTERS_MAX).replace(/\p{Surrogate}/gu, '?')
 }
 
 export function lockedReply({ holder, keyspace, key }: LockBlock): CommandReply {

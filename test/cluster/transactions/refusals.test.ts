@@ -67,6 +67,34 @@ describe('a refused transaction', () => {
     }
   }
 
+  /** The hot key is on a shard that votes yes, on the one that refuses, or on one of two. */
+  async function assertNoStarvation(): Promise<void> {
+    const [hot, near, far] = [`{${keys.read}}hot`, `{${keys.read}}near`, keys.written]
+    await run(Promise.all([kv.put(hot, 0n), kv.put(near, 'text'), kv.put(far, 'text')]))
+    let isOver = false
+    const rivals = [1, 2, 3].map(async () => {
+      while (!isOver) await kv.increment(hot)
+    })
+    try {
+      for (const [code, , edit] of [REFUSALS[0]!, REFUSALS[2]!]) {
+        for (const refusing of [[far], [near], [near, far]]) {
+          let runs = 0
+          const refused = kv.transact(async (tx) => {
+            runs++
+            tx.put(hot, (await tx.getInt(hot))! + 1n)
+            if (!refusing.includes(far)) tx.put(far, 'other')
+            for (const key of refusing) edit(tx, key)
+          })
+          assert.equal((await sdk.errorOf(refused)).code, code)
+          assert(runs <= 2, `${runs} runs`)
+        }
+      }
+    } finally {
+      isOver = true
+      await run(Promise.all(rivals))
+    }
+  }
+
   /** A commit that has read the key `read`, and creates the key `written`. */
   async function creation(client = cluster.client(gateway)) {
     const key = Buffer.from(keys.read)
@@ -92,28 +120,18 @@ describe('a refused transaction', () => {
     }
   })
 
+  it('does not starve at cluster version 11 if the gateway has validated it', async () => {
+    await start(11)
+    await assertNoStarvation()
+  })
+
   describe('at the current version', () => {
     before(() => start(12))
 
     it('runs again if its reads have changed, and otherwise fails', () =>
       assertRefusedOnlyOnCurrentReads())
 
-    it('fails without starving while others queue for a key that it has read', async () => {
-      await run(Promise.all([kv.put(keys.read, 0n), kv.put(keys.written, 'text')]))
-      const count = async (tx: Transaction) => tx.put(keys.read, (await tx.getInt(keys.read))! + 1n)
-      let isOver = false
-      const rivals = [1, 2, 3].map(async () => {
-        while (!isOver) await kv.increment(keys.read)
-      })
-      for (const [code, , edit] of [REFUSALS[0]!, REFUSALS[2]!]) {
-        let runs = 0
-        const refused = kv.transact(async (tx) => (runs++, await count(tx), edit(tx, keys.written)))
-        assert.equal((await sdk.errorOf(refused)).code, code)
-        assert(runs <= 2, `${runs} runs`)
-      }
-      isOver = true
-      await run(Promise.all(rivals))
-    })
+    it('fails without starving while others queue for a key that it has read', assertNoStarvation)
 
     it('gets its refusal again when it is resent, unless its reads have changed', async () => {
       await run(Promise.all([kv.put(keys.read, 1n), kv.put(keys.written, 'taken')]))
@@ -147,6 +165,26 @@ describe('a refused transaction', () => {
         const transact = { header: { ...commit.header, resent }, compare, then: commit.writes }
         await assert.rejects(run(client.ask({ transact })), { code: 'CONFLICT' })
       }
+    })
+
+    it('with a condition is not refused when resent if the compared value had expired', async () => {
+      await run(Promise.all([kv.put(keys.read, 1n, { ttlMs: 500 }), kv.delete(keys.written)]))
+      const { client, commit } = await creation()
+      const rival = cluster.client((gateway % 3) + 1)
+      const { RELATION_EQUAL: relation } = wire.Compare.Relation
+      const compare = [{ key: Buffer.from(keys.read), relation, exists: true }]
+      const send = (resent: boolean) =>
+        client.ask({
+          transact: { header: { ...commit.header, resent }, compare, then: commit.writes },
+        })
+      cluster.network.tap = ({ from, request }) => (request && from === gateway ? 'hold' : 'pass')
+      const refused = assert.rejects(send(false), { code: 'RETRY' })
+      await cluster.time.pass(600)
+      await run(rival.put(keys.written, 'after the expiry'))
+      cluster.network.tap = () => 'pass'
+      cluster.network.release()
+      await run(refused)
+      await assert.rejects(run(send(true)), { code: 'RETRY' })
     })
 
     it('does not throw the error of its function if its reads cannot be validated', async () => {

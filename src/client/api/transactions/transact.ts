@@ -7,7 +7,7 @@ import { FEATURES } from '../../../base/features.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
-import { isOutcomeUnknown, type OperationKey } from '../../wire/errors.ts'
+import { isOutcomeUnknown, isValidatedRefusal, type OperationKey } from '../../wire/errors.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { operationKeys } from '../writes/operations.ts'
@@ -317,6 +317,7 @@ function mayStemFromOldReads(
   const keys = commitKeys(request)
   const { reads, ranges, writes } = request
   if (writes!.length === 0 || reads!.length + ranges!.length === 0) return false
+  if (isValidatedRefusal(error)) return false
   // Shards use these codes too, and a hot key could fail every check. Retries read final rows.
   if (attempt === 1 && hasCode(error, ...REQUEST_ERRORS)) return true
   if (routes.clusterVersion >= FEATURES.validatedRefusals.since) return false

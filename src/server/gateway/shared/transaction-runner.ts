@@ -72,6 +72,8 @@ export interface TransactionResult {
   readonly conflicts: readonly RejectedWrite[]
   /** See `Votes.readsHeldUntil`. */
   readonly readsHeldUntil: number | undefined
+  /** See `Votes.validatedRefusers`. */
+  readonly validatedRefusers: readonly number[]
 }
 
 /** A transaction that is ready to be prepared. */
@@ -100,6 +102,8 @@ export interface TransactionRunnerOptions {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly router: ShardRouter
+  /** See `RecoveryOptions`. */
+  readonly latestTimestamp: () => number
   /** Reports a violated protocol invariant. */
   readonly onViolation: (message: string) => void
 }
@@ -140,7 +144,7 @@ export class TransactionRunner {
     deadlineMs: number,
     done: (result: TransactionResult) => void,
   ): void {
-    const { clock, random } = this.options
+    const { clock, random, latestTimestamp } = this.options
     const now = clock.monotonicMs()
     const execution = new ProtocolExecution(this, id, participants, prepares)
     execution.mapVersion = mapVersion
@@ -154,6 +158,7 @@ export class TransactionRunner {
         plan,
         anchor,
         requestHash,
+        latestTimestamp,
         deadlineMs,
         timing: timingFor(participants.length),
         random,
@@ -163,8 +168,8 @@ export class TransactionRunner {
     )
     execution.onDecided = (outcome) => {
       this.deadlines.remove(execution)
-      const { results, conflicts, readsHeldUntil } = coordinator
-      done({ outcome, results, conflicts, readsHeldUntil })
+      const { results, conflicts, readsHeldUntil, validatedRefusers } = coordinator
+      done({ outcome, results, conflicts, readsHeldUntil, validatedRefusers })
     }
     execution.deadlineMs = deadlineMs
     this.deadlines.add(execution)
@@ -241,7 +246,7 @@ export class TransactionRunner {
     lookupBy: 'list' | 'keys',
     deadlineMs: number,
   ): Recovery {
-    const { clock, random } = this.options
+    const { clock, random, latestTimestamp } = this.options
     const { id } = execution
     return new Recovery(
       {
@@ -250,6 +255,7 @@ export class TransactionRunner {
         lookupBy,
         deadlineMs,
         anchor: 'all',
+        latestTimestamp,
         timing: timingFor(participants.length),
         random,
       },

@@ -6,7 +6,7 @@
  * no longer available. This class therefore keeps everything that the response needs, for every
  * branch that another attempt may have taken.
  */
-import { hasCode, RingKvError } from '../../../base/errors.ts'
+import { hasCode, rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { Timestamp, Token } from '../../../base/ids.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -144,25 +144,30 @@ export class TransactionCall {
     const reads = unconfirmed.flatMap((each) => each.reads)
     const ranges = unconfirmed.flatMap((each) => each.ranges)
     if (!isRefusal(error) || reads.length + ranges.length === 0) {
-      this.respondRejected(error)
+      this.respondRejected(error, isRefusal(error))
       return
     }
     this.resume(() => {
       const plan = planValidation(this.context, reads, ranges)
       validateReads(this.context, plan, this.deadlineMs, (failure) => {
-        if (failure === undefined) this.respondRejected(error)
+        if (failure === undefined) this.respondRejected(error, true)
         else if (hasCode(failure, 'RETRY', 'KEYSPACE_UNKNOWN')) this.fail(failure)
         else this.fail(new RingKvError('RETRY', UNCONFIRMED))
       })
     })
   }
 
-  respondRejected(error: RingKvError): void {
+  /** @param readsValidated tells the SDK that it need not validate the reads itself */
+  respondRejected(error: RingKvError, readsValidated = false): void {
     const { then, otherwise } = this.request.transaction
     const writes = [...then, ...otherwise].filter(isWrite)
     const { deadlineMs } = this
     const request = { id: this.writeIdentity.id, writes, deadlineMs }
-    explainConflicts(this.context, request, error, (explained) => this.fail(explained))
+    explainConflicts(this.context, request, error, (explained) => {
+      const { code, message } = explained
+      const details = { ...(explained.details as object | undefined), readsValidated }
+      this.fail(readsValidated ? rejectionError(code, message, details) : explained)
+    })
   }
 
   /**
@@ -184,7 +189,8 @@ export class TransactionCall {
         const error = errorOfOutcome(outcome, [])
         if (error.code === 'RETRY') this.fail(fallbackError ?? error)
         else if (outcome.kind !== 'aborted') this.fail(error)
-        else this.respondAborted(error, participants.length > 1 ? [this.request.transaction] : [])
+        else if (participants.length === 1) this.respondRejected(error)
+        else this.respondAborted(error, [this.request.transaction])
       }
     })
   }

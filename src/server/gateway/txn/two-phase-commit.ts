@@ -2,7 +2,6 @@
  * Two-phase commit for a transaction that spans several shards: builds one prepare per participant,
  * hands them to the coordinator and converts its outcome to the client's response.
  */
-import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { factsOf, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
@@ -81,17 +80,17 @@ function planOf(
 }
 
 /**
- * The fragments whose reads no lock has protected up to a refusal. Validating the others would
- * starve the transaction on a hot key, because the `Abort` hands that key to the next writer.
+ * The fragments whose reads were neither validated with a refusal nor locked up to it. Validating
+ * the others would starve the transaction on a hot key, which has gone to its next writer by now.
  */
 function unprotected(
   { context }: TransactionCall,
   { fragments }: MultiShardPlan,
-  { results, readsHeldUntil = 0 }: TransactionResult,
+  { results, readsHeldUntil = 0, validatedRefusers }: TransactionResult,
 ): readonly ShardFragment[] {
-  const latest = context.options.clock.peek() + maxSkewMicros(context.cluster.limits)
-  if (readsHeldUntil <= latest) return fragments
-  return fragments.filter((_, i) => results[i] === undefined)
+  const latest = context.options.transactions.options.latestTimestamp()
+  const wasUnlocked = (i: number) => readsHeldUntil <= latest || results[i] === undefined
+  return fragments.filter((_, i) => wasUnlocked(i) && !validatedRefusers.includes(i))
 }
 
 function respond(call: TransactionCall, plan: MultiShardPlan, result: TransactionResult): void {
