@@ -19,7 +19,6 @@ import {
   type Observations,
   type ShardReport,
 } from '../../placement/scheduler/observations.ts'
-import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
@@ -135,8 +134,7 @@ export class SchedulingLoop {
     { nodes, broken }: Observations,
   ): string {
     const reported = [...nodes].map(
-      ([node, { disk, shouldNotLead, cpuLoad }]) =>
-        `${node} ${disk} ${shouldNotLead} ${isShortOfCpu(cpuLoad)}`,
+      ([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`,
     )
     return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }
@@ -206,7 +204,6 @@ export class SchedulingLoop {
         disk,
         shouldNotLead: !isHealthy(healthFlags),
         freeBytes: freeBytesOf(report),
-        cpuLoad: report.cpuLoad,
       })
     }
     const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)
