@@ -9,6 +9,8 @@ import type { WireRoutes } from './session.ts'
 /** The prefix of one handle. */
 export interface HeldPrefix {
   isReplaced(): boolean
+  /** Whether the prefix was replaced by one that this key of the handle does not start with. */
+  excludes(key: string): boolean
   /** Calls `listener` when the collection gets another prefix. Returns the way to unsubscribe. */
   onChange(listener: () => void): () => void
 }
@@ -45,6 +47,15 @@ export class CollectionPrefixes {
     const known = this.known.get(idOf(keyspace, name))!
     return {
       isReplaced: () => known.prefix !== prefix,
+      excludes(key) {
+        if (known.prefix === prefix) return false
+        const bytes = Buffer.from(key)
+        for (let end = 0; end <= bytes.length; end++) {
+          const start = bytes.subarray(0, end)
+          if (collectionDigest(collection, start).prefix === known.prefix) return false
+        }
+        return true
+      },
       onChange(listener) {
         const listeners = (known.listeners ??= new Set()).add(listener)
         return () => listeners.delete(listener)

@@ -132,8 +132,8 @@ const COUNT_KEYS = new KnownKeys<CallOptions & Pick<CountOptions, 'limit'>>(
  * With the option `tx`, a call for one document is part of that transaction. `put`, `patch` and
  * `delete` then return nothing, and `transact` throws the errors that depend on stored values.
  *
- * Once the collection has been defined again with another prefix, every method fails with
- * `NOT_FOUND`. Nodes before release 0.12.0 do not report that to the client.
+ * Once the collection has been defined again with another prefix, a method fails with `NOT_FOUND`
+ * unless its documents have both prefixes. Nodes before release 0.12.0 do not report the change.
  */
 export class Collection<T extends object = JsonObject, Indexes extends AnyIndexes = AnyIndexes> {
   /** The collection's name. */
@@ -162,8 +162,9 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
    * @throws `INVALID_ARGUMENT` unless `id` is a string that is not empty.
    */
   key(id: string): string {
-    this.checkPrefix()
-    return this.keyOf(id)
+    const key = this.keyOf(id)
+    if (this.held.excludes(key)) throw redefinedError(this.name)
+    return key
   }
 
   /** Reads a document, with the context for a later `put`. Returns `undefined` if there is none. */
@@ -267,7 +268,9 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     index: Index,
     options: WithFilterOf<QueryOptions, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
-    const page = await this.whileCurrent(this.kv.query<T>(this.name, index, this.own(options)))
+    const page = await this.kv.query<T>(this.name, index, this.own(options))
+    // Rows show for themselves whether they have the handle's prefix.
+    if (page.rows.length === 0 && this.held.isReplaced()) throw redefinedError(this.name)
     return { ...page, rows: page.rows.map((row) => this.withId(row)) }
   }
 
@@ -361,14 +364,10 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     throw invalid(`the prefix of "${this.name}" is not text: address its documents by key`)
   }
 
-  private checkPrefix(): void {
-    if (this.held.isReplaced()) throw redefinedError(this.name)
-  }
-
   /** Checks after the read, because a new prefix may arrive together with its response. */
   private async whileCurrent<Result>(read: Promise<Result>): Promise<Result> {
     const result = await read
-    this.checkPrefix()
+    if (this.held.isReplaced()) throw redefinedError(this.name)
     return result
   }
 
