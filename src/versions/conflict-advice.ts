@@ -51,6 +51,10 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
   if (explanation.recreatedAt !== undefined) {
     return ['Check whether your change is meant for the new value too.', readAgain]
   }
+  const isMerge = reason === 'INCOMPATIBLE' || reason === 'BASE_GONE'
+  if (isMerge && theirs !== undefined && theirs.value === undefined) {
+    return ['The value was deleted or has expired. Go on only to create it again.', readAgain]
+  }
   // The policy would discard the other side's changes of all fields, on every later conflict too.
   const hasDocument = mine.value?.type === 'json' || theirs?.value?.type === 'json'
   const lastWins = hasDocument ? [] : [words.lastWins]
@@ -129,6 +133,7 @@ function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: Conflict
       return ['Send the context bytes exactly as a read of this key returned them.', readAgain]
     case 'PREVIOUS_DOT_MISSING':
       return [
+        'In an offline session, call redo, and commit again.',
         'Send the dots of all offline edits made since the context was read, not only the last one.',
         'If two devices share an actor name, give each its own.',
         readAgain,

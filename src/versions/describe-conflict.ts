@@ -97,9 +97,13 @@ function describeSides(explanation: ConflictExplanation, words: ConflictWords): 
     own === undefined
       ? `${arrived}${by(mine.author)}`
       : `edited offline ${describeTime(own.counter)} by ${describeActor(own.actor)}, ${arrived}`
+  // An expiry writes no version, so the base is still the newest one.
+  const hasExpired = base?.value !== undefined && theirs?.timestamp === base.timestamp
+  const stored = hasExpired ? undefined : theirs
+  const noStored = hasExpired ? '(expired)' : NO_VERSION
   return [
     ...describeSide('base', base, base && written(base), noBase, base, words),
-    ...describeSide('theirs', theirs, theirs && written(theirs), NO_VERSION, base, words),
+    ...describeSide('theirs', stored, stored && written(stored), noStored, base, words),
     ...describeSide('mine', mine, made, '', base, words),
   ]
 }

@@ -78,6 +78,11 @@ describe('a write that has not seen', () => {
         kv.transact((tx) => (tx.put(key, EDITED, { context }), tx.put(other, 1n))),
       )
       assert.deepEqual([conflict!.base!.value, conflict!.theirs!.value], [OLD, undefined])
+      const shown = ending === 'an expiry' ? 'expired' : 'deleted'
+      assert.match(
+        describeConflict(conflict!),
+        new RegExp(`theirs +\\(${shown}\\)[^]*create it again`),
+      )
       assert.equal(await run(kv.get(key)), undefined)
       assert.equal(
         await outcomeOf(kv.put(key, NEW, { context: conflict!.newestContext })),

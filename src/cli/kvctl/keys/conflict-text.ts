@@ -28,9 +28,13 @@ export function conflictWords(conflict: Conflict, hints: Hints, at: number): Con
   const type = typeFlag(conflict.mine.value ?? conflict.theirs?.value)
   const missing: HintOptions = conflict.theirs?.value === undefined ? { 'allow-missing': true } : {}
   const isContextShown = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
+  const repeat =
+    conflict.mine.value === undefined
+      ? `Delete their value with their context:\n      ${hints.command('del', [key], { keyspace, context })}`
+      : `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { ...type, keyspace, context })}`
   return {
     readAgain: isContextShown
-      ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { ...type, keyspace, context })}`
+      ? repeat
       : `Read it again with ${hints.command('get', [key], { keyspace, context: true, ...missing })}, ` +
         'reapply your change to the current value, and write it with that context.',
     overwrite:

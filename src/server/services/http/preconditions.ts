@@ -46,7 +46,8 @@ const FAILURES: Readonly<Record<Precondition['kind'], string>> = {
   exists: 'the key has no value',
   absent: 'the key has a value',
   version:
-    'the version in If-Match is not the newest, or is deleted or expired: read the key again',
+    'the version in If-Match is not the newest, or is deleted or expired: read the key again, ' +
+    'and use "If-None-Match: *" if it has no value',
   impossible:
     'the tag in If-Match is weak, or is not from this key: send the RingKV-Context of a read, in quotation marks',
 }
