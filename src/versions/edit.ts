@@ -3,7 +3,6 @@
  * type in types/ defines the edits that it supports.
  */
 import type { PatchStep } from './json/patch-steps.ts'
-import type { Elements } from './types/list-chunks.ts'
 import type { JsonValue, Scalar, Value } from './value.ts'
 
 /** Append, prepend (keeping the given order), or remove all equal elements. */
@@ -12,11 +11,6 @@ export const LIST_EDITS = ['append', 'prepend', 'remove'] as const
 export interface ListEdit {
   readonly op: (typeof LIST_EDITS)[number]
   readonly elements: readonly Scalar[]
-}
-
-/** A list edit on a node, where many elements stay encoded. */
-export interface EncodedListEdit extends Pick<ListEdit, 'op'> {
-  readonly elements: Elements
 }
 
 /** A JSON Patch or a JSON Merge Patch of a document. Needs evaluation version 5. */
@@ -28,7 +22,7 @@ export type DocumentEdit = (
   readonly ifExists?: true
 }
 
-export type Edit<Lists = EncodedListEdit> =
+export type Edit<Lists = ListEdit> =
   { readonly op: 'increment'; readonly by: bigint } | Lists | DocumentEdit
 
 const ZERO: Value = { type: 'int', value: 0n }

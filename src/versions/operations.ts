@@ -8,7 +8,8 @@
  */
 import { assert } from '../base/assert.ts'
 import { NEVER, type Timestamp } from '../base/ids.ts'
-import { INITIAL_VALUES, type Edit, type EditResult } from './edit.ts'
+import { INITIAL_VALUES, type EditResult } from './edit.ts'
+import type { EncodedEdit } from './encoded-edit.ts'
 import { storeVersion } from './store-version.ts'
 import { typeOf } from './types/index.ts'
 import type { Value } from './value.ts'
@@ -22,7 +23,7 @@ import type { Version } from './version.ts'
  */
 export function editValue(
   before: Value | undefined,
-  edit: Edit,
+  edit: EncodedEdit,
   valueByteLimit: number,
   isLegacy = false,
 ): EditResult {

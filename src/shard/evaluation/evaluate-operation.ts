@@ -15,7 +15,7 @@ import { CONTEXT_OF_NOTHING, decodeContext, encodeContext } from '../../versions
 import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
-import type { Edit } from '../../versions/edit.ts'
+import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import { endOfTtl } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { asList, notAList, popList } from '../../versions/list-access.ts'
@@ -77,7 +77,7 @@ export function evaluatePut(
 
 export function evaluateEdit(
   context: EntryContext,
-  write: WriteOperation & Edit,
+  write: WriteOperation & EncodedEdit,
   author: string,
   entry: HeadEntry,
   tentative: Version | undefined,
@@ -153,7 +153,9 @@ export function evaluateCompared(
     const version = blindVersion(before, value, expiry, writeTimestamp, state.incarnation, author)
     return {
       kind: 'write',
-      version: successorOf(context, keyspace, head, version, tentative !== undefined),
+      version: head
+        ? successorOf(context, keyspace, head, version, tentative !== undefined)
+        : version,
       outcome: 'APPLIED',
       storeDot: true,
       returned: undefined,
@@ -251,7 +253,7 @@ export function requestedExpiry(
 }
 
 /** The expiry of a value that an edit creates at `at`. */
-export function firstExpiry(edit: WriteOperation & Edit, at: Timestamp): Timestamp {
+export function firstExpiry(edit: WriteOperation & EncodedEdit, at: Timestamp): Timestamp {
   return edit.ttlMicros === undefined ? NEVER : endOfTtl(at, edit.ttlMicros)
 }
 

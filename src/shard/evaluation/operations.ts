@@ -3,7 +3,8 @@
  */
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../../base/ids.ts'
-import { type Edit, type ListEdit } from '../../versions/edit.ts'
+import { type ListEdit } from '../../versions/edit.ts'
+import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import { fieldsBytes } from '../../versions/json/field-order.ts'
 import { asList, popList } from '../../versions/list-access.ts'
 import { editValue } from '../../versions/operations.ts'
@@ -195,7 +196,7 @@ function listEdit<Op extends ListEdit['op']>(
   }
 }
 
-function rebuildEdit(edit: Edit, before: IntermediateValue): Rebuilt {
+function rebuildEdit(edit: EncodedEdit, before: IntermediateValue): Rebuilt {
   if (before === 'lost') return { value: 'lost' }
   const edited = editValue(before === 'absent' ? undefined : before, edit, Infinity)
   return { value: edited.kind === 'edited' ? edited.value : 'lost' }

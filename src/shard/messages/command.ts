@@ -12,7 +12,7 @@ import type { Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.t
 import type { Epoch, TokenRange } from '../descriptor.ts'
 import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Pop } from '../../versions/list-access.ts'
-import type { Edit } from '../../versions/edit.ts'
+import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import type { EditTimes } from '../../versions/json/field-order.ts'
 import type { PathRule } from '../../versions/json/rules.ts'
 import type { Value } from '../../versions/value.ts'
@@ -56,7 +56,7 @@ export type WriteOperation =
       readonly ownDots: readonly number[]
       readonly policy: Policy | undefined
     }
-  | (Edit & {
+  | (EncodedEdit & {
       readonly keyspace: KeyspaceId
       readonly key: Key
       /** The result omits the new value. Not for increments; needs evaluation version 3. */

@@ -8,7 +8,8 @@
  */
 import { MalformedBytes, varintBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
-import type { Edit, ListEdit } from '../edit.ts'
+import type { ListEdit } from '../edit.ts'
+import type { EncodedEdit } from '../encoded-edit.ts'
 import { mergeLists, mergeSequences } from '../merge-list.ts'
 import { merged } from '../merge-result.ts'
 import { Interner, WORK_STEPS_MAX } from '../sequence-diff.ts'
@@ -84,7 +85,7 @@ export const LIST: Type<ListValue> = {
   },
   order: undefined,
 
-  edit(list, edit, valueByteLimit) {
+  edit(list, edit: EncodedEdit, valueByteLimit) {
     const value = edited(list, edit)
     if (value === undefined) return undefined
     const size = LIST.encodedBytes(value)
@@ -213,7 +214,7 @@ export function readElements(reader: ByteReader, mayBeLong = false): Elements {
   return elements
 }
 
-function edited(list: ListValue, edit: Edit): ListValue | undefined {
+function edited(list: ListValue, edit: EncodedEdit): ListValue | undefined {
   if (!('elements' in edit)) return undefined
   const { op, elements } = edit
   const isArray = heldChunks(list) === undefined && !(elements instanceof Chunks)

@@ -4,7 +4,7 @@
  * are part of evaluation, so changing one requires a new evaluation version.
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import type { Edit, EditResult } from '../edit.ts'
+import type { Edit, EditResult, ListEdit } from '../edit.ts'
 import type { FieldOrder } from '../json/field-order.ts'
 import type { PathRule } from '../json/rules.ts'
 import type { MergeResult } from '../merge-result.ts'
@@ -69,7 +69,12 @@ export interface Type<V extends Value> {
   // ---- changing ---------------------------------------------------------------------------------
 
   /** Returns `undefined` if the type does not allow the edit. */
-  edit(value: V, edit: Edit, valueByteLimit: number, isLegacy: boolean): EditResult | undefined
+  edit(
+    value: V,
+    edit: Edit<Pick<ListEdit, 'op'>>,
+    valueByteLimit: number,
+    isLegacy: boolean,
+  ): EditResult | undefined
   /**
    * Whether two equal values merge without a base, because both sides made the same change. False
    * for types whose changes add up, where setting 5 twice cannot be distinguished from adding 5

@@ -12,7 +12,7 @@ import { keyText, type Key } from '../../../base/ids.ts'
 import { coversPointer } from '../../../base/rule-order.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
 import { peekContext } from '../../../versions/context.ts'
-import type { Edit, ListEdit } from '../../../versions/edit.ts'
+import type { Edit } from '../../../versions/edit.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { Policy, VectorClock } from '../../../versions/version.ts'
 import type { MergeRules } from '../options/options.ts'
@@ -35,7 +35,7 @@ export interface OfflineVersion {
 export type OfflineOperation =
   | { readonly op: 'put'; readonly value: Value; readonly expiry: number }
   | { readonly op: 'delete' }
-  | Edit<ListEdit>
+  | Edit
 
 export type DatedOperation = OfflineOperation & {
   readonly date: number
