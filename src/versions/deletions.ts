@@ -1,6 +1,6 @@
 /**
- * The rules that keep a write from undoing a deletion that its writer has not seen. An expiry counts
- * as a deletion. They do not apply under `lww`, where the later write wins over a deletion too.
+ * The rules that keep a write from undoing a deletion that its writer has not seen. An expiry
+ * counts as one. They do not apply under `lww`, where the later write wins over a deletion too.
  */
 import type { Missed } from './explain.ts'
 import type { Context, Version } from './version.ts'

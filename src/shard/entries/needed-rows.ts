@@ -52,8 +52,7 @@ export function missingRows(
   search.searchFor('heads')
   // The missing versions can be determined only once all heads are cached.
   if (search.fetch !== undefined || search.needsOnlyHeads) return search.fetch
-  search.searchForPages()
-  if (search.isMissing) return search.fetch
+  if (search.lacksPages()) return search.fetch
   search.searchFor('versions')
   search.searchFor('ranges')
   search.searchFor('conflicts')
@@ -100,7 +99,7 @@ class RowSearch implements CommandVisitor {
    * Requests the next page of pruned clock entries that each key lacks. A page names the one before
    * it, so each takes a fetch of its own.
    */
-  searchForPages(): void {
+  lacksPages(): boolean {
     this.searchFor('pages')
     for (const [entry, since] of this.prunedSince ?? []) {
       pagesSince(entry.version!, since, (at) => {
@@ -111,6 +110,7 @@ class RowSearch implements CommandVisitor {
         return undefined
       })
     }
+    return this.isMissing
   }
 
   keyspace(): void {

@@ -19,7 +19,6 @@ import {
   readList,
   readMember,
   readOperationId,
-  readOptionalValue,
   readTimestamp,
   readWriteResult,
   writeBranch,

@@ -37,8 +37,8 @@ export function versionInCache(entry: HeadEntry, at: number): HistoryVersion | u
 
 /**
  * The page of pruned clock entries in the key's version at `at`: `missing` if it must be
- * fetched, and undefined once the GC point has passed that version. A context that needs the page is
- * older still, and has then lost its base.
+ * fetched, and undefined once the GC point has passed that version. A context that needs the page
+ * is older still, and has then lost its base.
  */
 export function prunedPageAt(
   state: ShardState,

@@ -70,7 +70,10 @@ class History {
       await kv.delete(key)
       model.write({ value: undefined })
     } else if (kind === 2) {
-      await kv.transact((tx) => (tx.delete(key), tx.put(key, value)))
+      await kv.transact((tx) => {
+        tx.delete(key)
+        tx.put(key, value)
+      })
       model.write({ value }, true)
     } else {
       const ttlMs = kind === 3 ? (this.random.integer(0, 8) + 0.5) * STEP_MS : Infinity

@@ -98,7 +98,12 @@ describe('offline edits of more devices than a clock holds', () => {
     for (const commit of await editAll(['stock'], (edits, key) => edits.increment(key))) {
       await run(commit())
     }
-    await sdk.conflictsOf(home.transact((tx) => (tx.put('stock', 100n, first), tx.get('stock'))))
+    await sdk.conflictsOf(
+      home.transact((tx) => {
+        tx.put('stock', 100n, first)
+        return tx.get('stock')
+      }),
+    )
     assert.equal(await run(home.getInt('stock')), BigInt(DEVICES + 100))
   })
 

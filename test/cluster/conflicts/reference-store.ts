@@ -63,7 +63,7 @@ export class ReferenceKey {
     const store = (outcome: Outcome, result: Doc | undefined, madeAt: number): Outcome => {
       const keeps = outcome === 'LOST' || write.expiresAt === 'keep'
       const kept = current === undefined ? Infinity : this.versions.at(-1)!.expiresAt
-      const expiresAt = keeps ? kept : ((write.expiresAt as number | undefined) ?? Infinity)
+      const expiresAt = keeps ? kept : (write.expiresAt ?? Infinity)
       const followsGap = current === undefined || isReplacement
       this.versions.push({ value: result, at: this.now, expiresAt, madeAt, write, followsGap })
       return outcome

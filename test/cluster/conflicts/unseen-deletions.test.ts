@@ -34,7 +34,7 @@ function outcomeOf(write: Promise<{ outcome: string }>): Promise<string> {
   return run(
     write.then(
       ({ outcome }) => outcome,
-      (error: Error) => (isConflict(error) ? error.details.conflicts[0]!.reason : error.message),
+      (error: unknown) => (isConflict(error) ? error.details.conflicts[0]!.reason : String(error)),
     ),
   )
 }
@@ -52,7 +52,12 @@ const CREATIONS: Record<string, Step> = {
   'a put with ifAbsent': (key) => run(kv.put(key, NEW, { ifAbsent: true })),
   'a patch': (key) => run(kv.mergePatch(key, NEW)),
   'a cross-shard transaction': (key, other) =>
-    run(kv.transact((tx) => (tx.put(key, NEW), tx.put(other, 1n)))),
+    run(
+      kv.transact((tx) => {
+        tx.put(key, NEW)
+        tx.put(other, 1n)
+      }),
+    ),
 }
 
 describe('a write that has not seen', () => {
@@ -75,7 +80,10 @@ describe('a write that has not seen', () => {
         'POLICY_ABORT',
       )
       const [conflict] = await sdk.conflictsOf(
-        kv.transact((tx) => (tx.put(key, EDITED, { context }), tx.put(other, 1n))),
+        kv.transact((tx) => {
+          tx.put(key, EDITED, { context })
+          tx.put(other, 1n)
+        }),
       )
       assert.deepEqual([conflict!.base!.value, conflict!.theirs!.value], [OLD, undefined])
       const shown = ending === 'an expiry' ? 'expired' : 'deleted'
@@ -152,7 +160,7 @@ describe('a write that has not seen', () => {
         cluster.client(1).ask({ listLength: { key: Buffer.from(key) } }),
       )
       assert.equal(listRange!.timestamp, (await run(kv.read(key))).timestamp)
-      assert.equal(await swap(listRange!.timestamp!), true)
+      assert.equal(await swap(listRange!.timestamp), true)
     }
   })
 

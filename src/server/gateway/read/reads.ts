@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature, requireFeature } from '../../../base/features.ts'
-import { timestamp, type KeyspaceId, type Timestamp } from '../../../base/ids.ts'
+import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import {
   decodeBatchGet,
@@ -16,7 +16,6 @@ import {
 } from '../codec/read-codec.ts'
 import { decodeCount, decodeQuery, type QueryPage } from '../codec/query-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
-import type { ReadRow } from '../../../shard/messages/request.ts'
 import { inFormat } from '../../../versions/indexes/index-query.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
