@@ -12,7 +12,7 @@ import {
   ARRAY_ELEMENTS_MAX,
   CHUNK_BYTES,
   Chunks,
-  decodeChunk,
+  elementsIn,
 } from '../../versions/types/list-chunks.ts'
 import { STRING, TAG_ASCII } from '../../versions/types/string.ts'
 import type { Scalar } from '../../versions/value.ts'
@@ -46,7 +46,7 @@ export class ScalarRun implements WireScalar {
 
   /** The elements as objects, a few thousand at a time. */
   *parts(): Generator<WireScalar[]> {
-    for (const chunk of this.chunks.items) yield decodeChunk(chunk).map(encodeScalar)
+    for (const chunk of this.chunks.items) yield elementsIn(chunk).map(encodeScalar)
   }
 
   /** @param element must have a value */

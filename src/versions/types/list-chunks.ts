@@ -180,11 +180,11 @@ export function readChunks(reader: ByteReader, count: number): Chunks {
 
 function decoded({ items }: Chunks): Scalar[] {
   const elements: Scalar[] = []
-  for (const chunk of items) decodeChunk(chunk, elements)
+  for (const chunk of items) elementsIn(chunk, elements)
   return elements
 }
 
-export function decodeChunk(chunk: Chunk, elements: Scalar[] = []): Scalar[] {
+export function elementsIn(chunk: Chunk, elements: Scalar[] = []): Scalar[] {
   const reader = readerOf(chunk)
   while (!reader.done) elements.push(readElement(reader, chunk.text))
   return elements

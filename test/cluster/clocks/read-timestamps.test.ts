@@ -1,5 +1,6 @@
 /** Reading again at the timestamp that a strict read returned gives the same rows. */
 import assert from 'node:assert/strict'
+import { peekContext } from '../../../src/versions/context.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
 import type { RigClient } from '../rig/rig-client.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
@@ -117,6 +118,8 @@ describe('the timestamp of a strict read', () => {
   })
 })
 
+/** A strict read dates an expired row by its expiry, so the context identifies that version. */
 function versionsOf(rows: Rows): string {
-  return rows.map(({ timestamp, value }) => `${timestamp}${value ? '' : ' absent'}`).join()
+  const absent = (context: Uint8Array): string => `${peekContext(context)?.timestamp ?? 0} absent`
+  return rows.map(({ timestamp, value, context }) => (value ? timestamp : absent(context!))).join()
 }
