@@ -70,6 +70,7 @@ export class RowFetch {
   private readonly segment: Segment
   private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
   private readonly wantedHeads = new Set<string>()
+  private readonly wantedVersions = new Set<string>()
   /** The requested pages of pruned clock entries, which are `missing` until they are filled. */
   private pages: Map<string, PrunedPage | undefined | 'missing'> | undefined
   private isFilled = false
@@ -100,6 +101,10 @@ export class RowFetch {
   }
 
   wantVersion(keyspace: KeyspaceId, key: Key, token: Token, at: Timestamp): void {
+    // Many writes of an entry can have the same merge base.
+    const name = nameOf({ keyspace, key, at })
+    if (this.wantedVersions.has(name)) return
+    this.wantedVersions.add(name)
     this.versions.push({ keyspace, key, token, at })
     this.ranges.push({
       ...historyAtOrBelow(this.segment, keyspace, token, key, at),
