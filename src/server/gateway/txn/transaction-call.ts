@@ -61,6 +61,8 @@ export class TransactionCall {
   readonly deadlineMs: number
   /** Called before the response is sent, with the error if there is one. */
   onResponse: ((error: unknown) => void) | undefined = undefined
+  /** Set while the transaction has a turn (one-shot-turns.ts). */
+  endTurn: (() => void) | undefined = undefined
   private readonly from: Requester
   private readonly message: wire.Request
 
@@ -81,6 +83,7 @@ export class TransactionCall {
 
   succeed(outcome: TransactOutcome): void {
     this.onResponse?.(undefined)
+    this.endTurn?.()
     const { message, writeIdentity } = this
     const transact = encodeTransactOutcome(outcome, writeIdentity.minted, message.transact)
     this.from.respond(message.id, { transact })
@@ -88,6 +91,7 @@ export class TransactionCall {
 
   fail(error: unknown): void {
     this.onResponse?.(error)
+    this.endTurn?.()
     this.context.respondError(this.from, this.message.id, error, this.writeIdentity.id)
   }
 

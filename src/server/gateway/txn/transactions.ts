@@ -29,6 +29,7 @@ import { commitOnePhase } from './one-phase-commit.ts'
 import type { OneShotReservations } from './one-shot-reservations.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import { participantsOf, tokensOf } from '../shared/shard-fragments.ts'
+import { OneShotTurns } from './one-shot-turns.ts'
 import { runReadPhase } from './transaction-read-phase.ts'
 import { commitTwoPhase } from './two-phase-commit.ts'
 import { unknownOutcome } from './transaction-results.ts'
@@ -45,10 +46,12 @@ import { locationsIn } from '../shared/former-keyspaces.ts'
 export class GatewayTransactions {
   private readonly context: GatewayContext
   private readonly reservations: OneShotReservations
+  private readonly turns: OneShotTurns
 
   constructor(context: GatewayContext, reservations: OneShotReservations) {
     this.context = context
     this.reservations = reservations
+    this.turns = new OneShotTurns(context)
   }
 
   /**
@@ -90,9 +93,9 @@ export class GatewayTransactions {
     const identity = context.identify(from, body.header, body.actor, refs, content)
     const tokens = tokensOf(context, refs)
     const call = new TransactionCall(context, from, request, identity, { transaction, tokens, age })
-    call.unlessAttempted(() =>
-      this.reservations.start(from, call, body.reserve === true, () => start(call)),
-    )
+    const run = (): void =>
+      this.reservations.start(from, call, body.reserve === true, () => start(call))
+    call.unlessAttempted(() => this.turns.whenDue(from.peer, call, run))
   }
 
   commit(from: Requester, request: wire.Request, body: wire.CommitRequest.$Properties): void {

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import { TransactionCall } from '../../../../src/server/gateway/txn/transaction-call.ts'
+import { keysOfShards, RigCluster } from '../../../cluster/rig/rig-cluster.ts'
+
+describe('a burst of cross-shard one-shot transactions', () => {
+  afterEach(() => sinon.restore())
+
+  it('runs at most 128 at once on a gateway, and commits them all', async () => {
+    const cluster = await RigCluster.started({ nodes: 1, seed: 4, settings: { initialShards: 2 } })
+    const client = cluster.client(1)
+    const started = sinon.spy(TransactionCall.prototype, 'resume')
+    let mostRunning = 0
+    const succeed = sinon.stub(TransactionCall.prototype, 'succeed').callsFake(function (outcome) {
+      mostRunning = Math.max(mostRunning, new Set(started.thisValues).size - succeed.callCount + 1)
+      succeed.wrappedMethod.call(this, outcome)
+    })
+    const burst = Array.from({ length: 300 }, (_, at) => {
+      const then = [...keysOfShards(cluster, `order:${at}`).values()].map((key) => {
+        return { delete: { key: Buffer.from(key) } }
+      })
+      return client.ask({ transact: { header: client.header(), then } })
+    })
+    await cluster.waitFor(Promise.all(burst))
+    assert.deepEqual([succeed.callCount, mostRunning], [300, 128])
+    cluster.assertHealthy()
+  })
+})
