@@ -15,7 +15,6 @@ import { pagesSince } from '../../versions/pruned-dots.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import { rangeContains } from '../descriptor.ts'
-import { isBlind } from '../evaluation/operations.ts'
 import type { Batch, KeyspaceRules, TransactOperation } from '../messages/command.ts'
 import { dirtyInRange, prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
 import { RowFetch } from '../reads/row-fetch.ts'
@@ -211,5 +210,6 @@ class RowSearch implements CommandVisitor {
 type Compared = Extract<TransactOperation, { op: 'put' | 'delete' }>
 
 function isCompared(operation: TransactOperation): operation is Compared {
-  return (operation.op === 'put' || operation.op === 'delete') && !isBlind(operation)
+  if (operation.op !== 'put' && operation.op !== 'delete') return false
+  return operation.context.length > 0 || operation.ownDots.length > 0
 }
