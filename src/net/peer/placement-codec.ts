@@ -19,11 +19,12 @@ import { fromWire, toWire } from './mirrored.ts'
 type WireRejection = Pick<wire.HeartbeatResponse, 'refusal' | 'refusalCode'>
 
 export function encodeStatusReport(statusReport: StatusReport): wire.HeartbeatRequest.$Properties {
-  const { healthFlags, speaks, ...plain } = toWire(statusReport)
-  return { ...plain, ...healthFlags, ...encodeRange(speaks) }
+  const { healthFlags, speaks, cpuLoad = null, ...plain } = toWire(statusReport)
+  return { ...plain, cpuLoad, ...healthFlags, ...encodeRange(speaks) }
 }
 
 export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport {
+  const { cpuLoad } = fromWire(request)
   return {
     node: nodeId(request.node),
     identity: request.identity,
@@ -47,6 +48,7 @@ export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport
     healthFlags: decodeHealthFlags(request),
     alarms: request.alarms.map(decodeAlarm),
     mapVersion: request.mapVersion,
+    ...(cpuLoad && { cpuLoad: { busy: cpuLoad.busy, spare: cpuLoad.spare } }),
   }
 }
 

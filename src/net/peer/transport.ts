@@ -12,6 +12,7 @@ import type { ErrorCode } from '../../base/errors.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId, Timestamp } from '../../base/ids.ts'
 import type { VersionRange } from '../../base/release.ts'
 import type { ReplicaTimes } from '../../base/request-timing.ts'
+import type { CpuLoad } from '../../placement/scheduler/cpu-load.ts'
 import type { NodeBoot, NodeProfile } from '../../placement/state/nodes.ts'
 import type { ConfState, Message } from '../../raft/messages.ts'
 import type { Epoch } from '../../shard/descriptor.ts'
@@ -279,6 +280,8 @@ export interface StatusReport {
   readonly alarms: readonly ReplicaAlarm[]
   /** Version of the node's copy of the map; 0 or missing = not reported. */
   readonly mapVersion?: number
+  /** Undefined = not measured yet, or the node runs an older release. */
+  readonly cpuLoad?: CpuLoad | undefined
 }
 
 export interface StatusReportResponse {

@@ -8,6 +8,7 @@ import { addTo } from '../../base/maps.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { mayHoldReplicas } from '../state/nodes.ts'
+import type { CpuLoad } from './cpu-load.ts'
 
 /** What a shard's leader reports. */
 export interface ShardReport {
@@ -40,6 +41,8 @@ export interface NodeReport {
   readonly shouldNotLead: boolean
   /** Free disk space above the reserve, in bytes; undefined if unknown. */
   readonly freeBytes?: number | undefined
+  /** Undefined if unknown. */
+  readonly cpuLoad?: CpuLoad | undefined
 }
 
 /** The value of `NodeReport.freeBytes` for a status report. */

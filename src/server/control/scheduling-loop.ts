@@ -19,6 +19,7 @@ import {
   type Observations,
   type ShardReport,
 } from '../../placement/scheduler/observations.ts'
+import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
@@ -134,7 +135,8 @@ export class SchedulingLoop {
     { nodes, broken }: Observations,
   ): string {
     const reported = [...nodes].map(
-      ([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`,
+      ([node, { disk, shouldNotLead, cpuLoad }]) =>
+        `${node} ${disk} ${shouldNotLead} ${isShortOfCpu(cpuLoad)}`,
     )
     return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }
@@ -204,6 +206,7 @@ export class SchedulingLoop {
         disk,
         shouldNotLead: !isHealthy(healthFlags),
         freeBytes: freeBytesOf(report),
+        cpuLoad: report.cpuLoad,
       })
     }
     const alarms = [...reports.nodes].map(([node, reported]) => [node, reported.alarms] as const)

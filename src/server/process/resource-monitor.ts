@@ -2,13 +2,17 @@
 import { statfs } from 'node:fs/promises'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
 import type { Resources } from '../common/context/environment.ts'
+import { cpuLoadBetween, sampleCpu } from './cpu-meter.ts'
 
 const INTERVAL_MS = 1_000
+/** The CPU load is an average over at least this long, which is three intervals. */
+const CPU_WINDOW_MS = 2_500
 
 export class ResourceMonitor {
   latest: Resources = { diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0 }
   private readonly path: string
   private readonly timer: Timer
+  private cpuSample = sampleCpu()
 
   /** @param path any path on the disk to measure */
   constructor(path: string) {
@@ -20,6 +24,7 @@ export class ResourceMonitor {
     const memoryBytes = residentBytes() ?? this.latest.memoryBytes
     const { user, system } = process.cpuUsage()
     this.latest = { ...this.latest, memoryBytes, cpuMs: (user + system) / 1000 }
+    this.measureCpuLoad()
     try {
       const { bavail, blocks, bsize } = await statfs(this.path)
       const disk = { diskFreeBytes: bavail * bsize, diskTotalBytes: blocks * bsize }
@@ -31,6 +36,13 @@ export class ResourceMonitor {
 
   close(): void {
     this.timer.cancel()
+  }
+
+  private measureCpuLoad(): void {
+    const before = this.cpuSample
+    if (performance.now() - before.atMs < CPU_WINDOW_MS) return
+    this.cpuSample = sampleCpu()
+    this.latest = { ...this.latest, cpuLoad: cpuLoadBetween(before, this.cpuSample) }
   }
 }
 

@@ -15,6 +15,7 @@ import { RELEASE } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { Config } from '../../../src/config/config.ts'
+import type { CpuLoad } from '../../../src/placement/scheduler/cpu-load.ts'
 import { joinCluster } from '../../../src/server/control/membership/join.ts'
 import {
   recoverPlacementIn,
@@ -75,6 +76,8 @@ export class RigNode {
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
   /** Whether the event loop reports that it is always idle, or else always busy. */
   hasIdleProcessor = false
+  /** The CPU load that the node reports to placement. */
+  cpuLoad: () => CpuLoad | undefined = () => undefined
   /**
    * See `JoinOptions.listen`. If undefined, the node joins without an address check, as
    * earlier releases do.
@@ -174,7 +177,7 @@ export class RigNode {
         const diskFreeBytes = Math.min(this.disk.freeBytes(), DISK_BYTES, this.reportedFreeBytesMax)
         this.wasShortOfSpace ||= diskFreeBytes < 2 ** 20
         const diskTotalBytes = Math.min(this.capacityBytes, DISK_BYTES)
-        return { diskFreeBytes, diskTotalBytes, memoryBytes: 2 ** 30 }
+        return { diskFreeBytes, diskTotalBytes, memoryBytes: 2 ** 30, cpuLoad: this.cpuLoad() }
       },
       fatal: (error) => this.fatal(error, time),
     })

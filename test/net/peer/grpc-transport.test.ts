@@ -113,6 +113,7 @@ const HEARTBEAT: StatusReport = {
   diskReserveBytes: 5,
   memoryLimitBytes: 6,
   mapVersion: 7,
+  cpuLoad: { busy: 0.75, spare: 0 },
   healthFlags: { stopping: true, diskFull: false, diskStalled: true, resting: false },
   alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
   shards: [

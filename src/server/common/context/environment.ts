@@ -10,6 +10,7 @@ import type { ClusterVersion, Release } from '../../../base/release.ts'
 import type { SeededRandom } from '../../../base/random.ts'
 import type { AlarmKind } from '../../../net/peer/check-codec.ts'
 import type { NodeHandlers, Transport } from '../../../net/peer/transport.ts'
+import type { CpuLoad } from '../../../placement/scheduler/cpu-load.ts'
 import type { Secrets } from '../../../security/secrets.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import type { RaftLog } from '../../../storage/raft-log.ts'
@@ -26,6 +27,8 @@ export interface Resources {
   readonly memoryBytes: number
   /** CPU time of all threads since the start, in milliseconds; undefined in the simulator. */
   readonly cpuMs?: number
+  /** Undefined in the first seconds. */
+  readonly cpuLoad?: CpuLoad | undefined
 }
 
 /** A problem that needs an administrator's attention. `kvctl doctor` reports it. */

@@ -1,0 +1,27 @@
+/**
+ * Classifies a node by its measured CPU load. Leaders spread, and shards split for load, only from
+ * a node that is short of CPU to one that has room. A node without a measurement is neither.
+ */
+
+/** A node's use of its CPU in the last few seconds. Both figures are shares, from 0 to 1. */
+export interface CpuLoad {
+  /** The utilization of the event loop, or of the cgroup's CPU quota if that is higher. */
+  readonly busy: number
+  /** How much more it could do: at most `1 - busy`, and less if others keep its cores busy. */
+  readonly spare: number
+}
+
+/** A saturated event loop still waits for the disk and for its peers now and then. */
+const BUSY_MAX = 0.85
+/** A follower of a leader that is saturated with writes is about half as busy as that leader. */
+const SPARE_MIN = 0.3
+
+/** Whether the node's event loop limits its throughput. */
+export function isShortOfCpu(load: CpuLoad | undefined): boolean {
+  return load !== undefined && load.busy >= BUSY_MAX
+}
+
+/** Whether the node could take over work from one that is short of CPU. */
+export function hasCpuRoom(load: CpuLoad | undefined): boolean {
+  return load !== undefined && load.spare >= SPARE_MIN
+}
