@@ -81,6 +81,7 @@ export const FEATURES = {
     12,
     'conflicts with unseen deletions and expiries, merges after pruning, and `max` of times',
   ),
+  gatheredLeaders: gated(12, 'one leader for the shards of a replica set'),
 }
 
 export type Feature = keyof typeof FEATURES

@@ -91,15 +91,19 @@ function isMember({ liveness, intent }: Node): boolean {
   return liveness === 'up' && intent === 'member'
 }
 
-/** A node has too many leaders if it has twice its fair share, and at least this many above it. */
+/**
+ * A node has too many leaders if it has twice its fair share, and at least this many above it. The
+ * shards of one replica set belong on one node, so its largest set does not count.
+ */
 const EXCESS_LEADERS_MIN = 4
 
 function unbalancedLeaders({ nodes, shards }: Cluster): Finding[] {
   const up = nodes.filter(isMember)
   const fair = shards.length / (up.length || 1)
+  const isExcess = (led: number): boolean => led >= Math.max(2 * fair, fair + EXCESS_LEADERS_MIN)
   return up.flatMap(({ id = 0, leaders }) => {
     const led = leaders ?? 0
-    if (led < 2 * fair || led < fair + EXCESS_LEADERS_MIN) return []
+    if (!isExcess(led) || !isExcess(led - largestSetLedBy(id ?? 0, shards))) return []
     return finding('note', 'leaders-crowded', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} leads ${led} of ${shards.length} shards`,
@@ -108,6 +112,18 @@ function unbalancedLeaders({ nodes, shards }: Cluster): Finding[] {
       next: 'kvctl placement show --watch',
     })
   })
+}
+
+/** The most shards with the same voters that the node leads. */
+function largestSetLedBy(node: number, shards: readonly Shard[]): number {
+  const sets = new Map<string, number>()
+  for (const shard of shards.filter(({ leader }) => leader === node)) {
+    const key = votersOf(shard)
+      .sort((a, b) => a - b)
+      .join()
+    sets.set(key, (sets.get(key) ?? 0) + 1)
+  }
+  return Math.max(0, ...sets.values())
 }
 
 function emptyNodes({ nodes, shards }: Cluster): Finding[] {

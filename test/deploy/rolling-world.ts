@@ -166,11 +166,14 @@ export class World {
         if (forMs > 0) this.onEviction()
         this.time.after(TRANSFER_MS, () => this.elect((id) => this.mayLead(id)))
       }),
-    transferLeader: (node, shard) =>
-      this.acting(() => {
-        if (!this.mayLead(node)) throw new Error(`node ${node} does not lead shard ${shard}`)
-        this.shards[shard - 1]!.leader = node
-      }),
+    transferLeaders: async ({ id: node }, shards) => {
+      for (const shard of shards) {
+        await this.acting(() => {
+          if (!this.mayLead(node)) throw new Error(`node ${node} does not lead shard ${shard}`)
+          this.shards[shard - 1]!.leader = node
+        })
+      }
+    },
     applied: ({ id, address }) =>
       this.acting(() => {
         const { state, caughtUpMs } = this.node(address)

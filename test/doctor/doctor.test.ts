@@ -122,6 +122,19 @@ describe('kvctl doctor', () => {
     ])
   })
 
+  it('notes a node that leads many replica sets, but not all shards of one', () => {
+    const withSets = (sets: number) => {
+      const others = Array.from({ length: 6 }, (_, at) => ({ ...NODES[1], id: at + 2, leaders: 0 }))
+      const shards = Array.from({ length: 24 }, (_, at) => {
+        const replicas = [1, 2, 3 + (at % sets)].map((node) => ({ node }))
+        return { ...SHARDS[0], shard: at + 1, leader: 1, replicas }
+      })
+      return found({ nodes: [{ ...NODES[0], leaders: 24 }, ...others], shards })
+    }
+    assert.deepEqual(withSets(1), [])
+    assert.deepEqual(withSets(4), ['note|leaders-crowded|1|'])
+  })
+
   it('reports a node as an error as soon as it cannot be called, but not for a slow response', () => {
     const missing = (reason: string) => found({ observed: { missing: [{ node: 2, reason }] } })
     assert.deepEqual(missing('unreachable'), [

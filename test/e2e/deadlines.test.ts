@@ -19,7 +19,10 @@ import {
 const TIMEOUT_MS = 2_000
 
 describe('call deadlines at a node that cannot reach its peers', () => {
-  const cluster = useCluster({ flags: ['--request-timeout', `${TIMEOUT_MS}ms`] })
+  const cluster = useCluster({
+    flags: ['--request-timeout', `${TIMEOUT_MS}ms`],
+    spreadLeaders: true,
+  })
   let raw: RawClient
   let session: RawSession
   const client: CutOffNode['client'] = {

@@ -6,7 +6,7 @@ const KILLS = 8
 
 describe('killing leaders', function () {
   this.timeout(240_000)
-  const cluster = useCluster()
+  const cluster = useCluster({ spreadLeaders: true })
 
   it('loses no acknowledged write, duplicates none, and keeps transactions atomic', () =>
     killLeadersUnderLoad(cluster.current, KILLS))

@@ -425,6 +425,8 @@ describe('web console', () => {
       .nth(id - 1)
       .locator('.gauge b')
       .first()
+    const [shard] = await admin.list('shards')
+    await admin.call('TransferLeader', { shard: shard!.shard!, to: id })
     await eventually('the node leads shards', async () => (await leaders.innerText()) !== '0')
     const kills = [1, 2, 3].map((each) => `kill -9 ${pidOf(each)}`)
     const suggested = await shownCommand(/^kill/)

@@ -51,6 +51,15 @@ describe('an upgrade from the previous release', function () {
     return { code: code!, output: child.stdout + child.stderr }
   }
 
+  async function leaders(): Promise<ReadonlySet<number>> {
+    const shards = await cluster.node(1).admin.list('shards')
+    assert.ok(
+      shards.every(({ leader }) => leader),
+      'a shard has no leader',
+    )
+    return new Set(shards.map(({ leader }) => leader!))
+  }
+
   async function install(node: ClusterNode, program: string): Promise<void> {
     await node.stop()
     node.program = program
@@ -72,6 +81,7 @@ describe('an upgrade from the previous release', function () {
       large.push({ value, at: (await kv.put('large', value)).timestamp })
     }
     await putLarge()
+    await eventually('the previous release spreads leaders', async () => (await leaders()).size > 1)
 
     const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode]
     await install(first, kvdProgram())
@@ -111,6 +121,11 @@ describe('an upgrade from the previous release', function () {
     await cluster.waitUntilHealthy()
 
     for (const workload of workloads) await workload.stop()
+    await eventually(
+      'one node leads every shard',
+      async () => (await leaders()).size === 1,
+      120_000,
+    )
     const fresh = await cluster.connect({ timeoutMs: 20_000 })
     for (const workload of workloads) await workload.check(fresh)
     await putLarge()

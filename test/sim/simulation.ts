@@ -51,6 +51,8 @@ export interface SimulationOptions {
   readonly pace?: number | undefined
   /** Whether most values are stored like large ones. Default: for every third seed. */
   readonly largeValues?: boolean | undefined
+  /** The cluster setting. Default: for half of the seeds, and if `plan` is given. */
+  readonly spreadLeaders?: boolean | undefined
   /**
    * Whether the nodes' clocks are at both edges of the tolerance, in place of other clock faults.
    * Default: for every fifth seed, unless `kinds` or `plan` is given.
@@ -127,6 +129,7 @@ interface Setup {
   /** Multiplier for the workers' pauses. */
   readonly pace: number
   readonly largeValues: boolean
+  readonly spreadLeaders: boolean
   readonly clockEdges: boolean
 }
 
@@ -243,6 +246,7 @@ class Simulation implements World {
     const { cluster, setup } = this
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
+    if (setup.spreadLeaders) await cluster.spreadLeaders()
     this.servesFromMs = setup.clockEdges ? Infinity : cluster.time.nowMs
     if (setup.clockEdges) {
       for (const { id, time, node } of cluster.all) {
@@ -499,7 +503,7 @@ class Simulation implements World {
       requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
-        `${setup.nodes} nodes${setup.clockEdges ? ' with skewed clocks' : ''}${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards} shards`,
+        `${setup.nodes} nodes${setup.clockEdges ? ' with skewed clocks' : ''}${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards} shards${setup.spreadLeaders ? ' with spread leaders' : ''}`,
         this.workloads.map(({ name }) => name).join(' and '),
         JSON.stringify(setup.settings),
       ].join(', '),
@@ -626,8 +630,21 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
   const pace = options.pace ?? choose(forPace, [1, 2, 4])
   const largeValues = options.largeValues ?? options.seed % 3 === 2
+  const spreadLeaders =
+    options.spreadLeaders ?? (options.plan !== undefined || options.seed % 4 < 2)
   const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])
-  return { nodes, shards, hosts, settings, plan, workloads, pace, largeValues, clockEdges }
+  return {
+    nodes,
+    shards,
+    hosts,
+    settings,
+    plan,
+    workloads,
+    pace,
+    largeValues,
+    spreadLeaders,
+    clockEdges,
+  }
 }
 
 function showMessages(

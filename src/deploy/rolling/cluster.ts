@@ -36,8 +36,8 @@ export interface Cluster {
    * Evicts leaders from the node for `forMs`, wherever another node can lead. 0 ends the eviction.
    */
   evictLeaders(node: number, forMs: number): Promise<void>
-  /** Transfers the shard's leadership to the node. Throws if that fails. */
-  transferLeader(node: number, shard: number): Promise<void>
+  /** Makes the member the leader of the shards, without pinning it. Throws if that fails. */
+  transferLeaders(member: Member, shards: readonly number[]): Promise<void>
   /** The member's applied index for each shard. Throws if it does not respond. */
   applied(member: Member): Promise<ReadonlyMap<number, number>>
 }
@@ -52,8 +52,15 @@ export function clusterBy(admin: AdminClient, connect: (address: string) => Admi
     async evictLeaders(node, forMs) {
       await admin.call('RestNode', { node, forMs })
     },
-    async transferLeader(node, shard) {
-      await admin.call('TransferLeader', { shard, to: node })
+    async transferLeaders({ id: to, address }, shards) {
+      // During an upgrade, another node may still run a release that ignores `movable`.
+      const client = connect(address)
+      try {
+        for (const shard of shards)
+          await client.call('TransferLeader', { shard, to, movable: true })
+      } finally {
+        client.close()
+      }
     },
     async applied({ address }) {
       const client = connect(address)

@@ -121,9 +121,7 @@ export class StepRestart {
     } catch (error) {
       await this.abandonEviction(nodes)
       await Promise.allSettled(
-        running.map(async ({ id, address }) => {
-          for (const shard of this.led.get(address)!) await cluster.transferLeader(id, shard)
-        }),
+        running.map((node) => cluster.transferLeaders(node, this.led.get(node.address)!)),
       )
       throw error
     }
@@ -228,7 +226,10 @@ export class StepRestart {
       const missing = shards.filter(({ id, leader, voters }) => {
         return led.includes(id) && leader !== node.id && voters.includes(node.id)
       })
-      for (const { id } of missing) await cluster.transferLeader(node.id, id)
+      await cluster.transferLeaders(
+        node,
+        missing.map(({ id }) => id),
+      )
       return undefined
     })
   }

@@ -240,6 +240,8 @@ export interface ShardReport {
   readonly load: number
   /** Like `byteMiddle`, for requests. */
   readonly loadMiddle: number
+  /** Whether an administrator chose this leader. */
+  readonly pinned?: boolean
   /** Usage of each keyspace in the shard; empty unless leading. */
   readonly usage: readonly KeyspaceUse[]
 }

@@ -79,6 +79,11 @@ export class FailureDomains {
     return true
   }
 
+  /** The number of the node's domain at a level. */
+  domainOf(node: number, level: number): number {
+    return this.domains[level]![node]!
+  }
+
   /** All nodes, in an order in which those of each domain are adjacent. */
   inDomainOrder(): number[] {
     const differ = (a: number, b: number): number => {

@@ -14,6 +14,8 @@ import type { CpuLoad } from './cpu-load.ts'
 export interface ShardReport {
   /** The leader's node; 0 = no known leader. */
   readonly leader: NodeId | 0
+  /** Whether an administrator chose that leader. */
+  readonly isPinned?: boolean
   /** Size of one replica, in bytes. */
   readonly bytes: number
   /** Size of its snapshot, which is uncompressed and includes history; undefined if unknown. */

@@ -68,6 +68,11 @@ export interface Settings {
    * bound. Failure domains and balance come first. Requires cluster version 9.
    */
   readonly scatterWidth: number
+  /**
+   * 0 = shards with the same replicas are led by one node while it has CPU to spare; 1 = leaders
+   * are always spread over the nodes. Requires cluster version 12.
+   */
+  readonly spreadLeaders: number
 }
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze({
@@ -87,6 +92,7 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   splitMaxBytes: 16 * GIB,
   loadSplitReplicas: 40,
   scatterWidth: 6,
+  spreadLeaders: 0,
 })
 
 const FORMER_DEFAULTS: Settings = Object.freeze({
@@ -134,6 +140,7 @@ const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest:
   splitMaxBytes: [64 * MIB, 16 * GIB],
   loadSplitReplicas: [0, 4096],
   scatterWidth: [0, 1024],
+  spreadLeaders: [0, 1],
 }
 
 /**
@@ -182,6 +189,7 @@ const GATES: ReadonlyMap<string, Feature> = new Map<keyof Settings, Feature>([
   ['splitMaxBytes', 'largeShards'],
   ['loadSplitReplicas', 'largeShards'],
   ['scatterWidth', 'copysets'],
+  ['spreadLeaders', 'gatheredLeaders'],
 ])
 
 /** The feature without which a setting cannot be changed. */

@@ -1,14 +1,16 @@
 /**
- * Balances leaders across nodes by load. The placement leader periodically requests leadership
- * transfers for a few shards. The requests are best-effort: a transfer that fails or gets no
- * response is retried in a later round.
+ * Runs leader balancing. The placement leader periodically requests leadership transfers for a few
+ * shards. The requests are best-effort: a transfer that fails or gets no response is retried in a
+ * later round.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
 import { leaderMoves } from '../../placement/scheduler/leader-balance.ts'
+import { LeaderGathering } from '../../placement/scheduler/leader-gathering.ts'
 import type { Observations } from '../../placement/scheduler/observations.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
+import { gathersLeaders } from '../../placement/state/replica-sets.ts'
 
 /**
  * Interval between rounds. Load fluctuates constantly, and each transfer delays clients by a few
@@ -26,8 +28,9 @@ export class LeaderBalancer {
   /** Whether the last `tick` ran a round and found nothing to move. */
   isBalanced = false
   private lastMs: number | undefined
-  /** When a transfer was last requested for each shard, in monotonic milliseconds. */
-  private readonly requestedAtMs = new Map<ShardId, number>()
+  /** From which node, and at what monotonic time, a transfer was last requested for each shard. */
+  private readonly asked = new Map<ShardId, { readonly from: NodeId; readonly atMs: number }>()
+  private readonly gathering = new LeaderGathering()
 
   constructor(sendStep: SendMembershipStep) {
     this.sendStep = sendStep
@@ -43,14 +46,15 @@ export class LeaderBalancer {
     const hosts = new ReplicaHosts(view.nodes(), observations, cluster.replicas, undefined)
     const { shards } = view
     const operators = machine.operators()
-    for (const [shard, atMs] of this.requestedAtMs) {
-      if (atMs + COOLDOWN_MS <= nowMs) this.requestedAtMs.delete(shard)
-    }
-    const recentlyRequested = new Set(this.requestedAtMs.keys())
-    const moves = leaderMoves({ shards, hosts, operators, observations, asked: recentlyRequested })
+    const { asked, gathering } = this
+    for (const [shard, { atMs }] of asked) if (atMs + COOLDOWN_MS <= nowMs) asked.delete(shard)
+    const moves = leaderMoves(
+      { shards, hosts, operators, observations, asked },
+      gathersLeaders(view) ? (round) => gathering.begin(round, nowMs, view.version) : undefined,
+    )
     this.isBalanced = moves.length === 0
     for (const { shard, from, replica, mustLeave } of moves) {
-      this.requestedAtMs.set(shard, nowMs)
+      asked.set(shard, { from, atMs: nowMs })
       const { epoch } = shards.byShard(shard)!
       // A leader defers a move for balance during a catch-up, or if an administrator chose it.
       const step = { kind: 'lead', replica, forBalance: !mustLeave } as const

@@ -53,7 +53,10 @@ export interface Reports {
  * A shard leader's report of its usage, its load and its candidate split points: the tokens that
  * halve its bytes (`byteMiddle`) and its load (`loadMiddle`).
  */
-export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle' | 'usage'>
+export type ShardLoadReport = Pick<
+  WireShardReport,
+  'pinned' | 'byteMiddle' | 'load' | 'loadMiddle' | 'usage'
+>
 
 export interface SchedulingLoopOptions {
   readonly clock: HybridClock
@@ -183,6 +186,7 @@ export class SchedulingLoop {
       const reported = reports.loads.get(shard)
       shards.set(shard, {
         leader,
+        isPinned: reported?.pinned === true,
         bytes,
         snapshotBytes: snapshotBytes(reported?.usage ?? []),
         load: reported?.load ?? 0,

@@ -6,6 +6,7 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { isEvictingLeaders } from '../../placement/state/nodes.ts'
+import { gathersLeaders } from '../../placement/state/replica-sets.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import { LeaderEviction } from '../store/multiraft/leader-eviction.ts'
 import type { RaftDriver } from '../store/multiraft/raft-driver.ts'
@@ -30,7 +31,12 @@ export class LeaderFitness {
     this.driver = driver
     this.lacksIndex = lacksIndex
     this.diskSpace = new DiskSpace(config.diskReserve)
-    this.eviction = new LeaderEviction({ driver, self, mayLead: (node) => this.mayLead(node) })
+    this.eviction = new LeaderEviction({
+      driver,
+      self,
+      mayLead: (node) => this.mayLead(node),
+      gathersLeaders: () => gathersLeaders(context.cluster.view),
+    })
   }
 
   /** Whether another node is live and healthy enough to lead. */

@@ -42,13 +42,19 @@ const CUT_LINKS: Readonly<Record<string, Fault>> = {
 }
 
 describe('a failover as clients see it', () => {
-  for (const nodes of [3, 4, 5, 7]) {
+  const layouts = [
+    [3, false],
+    [5, false],
+    ...[3, 4, 5, 7].map((nodes) => [nodes, true] as const),
+  ] as const
+  for (const [nodes, spreadLeaders] of layouts) {
     for (const [what, happens] of Object.entries({ ...FAULTS, ...CUT_LINKS })) {
-      it(`takes at most ${GAP_MS} ms when a leader of ${nodes} nodes ${what}`, async () => {
+      it(`takes at most ${GAP_MS} ms when a leader of ${nodes} nodes ${what}${spreadLeaders ? '' : ', with gathered leaders'}`, async () => {
         const cluster = await RigCluster.started({
           nodes,
           seed: nodes,
           settings: { initialShards: 5 },
+          spreadLeaders,
         })
         const { time } = cluster
         const keys = [...keysOfShards(cluster).values()]

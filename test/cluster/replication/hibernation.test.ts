@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../../src/base/ids.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import type { Packet } from '../rig/rig-network.ts'
 import type { RigNode } from '../rig/rig-node.ts'
@@ -209,6 +210,12 @@ describe('a leader that hibernated', () => {
     const { cluster, keys } = await hibernatingCluster()
     const [shard, key] = keys[0]!
     const old = cluster.leader(shard)
+    // Pin the leaders, since a transfer back to the resumed node would raise a term too.
+    for (const [led] of keys) {
+      const to = cluster.leader(led).node.id
+      await cluster.waitFor(new RigAdmin(cluster).call('TransferLeader', { shard: led, to }))
+    }
+    await hibernating(cluster)
     old.node.time.pause()
     const [other] = others(cluster, old.node)
     await cluster.waitFor(cluster.client(other!.id).put(key, 'new'))

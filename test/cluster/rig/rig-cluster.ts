@@ -13,7 +13,11 @@ import { RELEASE, type Release } from '../../../src/base/release.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { Config } from '../../../src/config/config.ts'
 import { resolveConfig, settingsOfFlags, type Settings } from '../../../src/config/load.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { gathersLeaders } from '../../../src/placement/state/replica-sets.ts'
+import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import type { KvReplica } from '../../../src/server/store/replica/kv-replica.ts'
+import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { RigClient } from './rig-client.ts'
 import { RigNetwork } from './rig-network.ts'
 import { RigNode } from './rig-node.ts'
@@ -31,6 +35,11 @@ export interface RigOptions {
   readonly release?: Release
   /** The `labels` setting of each initial member. Default: no labels. */
   readonly labels?: ((node: number) => string) | undefined
+  /**
+   * Whether `started` calls `spreadLeaders`. Default: true, so that requests and transactions cross
+   * nodes.
+   */
+  readonly spreadLeaders?: boolean
 }
 
 export class RigCluster {
@@ -60,7 +69,34 @@ export class RigCluster {
     const cluster = new RigCluster(options)
     for (const node of cluster.nodes) await cluster.start(node.id)
     await cluster.ready()
+    if (options.spreadLeaders ?? true) await cluster.spreadLeaders()
     return cluster
+  }
+
+  /** Sets `spreadLeaders` in a new cluster, and spreads them without waiting for balancing. */
+  async spreadLeaders(): Promise<void> {
+    const { node } = this.running[0]!
+    if (!gathersLeaders(node.cluster.view)) return
+    const settings = [{ name: 'spreadLeaders', value: 1 }]
+    await this.waitFor(changeSettings(node, new wire.ChangeSettingsRequest({ settings })))
+    const isSpread = ({ shard, replicas: [first] }: Descriptor): boolean => {
+      if (!this.isLed(shard)) return false
+      const { node: leader, replica } = this.leader(shard)
+      if (leader.id === first!.node) {
+        return this.running.every(
+          (at) => at.node.requests.router.leaderOf(shard)?.node === leader.id,
+        )
+      }
+      replica.raft.transferLeader(first!.replica)
+      leader.node.driver.touch(shard)
+      return false
+    }
+    const descriptors = [...node.cluster.view.shards.descriptors()]
+    const endMs = this.time.nowMs + 10_000
+    while (!descriptors.map(isSpread).every(Boolean)) {
+      assert(this.time.nowMs < endMs, 'the leaders do not spread')
+      await this.time.pass(10)
+    }
   }
 
   node(id: number): RigNode {

@@ -19,6 +19,8 @@ import { kvctlProgram, kvdProgram } from './program.ts'
 export interface ClusterOptions {
   readonly nodes?: number
   readonly shards?: number
+  /** Whether to set `spreadLeaders`, and wait until every node leads a shard. */
+  readonly spreadLeaders?: boolean
   /** How long the cluster may take to become healthy. Default: a minute. */
   readonly startTimeoutMs?: number
   /**
@@ -203,12 +205,21 @@ export class Cluster {
     try {
       for (const node of cluster.nodes) node.start()
       await cluster.waitUntilHealthy(options.startTimeoutMs)
+      if (options.spreadLeaders === true) await cluster.spreadLeaders()
       return cluster
     } catch (error) {
       cluster.showLogs()
       await cluster.destroy()
       throw error
     }
+  }
+
+  private async spreadLeaders(): Promise<void> {
+    const { admin } = this.node(1)
+    const settings = [{ name: 'spreadLeaders', value: 1 }]
+    await eventually('the setting is changed', () => admin.call('ChangeSettings', { settings }))
+    const isSpread = async () => (await admin.list('nodes')).every(({ leaders }) => leaders)
+    await eventually('every node leads a shard', isSpread, 90_000, HEALTH_POLL_MS)
   }
 
   /** Adds a node. It is up when this resolves, and receives replicas later. */

@@ -133,6 +133,12 @@ export class FailureDetector {
     return this.peers.get(peer)?.alive ?? false
   }
 
+  /** Whether the peer is in the second half of the silence after which it fails. */
+  isFailing(peer: NodeId): boolean {
+    const silentTicks = this.peers.get(peer)?.silentTicks ?? 0
+    return silentTicks >= this.failAfterTicks / 2 && silentTicks < this.failAfterTicks
+  }
+
   /** Whether every live peer has sent a message within the base timeout. */
   get areAllRecent(): boolean {
     for (const { alive, silentTicks } of this.peers.values()) {

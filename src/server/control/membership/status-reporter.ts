@@ -277,7 +277,7 @@ export class StatusReporter {
     const shards: ShardReport[] = []
     for (const replica of replicas) {
       const { shard, descriptor, raft } = replica
-      const leading = replica.serving
+      const { serving: leading, isLeaderPinned: pinned } = replica
       const { config, range } = descriptor.epoch
       const approximateBytes = leading ? sizes.bytesOf(shard) : 0
       const byteMiddle = leading ? sizes.splitTokenOf(shard) : 0
@@ -288,7 +288,7 @@ export class StatusReporter {
         [keyspace, keys, bytes, historyBytes].join('/'),
       )
       const size = `${approximateBytes} ${byteMiddle} ${load} ${loadMiddle}`
-      const summary = `${leading} ${raft.term} ${config}.${range} ${size} ${counts.join(' ')}`
+      const summary = `${leading} ${pinned} ${raft.term} ${config}.${range} ${size} ${counts.join(' ')}`
       if (!full && this.reported.get(shard) === summary) continue
       this.reported.set(shard, summary)
       shards.push({
@@ -302,6 +302,7 @@ export class StatusReporter {
         byteMiddle,
         load,
         loadMiddle,
+        pinned,
         usage,
       })
     }

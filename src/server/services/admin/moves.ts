@@ -102,7 +102,7 @@ function destinationProblem(
  */
 export async function transferLeader(
   node: Node,
-  { shard: id, to, plan }: wire.TransferLeaderRequest,
+  { shard: id, to, plan, movable }: wire.TransferLeaderRequest,
 ): Promise<wire.TransferLeaderResponse.$Properties> {
   const [shard, transferee] = [shardId(id), nodeId(to)]
   const { liveness } = requireNode(node.cluster, transferee)
@@ -121,7 +121,7 @@ export async function transferLeader(
       )
     }
     if (plan) return { from }
-    const result = await requestTransfer(node, shard, descriptor, transferee)
+    const result = await requestTransfer(node, shard, descriptor, transferee, movable)
     const response = result === 'lost' ? undefined : result
     if (response?.done === true) return { from }
     mayHaveStarted ||= result === 'lost' || response?.note === TRANSFER_BEGUN
@@ -147,15 +147,14 @@ async function requestTransfer(
   shard: ShardId,
   descriptor: Descriptor,
   transferee: NodeId,
+  isMovable: boolean,
 ): Promise<MembersResponse | 'lost' | undefined> {
   const leader = node.requests.router.leaderOf(shard)?.node
   if (leader === undefined) return undefined
   const { replica } = replicaOn(descriptor, transferee)!
-  const request = {
-    shard,
-    epoch: descriptor.epoch,
-    step: { kind: 'lead', replica, forBalance: false },
-  } as const
+  // The request that reaches the transferee as the leader pins it, unless it is one for balance.
+  const step = { kind: 'lead', replica, forBalance: isMovable && leader === transferee } as const
+  const request = { shard, epoch: descriptor.epoch, step }
   const result =
     leader === node.self
       ? node.store.changeMembers(request)

@@ -54,6 +54,8 @@ import { KvReplica } from '../replica/kv-replica.ts'
 import { sweepSegments, type RangesDeleted } from '../snapshot/segment-garbage.ts'
 import { EarlyMessages } from './early-messages.ts'
 import { convertToReplacement } from './replacement-rows.ts'
+import { gathersLeaders } from '../../../placement/state/replica-sets.ts'
+import { initialLeaders } from './initial-leaders.ts'
 import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
 import type { ReplicaRemoval } from './replica-removal.ts'
 import type { Replicas } from './replicas.ts'
@@ -223,16 +225,15 @@ export class ReplicaLifecycle {
     await engine.flush()
     const items = machines.map((machine) => logStart(machine, this.localReplicaId(machine)))
     await raftLog.append(items)
-    for (const machine of machines) this.startInitial(machine)
+    const descriptors = machines.map(({ descriptor }) => descriptor)
+    const leaders = initialLeaders(descriptors, gathersLeaders(cluster.view))
+    for (const machine of machines) this.startInitial(machine, leaders.get(machine.shard) === self)
   }
 
-  private startInitial(machine: ShardMachine): void {
-    const { self } = this.options
-    const { shard, descriptor } = machine
-    this.creating.delete(shard)
+  private startInitial(machine: ShardMachine, shouldLead: boolean): void {
+    this.creating.delete(machine.shard)
     const replica = this.start(machine, this.localReplicaId(machine), false)
-    // The preferred leader campaigns first, so that leaders are balanced from the start.
-    if (descriptor.replicas[0]?.node === self) this.campaign(replica)
+    if (shouldLead) this.campaign(replica)
   }
 
   // ---- the right-hand shard of a split

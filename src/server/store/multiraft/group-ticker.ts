@@ -34,9 +34,9 @@ export class GroupTicker<Group extends HibernatingGroup> {
 
   /** @param failed the peers that the failure detector reported in this tick */
   tick(nowMs: number, failed: readonly NodeId[]): void {
-    this.hibernation.failures.tick(failed)
+    const hasSuccessors = this.hibernation.failures.tick(failed)
     // The successors of failed leaders campaign at the next tick of their cores: do not skip it.
-    if (failed.length > 0) this.ticksSkipped = STRETCH_MAX
+    if (hasSuccessors) this.ticksSkipped = STRETCH_MAX
     this.tickAwake(nowMs)
     for (const group of this.elections.admit()) {
       group.replica.raft.campaignIfTimedOut()
@@ -65,6 +65,7 @@ export class GroupTicker<Group extends HibernatingGroup> {
     raft.countTick(nowMs)
     // All shards depend on the placement group, so its election is never throttled.
     if (shard === PLACEMENT_SHARD) raft.campaignIfTimedOut()
-    else if (raft.isTimedOut) this.elections.timedOut(group)
+    else if (raft.isTimedOut && !this.hibernation.failures.awaitsVerdict(group))
+      this.elections.timedOut(group)
   }
 }

@@ -21,6 +21,7 @@
 import type { NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
 import { NONE } from '../../../raft/index.ts'
 import type { Ticker } from '../../common/context/ticker.ts'
+import { isHealthy } from '../../common/peers/peer-health.ts'
 import type { PeerHeartbeats } from '../../common/peers/peer-heartbeats.ts'
 import { PeerFailureHandler } from './peer-failure-handler.ts'
 import type { Replica } from './replica.ts'
@@ -53,10 +54,15 @@ export interface HibernatingGroup {
 export interface HibernationOptions<Group> {
   readonly self: NodeId
   readonly groups: ReadonlyMap<ShardId, Group>
-  readonly peerHeartbeats: Pick<PeerHeartbeats, 'failureDetector' | 'outbox'>
+  readonly peerHeartbeats: Pick<
+    PeerHeartbeats,
+    'failureDetector' | 'outbox' | 'health' | 'localHealth'
+  >
   readonly ticker: Pick<Ticker, 'expedite'>
   /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */
   readonly hibernateAfterIntervals: number
+  /** Whether the shards of a replica set should have one leader. */
+  readonly gathersLeaders: () => boolean
   /** Called for a local leader when the nodes of a quorum are no longer live. */
   readonly quorumLost: (group: Group) => void
 }
@@ -68,11 +74,13 @@ export class Hibernation<Group extends HibernatingGroup> {
   private readonly awakeGroups = new Set<Group>()
 
   constructor(options: HibernationOptions<Group>) {
-    const { peerHeartbeats } = options
+    const { self, peerHeartbeats } = options
     this.options = options
     this.failures = new PeerFailureHandler({
       ...options,
       failureDetector: peerHeartbeats.failureDetector,
+      isHealthy: (node) =>
+        isHealthy(node === self ? peerHeartbeats.localHealth : peerHeartbeats.health.of(node)),
       wake: (group) => this.wake(group, NONE),
     })
   }

@@ -3,13 +3,14 @@
  * placement group. node/leader-fitness.ts decides when.
  *
  * A transferee is a voter that is replicating normally, on a live and healthy node. The one with
- * the longest log is chosen; on a tie, the one whose node has been assigned the fewest transfers in
- * this pass.
+ * the longest log is chosen; on a tie, the successor of the replica set, or else the one whose node
+ * has been assigned the fewest transfers in this pass.
  */
-import type { NodeId } from '../../../base/ids.ts'
+import type { NodeId, ReplicaId } from '../../../base/ids.ts'
 import { NONE, type ProgressView } from '../../../raft/index.ts'
 import type { RaftDriver } from './raft-driver.ts'
 import type { Replica } from './replica.ts'
+import { commonSuccessors } from './successors.ts'
 
 /** Maximum number of transfers in flight. Transfers that start together share their log writes. */
 const IN_FLIGHT_MAX = 256
@@ -19,6 +20,8 @@ export interface LeaderEvictionOptions {
   readonly self: NodeId
   /** Whether the node is live and healthy enough to lead. */
   readonly mayLead: (node: NodeId) => boolean
+  /** Whether the shards of a replica set should have one leader. */
+  readonly gathersLeaders: () => boolean
 }
 
 export class LeaderEviction {
@@ -33,15 +36,17 @@ export class LeaderEviction {
     let remaining = 0
     let inFlight = 0
     const assigned = new Map<NodeId, number>()
-    for (const replica of this.options.driver.replicas()) {
+    const { driver, mayLead, gathersLeaders } = this.options
+    const leaders = [...driver.replicas()].filter(({ raft }) => raft.isLeader)
+    const successors = commonSuccessors(gathersLeaders() ? leaders : [], mayLead)
+    for (const replica of leaders) {
       const { raft } = replica
-      if (!raft.isLeader) continue
       if (raft.leadTransferee !== NONE && this.isEligible(replica, raft.leadTransferee)) {
         remaining++
         inFlight++
         continue
       }
-      const transferee = this.chooseTransferee(replica, assigned)
+      const transferee = this.chooseTransferee(replica, assigned, successors.get(replica))
       if (transferee === undefined) {
         if (raft.leadTransferee !== NONE) this.abort(replica)
         continue
@@ -52,7 +57,7 @@ export class LeaderEviction {
       const targetNode = replica.nodeOf(transferee.id)!
       assigned.set(targetNode, (assigned.get(targetNode) ?? 0) + 1)
       raft.transferLeader(transferee.id)
-      this.options.driver.touch(replica.shard)
+      driver.touch(replica.shard)
     }
     return remaining
   }
@@ -73,6 +78,7 @@ export class LeaderEviction {
   private chooseTransferee(
     replica: Replica,
     assigned: ReadonlyMap<NodeId, number>,
+    successor: ReplicaId | undefined,
   ): ProgressView | undefined {
     const { raft } = replica
     let best: ProgressView | undefined
@@ -80,7 +86,7 @@ export class LeaderEviction {
     for (const id of raft.confState.voters) {
       const peer = raft.progress.get(id)
       if (peer?.state !== 'replicate' || !this.isEligible(replica, id)) continue
-      const count = assigned.get(replica.nodeOf(id)!) ?? 0
+      const count = id === successor ? -1 : (assigned.get(replica.nodeOf(id)!) ?? 0)
       const isBetter =
         best === undefined ||
         peer.match > best.match ||

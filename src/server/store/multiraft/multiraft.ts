@@ -2,6 +2,7 @@
  * The multi-Raft subsystem: runs all Raft groups of a node over one shared log, engine and
  * transport. Its interface is `RaftDriver`; this module configures the driver for a node.
  */
+import { gathersLeaders } from '../../../placement/state/replica-sets.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import { raftTicks } from '../../common/context/raft-ticks.ts'
 import type { Peers } from '../../common/peers/peers.ts'
@@ -32,6 +33,7 @@ export function createRaftDriver(
     maxPendingBytes: PENDING_BYTES_MAX,
     engineWriteDelayMs: ENGINE_WRITE_DELAY_MS,
     checkpointBytes: jitterByNode(config.checkpointBytes, config.nodeId),
+    gathersLeaders: () => gathersLeaders(context.cluster.view),
     owner,
   })
 }

@@ -3,7 +3,8 @@
  * timers, so it cannot notice by itself that a node has failed or returned.
  *
  * - When a node fails, the groups that it led wake. In each, one designated successor campaigns
- *   first, which avoids split votes.
+ *   first, which avoids split votes. Where leaders are gathered, the groups that are awake do the
+ *   same, so that all shards of a replica set elect one node.
  * - A leader that no longer has a live quorum asks its followers to elect a successor.
  * - A leader may hibernate without the members on failed nodes. It wakes when such a node returns,
  *   so that the replica there catches up.
@@ -14,6 +15,7 @@ import type { NodeId, ReplicaId, ShardId } from '../../../base/ids.ts'
 import { NONE, quorumVote } from '../../../raft/index.ts'
 import type { FailureDetector } from '../../common/peers/failure-detector.ts'
 import type { Replica } from './replica.ts'
+import { commonSuccessors } from './successors.ts'
 
 /**
  * With more replicas than this, a node can be busy for a long time when all of them are awake, so
@@ -30,6 +32,10 @@ interface PeerFailureHandlerOptions<Group> {
   readonly self: NodeId
   readonly groups: ReadonlyMap<ShardId, Group>
   readonly failureDetector: FailureDetector
+  /** Whether the node has no health flag set. */
+  readonly isHealthy: (node: NodeId) => boolean
+  /** Whether the shards of a replica set should have one leader. */
+  readonly gathersLeaders: () => boolean
   readonly wake: (group: Group) => void
   /** Called for a local leader when the nodes of a quorum are no longer live. */
   readonly quorumLost: (group: Group) => void
@@ -41,18 +47,37 @@ export class PeerFailureHandler<Group extends WakeableGroup> {
   private readonly hibernatedWithout = new Map<NodeId, Set<ShardId>>()
   /** Failed nodes for which it is not yet decided whether local leaders have lost their quorum. */
   private readonly suspects = new Set<NodeId>()
+  /** The groups in which this node campaigns at the next tick, with the failed leader's term. */
+  private readonly succeeding = new Map<Group, number>()
 
   constructor(options: PeerFailureHandlerOptions<Group>) {
     this.options = options
   }
 
-  /** @param failed the peers that the failure detector reported in this tick */
-  tick(failed: readonly NodeId[]): void {
+  /**
+   * Returns whether a local replica may have become due to campaign.
+   * @param failed the peers that the failure detector reported in this tick
+   */
+  tick(failed: readonly NodeId[]): boolean {
+    const hasSuccessors = this.succeeding.size > 0
+    if (hasSuccessors) this.startSuccessors()
     for (const peer of failed) {
       this.wakeLedBy(peer)
       this.suspects.add(peer)
     }
     if (this.suspects.size > 0) this.checkSuspects()
+    return hasSuccessors || failed.length > 0
+  }
+
+  /**
+   * Whether a follower that has timed out should wait for the failure detector, which is about to
+   * name a successor. The shortest election timeouts end a few ticks before its verdict.
+   */
+  awaitsVerdict({ replica }: Group): boolean {
+    const { failureDetector, gathersLeaders } = this.options
+    const { leader } = replica.raft
+    const node = leader === NONE ? undefined : replica.nodeOf(leader)
+    return node !== undefined && failureDetector.isFailing(node) && gathersLeaders()
   }
 
   /** Call for every peer heartbeat that arrives. */
@@ -99,24 +124,45 @@ export class PeerFailureHandler<Group extends WakeableGroup> {
   }
 
   private wakeLedBy(failed: NodeId): void {
-    for (const group of this.options.groups.values()) {
+    const { groups, wake, gathersLeaders, isHealthy } = this.options
+    const led = [...groups.values()].filter(({ replica }) => {
+      const { isLeader, leader } = replica.raft
+      return !isLeader && leader !== NONE && replica.nodeOf(leader) === failed
+    })
+    const successors = commonSuccessors(
+      gathersLeaders() ? led.map(({ replica }) => replica) : [],
+      (node) => this.isNodeLive(node) && isHealthy(node),
+    )
+    for (const group of led) {
       const { raft } = group.replica
-      // An awake follower has its own election timeout, but with many replicas that may be
-      // stretched.
-      if (
-        !(group.hibernation.isHibernating || this.hasManyReplicas) ||
-        raft.isLeader ||
-        raft.leader === NONE
-      )
-        continue
-      if (group.replica.nodeOf(raft.leader) !== failed) continue
-      const isSuccessor = raft.id === this.successorOf(group)
-      this.options.wake(group)
-      raft.wakeForFailover(isSuccessor)
+      const successor = successors.get(group.replica)
+      if (successor !== undefined) {
+        wake(group)
+        raft.wakeForFailover(false)
+        if (raft.id === successor) this.succeeding.set(group, raft.term)
+      } else if (group.hibernation.isHibernating || this.hasManyReplicas) {
+        // An awake follower has its own election timeout, but with many replicas that may be
+        // stretched.
+        const isSuccessor = raft.id === this.successorOf(group)
+        wake(group)
+        raft.wakeForFailover(isSuccessor)
+      }
     }
   }
 
-  /** The voter that should succeed the leader. The shard id spreads the choice over the nodes. */
+  /**
+   * The successor of a replica set campaigns one tick after the verdict. Its peers tick at other
+   * moments, and ignore a candidate until they have reached the same verdict.
+   */
+  private startSuccessors(): void {
+    for (const [{ replica }, term] of this.succeeding) {
+      const { raft } = replica
+      if (raft.term === term && raft.leader !== NONE) raft.wakeForFailover(true)
+    }
+    this.succeeding.clear()
+  }
+
+  /** The successor where leaders are spread. The shard id spreads the choice over the nodes. */
   private successorOf({ replica }: Group): ReplicaId | undefined {
     const { leader, confState } = replica.raft
     const others = confState.voters.filter((id) => id !== leader && this.isLive(replica, id))
@@ -164,8 +210,11 @@ export class PeerFailureHandler<Group extends WakeableGroup> {
   }
 
   private isLive(replica: Replica, id: ReplicaId): boolean {
-    const { self, failureDetector } = this.options
     const node = replica.nodeOf(id)
-    return node !== undefined && (node === self || failureDetector.isLive(node))
+    return node !== undefined && this.isNodeLive(node)
+  }
+
+  private isNodeLive(node: NodeId): boolean {
+    return node === this.options.self || this.options.failureDetector.isLive(node)
   }
 }

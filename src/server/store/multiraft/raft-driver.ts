@@ -51,6 +51,8 @@ export interface RaftDriverOptions
   readonly electionTicks: number
   /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */
   readonly hibernateAfterIntervals: number
+  /** Whether the shards of a replica set should have one leader. */
+  readonly gathersLeaders: () => boolean
   readonly maxPendingBytes: number
   readonly engineWriteDelayMs: number
   readonly checkpointBytes: number

@@ -153,6 +153,11 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     return this.leader !== undefined && this.leader.serving
   }
 
+  /** Whether this replica leads by an administrator's choice. */
+  get isLeaderPinned(): boolean {
+    return this.leader?.isPinned === true
+  }
+
   /** The leader's node, as far as this replica knows. */
   get leaderNode(): NodeId | undefined {
     const { leader } = this.raft

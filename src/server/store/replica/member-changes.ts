@@ -67,7 +67,7 @@ export class MemberChanges {
    * An administrator has transferred leadership to this replica, so leader balancing must not move
    * it.
    */
-  private isPinned = false
+  isPinned = false
   /**
    * The replica polled last, the last log index at that time, and its count of consecutive
    * caught-up polls.

@@ -124,6 +124,10 @@ export class ShardLeader {
     return this.reservations?.isContended(key) === true
   }
 
+  get isPinned(): boolean {
+    return this.members.isPinned
+  }
+
   /** Executes one step of a membership change. */
   changeMembers(request: MembersRequest): MembersResponse {
     this.recordRequest()

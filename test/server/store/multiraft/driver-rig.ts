@@ -198,6 +198,7 @@ export class DriverRig {
       engine: new MemoryStore().open(),
       meters: new Meters(),
       self: nodeId(1),
+      gathersLeaders: () => false,
       ticker,
       peerHeartbeats: new PeerHeartbeats({
         transport: { sendPeerHeartbeat: () => undefined },

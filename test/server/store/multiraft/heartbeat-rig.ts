@@ -125,6 +125,7 @@ export class HeartbeatNode {
       peerHeartbeats,
       ticker,
       hibernateAfterIntervals: cluster.hibernateAfterIntervals,
+      gathersLeaders: () => false,
       quorumLost: (group) => this.quorumLost.push(group.replica.shard),
     })
     this.groupTicker = new GroupTicker(this.hibernation, ready)
