@@ -10,7 +10,7 @@ cluster:
   name: example # nodes of clusters with different names reject each other
   version: 0.12.0 # the release to run; "ringkv-deploy upgrade" changes it
   # replicas: 3                # replicas of each shard, on different hosts; see "kvctl cluster replicas"
-  # shards: 12                 # initial shards, by default 4 per node; they split as they grow
+  # shards: 12                 # initial shards, by default the fewest that spread evenly
   # security: secure           # mTLS and an audit log; "insecure" works on loopback addresses only
   # ports: {grpc: 7400, http: 7500} # further nodes on a host use the following ports; api: 7600 adds the HTTP API
   # httpOn: loopback           # "address" exposes the plaintext metrics and health checks to the network

@@ -1,6 +1,6 @@
 /** Clusters of real nodes for benchmarks, and what benchmarks commonly ask of them. */
 import type { RingKvClient } from '../../src/client/index.ts'
-import { defaultInitialShards } from '../../src/config/initial-shards.ts'
+import { severalShardsEach } from '../../src/config/initial-shards.ts'
 import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
 import { startLoad } from './load.ts'
 
@@ -9,7 +9,7 @@ const FILL_IN_FLIGHT = 256
 
 /** Starts three nodes that serve metrics, with the default number of shards. */
 export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  const shards = defaultInitialShards(options.nodes ?? 3)
+  const shards = severalShardsEach(options.nodes ?? 3)
   return Cluster.start({ shards, metrics: true, ...options })
 }
 

@@ -5,7 +5,7 @@
 import { SeededRandom } from '../../src/base/random.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transactions/transaction-backoff.ts'
 import { isSdkWorkload, type BenchPlan, type Workload } from '../../src/cli/kvbench/plan.ts'
-import { defaultInitialShards } from '../../src/config/initial-shards.ts'
+import { severalShardsEach } from '../../src/config/initial-shards.ts'
 import { submit } from '../../src/cli/kvbench/runner.ts'
 import { sdkOperation } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { TaskSource, type NextTask } from '../../src/cli/kvbench/workloads.ts'
@@ -69,7 +69,7 @@ export async function startSimulatedLoad(
   workload: Workload,
   inFlight: number,
   keys: number,
-  { shards = defaultInitialShards(NODES), coldCacheBytes }: LoadOptions = {},
+  { shards = severalShardsEach(NODES), coldCacheBytes }: LoadOptions = {},
 ): Promise<{ readonly cluster: RigCluster; readonly pass: Pass }> {
   const plan = planOf(workload, inFlight, keys)
   const random = new SeededRandom(1)

@@ -1,6 +1,6 @@
 /** The cost of writes against the number of shards and of nodes: a table and a plot. */
 import type { Chart, Series } from '../../src/cli/kvbench/chart.ts'
-import { defaultInitialShards } from '../../src/config/initial-shards.ts'
+import { severalShardsEach } from '../../src/config/initial-shards.ts'
 import { runBlock, type Block } from '../compare/measure.ts'
 import { startRingKv } from '../compare/ringkv.ts'
 import { KEYS } from '../compare/system.ts'
@@ -26,7 +26,7 @@ interface Cost {
 export async function publishCost(settings: Settings, pages: Pages): Promise<void> {
   const shapes = [
     ...settings.shards.map((shards) => [BASE_NODES, shards] as const),
-    ...settings.nodes.map((nodes) => [nodes, defaultInitialShards(nodes)] as const),
+    ...settings.nodes.map((nodes) => [nodes, severalShardsEach(nodes)] as const),
   ]
   const costs: Cost[] = []
   for (const [nodes, shards] of shapes) {
@@ -71,7 +71,7 @@ async function costOf(nodes: number, initialShards: number, settings: Settings):
 
 function chartOf(all: readonly Cost[]): Chart {
   const byShards = all.filter(({ nodes }) => nodes === BASE_NODES)
-  const byNodes = all.filter((cost) => cost.initialShards === defaultInitialShards(cost.nodes))
+  const byNodes = all.filter((cost) => cost.initialShards === severalShardsEach(cost.nodes))
   const series = (name: string, costs: readonly Cost[], workload: 'put' | 'txn2'): Series => ({
     name,
     points: costs.map((cost) => cost[workload] && [cost.shards, cost[workload].serverMicros]),

@@ -77,6 +77,7 @@ export const FEATURES = {
   manyParticipants: gated(11, 'transactions on up to 1,024 shards by default'),
   // Every gateway does this at once. The version tells the SDK that all of them do.
   validatedRefusals: gated(12, 'refusing a transaction only if its reads on all shards hold'),
+  fewShards: gated(12, 'one initial shard per replica set, and plans that split shards'),
   seenDeletions: applied(
     12,
     'conflicts with unseen deletions and expiries, merges after pruning, and `max` of times',

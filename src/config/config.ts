@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { REPLICATION_FACTOR_MAX } from '../base/replication-factor.ts'
-import { defaultInitialShards } from './initial-shards.ts'
 import { defaultMemory, MEMORY_MIN_BYTES, partsOf } from './memory.ts'
 import { count, derivedCount, derivedSize, setting, size, time, wholeNumber } from './setting.ts'
 import { shownDuration } from './units.ts'
@@ -174,7 +173,7 @@ const shape = {
     [1, REPLICATION_FACTOR_MAX],
   ),
   initialShards: derivedCount(
-    'The initial number of shards. Defaults to four per initial member. Fixed at bootstrap.',
+    'The initial number of shards. Defaults to the fewest that spread the data evenly: one on three nodes, two on six. Fixed at bootstrap.',
     [1, 65_536],
   ),
 
@@ -400,7 +399,6 @@ export const configSchema = z
     return Object.freeze({
       ...config,
       advertise: config.advertise ?? config.listen,
-      initialShards: config.initialShards ?? defaultInitialShards(config.members.length),
       memory,
       logCache: config.logCache ?? parts.logCache,
       cacheHeads: config.cacheHeads ?? parts.cacheHeads,

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { portOf } from '../base/address.ts'
 import { messageOf } from '../base/message-of.ts'
 import { replaceFile } from '../base/replace-file.ts'
-import { defaultInitialShards } from '../config/initial-shards.ts'
+import { severalShardsEach } from '../config/initial-shards.ts'
 import type { CredentialFiles } from '../security/credentials.ts'
 import { isSecure, nodeFiles, userFiles } from './dev-certificates.ts'
 import type { NodePlan } from './dev-node.ts'
@@ -75,7 +75,7 @@ export function planCluster(settings: DevSettings): DevPlan {
   const present = before === undefined ? [] : nodesIn(data, before)
   const count = settings.nodes ?? (present.length === 0 ? NODES : present.length)
   if (count > NODES_MAX) throw usageError(`--nodes must be at most ${NODES_MAX}, got ${count}`)
-  const shards = settings.shards ?? defaultInitialShards(count)
+  const shards = settings.shards ?? severalShardsEach(count)
   if (shards > SHARDS_MAX) throw usageError(`--shards must be at most ${SHARDS_MAX}, got ${shards}`)
   const ids = [...present]
   while (ids.length < count) ids.push(before === undefined ? ids.length + 1 : nextId(data, ids))

@@ -1,6 +1,6 @@
 /** Plans a cluster for tests: new, insecure, and on ports that the operating system chooses. */
 import { randomBytes } from 'node:crypto'
-import { defaultInitialShards } from '../config/initial-shards.ts'
+import { severalShardsEach } from '../config/initial-shards.ts'
 import { bootstrapFlags, nodeIn, type DevPlan } from './dev-plan.ts'
 import { freePorts, HOST } from './ports.ts'
 
@@ -9,7 +9,7 @@ export async function planTestCluster(data: string, count: number): Promise<DevP
   const clusterId = randomBytes(16).toString('hex')
   const endpoints = ports.slice(0, count).map((port) => `${HOST}:${port}`)
   // Even one node has several shards, so that tests meet ring order and two-phase commits.
-  const bootstrap = { nodes: count, shards: defaultInitialShards(1) }
+  const bootstrap = { nodes: count, shards: severalShardsEach(1) }
   const founding = bootstrapFlags(clusterId, endpoints, bootstrap.shards)
   const nodes = endpoints.map((_, index) => {
     const membership = ['--node-id', String(index + 1), ...founding]

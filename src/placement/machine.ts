@@ -287,6 +287,12 @@ export class PlacementMachine {
         return createInitialShards(state, state.cluster, initialPlacement)
       case 'create-initial-copysets':
         return createInitialShards(state, state.cluster, initialCopysets)
+      case 'create-fewest-shards':
+        return createInitialShards(
+          state,
+          { ...state.cluster, initialShards: command.shards },
+          initialCopysets,
+        )
       case 'create-keyspace':
         return createKeyspace(state, command)
       case 'alter-keyspace':

@@ -62,7 +62,8 @@ export interface NodeIdentity {
 export interface BootstrapConfig {
   readonly members: readonly { readonly node: number; readonly address: string }[]
   readonly replicas: number
-  readonly initialShards: number
+  /** Undefined = the default, which depends on the members' labels and releases. */
+  readonly initialShards?: number | undefined
 }
 
 export interface NodeMembership extends NodeIdentity {

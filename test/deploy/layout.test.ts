@@ -4,6 +4,9 @@ import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { parse } from 'yaml'
 import { NODE_LAYOUT } from '../../src/cli/deploy/node-layout.ts'
+import { nodeId } from '../../src/base/ids.ts'
+import { DomainRule } from '../../src/placement/balance/domain-rule.ts'
+import { fewestShards, ringShares } from '../../src/placement/balance/shard-count.ts'
 import { configSchema, type Config } from '../../src/config/config.ts'
 import { bytes } from '../../src/config/units.ts'
 import type { ClusterLayout } from '../../src/deploy/layout/cluster-layout.ts'
@@ -141,13 +144,19 @@ describe('nodes derived from hardware', () => {
     const memory = sizeOf(nodes[0]!.settings['memory'] as string) / GIB
     const members = initialMembers(topology)
     const config = parse(configOf(topology, nodes[0]!, { how: 'bootstrap', members })) as object
-    const { initialShards, auditFiles, auditFileSize } = configSchema.parse(config)
+    const { initialShards, replicas, auditFiles, auditFileSize } = configSchema.parse(config)
+    const placed = nodes.map(({ labels, capacity }, at) => ({
+      id: nodeId(at + 1),
+      labels,
+      capacity,
+    }))
+    const shares = ringShares(placed, replicas, DomainRule.of(placed, replicas))
     const figures = {
       'Nodes per host': perHost,
       'Nodes per disk': nodes.filter(({ data }) => data.startsWith('/mnt/nvme1/')).length / 3,
       'Memory of the nodes of a host': `${perHost * memory} GiB`,
       'Nodes in the cluster': nodes.length,
-      'Initial shards': initialShards,
+      'Initial shards': initialShards ?? fewestShards(shares),
       'Audit logs of a host, at most': `${(perHost * (auditFiles + 1) * auditFileSize) / GIB} GiB`,
     }
     for (const [name, value] of Object.entries(figures)) {

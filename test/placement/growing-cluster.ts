@@ -8,10 +8,13 @@ import type { NodeId, ShardId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { runToCompletion } from '../../src/base/sliced.ts'
+import { DomainRule } from '../../src/placement/balance/domain-rule.ts'
+import { fewestShards, ringShares } from '../../src/placement/balance/shard-count.ts'
 import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView, type MapDelta } from '../../src/placement/map/cluster-view.ts'
-import { balanceMoves } from '../../src/placement/scheduler/balance-scheduler.ts'
+import { balancePlan } from '../../src/placement/scheduler/balance-scheduler.ts'
+import type { CpuLoad } from '../../src/placement/scheduler/cpu-load.ts'
 import { leaderMoves } from '../../src/placement/scheduler/leader-balance.ts'
 import { NOTHING_OBSERVED } from '../../src/placement/scheduler/observations.ts'
 import type { Observations, ShardReport } from '../../src/placement/scheduler/observations.ts'
@@ -20,7 +23,6 @@ import { ReplicaHosts } from '../../src/placement/scheduler/replica-hosts.ts'
 import { enforcedRule } from '../../src/placement/state/enforced-rule.ts'
 import type { NodeRecord } from '../../src/placement/state/nodes.ts'
 import type { OperatorRequest } from '../../src/placement/state/operator.ts'
-import type { ClusterRecord } from '../../src/placement/state/placement-state.ts'
 import { scatterBound } from '../../src/placement/state/scatter-width.ts'
 import type { Settings } from '../../src/placement/state/settings.ts'
 import { TASK_MOVES_MAX } from '../../src/placement/state/task.ts'
@@ -37,6 +39,8 @@ const SPLIT_ERROR_PERCENT = 3
 
 export interface GrowingOptions {
   readonly nodes: number
+  /** Default: as a new cluster has. */
+  readonly shards?: number
   /** The labels of the node with this index, counted from 0. */
   readonly labels?: (index: number) => Record<string, string>
   /** Whether the cluster starts with the layout of releases without copysets. */
@@ -48,9 +52,11 @@ export class GrowingCluster {
   readonly view = new ClusterView()
   /** The number of replicas that have been copied. */
   moves = 0
+  /** The data that they held, as a multiple of one copy of all data. */
+  copied = 0
   /** Requests per second of a shard. */
   loadOf: (shard: ShardId) => number = () => 0
-  private readonly origin: ClusterRecord
+  cpuOf: (node: NodeId) => CpuLoad | undefined = () => undefined
   private readonly labels: NonNullable<GrowingOptions['labels']>
   private readonly scheduler = new PlacementScheduler()
   private readonly random = new SeededRandom(1)
@@ -59,16 +65,21 @@ export class GrowingCluster {
   private bytes = 0
   private now = 0
 
-  constructor({ nodes, labels = () => ({}), isScattered = false, settings = {} }: GrowingOptions) {
+  constructor(options: GrowingOptions) {
+    const { nodes, shards, labels = () => ({}), isScattered = false, settings = {} } = options
     this.labels = labels
     const members = Array.from({ length: nodes }, (_, index) => this.memberOf(index))
     const lives = members.map(({ id }) => ({ node: id, boot: 0 }))
     const cluster = { clusterId: 'growing', replicas: REPLICAS, initialShards: 4 * nodes }
+    const count =
+      shards ?? fewestShards(ringShares(members, REPLICAS, DomainRule.of(members, REPLICAS)))
     const to = RELEASE.supported.newest
     const commands: PlacementCommand[] = [
       { kind: 'bootstrap', at: timestamp(1), ...cluster, settings, members },
       { kind: 'set-cluster-version', to, software: '0.9.0', held: false, lives },
-      { kind: isScattered ? 'create-initial-shards' : 'create-initial-copysets' },
+      isScattered
+        ? { kind: 'create-initial-shards' }
+        : { kind: 'create-fewest-shards', shards: count },
     ]
     const machine = new PlacementMachine()
     commands.forEach((command, at) => {
@@ -76,7 +87,6 @@ export class GrowingCluster {
       if (reply.kind === 'error') throw new Error(reply.message)
     })
     this.view.apply(machine.view.toDelta())
-    this.origin = machine.cluster!
   }
 
   get nodes(): readonly NodeRecord[] {
@@ -118,13 +128,22 @@ export class GrowingCluster {
     }
   }
 
+  /** Drains and removes the newest node. */
+  shrink(): void {
+    const node = this.nodes.at(-1)!
+    for (const intent of ['draining', 'removed'] as const) {
+      this.change({ nodes: [{ ...node, intent }] })
+      this.settle()
+    }
+  }
+
   /** Applies the plan of `kvctl rebalance`, of at most `limit` moves, and returns their number. */
   rebalance(limit = TASK_MOVES_MAX): number {
     const { view } = this
     const hosts = this.hosts()
     const scatterWidth = scatterBound(view, hosts.list.length, REPLICAS)
-    const moves = runToCompletion(
-      balanceMoves({
+    const { moves } = runToCompletion(
+      balancePlan({
         shards: view.shards,
         running: [],
         hosts,
@@ -145,20 +164,19 @@ export class GrowingCluster {
 
   /** Runs the scheduler until it has nothing to do. */
   settle(): void {
-    const { view, scheduler, origin } = this
     for (let [rounds, quiet] = [0, 0]; quiet < 3; rounds++) {
       if (rounds === ROUNDS_MAX) throw new Error('placement does not converge')
-      const now = timestamp((this.now += ROUND_US))
-      const observations = this.observe()
-      const idle = { operators: [], tasks: [] }
-      const input = { view, replicas: REPLICAS, observations, origin, now, ...idle }
-      const { commands } = scheduler.schedule(input)
-      for (const command of commands) {
-        if (command.kind === 'operator-add') this.execute(command.shard, command.request)
-      }
-      while (scheduler.plan());
-      quiet = commands.length === 0 ? quiet + 1 : 0
+      quiet = this.round(ROUND_US) === 0 ? quiet + 1 : 0
     }
+  }
+
+  /** Runs the scheduler for this many seconds. */
+  run(seconds: number, everySeconds = 5): void {
+    for (let left = seconds; left > 0; left -= everySeconds) this.round(everySeconds * 1e6)
+  }
+
+  leaderOf(shard: number): NodeId | undefined {
+    return this.leaders.get(shardId(shard))
   }
 
   /** Balances the leaders, and returns the fewest shards that a node leads. */
@@ -196,9 +214,24 @@ export class GrowingCluster {
       /** The fullest node, relative to the mean. */
       bytesOverMean:
         Math.max(...all.map(({ bytes }) => bytes)) / ((this.bytes * REPLICAS) / all.length),
+      bytesUnderMean:
+        Math.min(...all.map(({ bytes }) => bytes)) / ((this.bytes * REPLICAS) / all.length),
       /** Per node, on average. */
       peers: all.reduce((sum, { peers }) => sum + peers.size, 0) / all.length,
     }
+  }
+
+  /** Returns the number of commands. */
+  private round(afterUs: number): number {
+    const { view, scheduler } = this
+    const now = timestamp((this.now += afterUs))
+    const input = { view, replicas: REPLICAS, observations: this.observe(), now }
+    const { commands } = scheduler.schedule({ ...input, operators: [], tasks: [] })
+    for (const command of commands) {
+      if (command.kind === 'operator-add') this.execute(command.shard, command.request)
+    }
+    while (scheduler.plan());
+    return commands.length
   }
 
   private hosts(): ReplicaHosts {
@@ -220,7 +253,7 @@ export class GrowingCluster {
       reports.set(shard, { leader, bytes, load, byteMiddle: middle, loadMiddle: middle })
     }
     const healthy = { disk: 'good', shouldNotLead: false } as const
-    const nodes = new Map(this.nodes.map(({ id }) => [id, healthy]))
+    const nodes = new Map(this.nodes.map(({ id }) => [id, { ...healthy, cpuLoad: this.cpuOf(id) }]))
     return { ...NOTHING_OBSERVED, shards: reports, nodes }
   }
 
@@ -239,6 +272,7 @@ export class GrowingCluster {
     if (request.add !== 0) {
       replicas.push({ replica: replicaId(nextReplica), node: request.add, role: 'voter' })
       this.moves++
+      this.copied += (range.end - range.start) / TOKEN_END
     }
     if (!replicas.some(({ node }) => node === this.leaders.get(shard))) this.leaders.delete(shard)
     const next = { epoch: { ...epoch, config: epoch.config + 1 }, nextReplica: nextReplica + 1 }
@@ -270,6 +304,11 @@ export class GrowingCluster {
   }
 
   private recordOf(index: number): NodeRecord {
-    return { ...this.view.nodes()[0]!, ...this.memberOf(index), liveness: 'up', intent: 'member' }
+    const fresh = {
+      liveness: 'up',
+      intent: 'member',
+      registeredAt: timestamp(this.now + 2),
+    } as const
+    return { ...this.view.nodes()[0]!, ...this.memberOf(index), ...fresh }
   }
 }

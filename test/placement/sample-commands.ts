@@ -178,7 +178,11 @@ const anyBackupCommand = fc.oneof(
 
 export const anyCommand = fc.oneof(
   fc.constant(bootstrapCommand),
-  fc.constantFrom({ kind: 'create-initial-shards' }, { kind: 'create-initial-copysets' }),
+  fc.constantFrom(
+    { kind: 'create-initial-shards' },
+    { kind: 'create-initial-copysets' },
+    { kind: 'create-fewest-shards', shards: 2 },
+  ),
   fc
     .record({
       identity: fc.constantFrom('a', 'b', 'c', 'd'),

@@ -42,6 +42,7 @@ export interface SimulationOptions {
   readonly seed: number
   /** Default: drawn from the seed. */
   readonly nodes?: number | undefined
+  /** 0 = the default of a new cluster. Every tenth seed starts with that, and gains a node. */
   readonly shards?: number | undefined
   /** Number of hosts; 0 = nodes have no labels. Default: drawn from the seed. */
   readonly hosts?: number | undefined
@@ -95,6 +96,8 @@ export interface SimulationResult {
 }
 
 const DURATION_MS = 20_000
+/** A growing cluster has no faults until its splits begin, since an outage would postpone them. */
+const GROWTH_STARTS_MS = 13_000
 const REPLICAS = 3
 /** Number of trace events kept for a failing run. */
 const SHOWN_EVENTS = 1_000
@@ -131,6 +134,7 @@ interface Setup {
   readonly largeValues: boolean
   readonly spreadLeaders: boolean
   readonly clockEdges: boolean
+  readonly durationMs: number
 }
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -268,7 +272,7 @@ class Simulation implements World {
         (error: unknown) => this.violation(error),
       )
     }
-    await this.passUnder(this.options.durationMs ?? DURATION_MS)
+    await this.passUnder(setup.durationMs)
     this.active = false
     injector.healAll()
     this.trace.record('healed')
@@ -503,13 +507,12 @@ class Simulation implements World {
       requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
-        `${setup.nodes} nodes${setup.clockEdges ? ' with skewed clocks' : ''}${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards} shards${setup.spreadLeaders ? ' with spread leaders' : ''}`,
+        `${setup.nodes} nodes${setup.clockEdges ? ' with skewed clocks' : ''}${setup.hosts === 0 ? '' : `, ${setup.hosts} hosts`}, ${setup.shards === 0 ? `default shards, ${cluster.shards.length} at the end` : `${setup.shards} shards`}${setup.spreadLeaders ? ' with spread leaders' : ''}`,
         this.workloads.map(({ name }) => name).join(' and '),
         JSON.stringify(setup.settings),
       ].join(', '),
       recorded: {
         seed: this.options.seed,
-        durationMs: this.options.durationMs ?? DURATION_MS,
         ...setup,
         workloads: this.workloads.map(({ name }) => name as WorkloadName),
       },
@@ -540,12 +543,14 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     () => random.fork(),
   ) as [SeededRandom, SeededRandom, SeededRandom, SeededRandom, SeededRandom, SeededRandom]
   const nodes = options.nodes ?? choose(forSize, [3, 3, 3, 5])
-  const shards = options.shards ?? choose(forSize, [1, 3, 4, 8, 16])
+  const drawsFaults = options.kinds === undefined && options.plan === undefined
+  const grows = drawsFaults && options.shards === undefined && options.seed % 10 === 7
+  const shards = options.shards ?? (grows ? 0 : choose(forSize, [1, 3, 4, 8, 16]))
   const reads = choose(forSettings, ['lease', 'lease', 'read-index'])
   const durationMs = options.durationMs ?? DURATION_MS
   // Small limits make rare code paths common.
   const settings = options.settings ?? {
-    initialShards: shards,
+    initialShards: shards === 0 ? 'default' : shards,
     replicas: REPLICAS,
     reads,
     cacheHeads: choose(forSettings, [2 ** 11, 2 ** 26]),
@@ -563,7 +568,6 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     // With the short timeout, nodes that will return are sometimes replaced.
     nodeDownAfter: choose(forSettings, [15_000, 300_000]),
   }
-  const drawsFaults = options.kinds === undefined && options.plan === undefined
   const clockEdges = options.clockEdges ?? (drawsFaults && options.seed % 5 === 0)
   const isFree = drawsFaults && !clockEdges && options.workloads === undefined
   const checksAvailability = isFree && [4, 9].includes(options.seed % 14)
@@ -573,7 +577,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     FAULT_KINDS.filter(
       (kind) => forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind)),
     )
-  const plan =
+  const faults =
     options.plan ??
     makePlan(forPlan, {
       nodes,
@@ -584,6 +588,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
+  const delayed = faults.map((fault) => ({ ...fault, atMs: fault.atMs + GROWTH_STARTS_MS }))
+  const plan: readonly Fault[] = grows ? [{ kind: 'join', atMs: 0, forMs: 0 }, ...delayed] : faults
   // A backup reads the keys of the other workloads, so it runs in addition to them. So do the
   // others named here, which leaves the workloads of the seeds that catch mutants as they are.
   const additional: WorkloadName[] = [
@@ -633,6 +639,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const spreadLeaders =
     options.spreadLeaders ?? (options.plan !== undefined || options.seed % 4 < 2)
   const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])
+  const totalMs = durationMs + (grows ? GROWTH_STARTS_MS : 0)
   return {
     nodes,
     shards,
@@ -644,6 +651,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     largeValues,
     spreadLeaders,
     clockEdges,
+    durationMs: totalMs,
   }
 }
 

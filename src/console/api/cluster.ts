@@ -224,6 +224,8 @@ export interface Backups {
 export interface RebalancePlan {
   /** Why there is nothing to do; empty = there are moves. */
   readonly nothing: string
+  /** The number of splits that precede the moves. */
+  readonly splitCount: number
   readonly moveCount: number
   /** The first moves. */
   readonly moves: readonly { shard: number; from: number; to: number; bytes: number }[]

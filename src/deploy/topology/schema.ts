@@ -215,7 +215,9 @@ const clusterSchema = z.strictObject(
       ),
     shards: whole(1, 65_536)
       .optional()
-      .describe('The initial number of shards, 1 to 65536. If not set, 4 per node.'),
+      .describe(
+        'The initial number of shards, 1 to 65536. If not set, the fewest that spread evenly.',
+      ),
     security: oneOf(['secure', 'insecure'])
       .default('secure')
       .describe('`secure` uses mTLS. `insecure` uses plaintext, on loopback addresses only.'),

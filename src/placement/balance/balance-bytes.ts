@@ -9,7 +9,7 @@ import type { Layout } from './layout.ts'
 import type { PeerCounts } from './peer-counts.ts'
 
 /** A node counts as balanced while it exceeds its share by less than this many bytes. */
-const WORTH_MOVING_BYTES = 256 * 1024 * 1024
+export const WORTH_MOVING_BYTES = 256 * 1024 * 1024
 /** Largest fraction of the imbalance between two nodes that one move may transfer. */
 const USEFUL_SHARE = 0.75
 /** Maximum number of the receiver's replicas that are considered for a swap. */

@@ -19,9 +19,8 @@ import { Layout } from './layout.ts'
 import { Ring } from '../map/ring.ts'
 import { PeerCounts } from './peer-counts.ts'
 import { narrowed } from './narrow.ts'
+import { EVEN_WITHIN } from './shard-count.ts'
 
-/** Allowed deviation from a node's target, as a fraction. Nothing moves within it. */
-const TOLERANCE = 0.1
 /** Number of shards processed between two yields. */
 const SHARDS_PER_SLICE = 2000
 
@@ -82,7 +81,7 @@ export function* planSlices(
   const free = ring.nodes.map(({ id }) => freeBytes(id))
   function* balanced(from: number[][]): Sliced<Layout> {
     yield
-    const layout = new Layout(ring, starts, from, replicas, TOLERANCE, takes, rule)
+    const layout = new Layout(ring, starts, from, replicas, EVEN_WITHIN, takes, rule)
     layout.space = new DiskSpace(needs, free)
     yield
     if (scatterWidth > 0) {
@@ -90,7 +89,7 @@ export function* planSlices(
       yield* balanceAmongPeers(layout, layout.peers)
     }
     yield* balance(layout)
-    yield* balanceBytes(layout, sizes, TOLERANCE)
+    yield* balanceBytes(layout, sizes, EVEN_WITHIN)
     return layout
   }
   const movesMax = scatterWidth === 0 ? 0 : (options.regroupingMoves ?? 0)

@@ -91,6 +91,7 @@ export function createInitialShards(
     nextReplica: preferred.length + 1,
     settled: true,
   }))
+  state.cluster = cluster
   state.next.shard = first + initialShards
   const replicas = placement[0]!.length
   return { reply: { kind: 'shards', shards: initialShards, replicas }, changes: { descriptors } }

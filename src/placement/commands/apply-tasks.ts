@@ -14,6 +14,7 @@ import {
   type PlacementState,
 } from '../state/placement-state.ts'
 import { moveProblem, type NodeOrShardRequest, type Task, type TaskRequest } from '../state/task.ts'
+import { readyMoves } from '../state/planned-splits.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 
 /**
@@ -104,10 +105,11 @@ function cancelMoves(
   at: Task['endedAt'],
 ): void {
   if (request.kind !== 'move') return
+  const moves = readyMoves(request, view.shards)
   for (const operator of operators.values()) {
     const { id, shard, action, reason } = operator
     if (action.kind !== 'replace' || reason !== 'asked') continue
-    const isOfTask = request.moves.some((move) => move.shard === shard && move.to === action.add)
+    const isOfTask = moves.some((move) => move.shard === shard && move.to === action.add)
     if (!isOfTask || !mayCancel(operator, view.shards.byShard(shard))) continue
     operators.set(id, cancelOperator(operator, note, at))
   }
@@ -171,8 +173,11 @@ function requestOf(request: NodeOrShardRequest): NodeOrShardRequest {
     case 'split':
       return { kind: 'split', shard: request.shard, token: request.token }
     case 'move': {
-      const moves = request.moves.map(({ shard, from, to }) => ({ shard, from, to }))
-      return { kind: 'move', plan: request.plan, moves }
+      const moves = request.moves.map(({ shard, from, to, token }) => {
+        return { shard, from, to, ...(token === undefined ? {} : { token }) }
+      })
+      const { plan, splits = [] } = request
+      return { kind: 'move', plan, moves, ...(splits.length === 0 ? {} : { splits }) }
     }
   }
 }

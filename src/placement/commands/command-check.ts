@@ -67,6 +67,8 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'create-initial-shards':
     case 'create-initial-copysets':
       return undefined
+    case 'create-fewest-shards':
+      return shardCountProblem(command.shards)
     case 'create-keyspace':
       return timeProblem(command.at)
     case 'alter-keyspace':
@@ -174,15 +176,19 @@ function collectionProblem(
   )
 }
 
+function shardCountProblem(shards: unknown): string | undefined {
+  const isValid = isInteger(shards, 1, INITIAL_SHARDS_MAX)
+  return isValid ? undefined : `initial shards must be 1 to ${INITIAL_SHARDS_MAX}`
+}
+
 function bootstrapProblem(command: Unchecked<Command<'bootstrap'>>): string | undefined {
   const { at, clusterId, replicas, initialShards, settings, members } = command
   if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId)) {
     return 'a cluster id must be 1 to 64 printable characters without spaces'
   }
   if (!isInteger(replicas, 1, REPLICAS_MAX)) return replicasProblem(replicas)
-  if (!isInteger(initialShards, 1, INITIAL_SHARDS_MAX)) {
-    return `initial shards must be 1 to ${INITIAL_SHARDS_MAX}`
-  }
+  const countProblem = shardCountProblem(initialShards)
+  if (countProblem !== undefined) return countProblem
   if (!isRecord(settings)) return 'settings must be name-value pairs'
   if (!Array.isArray(members) || members.length === 0)
     return 'a cluster needs at least one initial member'
@@ -245,12 +251,14 @@ function taskProblem(request: unknown): string | undefined {
     case 'split':
       return idProblem('shard', request['shard'], 1) ?? requestShapeProblem(request)
     case 'move': {
-      const { plan, moves } = request
+      const { plan, moves, splits = [] } = request
+      if (!Array.isArray(splits) || !splits.every(isToken)) return 'the splits are not tokens'
       if (!Array.isArray(moves) || moves.length === 0) return 'there is nothing to move'
       if (moves.length > TASK_MOVES_MAX) return `a task can have at most ${TASK_MOVES_MAX} moves`
       const problems = (moves as readonly unknown[]).map((move) => {
         if (!isRecord(move)) return 'a move is not an object'
-        const { shard, from, to } = move
+        const { shard, from, to, token = 0 } = move
+        if (!isToken(token)) return 'the part of a move is not a token'
         return (
           idProblem('shard', shard, 1) ?? idProblem('node', from, 0) ?? idProblem('node', to, 1)
         )
@@ -260,6 +268,10 @@ function taskProblem(request: unknown): string | undefined {
     default:
       return `unknown task kind ${describeValue(request['kind'])}`
   }
+}
+
+function isToken(value: unknown): boolean {
+  return isInteger(value, 0, TOKEN_END - 1)
 }
 
 function maintenanceProblem({ labels, forMs }: { labels: unknown; forMs: unknown }) {

@@ -46,6 +46,7 @@ export const COMMAND_GATES = {
   'create-initial-copysets': 'copysets',
   'define-collection': 'collections',
   'drop-collection': 'collections',
+  'create-fewest-shards': 'fewShards',
 } as const satisfies Record<string, Feature>
 
 export type CommandKind = keyof typeof COMMAND_GATES

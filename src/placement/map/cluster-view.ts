@@ -15,7 +15,7 @@ import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from '../s
 import type { LostShard } from '../state/lost-shards.ts'
 import { ShardMap } from './shard-map.ts'
 import type { NodeRecord } from '../state/nodes.ts'
-import { DEFAULT_SETTINGS, storedSettings, type Settings } from '../state/settings.ts'
+import { IMPLIED_SETTINGS, storedSettings, type Settings } from '../state/settings.ts'
 
 /** The changes in the versions after `since`, up to and including `version`. Serialized as JSON. */
 export interface MapDelta {
@@ -55,7 +55,7 @@ export class ClusterView {
   private currentPlacement: Descriptor | undefined
   private currentLostShards: readonly LostShard[] = []
   private currentAccess: AccessRules | undefined
-  private currentSettings: Settings = DEFAULT_SETTINGS
+  private currentSettings: Settings = IMPLIED_SETTINGS
   private currentClusterVersion = FIRST_VERSION
   private currentVersion = 0
 
@@ -167,7 +167,7 @@ export class ClusterView {
     if (delta.full) this.clear()
     // Settings stored by an older release lack the newer fields.
     if (delta.settings !== undefined)
-      this.currentSettings = { ...DEFAULT_SETTINGS, ...delta.settings }
+      this.currentSettings = { ...IMPLIED_SETTINGS, ...delta.settings }
     if (delta.holds !== undefined) this.currentProtectedTimestamps = delta.holds
     if (delta.placement !== undefined) this.currentPlacement = delta.placement
     if (delta.lostShards !== undefined) this.loseShards(delta.lostShards)

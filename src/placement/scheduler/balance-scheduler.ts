@@ -4,13 +4,23 @@
  * and recomputed once it has been executed. This converges, because a plan moves nothing that is
  * within tolerance.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { Sliced } from '../../base/sliced.ts'
+import type { ClusterView } from '../map/cluster-view.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
 import { PeerCounts } from '../balance/peer-counts.ts'
-import { planSlices, type PlanShard, type ReplicaMove } from '../balance/plan.ts'
+import { planSlices, type PlanOptions, type PlanShard, type ReplicaMove } from '../balance/plan.ts'
+import {
+  NO_PLAN,
+  planWithSplits,
+  type BalancePlan,
+  type PlannedMove,
+} from '../balance/plan-splits.ts'
+import { ringShares } from '../balance/shard-count.ts'
+import { nextSplits, readyMoves, splitsLeft, type ShardSplit } from '../state/planned-splits.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { isCrowded } from './scan-shards.ts'
@@ -23,6 +33,11 @@ const SHARDS_PER_SLICE = 5000
  */
 const PAUSE_US = 30_000_000
 const LONG_PAUSE_US = 600_000_000
+/**
+ * Microseconds for which the nodes must be unchanged before shards split. Nodes that join together
+ * need fewer splits than each of them in turn.
+ */
+const SPLIT_DELAY_US = 10_000_000
 
 export interface BalanceInput {
   readonly shards: ShardMap
@@ -34,41 +49,50 @@ export interface BalanceInput {
   /** See `PlanOptions`. */
   readonly scatterWidth: number
   readonly regroupingMoves?: number
+  /** See `maySplitForBalance`. */
+  readonly maySplit?: boolean
   /** Version of the shard map. */
   readonly version: number
   readonly now: Timestamp
 }
 
 export class BalanceScheduler {
-  private work: Sliced<readonly ReplicaMove[]> | undefined
-  private movesLeft: readonly ReplicaMove[] = []
+  private work: Sliced<BalancePlan> | undefined
+  private remaining = NO_PLAN
   /** The inputs and the time of the last plan. */
   private hostsFingerprint = ''
   private version = -1
   private plannedAt = 0
-  /** Number of remaining moves, and when that number last changed. */
+  private hostsChangedAt = 0
+  /** Number of remaining splits and moves, and when that number last changed. */
   private left = 0
   private leftSince = 0
 
   /** The remaining moves of the current plan. */
   get moves(): readonly ReplicaMove[] {
-    return this.movesLeft
+    return this.remaining.moves
   }
 
   /** Whether no plan is being computed or executed. */
   get isDone(): boolean {
-    return this.work === undefined && this.movesLeft.length === 0
+    return this.work === undefined && this.moves.length === 0
   }
 
-  /** Replaces the remaining moves with this subset. */
-  retain(moves: readonly ReplicaMove[]): void {
-    this.movesLeft = moves
+  /** The splits of the current plan that can start now. */
+  dueSplits(shards: ShardMap, now: Timestamp): readonly ShardSplit[] {
+    return now < this.hostsChangedAt + SPLIT_DELAY_US ? [] : nextSplits(this.remaining, shards)
+  }
+
+  /** Once the splits are done, passes each move to `stays`, and drops those that it rejects. */
+  offerMoves(shards: ShardMap, stays: (move: ReplicaMove) => boolean): void {
+    const moves = readyMoves(this.remaining, shards)
+    if (moves.length > 0) this.remaining = { splits: [], moves: moves.filter(stays) }
   }
 
   /** Drops the current plan, so that the next one is due at once. */
   discard(): void {
     this.work = undefined
-    this.movesLeft = []
+    this.remaining = NO_PLAN
     this.hostsFingerprint = ''
   }
 
@@ -77,13 +101,15 @@ export class BalanceScheduler {
    * @param isIdle whether no more urgent operator is currently changing the map
    */
   replanIfDue(input: BalanceInput, isIdle: boolean): void {
-    const hostsFingerprint = input.hosts.fingerprint()
+    const hostsFingerprint = `${input.hosts.fingerprint()} ${input.maySplit}`
     if (hostsFingerprint !== this.hostsFingerprint) {
       this.work = undefined
-      this.movesLeft = []
+      this.remaining = NO_PLAN
+      this.hostsChangedAt = input.now
     }
-    if (this.movesLeft.length !== this.left) {
-      this.left = this.movesLeft.length
+    const left = splitsLeft(this.remaining, input.shards).length + this.moves.length
+    if (left !== this.left) {
+      this.left = left
       this.leftSince = input.now
     }
     // A plan that makes no progress, because its moves keep failing, must not block replanning
@@ -96,7 +122,7 @@ export class BalanceScheduler {
     this.plannedAt = input.now
     this.hostsFingerprint = hostsFingerprint
     this.version = input.version
-    this.work = balanceMoves(input)
+    this.work = balancePlan(input)
   }
 
   /**
@@ -108,13 +134,27 @@ export class BalanceScheduler {
     if (step === undefined) return false
     if (step.done !== true) return true
     this.work = undefined
-    this.movesLeft = step.value
+    this.remaining = step.value
     return false
   }
 }
 
-/** Computes the moves that balance replicas, except those that an unresponsive node holds up. */
-export function* balanceMoves(input: BalanceInput): Sliced<readonly ReplicaMove[]> {
+/**
+ * Whether a plan may split shards. A cluster keeps its initial count until a node has joined or been
+ * removed. Splits are permanent, so they also wait while a node is unavailable or draining.
+ */
+export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): boolean {
+  const nodes = view.nodes()
+  // The initial members are registered at the same time.
+  const hasChanged = nodes.some(({ id, registeredAt }) => {
+    return hosts.isRemoved(id) || registeredAt !== nodes[0]!.registeredAt
+  })
+  const isSettled = nodes.every(({ id }) => hosts.isRemoved(id) || hosts.acceptsReplicas(id))
+  return hasFeature(view, 'fewShards') && hasChanged && isSettled
+}
+
+/** Computes the plan that balances replicas, without the moves that an unresponsive node holds up. */
+export function* balancePlan(input: BalanceInput): Sliced<BalancePlan> {
   const { hosts, replicas } = input
   const { list, rule } = hosts
   const count = Math.min(hosts.wanted, rule?.capacity ?? Infinity)
@@ -124,43 +164,56 @@ export function* balanceMoves(input: BalanceInput): Sliced<readonly ReplicaMove[
     if (shard.nodes.length === count && isWellPlaced(shard.nodes, hosts)) shards.push(shard)
   }
   const areAllLive = list.every(({ id }) => hosts.isLive(id))
-  const moves = yield* planSlices(shards, list, replicas, {
+  const isComplete = shards.length === input.shards.size
+  const options: PlanOptions = {
     takes: (node) => hosts.acceptsReplicas(node),
     freeBytes: (node) => hosts.freeBytes(node),
     rule,
     scatterWidth: input.scatterWidth,
     // Regrouping moves most shards, so it waits until all of them can take part.
-    regroupingMoves:
-      areAllLive && shards.length === input.shards.size ? (input.regroupingMoves ?? 0) : 0,
-  })
-  if (areAllLive) return moves
+    regroupingMoves: areAllLive && isComplete ? (input.regroupingMoves ?? 0) : 0,
+  }
+  const planMoves = (parts: readonly PlanShard[]) => planSlices(parts, list, replicas, options)
+  if (areAllLive && isComplete && list.length > 0) {
+    const shares = new Map(
+      ringShares(list, replicas, rule).map((share, at) => [list[at]!.id, share]),
+    )
+    return yield* planWithSplits({ shards, shares, planMoves, maySplit: input.maySplit === true })
+  }
+  const moves = yield* planMoves(shards)
   const waiting = moves.filter(({ shard, from }) => {
     const descriptor = input.shards.byShard(shard)
     return descriptor !== undefined && awaitedVoters(descriptor, from, hosts).length > 0
   })
   // The moves of a shard depend on each other, so they are left out together.
   const held = new Set(waiting.map(({ shard }) => shard))
-  return moves.filter(({ shard }) => !held.has(shard))
+  return { splits: [], moves: moves.filter(({ shard }) => !held.has(shard)) }
 }
 
 /** The average number of peers per host, before and after the moves. */
 export function* scatterWidths(
   input: BalanceInput,
-  moves: readonly ReplicaMove[],
+  moves: BalancePlan['moves'],
 ): Sliced<{ readonly before: number; readonly after: number }> {
   const { hosts } = input
-  const movesOf = new Map<ShardId, ReplicaMove[]>()
+  const movesOf = new Map<ShardId, PlannedMove[]>()
   for (const move of moves) addTo(movesOf, move.shard, move)
   const [before, after] = [new PeerCounts(hosts.list.length), new PeerCounts(hosts.list.length)]
   const indexesOf = (nodes: readonly NodeId[]): number[] =>
     nodes.map((node) => hosts.indexOf(node)).filter((index) => index !== undefined)
   for (const [position, { shard, nodes }] of (yield* planShards(input)).entries()) {
     if (position % SHARDS_PER_SLICE === 0) yield
-    const moved = nodes.map((node) => {
-      return movesOf.get(shard)?.find(({ from }) => from === node)?.to ?? node
-    })
     before.addShard(indexesOf(nodes))
-    after.addShard(indexesOf(moved))
+    const own = movesOf.get(shard) ?? []
+    const parts = new Set(own.map(({ token }) => token))
+    for (const part of parts) {
+      const moved = nodes.map((node) => {
+        return own.find(({ from, token }) => from === node && token === part)?.to ?? node
+      })
+      after.addShard(indexesOf(moved))
+    }
+    const hasPartThatStays = parts.size < Math.round(1 / (own[0]?.fraction ?? 1))
+    if (hasPartThatStays) after.addShard(indexesOf(nodes))
   }
   return { before: before.scatterWidth, after: after.scatterWidth }
 }

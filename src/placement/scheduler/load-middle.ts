@@ -1,6 +1,11 @@
 /** Chooses the split point for a load-based split: the median token of sampled requests. */
 import { token, type Token } from '../../base/ids.ts'
 
+/**
+ * Requests per second from which leaders compute a split point. It changes with every sample, so
+ * reporting it for all shards would be wasteful.
+ */
+export const SPLIT_LOAD_MIN = 200
 /** A split is useless if one half keeps more than this fraction of the requests. */
 const GREATEST_SHARE = 0.8
 

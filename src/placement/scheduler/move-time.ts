@@ -8,6 +8,8 @@ const STEPS_S = 6
 
 interface Move {
   readonly shard: ShardId
+  /** Distinguishes the parts of a shard that is split first, which move independently. */
+  readonly token?: number
   /** The node that sends the snapshot, which is the shard's leader; 0 = unknown. */
   readonly sender: NodeId | 0
   /** Destination; 0 = the scheduler chooses it later. */
@@ -32,7 +34,9 @@ export function moveSeconds(moves: readonly Move[], nodes: number, bytesPerSecon
     return Math.ceil(group.length / slots) * STEPS_S + copying
   }
   const times = [secondsOf(moves, operators, operators)]
-  for (const group of groupsOf(moves, 'shard').values()) times.push(secondsOf(group, 1, 1))
+  for (const ofShard of groupsOf(moves, 'shard').values()) {
+    for (const group of groupsOf(ofShard, 'token').values()) times.push(secondsOf(group, 1, 1))
+  }
   for (const [node, group] of groupsOf(moves, 'sender')) {
     times.push(secondsOf(group, snapshotsPerNode * shareOf(node), shareOf(node)))
   }
@@ -43,10 +47,13 @@ export function moveSeconds(moves: readonly Move[], nodes: number, bytesPerSecon
   return Math.ceil(times.reduce((longest, time) => Math.max(longest, time)))
 }
 
-function groupsOf(moves: readonly Move[], by: 'shard' | 'sender' | 'to'): Map<number, Move[]> {
+function groupsOf(
+  moves: readonly Move[],
+  by: 'shard' | 'token' | 'sender' | 'to',
+): Map<number, Move[]> {
   const groups = new Map<number, Move[]>()
   for (const move of moves) {
-    addTo(groups, move[by], move)
+    addTo(groups, move[by] ?? 0, move)
   }
   return groups
 }

@@ -17,13 +17,13 @@ import type { ReplicaMove } from '../balance/plan.ts'
 import type { Task } from '../state/task.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { Backoff } from './backoff.ts'
-import { BalanceScheduler } from './balance-scheduler.ts'
+import { BalanceScheduler, maySplitForBalance } from './balance-scheduler.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
 import { PlanProgress } from './plan-progress.ts'
 import { Round, type Proposal } from './round.ts'
-import { SplitChecker, type SplitInput } from './split-checker.ts'
+import { SplitChecker } from './split-checker.ts'
 import { FixBacklog } from './fix-backlog.ts'
 import { neededFixes, scanShards } from './scan-shards.ts'
 import { TargetSelector } from './target-selector.ts'
@@ -40,8 +40,6 @@ export interface SchedulerInput {
   readonly operators: readonly Operator[]
   readonly observations: Observations
   readonly tasks: readonly Task[]
-  /** How the cluster was bootstrapped; undefined = shards are not split for its growth. */
-  readonly origin?: SplitInput['origin']
   readonly now: Timestamp
 }
 
@@ -131,14 +129,17 @@ export class PlacementScheduler {
     else if (view.settings.balance === 1) {
       const version = view.version
       const observed = observations.shards
+      const maySplit = maySplitForBalance(view, hosts)
       this.balancer.replanIfDue(
-        { shards, running, hosts, replicas, observed, scatterWidth, version, now },
+        { shards, running, hosts, replicas, observed, scatterWidth, maySplit, version, now },
         isIdle,
       )
-      this.balancer.retain(this.balancer.moves.filter((move) => scheduleMove(round, move, shards)))
+      for (const { shard, token } of this.balancer.dueSplits(shards, now)) {
+        if (round.claim('balance', shard)) round.propose('balance', shard, { kind: 'split', token })
+      }
+      this.balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
     }
-    const { origin } = input
-    this.splitChecker.propose(round, { view, observations, nodes: hosts.list.length, origin })
+    this.splitChecker.propose(round, view, observations)
     return {
       commands: round.commands,
       waiting: round.waiting,

@@ -13,6 +13,7 @@ import { isSplit, progressOf } from './task-progress.ts'
 import type { Waiting } from './waiting.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import { currentStep, type Operator } from '../state/operator.ts'
+import { readyMoves, splitsLeft } from '../state/planned-splits.ts'
 import { moveState, type Task } from '../state/task.ts'
 
 /** A number of replica moves or splits, with the total size of their shards. */
@@ -85,7 +86,9 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   const left = shardsLeft(task, input)
   const isOfTask = new Set(left)
   const { done, dropped } = progressOf(task, input.shards)
-  const bytes = copiesData(request) ? bytesOf(left, input) : 0
+  // The sizes of the parts are unknown until a plan has split its shards.
+  const isSplitting = request.kind === 'move' && splitsLeft(request, input.shards).length > 0
+  const bytes = copiesData(request) && !isSplitting ? bytesOf(left, input) : 0
   const waiting = input.waiting.filter(({ shard }) => isOfTask.has(shard)).slice(0, WAITING_SHOWN)
   const since = Math.max(task.createdAt, input.now - RECENT_US)
   const lately = recentlyDone(task, since, input)
@@ -120,7 +123,8 @@ function shardsLeft(
         .map(({ shard }) => shard)
     }
     case 'move':
-      return request.moves
+      if (splitsLeft(request, shards).length > 0) return request.moves.map(({ shard }) => shard)
+      return readyMoves(request, shards)
         .filter((move) => moveState(move, shards) === 'left')
         .map(({ shard }) => shard)
     case 'replicas':
@@ -139,6 +143,7 @@ function recentlyDone({ request }: Task, since: number, input: WorkInput): Amoun
   const drains = tasks.filter(({ state, request: { kind } }) => {
     return state === 'running' && (kind === 'drain' || kind === 'remove')
   })
+  const moves = request.kind === 'move' ? readyMoves(request, input.shards) : []
   const shards = operators
     .filter((operator) => {
       const { state, changedAt, action, reason, shard } = operator
@@ -146,7 +151,7 @@ function recentlyDone({ request }: Task, since: number, input: WorkInput): Amoun
       const hasMoved = state === 'done' || currentStep(operator) === 'settle'
       if (!hasMoved || changedAt < since || action.kind !== 'replace') return false
       if (request.kind === 'move') {
-        return request.moves.some((move) => move.shard === shard && move.to === action.add)
+        return moves.some((move) => move.shard === shard && move.to === action.add)
       }
       if (request.kind === 'replicas') return action.add === 0 || action.remove === 0
       return drains.length === 1 && (reason === 'vacate' || reason === 'repair')

@@ -1,13 +1,13 @@
 /**
- * A plan's id is a hash of its moves. Applying a plan by id therefore executes exactly the moves
+ * A plan's id is a hash of its moves and splits. Applying a plan by id therefore executes exactly the moves
  * that were shown: the plan is recomputed, and a different id means that the cluster has changed
  * since.
  */
 import { setHash } from '../state/set-hash.ts'
 import type { TaskMove } from '../state/task.ts'
 
-export function planId(moves: readonly TaskMove[]): string {
-  return setHash(moves.map(textOf))
+export function planId(moves: readonly TaskMove[], splits: readonly number[] = []): string {
+  return setHash([...moves.map(textOf), ...splits.map(String)])
 }
 
 /** The difference between the plan that was shown and the current one. */
@@ -23,6 +23,6 @@ export function planDifference(
   }
 }
 
-function textOf({ shard, from, to }: TaskMove): string {
-  return `${shard} ${from} ${to}`
+function textOf({ shard, from, to, token }: TaskMove): string {
+  return `${shard} ${from} ${to}${token === undefined ? '' : ` ${token}`}`
 }

@@ -26,12 +26,17 @@ export class PlanProgress {
   ): boolean {
     const plans = tasks.filter(isRunningPlan)
     if (plans.length === 0) return false
-    const { moves } = requestedWork(plans, shards)
+    const { moves, splits } = requestedWork(plans, shards)
     const left = new Set(moves.map(({ shard }) => shard))
     const copied = running
       .filter(({ shard, reason }) => reason === 'asked' && left.has(shard))
       .reduce((sum, { progress }) => sum + progress.done, 0)
-    const fingerprint = [moves.length, copied, ...plans.map(({ id }) => id)].join()
+    const fingerprint = [
+      moves.length,
+      copied,
+      ...splits.map(({ token }) => token),
+      ...plans.map(({ id }) => id),
+    ].join()
     if (fingerprint !== this.fingerprint) this.changedAt = now
     this.fingerprint = fingerprint
     return now - this.changedAt < STALL_US

@@ -6,19 +6,19 @@
  */
 import { hasFeature } from '../../base/features.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
-import { DEFAULT_SETTINGS, type Settings } from '../state/settings.ts'
+import { IMPLIED_SETTINGS, type Settings } from '../state/settings.ts'
 
 export type SplitSettings = Pick<Settings, 'splitMinBytes' | 'splitMaxBytes' | 'loadSplitReplicas'>
 
-/** The replicas per node of a new cluster with the default shards and replication factor. */
-const INITIAL_REPLICAS = 12
+/** The replicas per node from which the doublings are counted. */
+const BASE_REPLICAS = 12
 /** The split size doubles each time a node has gained this many more replicas. */
 const REPLICAS_PER_DOUBLING = 4
 
 /** The rule of the releases that cannot handle large shards. */
 const FIXED_SIZE: SplitSettings = {
-  splitMinBytes: DEFAULT_SETTINGS.splitMinBytes,
-  splitMaxBytes: DEFAULT_SETTINGS.splitMinBytes,
+  splitMinBytes: IMPLIED_SETTINGS.splitMinBytes,
+  splitMaxBytes: IMPLIED_SETTINGS.splitMinBytes,
   loadSplitReplicas: Infinity,
 }
 
@@ -30,6 +30,6 @@ export function splitSettings(
 
 /** The size in bytes above which a shard splits if its nodes have this many replicas. */
 export function splitBytes(settings: SplitSettings, replicas: number): number {
-  const doublings = Math.max(0, Math.floor((replicas - INITIAL_REPLICAS) / REPLICAS_PER_DOUBLING))
+  const doublings = Math.max(0, Math.floor((replicas - BASE_REPLICAS) / REPLICAS_PER_DOUBLING))
   return Math.min(settings.splitMinBytes * 2 ** doublings, settings.splitMaxBytes)
 }

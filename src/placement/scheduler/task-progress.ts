@@ -6,6 +6,7 @@ import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { Command } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator } from '../state/operator.ts'
+import { nextSplits, readyMoves, splitsLeft, type ShardSplit } from '../state/planned-splits.ts'
 import { moveState, type MoveState, type Task, type TaskMove } from '../state/task.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { shardsToResize } from './replica-count.ts'
@@ -18,23 +19,20 @@ export interface TaskProgress {
   readonly dropped: number
 }
 
-/** A split that an administrator requested. */
-export interface RequestedSplit {
-  readonly shard: TaskMove['shard']
-  readonly token: number
-}
-
 /** The remaining moves and splits that administrators requested, in request order. */
 export function requestedWork(
   tasks: readonly Task[],
   shards: ShardMap,
-): { readonly moves: readonly TaskMove[]; readonly splits: readonly RequestedSplit[] } {
+): { readonly moves: readonly TaskMove[]; readonly splits: readonly ShardSplit[] } {
   const moves: TaskMove[] = []
-  const splits: RequestedSplit[] = []
+  const splits: ShardSplit[] = []
   for (const { state, request } of tasks) {
     if (state !== 'running') continue
     if (request.kind === 'move') {
-      moves.push(...request.moves.filter((move) => moveState(move, shards) === 'left'))
+      splits.push(...nextSplits(request, shards))
+      moves.push(
+        ...readyMoves(request, shards).filter((move) => moveState(move, shards) === 'left'),
+      )
     } else if (request.kind === 'split' && !isSplit(request, shards)) splits.push(request)
   }
   return { moves, splits }
@@ -58,9 +56,9 @@ export function progressOf({ request }: Task, shards: ShardMap): TaskProgress {
     case 'split':
       return { done: Number(isSplit(request, shards)), total: 1, dropped: 0 }
     case 'move': {
-      const states = request.moves.map((move) => moveState(move, shards))
+      const states = readyMoves(request, shards).map((move) => moveState(move, shards))
       const count = (of: string): number => states.filter((state) => state === of).length
-      return { done: count('done'), total: states.length, dropped: count('void') }
+      return { done: count('done'), total: request.moves.length, dropped: count('void') }
     }
   }
 }
@@ -116,8 +114,9 @@ function endOf(
     const { done, total } = progressOf(task, view.shards)
     return done < total ? undefined : { state: 'done', note: '' }
   }
+  if (splitsLeft(request, view.shards).length > 0) return undefined
   const dropped: TaskMove[] = []
-  for (const move of request.moves) {
+  for (const move of readyMoves(request, view.shards)) {
     const outcome = outcomeOf(move, task, view, operators)
     if (outcome === 'left') return undefined
     if (outcome === 'void') dropped.push(move)
@@ -171,7 +170,7 @@ export function replicasOn(shards: ShardMap, node: NodeId): number {
 }
 
 /** Whether a shard boundary exists at the requested token. */
-export function isSplit({ token }: RequestedSplit, shards: ShardMap): boolean {
+export function isSplit({ token }: ShardSplit, shards: ShardMap): boolean {
   const slot = shards.slotOf(token as Parameters<ShardMap['slotOf']>[0])
   return slot >= 0 && shards.startAt(slot) === token
 }

@@ -88,36 +88,46 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   balance: 1,
   allowSharedDomains: 0,
   reservationMaxMs: 5000,
-  splitMinBytes: 256 * MIB,
+  splitMinBytes: GIB,
   splitMaxBytes: 16 * GIB,
   loadSplitReplicas: 40,
   scatterWidth: 6,
   spreadLeaders: 0,
 })
 
-const FORMER_DEFAULTS: Settings = Object.freeze({
+/** The defaults of cluster version 11. A setting that a snapshot omits has this value. */
+export const IMPLIED_SETTINGS: Settings = Object.freeze({
   ...DEFAULT_SETTINGS,
+  splitMinBytes: 256 * MIB,
+})
+
+const FIRST_DEFAULTS: Settings = Object.freeze({
+  ...IMPLIED_SETTINGS,
   transactionParticipants: 64,
 })
 
 /** The defaults at a cluster version. They are replicated state, so older ones never change. */
 export function defaultSettingsAt(version: number): Settings {
-  return version < FEATURES.manyParticipants.since ? FORMER_DEFAULTS : DEFAULT_SETTINGS
+  if (version < FEATURES.manyParticipants.since) return FIRST_DEFAULTS
+  return version < FEATURES.fewShards.since ? IMPLIED_SETTINGS : DEFAULT_SETTINGS
 }
 
 /**
  * The settings after the cluster version has risen; undefined if they stay. A setting that has its
- * former default gets the new one.
+ * former default gets the new one, as far as `splitMaxBytes` allows.
  */
 export function upgradedSettings(
   settings: Settings,
   from: number,
   to: number,
 ): Settings | undefined {
-  const before = defaultSettingsAt(from).transactionParticipants
-  const after = defaultSettingsAt(to).transactionParticipants
-  if (before === after || settings.transactionParticipants !== before) return undefined
-  return { ...settings, transactionParticipants: after }
+  const [before, after] = [defaultSettingsAt(from), defaultSettingsAt(to)]
+  const names = (Object.keys(after) as (keyof Settings)[]).filter((name) => {
+    return before[name] !== after[name] && settings[name] === before[name]
+  })
+  if (names.length === 0) return undefined
+  const raised = { ...settings, ...Object.fromEntries(names.map((name) => [name, after[name]])) }
+  return { ...raised, splitMinBytes: Math.min(raised.splitMinBytes, raised.splitMaxBytes) }
 }
 
 /** The supported minimum and maximum of each setting. */
@@ -199,11 +209,11 @@ export function featureOfSetting(name: string): Feature {
 
 /**
  * The settings as a snapshot stores them. One that an earlier release lacks is omitted while it has
- * its default, so that the members of a mixed placement group write the same bytes.
+ * its implied value, so that the members of a mixed placement group write the same bytes.
  */
 export function storedSettings(settings: Settings): Partial<Settings> {
   const isStored = ([name, value]: [string, unknown]): boolean =>
-    !GATES.has(name) || value !== DEFAULT_SETTINGS[name as keyof Settings]
+    !GATES.has(name) || value !== IMPLIED_SETTINGS[name as keyof Settings]
   return Object.fromEntries(Object.entries(settings).filter(isStored))
 }
 

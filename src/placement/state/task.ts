@@ -12,6 +12,8 @@ export interface TaskMove {
   readonly shard: ShardId
   readonly from: NodeId | 0
   readonly to: NodeId
+  /** If the plan splits the shard first: a token of the part that moves. */
+  readonly token?: number
 }
 
 export type NodeOrShardRequest =
@@ -21,9 +23,14 @@ export type NodeOrShardRequest =
   | { readonly kind: 'remove'; readonly node: NodeId }
   /**
    * Executes exactly these moves. `plan` is the id of the plan shown to the administrator
-   * (plan-id.ts), or empty.
+   * (plan-id.ts), or empty. Shards are first split at the tokens `splits` (planned-splits.ts).
    */
-  | { readonly kind: 'move'; readonly plan: string; readonly moves: readonly TaskMove[] }
+  | {
+      readonly kind: 'move'
+      readonly plan: string
+      readonly splits?: readonly number[]
+      readonly moves: readonly TaskMove[]
+    }
   | { readonly kind: 'split'; readonly shard: ShardId; readonly token: number }
 
 export type TaskRequest =

@@ -3,8 +3,13 @@
  * all initial members have registered, and then creates the initial shards. Each step is triggered
  * by events instead of waiting for the next tick, to keep startup fast.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
+import { severalShardsEach } from '../../config/initial-shards.ts'
+import { fewestShards, ringShares } from '../../placement/balance/shard-count.ts'
+import { enforcedRule } from '../../placement/state/enforced-rule.ts'
+import { mayHoldReplicas } from '../../placement/state/nodes.ts'
 import type { PlacementCommand } from '../../placement/commands/command.ts'
 import { scatterBound } from '../../placement/state/scatter-width.ts'
 import type { NodeLog } from '../../base/node-log.ts'
@@ -54,9 +59,18 @@ export class ClusterBootstrap {
     if (cluster === undefined) return this.bootstrapCommand()
     if (view.shards.size > 0) return undefined
     const registered = view.nodes().filter(({ identity }) => identity !== '')
-    const { members, mayCreateShards } = this.options
+    const { members, initialShards, mayCreateShards } = this.options
     const isReady = registered.length >= members.length && mayCreateShards(replica)
     if (!isReady) return undefined
+    // Another count in the log is one that an earlier leader was given.
+    const isDefault =
+      initialShards === undefined && cluster.initialShards === severalShardsEach(members.length)
+    if (isDefault && hasFeature(view, 'fewShards')) {
+      const holders = view.nodes().filter((node) => mayHoldReplicas(node))
+      const shares = ringShares(holders, cluster.replicas, enforcedRule(view, cluster.replicas))
+      return { kind: 'create-fewest-shards', shards: fewestShards(shares) }
+    }
+    if (isDefault && this.options.isRaisingVersion()) return undefined
     const nodes = view.nodes().length
     if (scatterBound(view, nodes, cluster.replicas) > 0) return { kind: 'create-initial-copysets' }
     // The command for copysets passes its feature gate only once the raise has been applied.
@@ -71,7 +85,8 @@ export class ClusterBootstrap {
       at: clock.now(),
       clusterId,
       replicas,
-      initialShards,
+      // Members of earlier releases need a count, and use this one by default.
+      initialShards: initialShards ?? severalShardsEach(members.length),
       settings: {},
       members: members.map(({ node, address }) => ({
         id: nodeId(node),

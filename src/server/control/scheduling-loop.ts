@@ -108,7 +108,6 @@ export class SchedulingLoop {
       operators: machine.operators(),
       observations,
       tasks: machine.tasks(),
-      origin: cluster,
       now,
     })
     for (const command of this.last.commands) {

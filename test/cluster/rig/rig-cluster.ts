@@ -117,7 +117,7 @@ export class RigCluster {
   /** Adds a node that joins through the addresses in `join` when it is started. */
   addJoiningNode(listen: string, join: readonly string[], settings: Settings = {}): RigNode {
     const own = { ...COMMON, ...this.settings, ...settings, listen, join }
-    const config = resolveConfig(settingsOfFlags(own))
+    const config = resolveConfig(settingsOfFlags(withoutDefaults(own)))
     const node = new RigNode(config, this.time, this.network, this.random.fork())
     this.nodes.push(node)
     return node
@@ -285,5 +285,10 @@ function configOf(id: number, members: ReadonlyMap<number, string>, settings: Se
     ...COMMON,
     insecure: settings['tlsCa'] === undefined,
   }
-  return resolveConfig(settingsOfFlags(settings), settingsOfFlags(own))
+  return resolveConfig(settingsOfFlags(withoutDefaults({ ...own, ...settings })))
+}
+
+/** A setting with the value `default` has the default of the product, not that of the rig. */
+function withoutDefaults(settings: Settings): Settings {
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== 'default'))
 }

@@ -21,7 +21,7 @@ function rejected(reply: PlacementReply, error: ErrorCode, words: RegExp): void 
 }
 
 /** A cluster is bootstrapped at version 1. */
-const FIRST_DEFAULTS = { ...DEFAULT_SETTINGS, transactionParticipants: 64 }
+const FIRST_DEFAULTS = { ...DEFAULT_SETTINGS, transactionParticipants: 64, splitMinBytes: 2 ** 28 }
 
 describe('bootstrap', () => {
   it('creates the cluster with its members, settings and the default keyspace', () => {

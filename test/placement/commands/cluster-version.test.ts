@@ -8,6 +8,12 @@ import {
   versionOutlook,
   type VersionReport,
 } from '../../../src/placement/commands/cluster-version.ts'
+import {
+  defaultSettingsAt,
+  storedSettings,
+  upgradedSettings,
+  type Settings,
+} from '../../../src/placement/state/settings.ts'
 import { COMMAND_GATES, isKnownTo } from '../../../src/placement/commands/feature-gates.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { registerCommand, send, started, type CommandOf } from '../sample-commands.ts'
@@ -135,5 +141,26 @@ describe('a placement command', () => {
     assert(isKnownTo(RELEASE.supported.newest, 'set-cluster-version'))
     assert(!isKnownTo(1, 'set-cluster-version'))
     assert(!isKnownTo(9, 'toString'))
+  })
+})
+
+describe('the first split size', () => {
+  const MIB = 2 ** 20
+  const raised = (changes: Partial<Settings>): Settings => {
+    const settings = { ...defaultSettingsAt(11), ...changes }
+    return upgradedSettings(settings, 11, 12) ?? settings
+  }
+
+  it('rises with cluster version 12, unless it was set or the largest size is lower', () => {
+    const sizes = [{}, { splitMinBytes: 128 * MIB }, { splitMaxBytes: 256 * MIB }].map(raised)
+    assert.deepEqual(
+      sizes.map(({ splitMinBytes }) => splitMinBytes / MIB),
+      [1024, 128, 256],
+    )
+  })
+
+  it('is stored in a snapshot only if it differs from that of earlier releases', () => {
+    assert.equal(storedSettings(defaultSettingsAt(11)).splitMinBytes, undefined)
+    assert.equal(storedSettings(raised({})).splitMinBytes, 1024 * MIB)
   })
 })

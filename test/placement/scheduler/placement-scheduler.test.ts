@@ -65,6 +65,21 @@ const reportOf = (changes: Partial<ShardReport>): ShardReport => ({
 const allHealthy = (count: number) =>
   new Map(Array.from({ length: count }, (_, index) => [nodeId(index + 1), HEALTHY] as const))
 
+/** What is blocked after node 1 of three has been short of CPU for a minute. */
+function codesAfterShortage(machine: PlacementMachine, shards: Observations['shards']): string[] {
+  const nodes = new Map(
+    [...allHealthy(3)].map(([id, report]) => {
+      const busy = id === 1 ? 1 : 0
+      return [id, { ...report, cpuLoad: { busy, spare: 1 - busy } }]
+    }),
+  )
+  const scheduler = new PlacementScheduler()
+  for (let second = 1; second < 61; second += 10) {
+    assert.deepEqual(decide(machine, second, { shards, nodes }, scheduler).codes, [])
+  }
+  return decide(machine, 61, { shards, nodes }, scheduler).codes
+}
+
 const holdersOf = (machine: PlacementMachine, node: number) =>
   [...machine.view.shards.descriptors()].filter(({ replicas }) =>
     replicas.some((place) => place.node === nodeId(node)),
@@ -300,7 +315,7 @@ describe('the placement scheduler', () => {
     assert.equal(send(machine, add).kind, 'operator')
   })
 
-  it('splits shards that are too large or have been hot for a minute', () => {
+  it('splits shards that are too large or whose leader has been short of CPU for a minute', () => {
     const machine = cluster(3)
     const middle = loadMiddle([10, 20, 30, 40])
     const shards = new Map([
@@ -313,7 +328,7 @@ describe('the placement scheduler', () => {
       first.adds.map(({ request }) => request),
       [{ kind: 'split', token: 30 }],
     )
-    assert.deepEqual(decide(machine, 61, { shards }, scheduler).codes, ['HOT_TOKEN'])
+    assert.deepEqual(codesAfterShortage(machine, new Map([...shards].slice(1))), ['HOT_TOKEN'])
   })
 
   it('does not split a hot shard if moving leaders can spread the load', () => {
@@ -321,12 +336,10 @@ describe('the placement scheduler', () => {
     const decideWith = (count: number): readonly string[] => {
       const ids = Array.from({ length: count }, (_, index) => shardId(index + 1))
       const shards = new Map(ids.map((id) => [id, reportOf({ load: 1e6 })]))
-      const scheduler = new PlacementScheduler()
-      decide(machine, 1, { shards, nodes: allHealthy(3) }, scheduler)
-      return decide(machine, 61, { shards, nodes: allHealthy(3) }, scheduler).codes
+      return codesAfterShortage(machine, shards)
     }
-    assert.deepEqual(decideWith(7), [], 'each is less than half of what a node serves')
-    assert.deepEqual(decideWith(5), ['HOT_TOKEN'])
+    assert.deepEqual(decideWith(4), [], 'each is a small part of what its leader serves')
+    assert.deepEqual(decideWith(3), ['HOT_TOKEN'])
   })
 
   it('replans rebalancing if the last plan makes no progress', () => {

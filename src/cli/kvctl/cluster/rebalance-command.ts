@@ -23,7 +23,7 @@ export function addRebalanceCommand(program: KvctlCommand): void {
   program
     .command('rebalance')
     .description('distribute replicas evenly over the nodes')
-    .option('--plan', 'show the planned moves and the id of the plan')
+    .option('--plan', 'show the planned splits and moves, and the id of the plan')
     .option('--apply <plan>', 'apply the plan with this id')
     .option('--now', 'make a plan and apply it at once')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')

@@ -7,7 +7,11 @@ export type Move = wire.PlannedMove.$Properties
 
 export const MOVES: Layout<Move> = {
   columns: [
-    { title: 'shard', text: shardText, right: true },
+    {
+      title: 'shard',
+      text: (move) => `${move.token ? 'part of ' : ''}${shardText(move)}`,
+      right: true,
+    },
     {
       title: 'from node',
       text: ({ from, removes }) => (from ? String(from) : removes ? 'any' : ''),
@@ -20,12 +24,13 @@ export const MOVES: Layout<Move> = {
     },
     { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
   ],
-  data: ({ shard, from, to, bytes, removes }) => ({
+  data: ({ shard, from, to, bytes, removes, token }) => ({
     shard,
     from,
     to,
     bytes,
     ...(removes ? { removes } : {}),
+    ...(token ? { token } : {}),
   }),
   name: ({ shard }) => String(shard),
   empty: 'no replicas need to move',

@@ -1,4 +1,5 @@
 /** Prints the plan or the state of a task, and waits for the task if `--wait` is given. */
+import { addTo } from '../../../base/maps.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
@@ -53,6 +54,7 @@ export function printPlanned(
     printWarnings(output, planned)
     return
   }
+  printSplits(output, planned)
   if (plan) output.list({ ...MOVES, rows: moves ?? [] })
   if (moves?.length) {
     const count = moves.length === 1 ? '1 replica' : `${moves.length} replicas`
@@ -64,6 +66,17 @@ export function printPlanned(
   if (plan) output.line(nextText(planned, output))
   else if (task != null)
     output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
+}
+
+function printSplits(output: Output, { splits }: Planned): void {
+  const parts = new Map<number, number>()
+  for (const { shard } of splits ?? []) parts.set(shard ?? 0, (parts.get(shard ?? 0) ?? 1) + 1)
+  const shards = new Map<number, number[]>()
+  for (const [shard, count] of parts) addTo(shards, count, shard)
+  for (const [count, ids] of shards) {
+    const subject = ids.length === 1 ? 'shard' : 'each of the shards'
+    output.line(`split ${subject} ${ids.sort((a, b) => a - b).join(', ')} into ${count} parts`)
+  }
 }
 
 function printPeers(output: Output, { peersBefore, peersAfter, moves }: Planned): void {
@@ -99,7 +112,7 @@ function failuresText(planned: Planned): string {
 }
 
 function plannedData(planned: Planned, isDone: boolean): object {
-  const { task, existed, nothing, plan, bytes, moves } = planned
+  const { task, existed, nothing, plan, bytes, moves, splits } = planned
   const { failuresBefore, failuresDuring, failuresAfter, peersBefore, peersAfter } = planned
   return {
     task: task?.id,
@@ -113,6 +126,7 @@ function plannedData(planned: Planned, isDone: boolean): object {
     failuresDuring,
     failuresAfter,
     ...(peersBefore ? { peersBefore, peersAfter } : {}),
+    ...(splits?.length ? { splits: splits.map(({ shard, token }) => ({ shard, token })) } : {}),
     moves: (moves ?? []).map(MOVES.data),
     warnings: planned.warnings ?? [],
   }

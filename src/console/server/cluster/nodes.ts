@@ -61,6 +61,7 @@ export async function previewRebalance({ admin, hints }: Source): Promise<Rebala
   const moves = planned.moves ?? []
   return {
     nothing: shortened(planned.nothing ?? ''),
+    splitCount: planned.splits?.length ?? 0,
     moveCount: moves.length,
     moves: moves.slice(0, MOVES_SHOWN).map(({ shard, from, to, bytes }) => {
       return { shard: shard ?? 0, from: from ?? 0, to: to ?? 0, bytes: bytes ?? 0 }

@@ -44,6 +44,7 @@ function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: Rebalan
     <>
       <Facts
         facts={[
+          ['Splits', count(plan.splitCount)],
           ['Moves', count(moveCount)],
           ['To copy', bytes(plan.bytes)],
           ['Estimated time', duration(plan.seconds)],

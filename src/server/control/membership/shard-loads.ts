@@ -4,17 +4,12 @@
  */
 import type { Clock } from '../../../base/clock.ts'
 import type { ShardId } from '../../../base/ids.ts'
-import { loadMiddle } from '../../../placement/scheduler/load-middle.ts'
+import { loadMiddle, SPLIT_LOAD_MIN } from '../../../placement/scheduler/load-middle.ts'
 import type { KvReplica } from '../../store/replica/kv-replica.ts'
 
 /** Requests per second below which a shard counts as idle. */
 const LOAD_MIN = 50
 const STEP = 1.25
-/**
- * Requests per second from which a split token is computed. Below it, a shard is never split by
- * load.
- */
-const SPLIT_LOAD_MIN = 1000
 
 export interface ShardLoad {
   /** Requests per second, rounded. */

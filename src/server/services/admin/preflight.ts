@@ -75,7 +75,7 @@ export function requireShard({ view }: Node['cluster'], id: ShardId): Descriptor
 }
 
 /** `to` is 0 if the scheduler chooses the destination later. */
-type Move = Omit<TaskMove, 'to'> & { readonly to: NodeId | 0 }
+type Move = Omit<TaskMove, 'to'> & { readonly to: NodeId | 0; readonly fraction?: number }
 
 /**
  * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
@@ -88,8 +88,9 @@ export function estimateMoves(
   warnings: readonly string[] = [],
 ): wire.PlannedTask.$Properties {
   const { view, observations, snapshotRate, hosts } = input
-  const planned = moves.map(({ shard, from, to }) => {
-    return { shard, from, to, bytes: copyBytesOf(observations.shards.get(shard)) }
+  const planned = moves.map(({ shard, from, to, token, fraction = 1 }) => {
+    const bytes = Math.round(copyBytesOf(observations.shards.get(shard)) * fraction)
+    return { shard, from, to, bytes, ...(token === undefined ? {} : { token }) }
   })
   const changes = moves.flatMap(({ shard, from }) => {
     const descriptor = view.descriptorOf(shard)

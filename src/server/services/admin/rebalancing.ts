@@ -7,10 +7,16 @@
 import { sleep } from '../../../base/sleep.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { balanceMoves, scatterWidths } from '../../../placement/scheduler/balance-scheduler.ts'
+import {
+  balancePlan,
+  maySplitForBalance,
+  scatterWidths,
+} from '../../../placement/scheduler/balance-scheduler.ts'
+import type { BalancePlan } from '../../../placement/balance/plan-splits.ts'
+import { splitsLeft } from '../../../placement/state/planned-splits.ts'
 import { scatterBound } from '../../../placement/state/scatter-width.ts'
 import { planDifference, planId } from '../../../placement/scheduler/plan-id.ts'
-import { TASK_MOVES_MAX, type TaskMove } from '../../../placement/state/task.ts'
+import { TASK_MOVES_MAX } from '../../../placement/state/task.ts'
 import type { PlacementWork } from '../../../placement/scheduler/placement-work.ts'
 import type { Node } from '../../node/node.ts'
 import { estimateMoves, loadPlanningInput, silentText, type PlanningInput } from './preflight.ts'
@@ -21,8 +27,7 @@ import { replicasOn } from '../../../placement/scheduler/task-progress.ts'
 /** Number of recent plans that are cached. */
 const RECENT_PLANS_MAX = 16
 
-interface Plan {
-  readonly moves: readonly TaskMove[]
+interface Plan extends BalancePlan {
   /** Undefined if the scatter width is not bounded. */
   readonly peers: Pick<wire.PlannedTask.$Properties, 'peersBefore' | 'peersAfter'> | undefined
   readonly warnings: readonly string[]
@@ -52,10 +57,15 @@ export class Rebalancing {
     const shown = this.recentPlans.get(apply)
     const isCurrent = shown?.peers !== undefined && shown.layout === layoutOf(input, work)
     const current = isCurrent ? shown : await this.plan(input, work)
-    const { moves, peers, warnings } = current
-    const plan = moves.length === 0 ? '' : planId(moves)
+    const { moves, splits, peers, warnings } = current
+    const plan = moves.length === 0 ? '' : planId(moves, splits)
     const outages = outageWarnings(input)
-    const planned = { ...estimateMoves(moves, input, [...outages, ...warnings]), ...peers, plan }
+    const planned = {
+      ...estimateMoves(moves, input, [...outages, ...warnings]),
+      ...peers,
+      plan,
+      splits: splitsLeft(current, input.view.shards),
+    }
     if (apply === '') {
       this.remember(plan, current)
       const why =
@@ -72,7 +82,7 @@ export class Rebalancing {
       return { planned, changed: true, gone: [...gone], added: [...added] }
     }
     const at = node.clock.now()
-    const request = { kind: 'move', plan, moves } as const
+    const request = { kind: 'move', plan, moves, splits } as const
     const task = await proposeTask(node, { kind: 'task-add', at, by, request })
     return { planned: { ...planned, task: taskInfo(task), existed: task.createdAt !== at } }
   }
@@ -89,20 +99,21 @@ export class Rebalancing {
       observed: observations.shards,
       scatterWidth,
       regroupingMoves: TASK_MOVES_MAX,
+      maySplit: maySplitForBalance(view, hosts),
       version: view.version,
       now: this.node.clock.peek(),
     }
-    const all = await this.resultOf(balanceMoves(input))
+    const { splits, moves: all } = await this.resultOf(balancePlan(input))
     const moves = all.slice(0, TASK_MOVES_MAX)
     const left = all.length - moves.length
     const warnings = left > 0 ? [`${left} more moves do not fit in one plan; plan again later`] : []
-    if (scatterWidth === 0) return { moves, peers: undefined, warnings, layout }
+    if (scatterWidth === 0) return { moves, splits, peers: undefined, warnings, layout }
     const { before, after } = await this.resultOf(scatterWidths(input, moves))
     if (after > scatterWidth) {
       const why = whyTooManyPeers(scatterWidth, replicas, moves.length > 0)
       warnings.push(`the peers per node stay above scatterWidth, which is ${scatterWidth}: ${why}`)
     }
-    return { moves, peers: { peersBefore: before, peersAfter: after }, warnings, layout }
+    return { moves, splits, peers: { peersBefore: before, peersAfter: after }, warnings, layout }
   }
 
   /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
