@@ -13,8 +13,11 @@ import { VALUE_BYTES_MAX, type LoadableSystem } from './compare/system.ts'
 import { Cgroup } from './lib/cgroup.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { diskReadBytes, settled } from './lib/process-usage.ts'
-import { machineText, shown, shownSpread, table } from './lib/report.ts'
+import { shown, shownSpread, table } from './lib/report.ts'
 import { latenciesOf, median, percentileMs, ratios, sum } from './lib/statistics.ts'
+import { checkTargets, NO_WORSE, type Target } from './lib/targets.ts'
+import { Pages } from './publish/pages.ts'
+import { conditions } from './publish/settings.ts'
 
 const flags = parseFlags('disk', {
   keys: [700_000, 'keys to load'],
@@ -23,8 +26,10 @@ const flags = parseFlags('disk', {
   rounds: [3, 'runs per store and workload'],
   seconds: [5, 'measured duration of each run'],
   against: ['', 'another built checkout to compare with, instead of etcd'],
+  publish: [false, 'write the table into docs/performance.md'],
 })
 if (flags.valueBytes > VALUE_BYTES_MAX) refuse(`--value-bytes must be at most ${VALUE_BYTES_MAX}`)
+if (flags.publish && flags.against !== '') refuse('--publish compares with etcd: omit --against')
 if (flags.against === '' && installedEtcd() === undefined) refuse(ETCD_NEEDED)
 
 const MIB = 2 ** 20
@@ -73,6 +78,8 @@ async function takeTurn(system: LoadableSystem, measure: Measure): Promise<Turn>
   return { ...block, diskKib: (readBytes() - before) / block.operations / 1024 }
 }
 
+const requirements: Target[] = []
+
 async function compare(systems: readonly LoadableSystem[], measure: Measure): Promise<string[]> {
   const turns = systems.map((): Turn[] => [])
   for (let round = 0; round < flags.rounds; round++) {
@@ -82,17 +89,19 @@ async function compare(systems: readonly LoadableSystem[], measure: Measure): Pr
   }
   const both = (figure: (turn: Turn) => number): string =>
     turns.map((each) => shown(Math.round(median(each.map(figure))))).join(' / ')
+  const ratio = ratios(turns[0]!, turns[1]!, ({ rate }) => rate)
+  requirements.push([`${measure.workload}: rate / the other build's`, median(ratio), '≥', NO_WORSE])
   return [
     measure.workload,
     both(({ rate }) => rate),
-    shownSpread(ratios(turns[0]!, turns[1]!, ({ rate }) => rate)),
+    shownSpread(ratio),
     turns.map((each) => shown(percentileMs(latenciesOf(each), 99))).join(' / '),
     both(({ serverMicros }) => serverMicros),
     both(({ diskKib }) => diskKib),
   ]
 }
 
-const options = { flags: ['--memory', `${flags.mib}MiB`] }
+const options = { shards: 'default', flags: ['--memory', `${flags.mib}MiB`] } as const
 const startPeer =
   flags.against === '' ? startEtcd : () => startOtherBuild(flags.against, false, options)
 const systems: LoadableSystem[] = []
@@ -104,9 +113,12 @@ try {
   const rows = [await compare(systems, PUTS), await compare(systems, GETS)]
   const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB`
   const { name, version } = systems[1]!
-  console.log(`${name} ${version}; ${size}; ${machineText()}\n`)
+  const about = conditions(`${name} ${version}`, size, `${flags.rounds} × ${flags.seconds} s`)
   const titles = ['ops/s', 'ratio', 'p99 ms', 'server CPU µs/op', 'KiB read from disk per op']
-  console.log(table([`RingKV / ${name}`, ...titles], rows))
+  const results = table([`RingKV / ${name}`, ...titles], rows)
+  if (flags.publish) await new Pages('.', '.').write('disk', about, results)
+  else console.log(`${about}\n\n${results}`)
+  if (flags.against !== '') checkTargets({ requirements })
 } finally {
   for (const system of systems) await system.stop()
 }

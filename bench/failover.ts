@@ -8,35 +8,54 @@
  * Isolation requires root and `ip` (network namespaces), and is skipped with a notice otherwise.
  * Exits with 1 if an outage exceeds its limit: p50 0.9 s, p99 1.5 s and max 3 s.
  */
+import { resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../src/cli/kvbench/histogram.ts'
 import { keysIn } from '../test/e2e/harness/keys.ts'
 import { namespacesAllowed } from '../test/e2e/harness/namespaces.ts'
 import { GatewayPuts } from '../test/e2e/harness/probes.ts'
+import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { inTurns } from './compare/measure.ts'
 import { startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { shown } from './lib/report.ts'
+import { shown, table } from './lib/report.ts'
 import { percentileMs } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
+import { Pages } from './publish/pages.ts'
+import { conditions, shardsText } from './publish/settings.ts'
 
-const { rounds, nodes, shards } = parseFlags('failover', {
+const { rounds, nodes, shards, against, publish } = parseFlags('failover', {
   rounds: [10, 'rounds of each fault'],
   nodes: [3, 'nodes of the cluster'],
-  shards: [32, 'shards of the cluster'],
+  shards: [0, 'shards of the cluster; 0 = the default'],
+  against: ['', 'another built checkout, whose cluster takes turns with this one'],
+  publish: [false, 'write the table into docs/performance.md'],
 })
 const WARM_UP_MS = 2_000
 const FAULT_MS = 4_000
+/** Election timeouts are random, so the medians of a few rounds differ by up to this factor. */
+const NOISE = 1.25
 
 const FAULTS = ['kill', 'pause', 'isolate'] as const
 const namespaces = namespacesAllowed()
 if (!namespaces) console.log('network namespaces are unavailable: skipping isolation')
 const faults = FAULTS.filter((fault) => fault !== 'isolate' || namespaces)
-const cluster = await startCluster({ nodes, shards, namespaces })
-const keys: string[] = []
+
+interface Subject {
+  readonly name: string
+  readonly cluster: Cluster
+  /** A key of each shard. */
+  readonly keys: string[]
+  readonly outages: ReadonlyMap<(typeof FAULTS)[number], Histogram>
+}
 
 /** Returns the outage in milliseconds, as seen by the SDK and through each surviving gateway. */
-async function outagesOf(fault: (typeof FAULTS)[number]): Promise<number[]> {
+async function outagesOf(
+  { cluster, keys }: Subject,
+  fault: (typeof FAULTS)[number],
+): Promise<number[]> {
   const infos = await cluster.node(1).admin.list('nodes')
   const victim = cluster.node(infos.toSorted((a, b) => b.leaders! - a.leaders!)[0]!.id!)
   const others = cluster.nodes.filter((node) => node !== victim)
@@ -58,23 +77,56 @@ async function outagesOf(fault: (typeof FAULTS)[number]): Promise<number[]> {
   return samples.map(({ latencies }) => percentileMs(latencies, 100))
 }
 
-const outages = new Map(faults.map((fault) => [fault, newHistogram()]))
-try {
+const subjects: Subject[] = []
+
+async function start(name: string, more: { readonly program?: string } = {}): Promise<void> {
+  const cluster = await startCluster({ nodes, shards: shards || 'default', namespaces, ...more })
+  const keys: string[] = []
+  const outages = new Map(faults.map((fault) => [fault, newHistogram()]))
+  subjects.push({ name, cluster, keys, outages })
   for (const shard of await cluster.shardIds()) keys.push(...(await keysIn(cluster, shard, 'p', 1)))
+}
+
+try {
+  await start('RingKV')
+  if (against !== '') await start('other build', { program: resolve(against, 'dist/cli/kvd.js') })
   for (let round = 1; round <= rounds; round++) {
-    for (const [fault, all] of outages) {
-      const times = await outagesOf(fault)
-      for (const ms of times) recordMicros(all, ms * 1000)
-      console.log(`round ${round}, ${fault}: SDK and gateways ${times.map(shown).join('; ')} ms`)
+    for (const fault of faults) {
+      for (const subject of inTurns(subjects, round)) {
+        const times = await outagesOf(subject, fault)
+        for (const ms of times) recordMicros(subject.outages.get(fault)!, ms * 1000)
+        const title = `round ${round}, ${fault}, ${subject.name}`
+        console.log(`${title}: SDK and gateways ${times.map(shown).join('; ')} ms`)
+      }
     }
   }
 } finally {
-  await cluster.destroy()
+  for (const { cluster } of subjects) await cluster.destroy()
+}
+const [{ outages, keys }, other] = subjects as [Subject, Subject?]
+if (publish) {
+  const rows = [...outages].map(([fault, all]) => [
+    fault,
+    percentileMs(all, 50),
+    percentileMs(all, 100),
+  ])
+  await new Pages('.', '.').write(
+    'failover',
+    conditions(`${nodes} nodes`, shardsText(keys.length), `${rounds} rounds`),
+    table(['fault', 'median outage, ms', 'longest, ms'], rows),
+  )
 }
 checkTargets({
-  requirements: [...outages].flatMap(([fault, all]): Target[] => [
-    [`${fault}: median outage, ms`, percentileMs(all, 50), '≤', 900],
-    [`${fault}: p99`, percentileMs(all, 99), '≤', 1500],
-    [`${fault}: longest`, percentileMs(all, 100), '≤', 3000],
-  ]),
+  requirements: [...outages].flatMap(([fault, all]): Target[] => {
+    const [middle, theirs] = [percentileMs(all, 50), other?.outages.get(fault)]
+    const relative = (base: Histogram): Target => {
+      return [`${fault}: median / the other build's`, middle / percentileMs(base, 50), '≤', NOISE]
+    }
+    return [
+      [`${fault}: median outage, ms`, middle, '≤', 900],
+      [`${fault}: p99`, percentileMs(all, 99), '≤', 1500],
+      [`${fault}: longest`, percentileMs(all, 100), '≤', 3000],
+      ...(theirs === undefined ? [] : [relative(theirs)]),
+    ]
+  }),
 })

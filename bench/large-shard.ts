@@ -1,7 +1,7 @@
 /**
  * Takes one large shard through its life on four real nodes, under a constant load of writes: it is
  * moved, repaired after the loss of a node, checked, backed up and split. For each phase it prints
- * the peak resident memory of the nodes and the latency of the writes. Run it at two sizes to see
+ * the CPU time and peak resident memory of the nodes, and the latency of the writes. Run it at two sizes to see
  * whether memory grows with the shard.
  *
  * Exits with 1 if a write fails, if a transfer has to start over, if the replicas differ, or if a
@@ -18,7 +18,7 @@ import type { ClusterNode } from '../test/e2e/harness/real-cluster.ts'
 import { pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
-import { residentMib } from './lib/process-usage.ts'
+import { cpuSeconds, residentMib } from './lib/process-usage.ts'
 import { shown, table } from './lib/report.ts'
 import { percentileMs, sum } from './lib/statistics.ts'
 import { checkTargets } from './lib/targets.ts'
@@ -97,6 +97,7 @@ try {
   const [filler, value] = [randomBytes(flags.valueBytes), randomBytes(flags.putBytes)]
   const phase = async (title: string, work: () => Promise<unknown>): Promise<void> => {
     const startMs = performance.now()
+    const cpuBefore = new Map(pidsOf(cluster).map((pid) => [pid, cpuSeconds(pid)]))
     let [nodeMib, commandMib] = [0, 0]
     const sampler = setInterval(() => {
       nodeMib = Math.max(nodeMib, largestMib(pidsOf(cluster)))
@@ -110,10 +111,11 @@ try {
       clearInterval(sampler)
     }
     const seconds = (performance.now() - startMs) / 1000
+    const cpu = sum(pidsOf(cluster).map((pid) => cpuSeconds(pid) - cpuBefore.get(pid)!))
     const { latencies, errors } = await load.finished()
     failures.push(...errors)
     const memory = [nodeMib, commandMib].map(Math.round)
-    rows.push([title, seconds, ...memory, percentileMs(latencies, 99), errors.length])
+    rows.push([title, seconds, cpu, ...memory, percentileMs(latencies, 99), errors.length])
     console.log(`${title}: ${shown(seconds)} s, ${memory[0]!} MiB`)
   }
 
@@ -149,7 +151,7 @@ try {
   await phase('back up', () => kvctl('backup create backups'))
   await phase('split', () => kvctl('shard split 1').then(() => pause(10_000)))
 
-  const titles = ['phase', 'seconds', 'node MiB', 'kvctl MiB', 'put p99 ms', 'failed']
+  const titles = ['phase', 'seconds', 'node CPU s', 'node MiB', 'kvctl MiB', 'put p99 ms', 'failed']
   console.log(`\n${table(titles, rows)}`)
   console.log(`\nwrites were slowed ${logLines('writes are slowed until')} times`)
   for (const text of new Set(failures.map(String))) console.log(text)

@@ -43,6 +43,7 @@ const UNREAD_GETS = 8
 
 const cluster = await startCluster({
   api: true,
+  shards: 'default',
   flags: ['--memory', `${values.memory}MiB`],
   ...(values.program !== '' && { program: values.program }),
 })

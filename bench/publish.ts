@@ -7,17 +7,15 @@
  */
 import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
-import { runBlock } from './compare/measure.ts'
 import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
-import type { LoadableSystem } from './compare/system.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
-import { settled } from './lib/process-usage.ts'
 import { shown } from './lib/report.ts'
 import { failed } from './lib/targets.ts'
 import { publishComparison } from './publish/comparison.ts'
 import { publishCost } from './publish/cost.ts'
 import { Pages } from './publish/pages.ts'
-import { loadedKeys, type Settings } from './publish/settings.ts'
+import { prepare, step } from './publish/prepare.ts'
+import type { Settings } from './publish/settings.ts'
 import { publishRoundTrips, publishTransfers } from './publish/transactions.ts'
 import { publishYcsb } from './publish/ycsb.ts'
 
@@ -34,7 +32,7 @@ const { parts, into, ...flags } = parseFlags('publish', {
   rounds: [LEAST.rounds, 'runs per store and workload in the comparison and the transfers'],
   roundSeconds: [LEAST.roundSeconds, 'measured duration of each of those'],
   samples: [LEAST.samples, 'runs of each operation for the round trips'],
-  shards: [[12, 48, 384], 'shard counts for the cost on three nodes'],
+  shards: [[12, 48, 384], 'further shard counts for the cost on three nodes'],
   nodes: [[3, 6], 'node counts for the cost with the default number of shards'],
   into: ['', 'write copies of the pages into this directory, and leave the repository unchanged'],
 })
@@ -55,31 +53,10 @@ if (parts.some((part) => ETCD_PARTS.includes(part)) && installedEtcd() === undef
   refuse(ETCD_NEEDED)
 const pages = new Pages('.', into || '.')
 
-async function step(title: string, work: () => Promise<unknown>): Promise<void> {
-  console.error(`${shown(Math.round(process.uptime()))} s: ${title}`)
-  await work()
-}
-
-/** Fills the caches. V8 optimizes the code of each workload separately, also in this client. */
-async function warmUp(system: LoadableSystem): Promise<void> {
-  const [keys, ms] = [loadedKeys(settings), settings.warmUp * 1000]
-  await runBlock(system, { workload: 'put', inFlight: 256, ...keys }, ms, 0)
-  await runBlock(system, { workload: 'get', inFlight: 256, ...keys }, ms / 2, 0)
-  await runBlock(system, { workload: 'transfer', inFlight: 64 }, ms, 0)
-}
-
-/** The restart matters to etcd: a bulk load enlarges a buffer that its reads copy. */
-async function prepare(system: LoadableSystem): Promise<void> {
-  await step(`loading ${system.name}`, () => system.load(settings.keys))
-  await step('restarting', () => system.restart())
-  await step('settling', () => settled(system.pids))
-  await step('warming up', () => warmUp(system))
-}
-
 async function publishComparisonWith(ringKv: RingKvSystem): Promise<void> {
   const etcd = (await startEtcd())!
   try {
-    await prepare(etcd)
+    await prepare([etcd], settings)
     await step('comparison', () => publishComparison(ringKv, etcd, settings, pages))
   } finally {
     await etcd.stop()
@@ -87,9 +64,9 @@ async function publishComparisonWith(ringKv: RingKvSystem): Promise<void> {
 }
 
 async function publishLoaded(): Promise<void> {
-  const ringKv = await startRingKv()
+  const ringKv = await startRingKv({ shards: 'default' })
   try {
-    await prepare(ringKv)
+    await prepare([ringKv], settings)
     // YCSB comes first, so that its scans do not depend on whether the comparison has run.
     if (parts.includes('ycsb')) {
       await step('YCSB', () => publishYcsb(ringKv, settings, pages)).catch(failed)

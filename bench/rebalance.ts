@@ -21,7 +21,7 @@ const { keys, seconds, out } = parseFlags('rebalance', {
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
 })
 
-const cluster = await startCluster()
+const cluster = await startCluster({ shards: 'default' })
 
 async function kvbench(line: string, ...more: string[]): Promise<Summary> {
   const words = `mixed --keys ${keys} -o json --endpoints ${cluster.endpoints.join()} ${line}`

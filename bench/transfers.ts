@@ -1,15 +1,12 @@
 /**
  * The cost of crossing shards: transfers per second and the servers' CPU time beside etcd's,
- * between any two keys, between two keys with one tag, and on a cluster with one shard.
+ * with the default shards, and on twelve: between any two keys, and between two with one tag.
  */
 import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { median } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
 import { measureTransfers, relative, transfersTable } from './transfers/measure.ts'
-
-/** The rates of the first two layouts, relative to etcd's. */
-const AIMS = [0.45, 1]
 
 const flags = parseFlags('transfers', {
   rounds: [9, 'runs per layout'],
@@ -20,8 +17,7 @@ if (!Number.isInteger(flags.rounds)) refuse('--rounds must be a whole number')
 if (installedEtcd() === undefined) refuse(ETCD_NEEDED)
 const layouts = await measureTransfers(flags)
 console.log(transfersTable(layouts))
-const aims = AIMS.map((aim, at): Target => {
-  const layout = layouts[at]!
-  return [`${layout.name}: rate / etcd's`, median(relative(layout, 'rate')), '≥', aim]
+const aims = layouts.map((layout): Target => {
+  return [`${layout.name}: rate / etcd's`, median(relative(layout, 'rate')), '≥', 1]
 })
 checkTargets({ aims })

@@ -168,7 +168,8 @@ export async function startRingKv(
     },
     directory: cluster.directory,
     restart: async (whileStopped) => {
-      cluster.shards = (await admin.call('Status')).shards
+      // Shards may have split.
+      cluster.shards = 0
       await Promise.all(cluster.nodes.map((node) => node.stop()))
       whileStopped?.()
       await cluster.revive()

@@ -7,7 +7,7 @@ import { startLoad } from './load.ts'
 const VALUE = 'x'.repeat(256)
 const FILL_IN_FLIGHT = 256
 
-/** Starts three nodes that serve metrics, with the default number of shards. */
+/** Starts three nodes that serve metrics, with four shards per node unless `shards` is given. */
 export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const shards = severalShardsEach(options.nodes ?? 3)
   return Cluster.start({ shards, metrics: true, ...options })

@@ -7,6 +7,9 @@ import { table } from './report.ts'
 
 export type Target = readonly [title: string, value: number, relation: '≤' | '≥', bound: number]
 
+/** The least ratio of two rates that counts as no worse, given the noise between rounds. */
+export const NO_WORSE = 0.9
+
 export interface Targets {
   readonly requirements?: readonly Target[]
   readonly aims?: readonly Target[]

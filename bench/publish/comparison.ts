@@ -12,9 +12,16 @@ import { attemptsPerCommit } from '../compare/report.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
 import type { System } from '../compare/system.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
-import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
+import { latenciesOf, median, percentileMs, ratios, sum } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'
-import { conditions, layoutOf, loadedKeys, uncountedMs, type Settings } from './settings.ts'
+import {
+  conditions,
+  layoutOf,
+  loadedKeys,
+  shardsText,
+  uncountedMs,
+  type Settings,
+} from './settings.ts'
 
 const PLOTTED_IN_FLIGHT = 256
 
@@ -25,13 +32,15 @@ interface Result {
   readonly etcd: readonly Block[]
 }
 
-function measuresOf(settings: Settings): Record<string, Measure> {
+/** Not compared with etcd, whose rate of gets keeps falling while puts take turns with them. */
+export const GETS: Measure = { workload: 'get', inFlight: 256 }
+
+export function measuresOf(settings: Pick<Settings, 'keys'>): Record<string, Measure> {
   const keys = loadedKeys(settings)
   return {
     'Put, 1 in flight': { workload: 'put', inFlight: 1, ...keys },
     'Put, 16 in flight': { workload: 'put', inFlight: 16, ...keys },
     'Put, 256 in flight': { workload: 'put', inFlight: 256, ...keys },
-    'Linearizable get, 256 in flight': { workload: 'get', inFlight: 256, ...keys },
     'Read-modify-write of one key, 64 callers': { workload: 'rmw', inFlight: 64 },
   }
 }
@@ -77,10 +86,14 @@ async function write(
     costTable(results),
     pages.plot('latency', chart),
   )
+  const shards = sum(await ringKv.leaders())
   await pages.write(
     'headline',
-    `Operations per second with ${shown(settings.keys)} keys, in RingKV ${VERSION}. The ratio is the median of ${results[0]!.own.length} rounds, with their range.`,
-    table(['Workload', 'RingKV', `etcd ${etcd.version}`, 'Ratio'], results.map(headlineRow)),
+    `Operations per second with ${shown(settings.keys)} keys, in RingKV ${VERSION} with ${shardsText(shards)}. The ratio is the median of ${results[0]!.own.length} rounds, with their range.`,
+    table(
+      ['Workload', 'RingKV', `etcd ${etcd.version}`, 'Ratio', 'p99 ms, RingKV / etcd'],
+      results.map(headlineRow),
+    ),
   )
 }
 
@@ -114,7 +127,13 @@ function costTable(results: readonly Result[]): string {
 }
 
 function headlineRow(result: Result): string[] {
-  return [result.title, shown(rateOf(result.own)), shown(rateOf(result.etcd)), ratioOf(result)]
+  return [
+    result.title,
+    shown(rateOf(result.own)),
+    shown(rateOf(result.etcd)),
+    ratioOf(result),
+    both(result, (blocks) => percentileMs(latenciesOf(blocks), 99)),
+  ]
 }
 
 function ratioOf({ own, etcd }: Result): string {

@@ -1,6 +1,5 @@
 /** The cost of writes against the number of shards and of nodes: a table and a plot. */
 import type { Chart, Series } from '../../src/cli/kvbench/chart.ts'
-import { severalShardsEach } from '../../src/config/initial-shards.ts'
 import { runBlock, type Block } from '../compare/measure.ts'
 import { startRingKv } from '../compare/ringkv.ts'
 import { KEYS } from '../compare/system.ts'
@@ -15,7 +14,7 @@ const BASE_NODES = 3
 
 interface Cost {
   readonly nodes: number
-  readonly initialShards: number
+  readonly initialShards: number | 'default'
   /** The number of shards at the end, which is higher if some have split. */
   readonly shards: number
   readonly put: Block
@@ -25,8 +24,8 @@ interface Cost {
 /** Writes the results after each cluster. */
 export async function publishCost(settings: Settings, pages: Pages): Promise<void> {
   const shapes = [
+    ...settings.nodes.map((nodes) => [nodes, 'default'] as const),
     ...settings.shards.map((shards) => [BASE_NODES, shards] as const),
-    ...settings.nodes.map((nodes) => [nodes, severalShardsEach(nodes)] as const),
   ]
   const costs: Cost[] = []
   for (const [nodes, shards] of shapes) {
@@ -52,7 +51,11 @@ async function write(costs: readonly Cost[], settings: Settings, pages: Pages): 
   )
 }
 
-async function costOf(nodes: number, initialShards: number, settings: Settings): Promise<Cost> {
+async function costOf(
+  nodes: number,
+  initialShards: Cost['initialShards'],
+  settings: Settings,
+): Promise<Cost> {
   console.error(`${nodes} nodes, ${initialShards} shards`)
   const system = await startRingKv({ nodes, shards: initialShards })
   // More nodes share the same cores, so each needs longer to have its code optimized.
@@ -62,7 +65,7 @@ async function costOf(nodes: number, initialShards: number, settings: Settings):
   try {
     const put = await run('put', warmUpMs)
     const txn2 =
-      nodes === BASE_NODES ? await run('txn2', (warmUpMs * 2) / 3).catch(failed) : undefined
+      initialShards !== 'default' ? await run('txn2', (warmUpMs * 2) / 3).catch(failed) : undefined
     return { nodes, initialShards, shards: sum(await system.leaders()), put, txn2 }
   } finally {
     await system.stop()
@@ -71,7 +74,7 @@ async function costOf(nodes: number, initialShards: number, settings: Settings):
 
 function chartOf(all: readonly Cost[]): Chart {
   const byShards = all.filter(({ nodes }) => nodes === BASE_NODES)
-  const byNodes = all.filter((cost) => cost.initialShards === severalShardsEach(cost.nodes))
+  const byNodes = all.filter((cost) => cost.initialShards === 'default')
   const series = (name: string, costs: readonly Cost[], workload: 'put' | 'txn2'): Series => ({
     name,
     points: costs.map((cost) => cost[workload] && [cost.shards, cost[workload].serverMicros]),

@@ -12,6 +12,8 @@ const PAGE_OF_BLOCK = {
   'round-trips': 'docs/performance.md',
   ycsb: 'docs/performance.md',
   cost: 'docs/performance.md',
+  disk: 'docs/performance.md',
+  failover: 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK
 

@@ -21,7 +21,7 @@ export function uncountedMs({ warmUp }: Pick<Settings, 'warmUp'>): number {
 }
 
 /** Makes a workload use the keys that `LoadableSystem.load` has written. */
-export function loadedKeys({ keys }: Settings): Variant {
+export function loadedKeys({ keys }: Pick<Settings, 'keys'>): Variant {
   return { keys, partitioned: true }
 }
 
@@ -34,4 +34,8 @@ export function conditions(...facts: readonly string[]): string {
 /** The data and layout of a loaded cluster now. Shards may have split since it started. */
 export async function layoutOf(system: RingKvSystem, { keys }: Settings): Promise<string> {
   return `${shown(keys)} keys; shards led per node ${(await system.leaders()).join('/')}`
+}
+
+export function shardsText(count: number): string {
+  return count === 1 ? 'one shard' : `${count} shards`
 }

@@ -1,6 +1,6 @@
 /** The table of the YCSB core workloads. */
 import { YCSB_ZIPF } from '../../src/cli/kvbench/ycsb.ts'
-import { runBlock } from '../compare/measure.ts'
+import { runBlock, type Measure } from '../compare/measure.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
 import { table } from '../lib/report.ts'
 import { percentileMs } from '../lib/statistics.ts'
@@ -17,14 +17,19 @@ const MIXES = [
   ['ycsb-f', '50% reads, 50% read-modify-writes'],
 ] as const
 
+export function ycsbMeasures(settings: Pick<Settings, 'keys'>): Measure[] {
+  const common = { inFlight: IN_FLIGHT, zipf: YCSB_ZIPF, ...loadedKeys(settings) }
+  return MIXES.map(([workload]) => ({ workload, ...common }))
+}
+
 export async function publishYcsb(
   system: RingKvSystem,
   settings: Settings,
   pages: Pages,
 ): Promise<void> {
   const rows: (string | number)[][] = []
-  for (const [workload, mix] of MIXES) {
-    const measure = { workload, inFlight: IN_FLIGHT, zipf: YCSB_ZIPF, ...loadedKeys(settings) }
+  for (const [at, measure] of ycsbMeasures(settings).entries()) {
+    const [workload, mix] = MIXES[at]!
     const block = await runBlock(system, measure, settings.seconds * 1000, uncountedMs(settings))
     const latencies = [50, 99].map((at) => percentileMs(block.latencies, at))
     rows.push([`\`${workload}\``, mix, block.rate, ...latencies, Math.round(block.serverMicros)])

@@ -6,13 +6,15 @@ import { runBlock, runRounds, type Block, type Measure } from '../compare/measur
 import { startRingKv, type RingKvSystem } from '../compare/ringkv.ts'
 import type { System } from '../compare/system.ts'
 import type { StartOperation } from '../lib/load.ts'
-import { shownSpread, table } from '../lib/report.ts'
-import { median, ratios } from '../lib/statistics.ts'
-import { uncountedMs, type Settings } from '../publish/settings.ts'
+import { shown, shownSpread, table } from '../lib/report.ts'
+import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
+import { shardsText, uncountedMs, type Settings } from '../publish/settings.ts'
 
 const ACCOUNTS = 10_000
 const ACCOUNTS_PER_TAG = 100
-const TRANSFERS: Measure = { workload: 'transfer', keys: ACCOUNTS, inFlight: 64 }
+/** What three nodes had by default before release 0.12.0, and so what upgraded clusters have. */
+export const MANY_SHARDS = 12
+export const TRANSFERS: Measure = { workload: 'transfer', keys: ACCOUNTS, inFlight: 64 }
 const TRANSFERS_TITLE = 'Transfer among 10,000 accounts, 64 callers'
 
 /** The rounds of one layout, and those of etcd. */
@@ -22,7 +24,7 @@ export interface Layout {
   readonly etcd: readonly Block[]
 }
 
-/** Needs etcd. Returns the layouts with any two keys, with one tag, and with one shard. */
+/** Needs etcd. Returns the layouts with the defaults, and with many shards: any keys, and one tag. */
 export async function measureTransfers(
   settings: Pick<Settings, 'rounds' | 'roundSeconds' | 'warmUp'>,
 ): Promise<Layout[]> {
@@ -33,14 +35,15 @@ export async function measureTransfers(
     return system
   }
   try {
-    const sharded = await warmedUp(await startRingKv())
-    const { shards } = await sharded.admin.call('Status')
+    const sharded = await warmedUp(await startRingKv({ shards: MANY_SHARDS }))
+    const standard = await warmedUp(await startRingKv({ shards: 'default' }))
+    const { shards } = await standard.admin.call('Status')
     const tagged = { ...sharded, begin: () => withinTags(sharded) }
     await runBlock(tagged, TRANSFERS, settings.warmUp * 500, 0)
     const layouts: System[] = [
-      { ...sharded, name: `${shards} shards, any two keys` },
-      { ...tagged, name: `${shards} shards, two keys with one \`{tag}\`` },
-      { ...(await warmedUp(await startRingKv({ shards: 1 }))), name: 'One shard' },
+      { ...standard, name: `The default, ${shardsText(shards)}` },
+      { ...sharded, name: `${MANY_SHARDS} shards, any two keys` },
+      { ...tagged, name: `${MANY_SHARDS} shards, two keys with one \`{tag}\`` },
     ]
     const etcd = await warmedUp((await startEtcd())!)
     const turns = { rounds: settings.rounds, seconds: settings.roundSeconds }
@@ -85,7 +88,13 @@ export function transfersTable(layouts: readonly Layout[]): string {
       Math.round(median(blocks.map(({ rate }) => rate))),
     ),
     shownSpread(relative(layout, 'rate')),
+    [layout.own, layout.etcd]
+      .map((blocks) => shown(percentileMs(latenciesOf(blocks), 99)))
+      .join(' / '),
     shownSpread(relative(layout, 'serverMicros')),
   ])
-  return table([TRANSFERS_TITLE, 'RingKV', 'etcd', 'Ratio', "Server CPU / etcd's"], rows)
+  return table(
+    [TRANSFERS_TITLE, 'RingKV', 'etcd', 'Ratio', 'p99 ms, RingKV / etcd', "Server CPU / etcd's"],
+    rows,
+  )
 }

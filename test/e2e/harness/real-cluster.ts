@@ -18,7 +18,8 @@ import { kvctlProgram, kvdProgram } from './program.ts'
 
 export interface ClusterOptions {
   readonly nodes?: number
-  readonly shards?: number
+  /** `default` leaves the count to the nodes. Default: 8. */
+  readonly shards?: number | 'default'
   /** Whether to set `spreadLeaders`, and wait until every node leads a shard. */
   readonly spreadLeaders?: boolean
   /** How long the cluster may take to become healthy. Default: a minute. */
@@ -151,7 +152,7 @@ export class Cluster {
   private readonly clients: RingKvClient[] = []
   private readonly network: Namespaces | undefined
   private readonly tls: CredentialFiles | undefined
-  /** The expected number of shards. A test that splits a shard must update it. */
+  /** The expected number of shards; 0 = any. A test that splits a shard must update it. */
   shards: number
 
   private constructor(
@@ -167,7 +168,7 @@ export class Cluster {
     mkdirSync(this.directory, { recursive: true })
     this.metricsPorts = metricsPorts
     this.apiPorts = apiPorts
-    this.shards = options.shards ?? 8
+    this.shards = options.shards === 'default' ? 0 : (options.shards ?? 8)
     this.tls = options.tls?.client
     this.network = options.namespaces === true ? new Namespaces(ports.length) : undefined
     const addresses = ports.map((port, index) => {
@@ -177,7 +178,7 @@ export class Cluster {
     const members = this.advertised.map((address, index) => `${index + 1}=${address}`).join(',')
     const common = [
       ...['--cluster-id', this.clusterId, '--members', members],
-      ...['--initial-shards', String(this.shards)],
+      ...(this.shards === 0 ? [] : ['--initial-shards', String(this.shards)]),
       ...['--replicas', String(Math.min(3, ports.length))],
       ...(options.tls === undefined ? ['--insecure'] : tlsFlags(options.tls.node)),
       ...(options.flags ?? []),
@@ -279,7 +280,8 @@ export class Cluster {
               throw new Error(`node ${node.id} exited: ${node.process?.stderr ?? ''}`)
             const status = await node.admin.call('Status')
             seen.set(node.id, JSON.stringify(status))
-            const hasShards = this.isKept ? status.shards > 0 : status.shards === this.shards
+            const isAnyCount = this.isKept || this.shards === 0
+            const hasShards = isAnyCount ? status.shards > 0 : status.shards === this.shards
             if (!hasShards || status.shardsWithLeader !== status.shards) return
             if (status.nodesUp !== this.nodes.length) return
           }
