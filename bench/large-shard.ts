@@ -1,8 +1,8 @@
 /**
  * Takes one large shard through its life on four real nodes, under a constant load of writes: it is
  * moved, repaired after the loss of a node, checked, backed up and split. For each phase it prints
- * the CPU time and peak resident memory of the nodes, and the latency of the writes. Run it at two sizes to see
- * whether memory grows with the shard.
+ * the CPU time and peak resident memory of the nodes, and the latency of the writes. Run it at two
+ * sizes to see whether memory grows with the shard.
  *
  * Exits with 1 if a write fails, if a transfer has to start over, if the replicas differ, or if a
  * moved replica does not free its disk space.

@@ -24,7 +24,7 @@ export interface Layout {
   readonly etcd: readonly Block[]
 }
 
-/** Needs etcd. Returns the layouts with the defaults, and with many shards: any keys, and one tag. */
+/** Needs etcd. Returns the default layout, and many shards with any keys and with one tag. */
 export async function measureTransfers(
   settings: Pick<Settings, 'rounds' | 'roundSeconds' | 'warmUp'>,
 ): Promise<Layout[]> {

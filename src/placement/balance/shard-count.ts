@@ -4,7 +4,7 @@ import { FailureDomains, type PlacementNode } from './failure-domains.ts'
 
 /** Allowed deviation of a node's data from its share, as a fraction. Nothing moves within it. */
 export const EVEN_WITHIN = 0.1
-/** Unequal capacities may not divide evenly. A new cluster has at most this many shards per node. */
+/** Unequal capacities may not divide evenly. A new cluster has at most this many per node. */
 const SHARDS_PER_NODE_MAX = 4
 /** Shares are sums of fractions. A value this close to an integer is treated as that integer. */
 const ROUNDING = 1e-6
@@ -29,7 +29,7 @@ export function roundingError(shares: readonly number[], shards: number): number
   return most
 }
 
-/** The fewest shards that spread evenly or, if there is no such count, the one that comes closest. */
+/** The fewest shards that spread evenly or, if there is no such count, the closest one. */
 export function fewestShards(shares: readonly number[]): number {
   let [best, least] = [1, Infinity]
   for (let shards = 1; shards <= SHARDS_PER_NODE_MAX * shares.length; shards++) {

@@ -66,9 +66,8 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       )
     case 'create-initial-shards':
     case 'create-initial-copysets':
-      return undefined
     case 'create-fewest-shards':
-      return shardCountProblem(command.shards)
+      return command.kind === 'create-fewest-shards' ? shardCountProblem(command.shards) : undefined
     case 'create-keyspace':
       return timeProblem(command.at)
     case 'alter-keyspace':

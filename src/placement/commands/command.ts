@@ -96,7 +96,7 @@ export type PlacementCommand =
   | { readonly kind: 'create-initial-shards' }
   /** Like `create-initial-shards`, but with few distinct replica sets. */
   | { readonly kind: 'create-initial-copysets' }
-  /** Like `create-initial-copysets`, with a count that the leader chose for the registered nodes. */
+  /** Like `create-initial-copysets`, with a count that the leader has chosen. */
   | { readonly kind: 'create-fewest-shards'; readonly shards: number }
   | ({ readonly kind: 'create-keyspace'; readonly at: Timestamp } & KeyspaceSpec)
   | {

@@ -140,7 +140,7 @@ export class BalanceScheduler {
 }
 
 /**
- * Whether a plan may split shards. A cluster keeps its initial count until a node has joined or been
+ * Whether a plan may split shards. A cluster keeps its initial count until a node joins or is
  * removed. Splits are permanent, so they also wait while a node is unavailable or draining.
  */
 export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): boolean {
@@ -153,7 +153,7 @@ export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): bool
   return hasFeature(view, 'fewShards') && hasChanged && isSettled
 }
 
-/** Computes the plan that balances replicas, without the moves that an unresponsive node holds up. */
+/** Computes the rebalancing plan, without the moves that an unresponsive node holds up. */
 export function* balancePlan(input: BalanceInput): Sliced<BalancePlan> {
   const { hosts, replicas } = input
   const { list, rule } = hosts

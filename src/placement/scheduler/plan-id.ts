@@ -1,6 +1,6 @@
 /**
- * A plan's id is a hash of its moves and splits. Applying a plan by id therefore executes exactly the moves
- * that were shown: the plan is recomputed, and a different id means that the cluster has changed
+ * A plan's id is a hash of its moves and splits. Applying a plan by id therefore executes exactly
+ * what was shown: the plan is recomputed, and a different id means that the cluster has changed
  * since.
  */
 import { setHash } from '../state/set-hash.ts'
