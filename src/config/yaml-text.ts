@@ -16,18 +16,34 @@ export interface YamlText {
  * The library's default of 100 is too low for a topology whose hosts share an anchored node list.
  */
 const ALIASES_MAX = 10_000
+const SECOND_DOCUMENT = 'a second document begins here; put each in its own file'
+export const FOREIGN_COMMENT = 'a comment begins with #, and not with // or /*'
+/** Skips strings and comments, and captures a comment of JavaScript. `/*` is also a pointer. */
+const TOKENS =
+  /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?<!\S)#.*|(?<![^\s,{[\]}"])(?<!: +(?=\/\/\S))(\/\/|\/\*(?=[\s*][^]{0,1000}?\*\/))/g
+
+/** The offset of the first comment in the style of JavaScript. */
+export function foreignCommentAt(source: string): number | undefined {
+  return [...source.matchAll(TOKENS)].find((match) => match[1] !== undefined)?.index
+}
 
 /** @param text from `decodeText`. Bytes of another encoding are harmless in comments only. */
 export function parseYaml(text: string): YamlText {
   const lines = new LineCounter()
   // Pretty errors would repeat the text over several lines.
   const options = { lineCounter: lines, prettyErrors: false }
-  const document = parseDocument(text.replace(/\r\n?/g, '\n'), options)
+  const source = text.replace(/\r\n?/g, '\n')
+  const document = parseDocument(source, options)
   const placeAt = (offset: number): string => {
     const { line, col } = lines.linePos(offset)
     return `${line}:${col}`
   }
-  const problems = document.errors.map(({ pos, message }) => `${placeAt(pos[0])}: ${message}`)
+  const problems = document.errors.map(
+    ({ pos, code, message }) =>
+      `${placeAt(pos[0])}: ${code === 'MULTIPLE_DOCS' ? SECOND_DOCUMENT : message}`,
+  )
+  const comment = problems.length > 0 ? foreignCommentAt(source) : undefined
+  if (comment !== undefined) problems.unshift(`${placeAt(comment)}: ${FOREIGN_COMMENT}`)
   visit(document, {
     Alias(_key, alias) {
       if (alias.resolve(document) !== undefined) return

@@ -21,8 +21,12 @@ const POINTER_MISTAKES: readonly (readonly [pattern: RegExp, advice: string])[] 
   [/\[(\*|\d*)\]|[^/]\*|\*[^/]/, 'a wildcard or position is a whole step, as in "/labels/*"'],
   [/[\s,/]$|\/[\s/]/, 'remove the extra space, comma or slash'],
 ]
-/** A glob, a regular expression, or a pattern of SQL's LIKE. */
-const PATTERN = /\*|^\^|%$/
+const PREFIX_MISTAKES: readonly (readonly [pattern: RegExp, problem: string])[] = [
+  // A glob, a regular expression, or a pattern of SQL's LIKE.
+  [/\*|^\^|%$/, 'is not a pattern'],
+  [/^["'`“”„‘’‚«»].*["'`“”‘’«»]$/s, 'includes its quotation marks'],
+  [/[\r\n]$/, 'ends with a line break'],
+]
 
 /** @param stored the collection after the definition */
 export function definitionWarnings(
@@ -34,9 +38,11 @@ export function definitionWarnings(
       pointerWarning(`the field ${describePointer(field)} of index "${name}"`, field),
     ),
   )
-  if (prefix !== undefined && PATTERN.test(prefix)) {
+  const text = prefix === undefined ? '' : keyText(prefix)
+  const problem = PREFIX_MISTAKES.find(([pattern]) => pattern.test(text))?.[1]
+  if (problem !== undefined) {
     warnings.push(
-      `the prefix ${quoted(truncated(keyText(prefix), 100))} is not a pattern, and selects only keys that start with exactly this text: ` +
+      `the prefix ${quoted(truncated(text, 100))} ${problem}, and selects only keys that start with exactly this text: ` +
         'if that is not meant, drop the collection and define it with the plain prefix',
     )
   }
@@ -47,8 +53,8 @@ export function definitionWarnings(
   } else if (merge !== undefined) {
     warnings.push(...stored.merge.map((rule) => ruleWarning(rule, stored.merge)))
   }
-  return warnings.flatMap((text) =>
-    text === undefined ? [] : `in collection "${stored.name}", ${text}`,
+  return warnings.flatMap((warning) =>
+    warning === undefined ? [] : `in collection "${stored.name}", ${warning}`,
   )
 }
 

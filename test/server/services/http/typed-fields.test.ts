@@ -112,6 +112,7 @@ describe('a collection with typed fields over HTTP', () => {
     ])
       assert.match(await define({ merge }), /the merge rule for/)
     assert.match(await warningsOf('PUT /collections/u', { prefix: 'user:*' }), /not a pattern/)
+    assert.match(await warningsOf('PUT /collections/q', { prefix: '“q:”' }), /quotation marks/)
     const merge = { '/*': 'lww', '/items': 'key:sku', '/items/*/qty': 'counter' }
     assert.equal(await define({ merge, indexes: { fine: ['/desc', '/first name', '/a/*/b'] } }), '')
   })
