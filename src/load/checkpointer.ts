@@ -91,7 +91,7 @@ export function targetOf(
   flags: InputOptions,
 ): string {
   const { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn } = flags
-  const { format, wholeRow, document } = flags
+  const { format, wholeRow, document, headerLine, decimal, dateOrder, missing } = flags
   const parsing = { keyColumn, valueColumn, delimiter, int, bytes, json, quotes, ignoreColumn }
   const reading = JSON.stringify({
     ...parsing,
@@ -100,6 +100,10 @@ export function targetOf(
     wholeRow,
     document,
     prefix: flags.target?.prefix,
+    headerLine,
+    decimal,
+    dateOrder,
+    missing,
   })
   const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
   return reading === '{}' ? place : `${place} ${reading}`

@@ -26,21 +26,26 @@ export class ColumnTypes {
     this.options = options
   }
 
-  /** @param members the name and the JSON text of each cell of a valid row */
-  check(members: readonly (readonly [string, string])[]): void {
-    const { options, firstTypes } = this
-    for (const [name, padded] of members) {
-      const text = padded.trim()
-      if (text === 'null') continue
-      const warn = (problem: string): void =>
-        options.warn?.(`the column ${describeTyped(name)} has ${problem}; ${ADVICE}`)
-      const type = TYPES[text[0]!] ?? 'numbers'
-      const first = firstTypes.get(name)
-      if (first === undefined) firstTypes.set(name, type)
-      else if (first !== type) warn(`both ${first} and ${type}`)
-      if (type !== 'numbers' || UNCHANGED_NUMBER.test(text)) continue
-      if (plainValue(parseDocument(text)) !== text)
-        warn('numbers that are stored in another spelling, as 1.10 becomes 1.1 and 12E3 12000')
-    }
+  check(name: string, json: string): void {
+    const text = json.trim()
+    if (text === 'null') return
+    const warn = (problem: string): void =>
+      this.options.warn?.(`the column ${describeTyped(name)} has ${problem}; ${ADVICE}`)
+    const type = TYPES[text[0]!] ?? 'numbers'
+    const first = this.firstTypes.get(name)
+    if (first === undefined) this.firstTypes.set(name, type)
+    else if (first !== type) warn(`both ${first} and ${type}`)
+    if (type !== 'numbers' || UNCHANGED_NUMBER.test(text)) return
+    if (isRespelled(text))
+      warn('numbers that are stored in another spelling, as 1.10 becomes 1.1 and 12E3 12000')
+  }
+}
+
+function isRespelled(number: string): boolean {
+  try {
+    return plainValue(parseDocument(number)) !== number
+  } catch {
+    // The row is refused, with the path of the number.
+    return false
   }
 }

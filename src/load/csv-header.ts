@@ -1,12 +1,24 @@
-/**
- * Detects the header and the delimiter of a CSV file. Rows above the header are treated as titles.
- */
+/** Detects the header and the delimiter of a CSV file. */
 import { parse, type Options } from 'csv-parse/sync'
 import { quoted } from '../base/printable.ts'
 import { usageError } from '../base/exit.ts'
-import { withoutPaddedQuotes } from './csv-quotes.ts'
+import { inQuotes, withoutPaddedQuotes } from './csv-quotes.ts'
+import { rivalHeader } from './csv-titles.ts'
 import { RECORD_BYTES_MAX } from './record.ts'
-import { fieldNamed, keyColumnsOf, warnUnused, type Field, type RowOptions } from './row.ts'
+import {
+  fieldNamed,
+  isIgnored,
+  keyColumnsOf,
+  warnUnused,
+  type Field,
+  type RowOptions,
+} from './row.ts'
+import { lineEndsIn } from './text-stream.ts'
+
+export interface HeaderOptions extends RowOptions {
+  /** Counted from 1. Undefined detects it. */
+  readonly headerLine?: number | undefined
+}
 
 export interface CsvLayout {
   readonly delimiter: string
@@ -24,6 +36,10 @@ export interface CsvLayout {
 export const DELIMITERS = [',', ';', '\t', '|']
 const COLUMNS_MAX = 16_384
 const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/g
+/** A line, continued where a quoted name is wrapped. */
+const WRAPPED_LINE = /^((?:[^"\r\n]|"[^"]{0,200}")*)(?:\r\n?|\n|$)/
+/** The number of lines after a header that show whether it is one. */
+const SAMPLE_LINES = 20
 
 /**
  * Cells have one character per byte, as in text-stream.ts, but pass through the parser as UTF-8: in
@@ -45,31 +61,87 @@ export function parserOptions(delimiter: string, ltrim: boolean): Options {
 
 /**
  * Derives the layout from the first line of `head` that names both the key and the value column, or
- * returns undefined. Throws a usage error for a header with duplicate columns.
+ * returns undefined. Throws a usage error for a header with duplicate columns, and if an earlier
+ * line could be the header.
  */
 export function layoutByHeader(
   head: string,
   delimiters: readonly string[],
-  options: RowOptions,
+  options: HeaderOptions,
 ): CsvLayout | undefined {
-  let line = 1
-  for (const { 0: whole, 1: text = '', index } of head.matchAll(LINE)) {
-    for (const delimiter of delimiters.filter((each) => text.includes(each))) {
+  const lines = [...head.matchAll(LINE)]
+  for (const [at, { index, 0: single, 1: first = '' }] of lines.entries()) {
+    const line = at + 1
+    if (line !== (options.headerLine ?? line)) continue
+    const isOpen = first.split('"').length % 2 === 0
+    const wrapped = isOpen ? WRAPPED_LINE.exec(head.slice(index)) : null
+    for (const delimiter of delimiters) {
+      const [whole, text = ''] =
+        wrapped && isWellQuoted(wrapped[1]!, delimiter) ? wrapped : [single, first]
+      if (!text.includes(delimiter)) continue
       const header = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
       const names = header.map((cell) => Buffer.from(cell, 'latin1').toString())
       const fields = keyColumnsOf(options)
         .map((keyColumn) => names.map((name) => fieldNamed(name, { ...options, keyColumn })))
         .find((candidate) => candidate.includes('key'))
       if (fields === undefined || !(options.wholeRow ?? fields.includes('value'))) continue
+      if (options.headerLine === undefined && at > 0) {
+        const texts = lines.slice(0, line + SAMPLE_LINES).map((match) => match[1]!)
+        checkTitles(texts.with(at, text), at, { delimiter, fields }, delimiters, options)
+      }
       checkHeader(line, names, fields, options)
       const isPadded = cellsOf(text, delimiter, false).some((cell) => /^ | $/.test(cell))
       const named = fields.slice(0, names.findLastIndex((name) => name.trim() !== '') + 1)
-      const place = { offset: index + whole.length, line: line + 1 }
+      const place = { offset: index + whole.length, line: line + 1 + lineEndsIn(text) }
       return { delimiter, header, fields: named, isPadded, ...place }
     }
-    line++
   }
   return undefined
+}
+
+/** Whether the line breaks are in quoted cells, and not after a title's stray quotation mark. */
+function isWellQuoted(text: string, delimiter: string): boolean {
+  const wrapped = cellsOf(text, delimiter, true).filter((cell) => lineEndsIn(cell) > 0)
+  return wrapped.length > 0 && wrapped.every((cell) => text.includes(inQuotes(cell)))
+}
+
+/** Reports the lines above the header. Throws a usage error unless they are titles. */
+function checkTitles(
+  lines: readonly string[],
+  at: number,
+  { delimiter, fields }: Pick<CsvLayout, 'delimiter' | 'fields'>,
+  delimiters: readonly string[],
+  options: RowOptions,
+): void {
+  const header = lines[at]!
+  const titles = lines.slice(0, at).map((text) => (/^"?sep=."?$/.test(text) ? '' : text))
+  // A row may also name the key column inside a cell, between other delimiters.
+  for (const each of delimiters.filter((it) => header.includes(it))) {
+    const isProse = (text: string): boolean =>
+      /^(?:#|\/\/|--) /.test(text) ||
+      (!header.includes(`${each} `) &&
+        text
+          .split(each)
+          .slice(1)
+          .every((it) => it.startsWith(' ')))
+    const table = [
+      ...titles.map((text) => (isProse(text) ? text.slice(0, 1) : text)),
+      ...lines.slice(at),
+    ].map((text) => cellsOf(text, each, true).map((cell) => cell.trim()))
+    const keyColumn = each === delimiter ? fields.indexOf('key') : -1
+    const rival = rivalHeader(table, at, keyColumn, fields.includes('value'))
+    if (rival === undefined) continue
+    const columns = options.wholeRow === true ? '--key-column' : '--key-column and --value-column'
+    throw usageError(
+      `line ${rival + 1} looks like the header, but only line ${at + 1} names the key column\n` +
+        `name the columns of line ${rival + 1} with ${columns}, or skip to line ${at + 1} with --header-line ${at + 1}`,
+    )
+  }
+  const isFilled = (text: string): boolean => text.replaceAll(delimiter, '').trim() !== ''
+  const [first, last] = [titles.findIndex(isFilled) + 1, titles.findLastIndex(isFilled) + 1]
+  if (first === 0) return
+  const skipped = first === last ? `line ${first} is` : `lines ${first} to ${last} are`
+  options.warn?.(`${skipped} skipped: the header is line ${at + 1}`)
 }
 
 /** For a file of two columns, key and value. Throws a usage error if the delimiter is ambiguous. */
@@ -93,6 +165,7 @@ function checkHeader(
   for (const [column, field] of fields.entries()) {
     // Unnamed columns are checked per row, because spreadsheets export empty columns.
     if (names[column]!.trim() === '') continue
+    if (field === undefined && isIgnored(names[column]!, options)) continue
     if (options.wholeRow === true && names.indexOf(names[column]!) < column) {
       throw usageError(`line ${line}: the column ${quoted(names[column]!)} is given twice`)
     }

@@ -2,27 +2,21 @@
 import { finished } from 'node:stream/promises'
 import { CsvError, parse } from 'csv-parse'
 import { usageError } from '../base/exit.ts'
-import { isJson } from '../syntax/exact-json.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
-import { parseValue, type ValueFlags } from '../syntax/values.ts'
-import { ColumnTypes } from './column-types.ts'
-import { parserOptions, type CsvLayout } from './csv-header.ts'
+import { parseValue } from '../syntax/values.ts'
+import { CsvCells, type CellOptions } from './csv-cells.ts'
+import { parserOptions, type CsvLayout, type HeaderOptions } from './csv-header.ts'
 import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
+import { Totals } from './csv-totals.ts'
+import { DialectChanged } from './dialect.ts'
 import { plainCell } from './extended-json.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
-import {
-  isIgnored,
-  rowOf,
-  warnOfFraction,
-  wholeRowOf,
-  type Fields,
-  type LoadRow,
-  type RowOptions,
-} from './row.ts'
+import { isIgnored, rowOf, warnOfFraction, wholeRowOf, type Fields, type LoadRow } from './row.ts'
+import type { Member } from './target-collection.ts'
 import { lineEndsIn, type Chunks } from './text-stream.ts'
 
-export interface CsvOptions extends RowOptions, ValueFlags {
+export interface CsvOptions extends HeaderOptions, CellOptions {
   /** Undefined means `csv`, except in the TSV rows that `enclosedRows` finds. */
   readonly quotes?: (typeof QUOTE_MODES)[number] | undefined
 }
@@ -44,8 +38,6 @@ const LINES_JOINED =
   'a quoted TSV cell contains tabs and line breaks; if those lines are rows, use --quotes literal'
 const QUOTES_REMOVED =
   'quotation marks around TSV cells are removed; --quotes literal reads them as text'
-/** An integer as data frames export it. Three zeros could be a group of thousands. */
-const WHOLE_DECIMAL = /^(-?\d+)\.00?$/
 
 /** @param chunks the input after the header */
 export async function* csvRecords(
@@ -56,11 +48,13 @@ export async function* csvRecords(
   let line = 1
   while (line < layout.line) yield skipped(line++)
   let width = 0
-  const types = options.json === true ? new ColumnTypes(options) : undefined
+  const reader = new CsvCells(layout, options)
+  const totals = new Totals(options.warn)
   const parsed = parsedRows(chunks, layout, options.quotes === 'literal')
   const isAmbiguous = layout.delimiter === '\t' && options.quotes === undefined
+  const rows = isAmbiguous ? tsvRows(parsed, layout, options) : parsed
   try {
-    for await (const row of isAmbiguous ? tsvRows(parsed, layout, options) : parsed) {
+    for await (const row of reader.dialect.observed(rows)) {
       const cells = row.record
       // Some programs end each row, but not the header, with a delimiter.
       if (width === 0 && cells.some((cell) => CONTENT.test(cell))) {
@@ -68,15 +62,19 @@ export async function* csvRecords(
       }
       const text = cells.join(',')
       const next = line + 1 + lineEndsIn(text)
-      yield {
-        line: line++,
-        size: text.length + 1,
-        parse: (bytesMax) => loadRowOf(row, layout, options, { width, types, bytesMax }),
+      const start = line++
+      const parse: InputRecord['parse'] = (bytesMax) => {
+        const loaded = loadRowOf(row, layout, options, { width, reader, bytesMax })
+        if (loaded !== undefined) totals.add(start, cells.slice(0, layout.fields.length))
+        return loaded
       }
+      yield { line: start, size: text.length + 1, parse }
       while (line < next) yield skipped(line++)
     }
+    totals.end()
   } catch (error) {
     if (error instanceof RowTooLong) throw recordTooLong(line)
+    if (error instanceof DialectChanged) throw usageError(`line ${line}: ${error.message}`)
     if (!(error instanceof CsvError)) throw error
     if (error.code === 'CSV_MAX_RECORD_SIZE') throw recordTooLong(line)
     const isOpen = error.code === 'CSV_QUOTE_NOT_CLOSED'
@@ -156,7 +154,7 @@ async function* parsedRows(
 interface RowChecks {
   /** Maximum number of cells in a row, including empty ones. */
   readonly width: number
-  readonly types: ColumnTypes | undefined
+  readonly reader: CsvCells
   readonly bytesMax: number | undefined
 }
 
@@ -164,7 +162,7 @@ function loadRowOf(
   { record, raw }: ParsedRow,
   { fields, header, isPadded, delimiter }: CsvLayout,
   options: CsvOptions,
-  { width, types, bytesMax }: RowChecks,
+  { width, reader, bytesMax }: RowChecks,
 ): LoadRow | undefined {
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
@@ -199,8 +197,7 @@ function loadRowOf(
     texts[field] = textAt(column, `the ${field}`)
   }
   if (options.wholeRow === true) {
-    const undeclared: [string, string][] = []
-    const members = header.flatMap((cell, column): [string, string][] => {
+    const members = header.flatMap((cell, column): Member[] => {
       const name = textOfBytes(
         Buffer.from(cell, 'latin1'),
         'the header',
@@ -208,16 +205,11 @@ function loadRowOf(
       ).trim()
       if (name === '' || isIgnored(name, options)) return []
       const text = textAt(column, `column ${column + 1}`)
-      const declared = options.target?.cell(name, column + 1, text, delimiter)
-      if (declared !== undefined) return [[name, declared]]
-      undeclared.push([name, options.json === true && isJson(text) ? text : JSON.stringify(text)])
-      return undeclared.slice(-1)
+      return [[name, reader.member(column, text, raw?.includes(inQuotes(text)) === true)]]
     })
-    const row = wholeRowOf(members, options, bytesMax, texts.key)
-    types?.check(undeclared)
-    return row
+    return wholeRowOf(members, texts.key!, true, options, bytesMax)
   }
-  const text = options.int === true ? texts.value!.replace(WHOLE_DECIMAL, '$1') : texts.value!
+  const text = reader.value(fields.indexOf('value'), texts.value!)
   if (options.json === true || options.document === true) checkValueSize(text, bytesMax)
   const value = parseValue(text, options)
   if (options.json === true) warnOfFraction(text.trim(), value, options)

@@ -3,12 +3,14 @@ import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
 import { numberText } from '../base/filter-reader.ts'
 import { parseInstant } from '../base/instant.ts'
+import { isRecord } from '../base/is-record.ts'
 import { quoted } from '../base/printable.ts'
 import { JsonReader } from '../versions/json/reader.ts'
 
 /** Each takes the content of a wrapper, and returns JSON, or undefined if there is none for it. */
 const WRAPPERS = new Map<string, (text: string) => string | undefined>([
   ['$oid', (text) => JSON.stringify(text)],
+  ['$uuid', (text) => JSON.stringify(text.toLowerCase())],
   ['$date', dateOf],
   ['$numberInt', numberText],
   ['$numberLong', numberText],
@@ -17,9 +19,14 @@ const WRAPPERS = new Map<string, (text: string) => string | undefined>([
 ])
 /** A double keeps every decimal number with up to 15 significant digits. */
 const LONG_DECIMAL = /^[^e]*[1-9](?:\.?\d){14,}\.?[1-9]/i
+/** In characters, with room to spare. */
+const UUID_JSON_MAX = 100
 
-/** @param text valid JSON. Throws a usage error for a value such as `NaN`. */
-export function plainJson(text: string, warn?: (text: string) => void): string {
+/**
+ * Throws a usage error for a value such as `NaN`.
+ * @param text the valid JSON of the field `field` of a record
+ */
+export function plainJson(text: string, field: string, warn?: (text: string) => void): string {
   if (!text.includes('"$')) return text
   const reader = new JsonReader(text)
   const read = (path: string): string => {
@@ -33,21 +40,34 @@ export function plainJson(text: string, warn?: (text: string) => void): string {
       value = read(`${path}/${name}`)
       parts.push(open === '{' ? `${JSON.stringify(name)}:${value}` : value)
     }
-    const unwrap = parts.length === 1 && path !== '' ? WRAPPERS.get(name) : undefined
-    if (unwrap === undefined) return `${open}${parts.join(',')}${close}`
+    const whole = `${open}${parts.join(',')}${close}`
+    const unwrap = parts.length === 1 ? WRAPPERS.get(name) : undefined
+    if (unwrap === undefined) return (name.startsWith('$') ? uuidOf(whole) : undefined) ?? whole
     const plain = unwrap(value.startsWith('"') ? (JSON.parse(value) as string) : value)
     if (plain === undefined)
       throw usageError(
-        `${quoted(path)}: a document cannot hold the ${name} ${describeValue(value)}`,
+        `${quoted(path)}: a document cannot hold the ${name} ${describeValue(value)}; --ignore-column ${quoted(describeValue(field))} leaves the field out`,
       )
     if (name === '$numberDecimal' && LONG_DECIMAL.test(plain.slice(0, 64)))
       warn?.('a $numberDecimal with more than 15 digits may be rounded to the nearest double')
     return plain
   }
-  return read('')
+  return read(`/${field}`)
 }
 
-/** In CSV, mongoexport wraps only the ids. */
+/** Subtype 3 is left as it is, because its byte order depends on the driver that wrote it. */
+function uuidOf(json: string): string | undefined {
+  if (json.length > UUID_JSON_MAX || !json.includes('"$binary"')) return undefined
+  const { $binary, $type, ...others } = JSON.parse(json) as Record<string, unknown>
+  // Version 1 of the format has the subtype beside the data.
+  const { base64, subType } = isRecord($binary) ? $binary : { base64: $binary, subType: $type }
+  const isUuid = (subType === '04' || subType === '4') && Object.keys(others).length === 0
+  if (!isUuid || typeof base64 !== 'string' || !/^[\w+/]{22}==$/.test(base64)) return undefined
+  const hex = Buffer.from(base64, 'base64').toString('hex')
+  return `"${hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}"`
+}
+
+/** In CSV, mongoexport wraps an id that is a whole cell in this way. */
 export function plainCell(text: string): string {
   return /^ObjectId\("?([\da-f]{24})"?\)$/.exec(text)?.[1] ?? text
 }

@@ -8,7 +8,7 @@ import { csvRecords, type CsvOptions } from './csv-records.ts'
 import { collectionRecords, detectCollection } from './json-collections.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
 import type { InputRecord } from './record.ts'
-import { keyColumnsOf, type RowOptions } from './row.ts'
+import { keyColumnsOf } from './row.ts'
 import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
 
 export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul', 'etcd', 'map'] as const
@@ -32,10 +32,17 @@ export interface LoadInput {
 /** The format and the CSV header must be recognizable within this number of bytes. */
 const HEAD_BYTES = 1 << 16
 const JSON_ARRAY = /^\s*\[\s*(?:[{[\]]|$)/
-const MULTILINE_OBJECT = /^\s*\{\s*[\r\n]\s*"/
+const MULTILINE_OBJECT = /^\s*\{(?:[^\r\n]*[,{])?[ \t]*[\r\n]\s*"/
 const JSON_LINE = /^\s*\{\s*["}]/
 const JSON_LINES_FILE = /\.(?:jsonl|ndjson)$/i
 const SOME_JSON_LINE = /^[ \t]*\{/m
+const CSV_FLAGS = [
+  ['quotes', '--quotes'],
+  ['headerLine', '--header-line'],
+  ['decimal', '--decimal'],
+  ['dateOrder', '--date-order'],
+  ['missing', '--missing'],
+] as const
 const NO_DOCUMENTS = '--document does not apply to the values of etcd and Consul, which are bytes'
 
 /**
@@ -67,8 +74,9 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {
     throw usageError('--int, --bytes and --json are for CSV only: JSON values have their own types')
   }
-  if (options.quotes !== undefined && head.trim() !== '') {
-    throw usageError('--quotes is for CSV and TSV only')
+  for (const [name, flag] of CSV_FLAGS) {
+    if (options[name] !== undefined && head.trim() !== '')
+      throw usageError(`${flag} is for CSV and TSV only`)
   }
   if (format === 'map' || format === 'etcd') {
     if (/^\s*\[/.test(head))
@@ -85,7 +93,8 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   const unit = MULTILINE_OBJECT.test(head) ? 'element' : 'line'
   const objects = (unit === 'line' ? lineRecords : elementRecords)(all(0), reading)
   const hasRows =
-    (format ?? options.keyColumn ?? options.valueColumn ?? options.wholeRow) !== undefined
+    (format ?? options.keyColumn ?? options.valueColumn) !== undefined ||
+    (options.wholeRow === true && options.target === undefined)
   if (hasRows || !/^\s*\{/.test(head)) return { unit, records: objects }
   const mayBeMap = !JSON_LINES_FILE.test(options.file ?? '')
   const { collection, records } = await detectCollection(objects, mayBeMap, options)
@@ -97,12 +106,23 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
 /** Throws a usage error for options that the others would leave without effect. */
 function checkOptions(options: InputOptions): void {
   const { format, wholeRow, keyColumn, valueColumn, ignoreColumn, int, bytes, header } = options
-  if (
-    (format === 'map' || format === 'etcd') &&
-    (wholeRow ?? keyColumn ?? valueColumn ?? ignoreColumn) !== undefined
-  ) {
+  const { target, json, document } = options
+  const isMapOfDocuments = format === 'map' && target !== undefined
+  const columns =
+    keyColumn ?? valueColumn ?? (isMapOfDocuments ? undefined : (wholeRow ?? ignoreColumn))
+  if ((format === 'map' || format === 'etcd') && columns !== undefined) {
     throw usageError(`--format ${format} has no columns`)
   }
+  if (options.decimal !== undefined && (target ?? int ?? json ?? document) === undefined)
+    throw usageError(
+      '--decimal needs --collection, --int, --json or --document: other cells are text',
+    )
+  if (options.dateOrder !== undefined && target === undefined)
+    throw usageError('--date-order needs --collection, whose indexes declare the times')
+  if (options.missing !== undefined && wholeRow !== true)
+    throw usageError('--missing needs --collection or --whole-row')
+  if (options.headerLine !== undefined && header === false)
+    throw usageError('specify --header-line or --no-header, not both')
   if (options.document === true) {
     if (format === 'etcd' || format === 'consul') throw usageError(NO_DOCUMENTS)
     if ((wholeRow ?? int ?? bytes ?? options.json) !== undefined) {
@@ -130,7 +150,7 @@ function wholeLinesOf(head: string): string {
   return text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r', HEAD_BYTES - 2)) + 1)
 }
 
-function noHeader(head: string, options: RowOptions): Error {
+function noHeader(head: string, options: InputOptions): Error {
   const { keyColumn = 'key', valueColumn = 'value', wholeRow, target } = options
   const columns =
     wholeRow === true
@@ -139,6 +159,8 @@ function noHeader(head: string, options: RowOptions): Error {
   const advice = target
     ? 'name the column of the id with --key-column'
     : 'name its columns with --key-column and --value-column, or use --no-header; --whole-row stores each row as a document'
+  if (options.headerLine !== undefined)
+    return usageError(`line ${options.headerLine} is no header with the ${columns}\n${advice}`)
   const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
   return usageError(
     `the input is neither JSON objects nor CSV with the ${columns}; it begins with ${quoted(describeValue(first))}\n${advice}`,

@@ -8,10 +8,19 @@ import { messageOf } from '../base/message-of.ts'
 import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
+import { checkValueSize } from '../syntax/value-size.ts'
 import { valueOfBase64 } from './consul.ts'
 import type { JsonRecord } from './json-records.ts'
 import type { InputRecord } from './record.ts'
-import { fieldNamed, plainRow, valueOfField, type LoadRow, type RowOptions } from './row.ts'
+import {
+  fieldNamed,
+  keyAmong,
+  plainRow,
+  valueOfField,
+  wholeRowOf,
+  type LoadRow,
+  type RowOptions,
+} from './row.ts'
 
 export type Collection = 'map' | 'etcd'
 
@@ -23,6 +32,7 @@ const INVALID = 'invalid'
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count']
 const MAP_NOTICE =
   'reading the object as a map from keys to values; to load it as one document, use "kvctl put KEY --document --from-file FILE"'
+const DOCUMENTS_NOTICE = 'reading the object as a map from ids to documents'
 const LEASE_NOTICE = 'the leases of etcd are not loaded: those keys will not expire'
 const PARTIAL_NOTICE = 'the output of etcdctl was limited, and lacks some keys'
 
@@ -56,12 +66,15 @@ export async function detectCollection(
   const first = await nextText()
   const members = new Map(first?.startsWith('{') === true ? membersOfJson(first) : [])
   const names = [...members.keys()]
-  const isRow = names.some((name) => ['key', 'value'].includes(fieldNamed(name, options) ?? ''))
+  const { target } = options
+  const isMap = target
+    ? isMapOfDocuments([...members], options)
+    : !names.some((name) => ['key', 'value'].includes(fieldNamed(name, options) ?? ''))
   let collection: Collection | undefined
-  if (isEtcdOutput(members)) collection = 'etcd'
-  else if (!isRow && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
+  if (!target && isEtcdOutput(members)) collection = 'etcd'
+  else if (isMap && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
     collection = 'map'
-    options.warn?.(MAP_NOTICE)
+    options.warn?.(target ? DOCUMENTS_NOTICE : MAP_NOTICE)
   }
   async function* all(): AsyncGenerator<JsonRecord> {
     yield* read
@@ -69,6 +82,17 @@ export async function detectCollection(
     yield* records
   }
   return { collection, records: all() }
+}
+
+/** A member named `id` does not make the object a row if it is a document like the others. */
+function isMapOfDocuments(members: readonly [string, string][], options: RowOptions): boolean {
+  if (!members.every(([, text]) => text.startsWith('{') || text === 'null')) return false
+  try {
+    keyAmong(members, options)
+    return false
+  } catch {
+    return !members.some(([name]) => name === '_id')
+  }
 }
 
 /** etcdctl omits `kvs` if no key matches. */
@@ -115,7 +139,10 @@ function rowsOfMap(text: string, options: RowOptions): CollectedRow[] {
     length: value.length,
     parse: (bytesMax) => {
       try {
-        return plainRow(key, valueOfField(value, options, bytesMax))
+        if (!options.target) return plainRow(key, valueOfField(value, options, bytesMax))
+        if (!value.startsWith('{')) throw usageError('expected a JSON object')
+        if (options.ignoreColumn === undefined) checkValueSize(value, bytesMax)
+        return wholeRowOf(membersOfJson(value), key, false, options, bytesMax)
       } catch (error) {
         throw usageError(`key ${quoted(describeValue(key))}: ${messageOf(error)}`)
       }

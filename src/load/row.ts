@@ -15,7 +15,7 @@ import { checkValueSize } from '../syntax/value-size.ts'
 import { parseDocument, valueOfJson } from '../syntax/values.ts'
 import { consulValue } from './consul.ts'
 import { plainJson } from './extended-json.ts'
-import { ID_FIELDS, objectText, type TargetCollection } from './target-collection.ts'
+import { ID_FIELDS, objectText, type Member, type TargetCollection } from './target-collection.ts'
 
 export interface LoadRow {
   readonly key: KeyInput
@@ -101,8 +101,9 @@ export function rowOfJson(text: string, options: RowOptions, bytesMax?: number):
   // A row may also be too large by the number of its fields.
   if (options.wholeRow === true && options.ignoreColumn === undefined)
     checkValueSize(text, bytesMax)
-  const all = membersOfJson(options.target ? plainJson(text, options.warn) : text)
-  if (options.wholeRow === true) return wholeRowOf(all, options, bytesMax)
+  const all = membersOfJson(text)
+  if (options.wholeRow === true)
+    return wholeRowOf(all, keyAmong(all, options), false, options, bytesMax)
   const members = new Map(all)
   const fields: Fields = {}
   const unused: string[] = []
@@ -148,21 +149,18 @@ export function warnOfFraction(text: string, value: AnyValue, { warn }: RowOptio
   if (NUMBER.test(text) && typeof value !== 'bigint') warn?.(FRACTION_NOTICE)
 }
 
-/**
- * Stores all fields as one document, including the key. None of them sets a TTL or a keyspace.
- * @param members the name and the JSON text of each field
- * @param keyCell the key of a CSV row
- */
+/** Stores all fields as one document. None of them sets a TTL or a keyspace. */
 export function wholeRowOf(
-  members: readonly (readonly [string, string])[],
+  members: readonly Member[],
+  key: KeyInput,
+  isCsv: boolean,
   options: RowOptions,
   bytesMax: number | undefined,
-  keyCell?: string,
 ): LoadRow {
-  const { target } = options
-  const isCsv = keyCell !== undefined
-  const key = keyCell ?? keyAmong(members, options)
-  const stored = members.filter(([name]) => !isIgnored(name, options))
+  const { target, warn } = options
+  const stored = members
+    .filter(([name]) => !isIgnored(name, options))
+    .map(([name, json]): Member => [name, target && json ? plainJson(json, name, warn) : json])
   const text = objectText(target && isCsv ? target.nested(stored) : stored)
   checkValueSize(text, bytesMax)
   const row = plainRow(target?.keyOf(key) ?? key, parseDocument(text))
@@ -170,7 +168,11 @@ export function wholeRowOf(
   return row
 }
 
-function keyAmong(members: readonly (readonly [string, string])[], options: RowOptions): KeyInput {
+/** Throws a usage error if the members of a JSON row have no valid key. */
+export function keyAmong(
+  members: readonly (readonly [string, string])[],
+  options: RowOptions,
+): KeyInput {
   for (const keyColumn of keyColumnsOf(options)) {
     const [, text] =
       members.find(([name]) => name === keyColumn) ??
@@ -185,7 +187,13 @@ function keyAmong(members: readonly (readonly [string, string])[], options: RowO
       throw usageError(
         'this row is from a dump and has its whole key: load it without --collection',
       )
-    return keyOfJson(text, { keyColumn })
+    if (options.target === undefined) return keyOfJson(text, { keyColumn })
+    const id = plainJson(text, keyColumn)
+    if (/^\{\s*"\$/.test(id))
+      throw usageError(
+        `${quoted(keyColumn)} has a type without a text form; name another field with --key-column`,
+      )
+    return keyOfJson(id, { keyColumn })
   }
   throw missingKey(options)
 }

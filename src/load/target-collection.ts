@@ -1,6 +1,5 @@
 /** Fits the records of a file to a collection: its prefix, and the types of its fields. */
 import type { CollectionSpec, FieldType } from '../base/collections.ts'
-import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
 import { numberText } from '../base/filter-reader.ts'
 import { keyBytes } from '../base/ids.ts'
@@ -8,42 +7,29 @@ import { parseInstant } from '../base/instant.ts'
 import { addTo } from '../base/maps.ts'
 import { quoted } from '../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../client/wire/keys.ts'
-import { isJson } from '../syntax/exact-json.ts'
 import { valuesAt } from '../syntax/field-values.ts'
 import { pathOf } from '../versions/json/text.ts'
 
-/** A name and its JSON text. */
-type Member = readonly [name: string, text: string]
+/** A name and its JSON text; undefined for a field that is left out. */
+export type Member = readonly [name: string, text: string | undefined]
+
+/** What the definition says of a CSV column. */
+export interface DeclaredColumn {
+  readonly type: FieldType | undefined
+  /** Whether a declared field is inside of it. */
+  readonly isParent: boolean
+  readonly isCounter: boolean
+}
 
 interface DeclaredField {
   readonly pointer: string
   readonly steps: readonly string[]
+  readonly isCounter?: boolean
   readonly type: FieldType | undefined
 }
 
 /** The fields that hold the id unless one is named, in order of preference. */
 export const ID_FIELDS = ['_id', 'id', 'key']
-
-/** How databases export a missing value. */
-const NULL_CELL = /^(?:|null|\\N)$/i
-/** Files with semicolons come from places that write 1234.5 as 1.234,5. */
-const GROUPED_NUMBER = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
-const CELLS = {
-  number: { expected: 'a number such as -1234.5', read: numberText },
-  boolean: {
-    expected: 'true or false',
-    read: (text: string) =>
-      /^(?:true|t|yes|1)$/i.test(text)
-        ? 'true'
-        : /^(?:false|f|no|0)$/i.test(text)
-          ? 'false'
-          : undefined,
-  },
-  time: {
-    expected: 'an ISO 8601 time such as 2030-01-31T12:00Z',
-    read: (text: string) => (parseInstant(text) === undefined ? undefined : JSON.stringify(text)),
-  },
-}
 
 export class TargetCollection {
   readonly prefix: CollectionSpec['prefix']
@@ -62,7 +48,7 @@ export class TargetCollection {
     })
     const counters = merge
       .filter(({ rule, path }) => rule === 'counter' && !path.startsWith('/*'))
-      .map(({ path }) => ({ pointer: path, type: 'number' as const }))
+      .map(({ path }) => ({ pointer: path, type: 'number' as const, isCounter: true }))
     this.fields = [...indexed, ...counters].map((it) => ({
       ...it,
       steps: pathOf(it.pointer) ?? [],
@@ -84,31 +70,13 @@ export class TargetCollection {
     return Buffer.concat([keyBytes(this.prefix), keyBytes(id)])
   }
 
-  /**
-   * The JSON of a CSV cell; undefined if the definition says nothing of its column.
-   * Throws a usage error if the cell does not fit.
-   */
-  cell(name: string, column: number, cell: string, delimiter: string): string | undefined {
+  column(name: string): DeclaredColumn {
     const fields = this.columns.get(name) ?? []
-    const text = cell.trim()
-    if (fields.some(({ steps }) => steps.length > 0)) {
-      if (text === '') return 'null'
-      if (/^[[{]/.test(text) && isJson(text)) return text
-      if (/[,;|]/.test(text))
-        this.warn(`each cell of ${quoted(name)} is one value: write several as a JSON array`)
+    return {
+      type: fields.find((it) => it.type && it.steps.every((step) => step === '*'))?.type,
+      isParent: fields.some(({ steps }) => steps.length > 0),
+      isCounter: fields.some(({ steps, isCounter }) => isCounter === true && steps.length === 0),
     }
-    const type = fields.find((it) => it.type && it.steps.every((step) => step === '*'))?.type
-    if (type === undefined) return undefined
-    if (type === 'string') return JSON.stringify(cell)
-    if (type === 'number' && delimiter === ';' && GROUPED_NUMBER.test(text))
-      this.warn(
-        `in ${quoted(name)}, a point as in 1.234 is read as a decimal point, not as thousands`,
-      )
-    const json = NULL_CELL.test(text) ? 'null' : CELLS[type].read(text)
-    if (json !== undefined) return json
-    throw usageError(
-      `column ${column} (${quoted(name)}) is ${quoted(describeValue(cell))}: expected ${CELLS[type].expected}`,
-    )
   }
 
   /** Gathers columns such as `address.zip` in an object, if a declared field is inside of it. */
@@ -129,10 +97,16 @@ export class TargetCollection {
     return plain
   }
 
-  /** Warns of the values that queries would miss. */
+  /** Warns of the values that queries would miss, and of counters that cannot count. */
   check(document: unknown, isCsv: boolean): void {
-    for (const { pointer, steps, type } of this.fields) {
+    for (const { pointer, steps, type, isCounter } of this.fields) {
       for (const value of valuesAt(document, steps)) {
+        if (isCounter === true && typeof value !== 'bigint' && !Number.isInteger(value)) {
+          this.warn(
+            `some values of the counter ${quoted(pointer)} are not integers: they are stored, but cannot be incremented or merged`,
+          )
+          continue
+        }
         if (value === null) continue
         this.unseen.delete(pointer)
         if (type !== undefined && !hasType(value, type)) {
@@ -158,7 +132,8 @@ export class TargetCollection {
 }
 
 export function objectText(members: readonly Member[]): string {
-  return `{${members.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`
+  const present = members.filter(([, text]) => text !== undefined)
+  return `{${present.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`
 }
 
 function hasType(value: unknown, type: FieldType): boolean {

@@ -1,32 +1,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText } from '../../src/base/ids.ts'
 import { TargetCollection } from '../../src/load/target-collection.ts'
-import { read } from './read-input.ts'
-
-const TYPES = {
-  '/zip': 'string',
-  '/price': 'number',
-  '/sold': 'boolean',
-  '/at': 'time',
-  '/place/lon': 'number',
-  '/sizes/*': 'number',
-  '/rank': null,
-} as const
-
-async function load(input: string, options = {}) {
-  const all = new Set<string>()
-  const warn = (text: string): void => void all.add(text)
-  const indexes = Object.entries(TYPES).map(([name, type]) => ({
-    name,
-    fields: [name],
-    types: [type],
-  }))
-  const merge = [{ path: '/views', rule: 'counter' }]
-  const target = new TargetCollection({ name: 'c', prefix: keyOfText('é:'), merge, indexes }, warn)
-  const { rows, errors } = await read(input, { target, wholeRow: true, warn, ...options })
-  const documents = Object.fromEntries(rows.map(({ key, value }) => [String(key), value]))
-  return { documents, errors, target, warnings: () => [...all].join('\n') }
-}
+import { load } from './read-input.ts'
 
 describe('a load into a collection', () => {
   it('warns of an index on the length of an array, which is no field', () => {
@@ -80,7 +55,7 @@ describe('a load into a collection', () => {
   })
 
   for (const [name, cells] of Object.entries({
-    price: ['1,5', '$5', 'NaN', '0x10', '1 000', '-'],
+    price: ['1,500', '$5', 'Infinity', '0x10', '1 00', '1,2,3', '1.234,567.8', '-'],
     sold: ['2', 'maybe'],
     at: ['03/01/2026', '2026-02-30', '1767225600', '-1h'],
   })) {
@@ -128,6 +103,67 @@ describe('a load into a collection', () => {
     assert.deepEqual((await load(`_id,price\nObjectId(${_id}),1\n`)).documents, {
       [`é:${_id}`]: { _id, price: 1 },
     })
+  })
+
+  it("unwraps the values inside the JSON cells of mongoexport's CSV", async () => {
+    const csv = 'id,sizes,at2\n1,"[{""$numberLong"":""5""}]","{""$date"":""2026-03-01T00:00Z""}"\n'
+    assert.deepEqual((await load(csv, { json: true })).documents, {
+      'é:1': { id: 1, sizes: [5], at2: '2026-03-01T00:00:00.000Z' },
+    })
+  })
+
+  it('reads a UUID in each form of mongoexport, unless its byte order is unknown', async () => {
+    const [uuid, base64] = ['c8edabc3-f738-4ca3-b68d-ab92a91478a3', 'yO2rw/c4TKO2jauSqRR4ow==']
+    for (const _id of [
+      { $binary: { base64, subType: '04' } },
+      { $binary: base64, $type: '04' },
+      { $uuid: uuid },
+    ]) {
+      assert.deepEqual((await load(JSON.stringify({ _id, refs: [_id] }))).documents, {
+        [`é:${uuid}`]: { _id: uuid, refs: [uuid] },
+      })
+    }
+    const legacy = JSON.stringify({ _id: { $binary: { base64, subType: '03' } } })
+    assert.match((await load(legacy)).errors, /--key-column/)
+  })
+
+  it('does not read an ignored field, except for the id', async () => {
+    const record = '{"_id":{"$oid":"a"},"n":1,"score":[{"$numberDouble":"NaN"}]}'
+    assert.match((await load(record)).errors, /--ignore-column "score"/)
+    const options = { ignoreColumn: ['score', '_id'] }
+    for (const input of [record, '_id,score,n,score\na,x,1,y\n']) {
+      const json = input === record ? {} : { json: true }
+      assert.deepEqual((await load(input, { ...options, ...json })).documents, { 'é:a': { n: 1 } })
+    }
+  })
+
+  it('reads an object from ids to documents, even if one id is "id"', async () => {
+    const map = { de: { price: { $numberInt: '1' }, secret: 1 }, id: { price: 2 }, xx: null }
+    for (const format of [undefined, 'map'] as const) {
+      for (const indent of [0, 2]) {
+        const options = { format, ignoreColumn: ['secret'] }
+        const { documents, errors } = await load(JSON.stringify(map, null, indent), options)
+        assert.deepEqual(documents, { 'é:de': { price: 1 }, 'é:id': { price: 2 } })
+        assert.match(errors, /key "xx": expected a JSON object$/)
+      }
+    }
+    assert.deepEqual((await load('{"a":{},\n "b":{}}')).documents, { 'é:a': {}, 'é:b': {} })
+    assert.deepEqual((await load('{"id":{"$oid":"a"},"b":{}}')).documents, {
+      'é:a': { id: 'a', b: {} },
+    })
+  })
+
+  it('leaves out a missing counter, and warns of one that is no integer', async () => {
+    const { documents, warnings } = await load('id,views\n1,\n2,NA\n3,\\N\n4,5.0\n')
+    assert.deepEqual(Object.values(documents), [
+      { id: '1' },
+      { id: '2' },
+      { id: '3' },
+      { id: '4', views: 5 },
+    ])
+    assert.equal(warnings(), '')
+    for (const input of ['id,views\n1,1.5\n', '{"id":1,"views":null}', '{"id":1,"views":"1"}'])
+      assert.match((await load(input)).warnings(), /"\/views" are not integers/)
   })
 
   it('refuses a record without an id, and a row of a dump', async () => {

@@ -1,7 +1,9 @@
 /** Reads the input of a load in memory. */
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
+import { keyOfText } from '../../src/base/ids.ts'
 import { openInput, type InputOptions } from '../../src/load/input.ts'
+import { TargetCollection } from '../../src/load/target-collection.ts'
 
 /** Rows, and `line N: cause` for invalid ones. */
 export async function read(
@@ -31,4 +33,30 @@ export async function warned(input: string, options: InputOptions = {}, chunkByt
   const result = await read(input, { ...options, warn: (text) => void all.add(text) }, chunkBytes)
   assert.equal(result.errors, '')
   return { ...result, warnings: [...all].join('\n') }
+}
+
+const TYPES = {
+  '/zip': 'string',
+  '/price': 'number',
+  '/sold': 'boolean',
+  '/at': 'time',
+  '/place/lon': 'number',
+  '/sizes/*': 'number',
+  '/rank': null,
+} as const
+
+/** Reads for a collection with the prefix `é:`, the indexes of `TYPES` and the counter `views`. */
+export async function load(input: string, options: InputOptions = {}) {
+  const all = new Set<string>()
+  const warn = (text: string): void => void all.add(text)
+  const indexes = Object.entries(TYPES).map(([name, type]) => ({
+    name,
+    fields: [name],
+    types: [type],
+  }))
+  const merge = [{ path: '/views', rule: 'counter' }]
+  const target = new TargetCollection({ name: 'c', prefix: keyOfText('é:'), merge, indexes }, warn)
+  const { rows, errors } = await read(input, { target, wholeRow: true, warn, ...options })
+  const documents = Object.fromEntries(rows.map(({ key, value }) => [String(key), value]))
+  return { documents, errors, target, warnings: () => [...all].join('\n') }
 }

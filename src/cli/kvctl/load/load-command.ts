@@ -13,8 +13,10 @@ import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
 import { Loader, loadFailure } from '../../../load/loader.ts'
+import { DATE_ORDERS, DECIMAL_MARKS } from '../../../load/spellings.ts'
 import { TargetCollection } from '../../../load/target-collection.ts'
 import { storedCollection } from '../keys/stored-collections.ts'
+import { repeated } from '../keys/write-flags.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
@@ -44,16 +46,21 @@ export function addLoadCommand(program: KvctlCommand): void {
       ),
     )
     .option('--collection <name>', 'store each row as a document of this collection')
-    .option('--key-column <name>', 'column or JSON field that contains the key (default: key)')
+    .option(
+      '--key-column <name>',
+      'column or JSON field that contains the key (default: key)',
+      once('--key-column'),
+    )
     .option(
       '--value-column <name>',
       'column or JSON field that contains the value; unknown ones then cause no warning',
+      once('--value-column'),
     )
     .option('--whole-row', 'store each row with all its fields as a JSON document')
     .option(
       '--ignore-column <name>',
       'column or JSON field to ignore, such as ttl (repeatable)',
-      (name: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), name],
+      repeated,
     )
     .addOption(
       new Option(
@@ -65,6 +72,21 @@ export function addLoadCommand(program: KvctlCommand): void {
       '--delimiter <character>',
       'CSV delimiter (default: , ; tab or |, detected from the header)',
     )
+    .option('--header-line <line>', 'line of the CSV header (default: detected)', (text) =>
+      parseCount(text, '--header-line'),
+    )
+    .addOption(
+      new Option('--decimal <mark>', 'decimal mark of CSV numbers (default: detected)').choices(
+        DECIMAL_MARKS,
+      ),
+    )
+    .addOption(
+      new Option(
+        '--date-order <order>',
+        'order of day, month and year in CSV dates (default: detected)',
+      ).choices(DATE_ORDERS),
+    )
+    .option('--missing <word>', 'CSV cell that stands for no value (repeatable)', repeated)
     .option('--no-header', 'the CSV input has no header and two columns: key and value')
     .option('--int', 'parse CSV values as 64-bit integers (default: text)')
     .option('--bytes', 'parse CSV values as base64-encoded bytes')
@@ -94,12 +116,12 @@ The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has
 Other fields are ignored, with a warning. A later row for a key replaces an earlier one.
 The input may also be one JSON object that maps keys to values, or the output of
 "consul kv export" or "etcdctl get -w json".
-Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
+Titles above the CSV header and empty lines are skipped. A row has at most 32 MiB.
 To resume an interrupted load of a file, run the same command again.
 
 With --collection, the key is the collection's prefix and the field _id, id or key, or --key-column.
-CSV cells are converted by the types of the indexed fields, and the $oid, $date and $number values
-of mongoexport become plain JSON.
+CSV cells are converted by the types of the indexed fields, and the ids, dates and numbers of
+mongoexport become plain JSON.
 
 Examples:
   kvctl load offers.csv --collection offers
@@ -112,6 +134,14 @@ Examples:
       const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
       await load(session, file === '-' ? undefined : file, { ...flags, keyspace })
     })
+}
+
+/** Refuses a second column, which would silently replace the first. */
+function once(flag: string): (name: string, earlier: string | undefined) => string {
+  return (name, earlier = name) => {
+    if (name === earlier) return name
+    throw usageError(`${flag} takes one column: to use several, join them in a new column first`)
+  }
 }
 
 async function load(

@@ -1,0 +1,207 @@
+/** CSV files as spreadsheets and databases write them: dialects, titles and totals. */
+import assert from 'node:assert/strict'
+import { Dialect, DialectChanged } from '../../src/load/dialect.ts'
+import type { InputOptions } from '../../src/load/input.ts'
+import { load, read, warned } from './read-input.ts'
+
+/** The stored values of one column, with the messages. */
+async function column(name: string, cells: readonly string[], options?: InputOptions) {
+  const rows = cells.map((cell, at) => `k${at},"${cell}"\n`).join('')
+  const { documents, errors, warnings } = await load(`id,${name}\n${rows}`, options)
+  const values = Object.values(documents).map((it) => (it as Record<string, unknown>)[name])
+  return { values, errors, warnings: warnings() }
+}
+
+describe('kvctl load: the dialect of a CSV file', () => {
+  it('reads the numbers that Intl writes in any locale', async () => {
+    const numbers = [1250, 1.25, -1234567.891, 0.125, 19.99, 7]
+    for (const locale of ['en-US', 'de-DE', 'de-CH', 'fr-FR', 'sv-SE', 'en-IN', 'pt-BR']) {
+      const cells = numbers.map((it) => it.toLocaleString(locale))
+      assert.deepEqual(await column('price', cells), { values: numbers, errors: '', warnings: '' })
+    }
+  })
+
+  it('reads the times that Intl writes, by a later row where one is ambiguous', async () => {
+    const times = ['2025-03-04T00:20:05', '2025-03-14T12:00:00', '2025-12-01T23:59:59']
+    for (const locale of ['en-US', 'en-GB', 'de-DE', 'fr-FR', 'nl-NL', 'ja-JP', 'cs-CZ']) {
+      const cells = times.map((it) =>
+        new Date(`${it}Z`).toLocaleString(locale, { timeZone: 'UTC' }),
+      )
+      assert.deepEqual(await column('at', cells), { values: times, errors: '', warnings: '' })
+    }
+  })
+
+  it('reads a time that has one meaning', async () => {
+    for (const [cell, time] of Object.entries({
+      '2014-7-1': '2014-07-01',
+      '2014-07-01 1:20': '2014-07-01T01:20',
+      '3/14/2025 1:20': '2025-03-14T01:20',
+      '3/3/2025': '2025-03-03',
+      'Jun 12 1998': '1998-06-12',
+      '14-Mar-25': '2025-03-14',
+      '03/14/69': '1969-03-14',
+      'Fri, 14 Mar 2025 01:20:00 GMT': '2025-03-14T01:20:00Z',
+    })) {
+      const { values, warnings } = await column('at', [cell])
+      assert.deepEqual([values, warnings !== ''], [[time], !cell.includes(time.slice(0, 4))], cell)
+    }
+    const invalid = ['31.02.2026', '1.2.3', '13/13/2026', '1 Foo 2026', '3/14/2025 13:00 PM']
+    assert.deepEqual((await column('at', invalid)).values, [])
+  })
+
+  it('refuses an ambiguous cell, and reads it with the option that it names', async () => {
+    for (const [name, cells, options, value] of [
+      ['price', ['1,250'], { decimal: 'point' }, 1250],
+      ['price', ['1.250', '2,500'], { decimal: 'comma' }, 1250],
+      ['price', ['1.250', '19.99', '19,99'], { decimal: 'point' }, 1.25],
+      ['at', ['3/4/2026'], { dateOrder: 'dmy' }, '2026-04-03'],
+      ['at', ['3/4/2026', '13/1/2026', '1/13/2026'], { dateOrder: 'mdy' }, '2026-03-04'],
+      ['at', ['31.03.26'], { dateOrder: 'dmy' }, '2026-03-31'],
+    ] as const) {
+      const flag = `${name === 'at' ? '--date-order' : '--decimal'} ${Object.values(options).join()}`
+      const { errors } = await column(name, cells)
+      assert.match(errors, new RegExp(`^line 2: .* ambiguous.*${flag} for ${value}`))
+      assert.equal((await column(name, cells, options)).values[0], value)
+    }
+    assert.match((await column('price', ['19.99'], { decimal: 'comma' })).errors, /does not fit/)
+  })
+
+  it('reads 1.250 by its column, then by the file, and else as 1.25', async () => {
+    const priceOf = async (text: string) =>
+      ((await load(text)).documents['é:a'] as { price: number } | undefined)?.price
+    assert.equal(await priceOf(`id;price\na;1.250\n${'b;7\n'.repeat(100)}c;19,99\n`), 1250)
+    assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\n'), 1250)
+    assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\nb;2.5;1\n'), 1.25)
+    assert.equal(await priceOf('id;price;untyped\na;1.250;19,99\n'), undefined)
+    assert.equal(await priceOf('id,price,sizes\na,1.250,\nb,1,"1,2"\n'), 1.25)
+    assert.deepEqual(await column('price', ['1.250']), { values: [1.25], errors: '', warnings: '' })
+    assert.match((await load('id,price,at\na,1.250,31.03.2026\n')).warnings(), /--decimal comma/)
+  })
+
+  it('stops if a row beyond the look-ahead shows that earlier ones were misread', async () => {
+    async function* rows() {
+      yield await Promise.resolve({ record: ['1.250', 'x'.repeat(8 << 20)] })
+      yield { record: ['19,99', ''] }
+    }
+    const observed = new Dialect(['number', 'ignored'], ';', {}).observed(rows())
+    assert.equal((await observed.next()).done, false)
+    await assert.rejects(observed.next(), DialectChanged)
+  })
+
+  it('reports the line of a fatal error among rows that are held back', async () => {
+    await assert.rejects(load('id,price\na,1.250\nb,1\nc,"2\n'), /line 4: a quotation mark/)
+  })
+
+  it('applies the decimal mark to --json and --int', async () => {
+    const cells = ['1.250', '19,99']
+    const guessed = await column('n', cells, { json: true })
+    assert.deepEqual(guessed.values, ['19,99'])
+    assert.match(guessed.errors, /^line 2: .*--decimal comma for 1250$/)
+    const given = await column('n', [...cells, '007'], { json: true, decimal: 'comma' })
+    assert.deepEqual(given.values, [1250, 19.99, '007'])
+    const counts = 'key;value\na;1.250\nb;3,00\n'
+    assert.match((await read(counts, { int: true })).errors, /^line 2: .*--decimal/)
+    const { pairs } = await read(counts, { int: true, decimal: 'comma' })
+    assert.deepEqual(pairs, Object.entries({ a: 1250n, b: 3n }))
+  })
+
+  it('reads the usual words for a missing value, but keeps them in text', async () => {
+    const words = ['#N/A', 'NA', 'NaN', 'n/a', 'None', '#NV']
+    for (const name of ['price', 'at', 'sold'])
+      assert.deepEqual(
+        (await column(name, words)).values,
+        words.map(() => null),
+      )
+    assert.deepEqual(await column('zip', ['NA']), { values: ['NA'], errors: '', warnings: '' })
+    assert.match((await load('id,zip,price\na,NA,NA\n')).warnings(), /--missing 'NA'/)
+    assert.match((await column('price', ['-'])).errors, /--missing/)
+    assert.deepEqual((await load('id,zip,price\n-,-,-\n', { missing: ['-'] })).documents, {
+      'é:-': { id: '-', zip: null, price: null },
+    })
+  })
+
+  it('reads \\N as null in any column, unless it is quoted', async () => {
+    const { documents, errors, warnings } = await load('id,zip,n\na,\\N,\\N\nb,"\\N",\n\\N,,\n')
+    assert.deepEqual(Object.values(documents), [
+      { id: 'a', zip: null, n: null },
+      { id: 'b', zip: '\\N', n: '' },
+    ])
+    assert.match(warnings(), /--missing/)
+    assert.match(errors, /^line 4: the key is missing/)
+  })
+
+  it('refuses options that would have no effect', async () => {
+    for (const options of [
+      { decimal: 'comma' },
+      { dateOrder: 'dmy' },
+      { missing: ['-'] },
+    ] as const) {
+      await assert.rejects(read('key,value\n', options), /needs --collection/)
+      await assert.rejects(load('{"id":1}', options), /for CSV and TSV only/)
+    }
+  })
+})
+
+describe('kvctl load: titles and totals', () => {
+  it('does not take a row for the header', async () => {
+    for (const text of [
+      'state,code\nAlaska,AK\nIdaho,ID\nMaine,ME\n',
+      'state,code\n\nIdaho,ID\nMaine,ME\n',
+      'States\n,state,code\n0,Idaho,ID\n',
+      'state;code;people\nAlaska;AK;7\nIdaho;ID;NA\nMaine;ME;1\n',
+      'column\ttype\nid\tint\nname\ttext\n',
+      'table;columns\nusers;name,id,age\n',
+      'AF,4\nID,360\nIN,356\n',
+    ]) {
+      await assert.rejects(load(text), /looks like the header.*--key-column.*--header-line/s, text)
+    }
+    await assert.rejects(read('a,1\nb,2\nkey,value\nz,3\n'), /line 1 looks like the header/)
+  })
+
+  it('skips titles, and says which', async () => {
+    for (const [titles, skipped] of Object.entries({
+      'Players,,\n,,\n': 'line 1 is',
+      'Players, by team, 2026\n': 'line 1 is',
+      '\n# a,b,c\nExported,2026-01-01\n': 'lines 2 to 3 are',
+      'Exported,2026-01-01,Ada\nBy:,Ada,Sales\n': 'lines 1 to 2 are',
+      'By,Ada,Sales\nOn,Monday,Noon\n\n': 'lines 1 to 2 are',
+    })) {
+      const { documents, warnings } = await load(`${titles}id,name,team\nada,Ada,red\n`)
+      assert.deepEqual(Object.keys(documents), ['é:ada'])
+      assert.match(warnings(), new RegExp(`^${skipped} skipped`))
+    }
+    assert.match((await load('Person,Score\nid,price\nada,1\n')).warnings(), /line 1 is skipped/)
+    assert.match((await warned('By,Ada\nkey,value\na,b\n')).warnings, /line 1 is skipped/)
+    assert.equal((await warned('sep=;\n\nkey;value\na;b\n')).warnings, '')
+  })
+
+  it('takes the header from --header-line', async () => {
+    const text = 'ID,4711\nid,name\nada,Ada\n'
+    assert.deepEqual((await load(text, { headerLine: 2 })).documents, {
+      'é:ada': { id: 'ada', name: 'Ada' },
+    })
+    await assert.rejects(load(text, { headerLine: 3 }), /line 3 is no header/)
+  })
+
+  it('reads a header with a wrapped name', async () => {
+    const { documents, errors } = await load('"full\nname",id,price\nAda,a,1\nBob,b,x\n')
+    assert.deepEqual(documents, { 'é:a': { 'full\nname': 'Ada', id: 'a', price: 1 } })
+    assert.match(errors, /^line 4: /)
+  })
+
+  it('warns of a total or a footer, but not of a row that is named so', async () => {
+    const warningsOf = async (rest: string) =>
+      (await load(`id,name,price\nada,Ada,1\nbob,Bob,2\n${rest}\n`)).warnings()
+    for (const rest of [
+      'Total,,3',
+      'Yhteensä,,3\n,,',
+      'Grand Total,2,3',
+      'Subtotal,,3\ncy,Cy,4',
+      'Source: the club,,\nPage 1,,',
+    ]) {
+      assert.match(await warningsOf(rest), /^line 4 looks like a total/, rest)
+    }
+    for (const rest of ['total,TotalEnergies,3', 'cy,,3\ndee,Dee,4', 'cy,Cy,'])
+      assert.equal(await warningsOf(rest), '', rest)
+  })
+})
