@@ -57,6 +57,7 @@ export class GrowingCluster {
   /** Requests per second of a shard. */
   loadOf: (shard: ShardId) => number = () => 0
   cpuOf: (node: NodeId) => CpuLoad | undefined = () => undefined
+  diskOf: (node: NodeId) => 'good' | 'full' = () => 'good'
   private readonly labels: NonNullable<GrowingOptions['labels']>
   private readonly scheduler = new PlacementScheduler()
   private readonly random = new SeededRandom(1)
@@ -135,6 +136,12 @@ export class GrowingCluster {
       this.change({ nodes: [{ ...node, intent }] })
       this.settle()
     }
+  }
+
+  /** Changes the record of a node, and runs the scheduler. */
+  update(id: number, change: Partial<NodeRecord>): void {
+    this.change({ nodes: [{ ...this.view.nodes().find((node) => node.id === id)!, ...change }] })
+    this.settle()
   }
 
   /** Applies the plan of `kvctl rebalance`, of at most `limit` moves, and returns their number. */
@@ -252,8 +259,11 @@ export class GrowingCluster {
       const [bytes, load] = [(this.bytes * width) / TOKEN_END, this.loadOf(shard)]
       reports.set(shard, { leader, bytes, load, byteMiddle: middle, loadMiddle: middle })
     }
-    const healthy = { disk: 'good', shouldNotLead: false } as const
-    const nodes = new Map(this.nodes.map(({ id }) => [id, { ...healthy, cpuLoad: this.cpuOf(id) }]))
+    const nodes = new Map(
+      this.nodes.map(({ id }) => {
+        return [id, { disk: this.diskOf(id), shouldNotLead: false, cpuLoad: this.cpuOf(id) }]
+      }),
+    )
     return { ...NOTHING_OBSERVED, shards: reports, nodes }
   }
 

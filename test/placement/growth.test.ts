@@ -119,6 +119,24 @@ describe('a cluster that gains nodes', () => {
     assertWithin(shrunk(0.9 * GIB), { bytesOverMean: 1.1 })
   })
 
+  it('gives a new node its share although the disks of the others are full', () => {
+    const cluster = new GrowingCluster({ nodes: 3 })
+    cluster.fillTo(GIB / 2)
+    cluster.diskOf = (node) => (node <= 3 ? 'full' : 'good')
+    cluster.growTo(4, () => 1)
+    assertWithin(cluster, { bytesOverMean: 1.1 })
+  })
+
+  it('does not split for a drained node, but for one that joins meanwhile', () => {
+    const cluster = new GrowingCluster({ nodes: 3 })
+    cluster.growTo(6, () => 3)
+    cluster.fillTo(0.9 * GIB)
+    cluster.update(6, { intent: 'draining' })
+    assert.equal(cluster.measure().shards, 2)
+    cluster.growTo(8, () => 3)
+    assertWithin(cluster, { bytesOverMean: 1.1 })
+  })
+
   it('does not split while a node is down, so replacing it adds no shards', () => {
     const cluster = new GrowingCluster({ nodes: 6 })
     cluster.fillTo(GIB / 1000)
@@ -228,6 +246,11 @@ describe('a cluster under load', () => {
     cluster.settle()
     assert.ok(cluster.measure().shards >= 5)
     assert.equal(cluster.moves, 0)
+    for (let node = 1; node <= 6; node++) {
+      cluster.update(node, { liveness: 'suspect' })
+      cluster.update(node, { liveness: 'up' })
+    }
+    assert.equal(cluster.moves, 0, 'a brief outage moved replicas')
   })
 })
 

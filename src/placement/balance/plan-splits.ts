@@ -38,6 +38,10 @@ export interface SplitPlanInput {
   /** The fraction of the ring that each node should hold. */
   readonly shares: ReadonlyMap<NodeId, number>
   readonly maySplit: boolean
+  /** Whether moves may serve to reduce the peers per node, even if they even out nothing. */
+  readonly regroups: boolean
+  /** Whether a drained node may return, so that only new nodes justify splits. */
+  readonly mayRegainNodes: boolean
   readonly planMoves: (shards: readonly PlanShard[]) => Sliced<readonly ReplicaMove[]>
 }
 
@@ -58,14 +62,15 @@ export function* planWithSplits(input: SplitPlanInput): Sliced<BalancePlan> {
   const wholes = cut(shards, TOKEN_END)
   const [before, after] = [deviation(wholes, [], shares), deviation(wholes, best.moves, shares)]
   const least = Math.min(after.tokens, after.bytes)
-  if (least <= EVEN_WITHIN) return best
+  if (least <= EVEN_WITHIN && input.regroups) return best
   // One replica set has split before the others. Equal replica counts would unbalance the data.
   if (before.tokens <= EVEN_WITHIN && after.bytes >= before.bytes) return NO_PLAN
-  if (!input.maySplit || before.tokens <= EVEN_WITHIN) return best
+  if (!input.maySplit || Math.min(least, before.tokens) <= EVEN_WITHIN) return best
   // Without a new node, as in a cluster that shrinks step by step, only much data justifies splits.
   const holders = new Set(shards.flatMap(({ nodes }) => nodes))
   const nodeBytes = shards.reduce((sum, { bytes }) => sum + bytes, 0) * meanOf(shares)
-  if (holders.size === shares.size && nodeBytes * least < WORTH_MOVING_BYTES) return best
+  const isWorthIt = !input.mayRegainNodes && nodeBytes * least >= WORTH_MOVING_BYTES
+  if (holders.size === shares.size && !isWorthIt) return best
   let bound = Math.max(EVEN_WITHIN, least * WORTH_SPLITTING)
   for (const width of yield* partWidths(wholes, shares)) {
     // Parts have no shard ids yet, so they are numbered while their moves are planned.

@@ -141,7 +141,7 @@ export class BalanceScheduler {
 
 /**
  * Whether a plan may split shards. A cluster keeps its initial count until a node joins or is
- * removed. Splits are permanent, so they also wait while a node is unavailable or draining.
+ * removed. Splits are permanent, so they also wait while a member is unavailable.
  */
 export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): boolean {
   const nodes = view.nodes()
@@ -149,7 +149,7 @@ export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): bool
   const hasChanged = nodes.some(({ id, registeredAt }) => {
     return hosts.isRemoved(id) || registeredAt !== nodes[0]!.registeredAt
   })
-  const isSettled = nodes.every(({ id }) => hosts.isRemoved(id) || hosts.acceptsReplicas(id))
+  const isSettled = nodes.every(({ id, intent }) => intent !== 'member' || hosts.isLive(id))
   return hasFeature(view, 'fewShards') && hasChanged && isSettled
 }
 
@@ -158,29 +158,33 @@ export function* balancePlan(input: BalanceInput): Sliced<BalancePlan> {
   const { hosts, replicas } = input
   const { list, rule } = hosts
   const count = Math.min(hosts.wanted, rule?.capacity ?? Infinity)
-  const shards: PlanShard[] = []
-  for (const [position, shard] of (yield* planShards(input)).entries()) {
+  if (list.length === 0) return NO_PLAN
+  const shards = yield* planShards(input)
+  const movable: PlanShard[] = []
+  for (const [position, shard] of shards.entries()) {
     if (position % SHARDS_PER_SLICE === SHARDS_PER_SLICE - 1) yield
-    if (shard.nodes.length === count && isWellPlaced(shard.nodes, hosts)) shards.push(shard)
+    if (shard.nodes.length === count && isWellPlaced(shard.nodes, hosts)) movable.push(shard)
   }
-  const areAllLive = list.every(({ id }) => hosts.isLive(id))
-  const isComplete = shards.length === input.shards.size
+  const isWhole = list.every(({ id }) => hosts.isLive(id)) && movable.length === input.shards.size
   const options: PlanOptions = {
     takes: (node) => hosts.acceptsReplicas(node),
     freeBytes: (node) => hosts.freeBytes(node),
     rule,
     scatterWidth: input.scatterWidth,
     // Regrouping moves most shards, so it waits until all of them can take part.
-    regroupingMoves: areAllLive && isComplete ? (input.regroupingMoves ?? 0) : 0,
+    regroupingMoves: isWhole ? (input.regroupingMoves ?? 0) : 0,
   }
   const planMoves = (parts: readonly PlanShard[]) => planSlices(parts, list, replicas, options)
-  if (areAllLive && isComplete && list.length > 0) {
-    const shares = new Map(
-      ringShares(list, replicas, rule).map((share, at) => [list[at]!.id, share]),
-    )
-    return yield* planWithSplits({ shards, shares, planMoves, maySplit: input.maySplit === true })
-  }
-  const moves = yield* planMoves(shards)
+  const plan = yield* planWithSplits({
+    shards,
+    shares: new Map(ringShares(list, replicas, rule).map((share, at) => [list[at]!.id, share])),
+    planMoves: isWhole ? planMoves : () => planMoves(movable),
+    maySplit: isWhole && input.maySplit === true,
+    regroups: options.regroupingMoves !== 0,
+    mayRegainNodes: hosts.hasDraining,
+  })
+  if (isWhole) return plan
+  const { moves } = plan
   const waiting = moves.filter(({ shard, from }) => {
     const descriptor = input.shards.byShard(shard)
     return descriptor !== undefined && awaitedVoters(descriptor, from, hosts).length > 0

@@ -68,6 +68,10 @@ export class ReplicaHosts {
     return this.records.get(node)?.intent === 'draining'
   }
 
+  get hasDraining(): boolean {
+    return [...this.records.values()].some(({ intent }) => intent === 'draining')
+  }
+
   /** Whether the node has been permanently removed, or is unknown. */
   isRemoved(node: NodeId): boolean {
     return (this.records.get(node)?.intent ?? 'removed') === 'removed'

@@ -131,6 +131,19 @@ describe('the shards of three nodes', () => {
     }
   })
 
+  it('elect another node if the successor dies just after the leader', async () => {
+    for (const offset of [0, 1, 2, 3]) {
+      await start({ nodes: 5, settings: { initialShards: SHARDS, replicas: 5 } })
+      const { id } = home()
+      await cluster.time.pass(7_000)
+      await writeAll(id)
+      cluster.crash(id)
+      await cluster.time.pass(120)
+      cluster.crash(((id + offset) % 5) + 1)
+      await cluster.ready(1_600)
+    }
+  })
+
   it('pass to one node when their leader shuts down', async () => {
     await start()
     await cluster.time.pass(1_000)
