@@ -19,7 +19,7 @@ const { parts, ...flags } = parseFlags('layouts', {
   roundSeconds: [4, 'measured duration of each run'],
   warmUp: [12, 'seconds of load that warm up three new nodes'],
   nodes: [[3, 4, 6], 'sizes of the throttled clusters'],
-  workloads: [Object.keys(THROTTLED), 'workloads of the throttled clusters'],
+  workloads: [Object.keys(THROTTLED), 'workloads of the throttled clusters, in order'],
   stable: [75, 'seconds without a split or leader transfer after which placement has adapted'],
 })
 if (flags.against === '') refuse('--against is required')

@@ -14,7 +14,7 @@ import { GETS } from '../publish/comparison.ts'
 import { TRANSFERS } from '../transfers/measure.ts'
 import { Builds, type Turns } from './builds.ts'
 
-/** In this order. Gets come last, because they split shards, and those stay. */
+/** The default order. Each workload starts with the shards that the earlier ones have split. */
 export const THROTTLED: Readonly<Record<string, Measure>> = {
   put: { workload: 'put', inFlight: 256 },
   transfer: { ...TRANSFERS, inFlight: 128 },
@@ -38,9 +38,7 @@ export async function measureThrottled(
   settings: ThrottledSettings,
 ): Promise<Target[]> {
   const share = Math.min(NODE_SHARE_MAX, (NODES_SHARE * availableParallelism()) / nodes)
-  const measures = Object.values(THROTTLED).filter(({ workload }) =>
-    settings.workloads.includes(workload),
-  )
+  const measures = settings.workloads.map((name) => THROTTLED[name]!)
   const builds = new Builds(settings)
   const groups: Cgroup[] = []
   const targets: Target[] = []
