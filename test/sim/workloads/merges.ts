@@ -63,10 +63,12 @@ export class Merges implements Workload {
   }
 
   private async editAccount(worker: Worker): Promise<void> {
-    const { client, random } = worker
+    const { random } = worker
     const timeoutMs = worker.timeoutMs()
     const read = () =>
-      worker.ask(`read ${ACCOUNT}`, timeoutMs, () => client.get<Account>(ACCOUNT, { timeoutMs }))
+      worker.ask(`read ${ACCOUNT}`, timeoutMs, () =>
+        worker.client.get<Account>(ACCOUNT, { timeoutMs }),
+      )
     const write = (what: string, call: () => Promise<unknown>) =>
       worker.ask(`${what} ${ACCOUNT}`, timeoutMs, () => call().catch(conflictAsResponse))
     const first = await read()
@@ -75,19 +77,20 @@ export class Merges implements Workload {
     const id = ++this.lastAccountEdit
     if (entry === undefined) {
       const options = { ifAbsent: true, ttlMs: random.integer(200, 3_000), timeoutMs }
-      await write('create', () => client.put(ACCOUNT, { owner: id }, options))
+      await write('create', () => worker.client.put(ACCOUNT, { owner: id }, options))
       return
     }
     const { value, context, expiry } = entry
     const others = Object.entries(value).filter(([, owner]) => owner !== value.owner)
     assert.deepEqual(others, [], `edits for earlier owners in the account of ${value.owner}`)
-    if (random.float() < 0.2) await write('delete', () => client.delete(ACCOUNT, { timeoutMs }))
+    if (random.float() < 0.2)
+      await write('delete', () => worker.client.delete(ACCOUNT, { timeoutMs }))
     await this.world.pause(random.integer(0, 800))
     const second = await read()
     const hasEnded = second.type === 'ok' && second.response?.value.owner !== value.owner
     const edited = random.float() < 0.2 ? value : { ...value, [id]: value.owner }
     const saved = await write('save', () =>
-      client.put(ACCOUNT, edited, { context, expiry, timeoutMs }),
+      worker.client.put(ACCOUNT, edited, { context, expiry, timeoutMs }),
     )
     const isAccepted = saved.type === 'ok' && saved.response !== 'conflict'
     assert(!(hasEnded && isAccepted), `the account of ${value.owner} was saved after its end`)
