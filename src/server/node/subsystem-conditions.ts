@@ -49,6 +49,10 @@ export class SubsystemConditions implements NodeConditions {
     return this.sources.peers.time.guessed
   }
 
+  get latestTimeMicros(): number {
+    return this.sources.peers.time.latestMicros()
+  }
+
   get outcomeBytesMax(): number {
     return this.context.config.outcomesMax / this.sources.replicaCount()
   }

@@ -181,6 +181,14 @@ export const CLOCKS: MutantGroup = {
       caughtBy: { tests: [CLUSTER] },
     },
     {
+      name: 'read-bounds-add-up',
+      rule: 'a series of leader changes keeps timestamps near real time',
+      where: 'src/server/store/replica/proposals.ts',
+      find: 'Math.min(end, Math.ceil(conditions.latestTimeMicros))',
+      put: 'end',
+      caughtBy: { tests: ['test/cluster/clocks/leader-changes.test.ts'] },
+    },
+    {
       name: 'echo-of-an-earlier-process',
       rule: 'an echoed clock sample counts only if this process sent it',
       where: 'src/server/common/peers/cluster-clock.ts',

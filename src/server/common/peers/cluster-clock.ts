@@ -110,6 +110,8 @@ export class ClusterClock implements Clock {
    * Total forward steps of the local wall clock not yet compared with a majority, in microseconds.
    */
   private uncheckedMicros = 0
+  /** How far cluster time on any peer is ahead of this node's, in microseconds. */
+  private peerLeadMicros = 0
 
   constructor(options: ClusterClockOptions) {
     this.options = options
@@ -153,6 +155,11 @@ export class ClusterClock implements Clock {
     return this.base === undefined
       ? 0
       : Math.floor(this.monotonicMs() * 1000 + this.base) + this.options.shiftMicros()
+  }
+
+  /** Like `wallMicros`, on the node whose time is furthest ahead. */
+  latestMicros(): number {
+    return this.wallMicros() + this.peerLeadMicros
   }
 
   /**
@@ -290,6 +297,8 @@ export class ClusterClock implements Clock {
     if (majorityAgrees(samples, nodes, local, localOffset)) this.adopt(local, 'agreed')
     else if (majorityAgrees(samples, nodes, median, maxOffset)) this.adopt(median, 'agreed')
     else if (!this.confirmed) this.guess(samples, peerTimes)
+    const own = this.base ?? Infinity
+    this.peerLeadMicros = peerTimes.reduce((most, { base }) => Math.max(most, base - own), 0)
   }
 
   /** Chooses a time for a node that has never seen a majority. */

@@ -16,6 +16,8 @@ export interface NodeConditions {
   readonly isTimeKnown: boolean
   /** Whether cluster time is only an estimate, so that a later timestamp may be legitimate. */
   readonly isTimeGuessed: boolean
+  /** Cluster time on the node whose clock is furthest ahead, in Unix microseconds. */
+  readonly latestTimeMicros: number
   readonly pipelining: Readonly<Pick<Pipelining, 'entriesInFlightMax' | 'slowLinkMicros'>>
   /** Size limit of one shard's outcome (deduplication) table, in bytes. */
   readonly outcomeBytesMax: number

@@ -37,6 +37,11 @@ import { leadershipLost, type ReplicaContext } from './replica-context.ts'
  */
 const READ_BOUND_AHEAD_MICROS = 100_000
 /**
+ * The same for timestamps that are ahead of every node's time. A new leader moves the hybrid clocks
+ * up to the bound, so with the full distance a series of leader changes would outrun real time.
+ */
+const READ_BOUND_AHEAD_MICROS_MIN = 1_000
+/**
  * A bound counts only once it is applied, so the round trip of a slow link is added, up to this
  * many microseconds. The sum must stay within the margin of base/clock-skew.ts.
  */
@@ -411,8 +416,10 @@ export class Proposals {
     this.syncClockWithLog()
     const writeTimestamp = clock.reserve(calls.length)
     const linkMicros = Math.min(conditions.pipelining.slowLinkMicros, READ_BOUND_LINK_MICROS_MAX)
+    const end = writeTimestamp + calls.length
     const readBound = Math.max(
-      writeTimestamp + calls.length + READ_BOUND_AHEAD_MICROS + linkMicros,
+      Math.min(end, Math.ceil(conditions.latestTimeMicros)) + READ_BOUND_AHEAD_MICROS + linkMicros,
+      end + READ_BOUND_AHEAD_MICROS_MIN,
       this.requestedReadBound,
     )
     const batch: Batch = {

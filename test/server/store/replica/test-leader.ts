@@ -163,6 +163,7 @@ export class TestReplicaContext implements ReplicaContext {
       settings: SETTINGS,
       isTimeKnown: true,
       isTimeGuessed: false,
+      latestTimeMicros: Infinity,
       pipelining: { entriesInFlightMax: 1, slowLinkMicros: 0 },
       outcomeBytesMax: 100_000,
       isAnyDiskShort: false,
