@@ -87,6 +87,8 @@ describe('nodes whose disks are nearly full', function () {
   }
 
   it('transfer their leaderships, and are named by status', async () => {
+    const led = await current().kvctl(['shard', 'transfer-leader', '1', '--to', '1'])
+    assert.equal(led.exit.code, 0, led.stderr)
     fill(1)
     const kv = await current().connect(NO_TIMEOUT)
     for (let number = 0; number < 50; number++) await kv.put(`key-${number}`, 'v')
