@@ -7,7 +7,7 @@ import { hasCode, RingKvError } from '../../base/errors.ts'
 import { FEATURES, requireFeature } from '../../base/features.ts'
 import type { Key } from '../../base/ids.ts'
 import type { Policy } from '../../versions/version.ts'
-import type { CallKind, Header } from '../dispatch/call.ts'
+import type { CallInit, CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
 import { closedError, type OperationKey } from '../wire/errors.ts'
 import { shownKeyspace } from '../wire/keys.ts'
@@ -27,7 +27,7 @@ import {
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 
 /** One request to send. */
-export interface Invocation {
+export interface Invocation extends Pick<CallInit, 'isPinned' | 'onSent'> {
   readonly kind: CallKind
   readonly request: WireRequest
   /** Only for a write or transaction. */
@@ -156,6 +156,8 @@ export class ClientCore {
         keyspace: invocation.keyspace ?? '',
         key: invocation.key ?? NO_KEY,
         node: invocation.node,
+        isPinned: invocation.isPinned,
+        onSent: invocation.onSent,
         anyReplica: invocation.anyReplica ?? false,
         keys: invocation.keys,
         sentBefore: invocation.sentBefore ?? false,

@@ -78,6 +78,10 @@ export class Call implements Attempt {
   readonly key: Key
   /** Address of the preferred node, used if it is reachable. */
   readonly node: string | undefined
+  /** Only `node` may get the request, even while it is suspect. It ends with that session. */
+  readonly isPinned: boolean | undefined
+  /** Called with the node's address after each send. */
+  readonly onSent: ((address: string) => void) | undefined
   /** Any replica of the key's shard may serve the request. */
   readonly anyReplica: boolean
   /** Deadline on the monotonic clock. */
@@ -124,6 +128,8 @@ export class Call implements Attempt {
     this.keyspace = init.keyspace
     this.key = init.key
     this.node = init.node
+    this.isPinned = init.isPinned
+    this.onSent = init.onSent
     this.anyReplica = init.anyReplica
     this.deadlineMs = init.deadlineMs
     this.done = init.done
@@ -162,4 +168,6 @@ export interface CallInit extends Pick<
    * The request completes work that nodes have started, which would be wasted if it were queued.
    */
   readonly completes?: boolean | undefined
+  readonly isPinned?: Call['isPinned']
+  readonly onSent?: Call['onSent']
 }

@@ -308,9 +308,10 @@ export class Dispatcher implements CallOwner {
       this.scheduler.endOfTurn(() => this.giveUp(call, error))
       return
     }
-    const slot = this.pick(call, avoid)
+    const slot = call.isPinned === true ? this.pool.connected(call.node!) : this.pick(call, avoid)
     if (slot?.session === undefined) {
-      this.parked.push(call)
+      if (call.isPinned === true) this.scheduler.endOfTurn(() => this.giveUp(call, sessionEnded()))
+      else this.parked.push(call)
       return
     }
     // A retry bypasses the window: only a node can report the outcome of the earlier send.
@@ -339,6 +340,7 @@ export class Dispatcher implements CallOwner {
     call.sends++
     call.attempt.slot = slot
     this.pool.requestSent(slot, call.isLongPoll)
+    call.onSent?.(slot.address)
     return true
   }
 
@@ -414,7 +416,7 @@ export class Dispatcher implements CallOwner {
     for (const call of this.openCalls.expired(Infinity)) {
       const { slot } = call
       if (slot === undefined || call.attempt !== call || call.kind === 'once') continue
-      if (!this.pool.isSuspect(slot)) continue
+      if (call.isPinned === true || !this.pool.isSuspect(slot)) continue
       call.uncertain = true
       call.failures++
       call.lastError = rejectionError('NO_QUORUM', `node ${slot.address} does not respond`)
@@ -502,6 +504,10 @@ function deadlineError(call: Call, connectionFailures: readonly string[]): RingK
   if (call.sends > 0) return rejectionError('DEADLINE', 'no response before the deadline')
   const reasons = connectionFailures.length > 0 ? `: ${connectionFailures.join('; ')}` : ''
   return rejectionError('DEADLINE', `no node could be reached before the deadline${reasons}`)
+}
+
+function sessionEnded(): RingKvError {
+  return rejectionError('NO_QUORUM', 'the session with the node has ended')
 }
 
 function notSentError(): RingKvError {

@@ -208,6 +208,12 @@ export class SessionPool {
     return slot.address === avoid ? open[(this.turn + 1) % open.length] : slot
   }
 
+  /** The session with this node, even if it is suspect or the node is shutting down. */
+  connected(address: string): SessionSlot | undefined {
+    const slot = this.slots.get(address)
+    return slot?.state === 'open' || slot?.state === 'silent' ? slot : undefined
+  }
+
   /**
    * Picks the open session with the fewest outstanding requests among these addresses; `undefined`
    * = none of them is open.

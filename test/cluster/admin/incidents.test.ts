@@ -144,6 +144,37 @@ describe('kvctl doctor in a simulated cluster', () => {
     await cluster.waitFor(Promise.all([kv.put('stop', 'now'), ...readers]))
   })
 
+  for (const closes of ['during', 'after'] as const) {
+    it(`names no watch that left a briefly frozen node, and was closed ${closes} that`, async () => {
+      await start()
+      const stop = new AbortController()
+      const readers = Array.from({ length: 9 }, async () => {
+        for await (const change of kv.watch({ prefix: 'key-', signal: stop.signal }))
+          assert.equal(change.type, 'put')
+      })
+      const ended = Promise.allSettled(readers)
+      await write(20)
+      for (const id of [2, 3]) {
+        const { time } = cluster.node(id)
+        time.pause()
+        await cluster.time.pass(1_500)
+        if (closes === 'during' && id === 3) stop.abort()
+        time.resume()
+        await write(3)
+      }
+      const watches = () => cluster.running.map(({ node }) => node.requests.gateway.watchCount)
+      assert.equal(
+        watches().reduce((sum, count) => sum + count),
+        closes === 'during' ? 0 : readers.length,
+      )
+      stop.abort()
+      await cluster.waitFor(ended)
+      await cluster.time.pass(35_000)
+      assert.deepEqual(await problems(), [])
+      for (const { node } of cluster.running) assert.equal(node.requests.gateway.watchLagMs(), 0)
+    })
+  }
+
   it('names a backup that stopped, as its protected timestamp ages', async () => {
     await start()
     const backup = new BackupProcess(cluster, new MemoryStore())

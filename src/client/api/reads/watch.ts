@@ -339,7 +339,10 @@ class Poll {
   /** Start timestamp for a retry, or for a first attempt that must wait for a connection. */
   private readonly retryFrom: number
   private from: number
+  /** The node to poll next, if it is reachable. */
   private node: string | undefined
+  /** The node that got the latest poll, and so may have state of this watch. */
+  private holder: string | undefined
   private isEstablished = false
 
   constructor(core: ClientCore, request: Request, interruption: Interruption) {
@@ -371,8 +374,9 @@ class Poll {
         )
       },
       (isRejected) => {
-        // A node that rejects a watch does not keep it.
         if (isRejected) this.node = undefined
+        // A node that rejects a new watch does not keep it.
+        if (isRejected && !this.isEstablished) this.holder = undefined
         if (this.from === 0) this.from = this.retryFrom
       },
     )
@@ -385,10 +389,10 @@ class Poll {
 
   private async poll(deadlineMs: number): Promise<PollResult> {
     const { core, token, from } = this
-    this.node = nodeFor(core, this.node)
+    const node = nodeFor(core, this.node)
     const kind = this.startsNow ? 'once' : 'read'
     const response = await core.invoke(
-      { kind, request: { watch: { ...this.request, token, from } }, node: this.node },
+      { kind, request: { watch: { ...this.request, token, from } }, node, onSent: this.onSent },
       deadlineMs,
       this.interruption.signal,
       decodePollResult,
@@ -400,15 +404,24 @@ class Poll {
     return response
   }
 
-  /** Frees the watch at its node. It is retried, or an overloaded node would go on buffering. */
+  /** The dispatcher can send a poll to another node than the chosen one, or hedge it. */
+  private readonly onSent = (address: string): void => {
+    if (address !== this.holder) this.cancel()
+    this.node = this.holder = address
+  }
+
+  /**
+   * Frees the watch at its node, which would otherwise go on buffering, and then report the watch
+   * as stalled. It is retried, since the node may be overloaded.
+   */
   private cancel(): void {
-    const { core, node } = this
-    const { dispatcher } = core
-    if (node === undefined || !dispatcher.openAddresses().includes(node)) return
+    const { core, holder: node } = this
+    if (node === undefined) return
     const request = { watch: { ...this.request, token: CANCEL_TOKEN } }
+    const deadlineMs = core.dispatcher.nowMs() + OVERLOAD_MS
     const ignore = (): void => undefined
     core
-      .invoke({ kind: 'read', request, node }, dispatcher.nowMs() + OVERLOAD_MS, undefined, ignore)
+      .invoke({ kind: 'read', request, node, isPinned: true }, deadlineMs, undefined, ignore)
       .catch(ignore)
   }
 }

@@ -33,8 +33,9 @@ const TICKS_FOR_ALL = 32
 /** A watch is removed when its client has not polled for this long, in milliseconds. */
 const IDLE_TIMEOUT_MS = 30_000
 /**
- * While its own node is silent, a client polls others, and then leaves them without notice. A watch
- * that was resumed here for less than this many milliseconds is therefore not reported as stalled.
+ * While its own node is silent, an SDK before 0.12.0 polls others, and then leaves them without
+ * notice. A watch that was resumed here for less than this many milliseconds is therefore not
+ * reported as stalled.
  */
 const FAILOVER_MS = 15_000
 /** Bytes of one range in a resume token. */
