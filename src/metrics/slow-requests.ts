@@ -24,6 +24,12 @@ export interface SlowRequest {
   readonly keyspace: string
   /** The first key of the request. Show it only to a user who may read it. */
   readonly key: Uint8Array | undefined
+  /** Set for a query or count of an existing collection. `index` is empty if it names none. */
+  readonly query?: {
+    readonly keyspace: string
+    readonly collection: string
+    readonly index: string
+  }
   /** Empty in an insecure cluster. */
   readonly user: string
   /** The client's address. */
@@ -58,10 +64,11 @@ export class SlowRequests {
       this.skipped++
       return
     }
-    const { kind, code, durationMs, stages, shard, leader, user, peer } = request
+    const { kind, code, durationMs, stages, shard, leader, query, user, peer } = request
     this.log({
       kind,
       code,
+      ...query,
       durationMs: rounded(durationMs),
       stagesMs: Object.fromEntries(stages.map(({ name, ms }) => [name, rounded(ms)])),
       ...(shard === 0 ? {} : { slowestShard: shard }),

@@ -42,6 +42,7 @@ export type NodeHistory = History<(typeof NODE_SERIES)[number]>
 export interface SlowRequest {
   /** When it finished. */
   readonly at: number
+  /** For a query, followed by its collection and index. */
   readonly kind: string
   /** `OK`, or an error code. */
   readonly code: string

@@ -1,8 +1,9 @@
-/** Describes a slow request for the slow-request log: where its time went, and its first key. */
+/** Describes a slow request for the slow-request log: where its time went, and its subject. */
 import { STAGES, type Route } from '../../base/request-timing.ts'
 import type { SlowRequest } from '../../metrics/slow-requests.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_NAME } from '../../net/wire/request-context.ts'
+import { collectionNamed } from '../../placement/state/collections.ts'
 import type { ClusterState } from '../common/cluster/cluster-state.ts'
 import { attemptEndMs, timesOf, type FinishedRequest } from './request-trace.ts'
 import { specOf } from './access/request-table.ts'
@@ -52,14 +53,21 @@ function routeParts(request: FinishedRequest, route: Route, routeMs: number): Pa
   ]
 }
 
-/** The request's first key. A request that was rejected may name any keyspace, and any key. */
+/** The request's first key, or what it queries. A rejected request may have any text in these. */
 export function subjectOf(
   request: wire.Request,
   cluster: ClusterState,
-): Pick<SlowRequest, 'keyspace' | 'key'> {
+): Pick<SlowRequest, 'keyspace' | 'key' | 'query'> {
   const ref = request.body && specOf(request.body).firstKey(request[request.body])
   const keyspace = ref?.keyspace || DEFAULT_KEYSPACE_NAME
-  if (!ref || cluster.keyspace(keyspace) === undefined) return { keyspace: '', key: undefined }
+  const known = cluster.keyspace(keyspace)
+  if (!ref || known === undefined) return { keyspace: '', key: undefined }
+  const query = request.query ?? request.count
+  const collection = query && collectionNamed(known, query.collection ?? '')
+  if (collection) {
+    const index = collection.indexes.find(({ name }) => name === query.index)?.name ?? ''
+    return { keyspace, key: undefined, query: { keyspace, collection: collection.name, index } }
+  }
   const { key } = ref
   const isValid = key && key.length > 0 && key.length <= cluster.limits.keyBytes
   // Copied, because a view would keep the whole frame in memory.

@@ -4,6 +4,8 @@ import { runTraced, type TraceSpan } from '../../../src/cli/kvctl/keys/trace.ts'
 import { Output, type Format } from '../../../src/cli/kvctl/output/output.ts'
 import type { SlowRequest } from '../../../src/metrics/slow-requests.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
+import { requestLabel } from '../../../src/syntax/request-label.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -197,6 +199,31 @@ describe('timing of requests', () => {
       const [{ code, stages }] = latest(leader) as [SlowRequest]
       assert.equal(code, 'OUTCOME_UNKNOWN')
       assert.ok(stages.find(({ name }) => name === 'replication')!.ms > 250, 'replication is named')
+    })
+
+    it('names the collection and index of a query or count, in the log and through any node', async () => {
+      const kv = await new RigSdk(cluster).connect('ada')
+      const definition = { prefix: 'issue:', indexes: { state: ['/state'] }, wait: true }
+      await cluster.waitFor(kv.defineCollection('issues', definition))
+      const lines: string[] = []
+      cluster.node(follower).log = (_level, message, fields) => {
+        if (message === 'slow request') lines.push(JSON.stringify(fields))
+      }
+      const client = cluster.client(follower)
+      const named = { collection: 'issues', index: 'state' }
+      cluster.node(leader).time.pause()
+      const requests = [{ query: named }, { count: named }]
+      const responses = Promise.all(requests.map((request) => client.exchange(request)))
+      await cluster.time.pass(200)
+      cluster.node(leader).time.resume()
+      await cluster.waitFor(responses)
+      const admin = new RigAdmin(cluster, cluster.node(leader))
+      const slow = await cluster.waitFor(admin.call('ListSlowRequests', { nodes: [follower] }))
+      assert.deepEqual(slow.requests.slice(0, 2).map(requestLabel).sort(), [
+        'count issues state',
+        'query issues state',
+      ])
+      assert.match(lines.join(), /"keyspace":"default","collection":"issues","index":"state"/)
     })
 
     it('keeps no text of a request for an unknown keyspace', async () => {

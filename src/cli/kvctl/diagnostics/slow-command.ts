@@ -3,6 +3,7 @@ import type { KvctlCommand } from '../common/command.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout, Output } from '../output/output.ts'
 import { addView } from '../output/view.ts'
+import { requestLabel } from '../../../syntax/request-label.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { keyColumn, keyFields, missingText } from '../../../doctor/observed.ts'
@@ -19,7 +20,8 @@ export function addSlowCommand(program: KvctlCommand): void {
     .option('--node <id>', 'only the requests that this node received')
     .option('--limit <count>', 'number of requests, at most 1000', '20').epilog(`
 A request is slow from the slowRequest setting of the node that received it (default 500ms). Each
-node keeps its latest 100 in memory. Keys that you may not read are hidden.
+node keeps its latest 100 in memory. Keys that you may not read are hidden. A query or count is
+shown with its collection and index.
 
 Examples:
   kvctl slow
@@ -51,8 +53,8 @@ function layoutOf(stageShareMin: number): Layout<SlowRequest> {
     columns: [
       { title: 'time', text: ({ at }) => formatTimestamp(at ?? 0) },
       { title: 'node', text: ({ node }) => String(node), right: true },
-      { title: 'request', text: ({ kind }) => kind ?? '' },
-      { title: 'keyspace', text: ({ key }) => key?.keyspace ?? '', wide: true },
+      { title: 'request', text: requestLabel },
+      { title: 'keyspace', text: ({ key, query }) => (key ?? query)?.keyspace ?? '', wide: true },
       { title: 'key', text: ({ key }) => keyColumn(key) },
       { title: 'shard', text: ({ shard }) => (shard ? String(shard) : ''), right: true },
       { title: 'leader', text: ({ leader }) => (leader ? String(leader) : ''), right: true },
@@ -60,12 +62,14 @@ function layoutOf(stageShareMin: number): Layout<SlowRequest> {
       { title: 'duration', text: ({ totalMs }) => duration(totalMs), right: true },
       { title: 'stages', text: (request) => stagesText(request, stageShareMin) },
     ],
-    data: ({ at, node, kind, code, totalMs, stages, shard, leader, key }) => ({
+    data: ({ at, node, kind, code, totalMs, stages, shard, leader, key, query }) => ({
       at,
       node,
       kind,
       code,
-      ...keyFields(key),
+      ...keyFields(key ?? query),
+      collection: query?.collection ?? null,
+      index: query?.index || null,
       shard: shard || null,
       leader: leader || null,
       durationMs: rounded(totalMs),

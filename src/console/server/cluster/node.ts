@@ -1,5 +1,6 @@
 /** The page of one node: its peers, history and slow requests. */
 import { RingKvError } from '../../../base/errors.ts'
+import { requestLabel } from '../../../syntax/request-label.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { NodeRow } from '../../api/cluster.ts'
 import { NODE_SERIES, type NodeDetail, type NodeHistory, type SlowRequest } from '../../api/node.ts'
@@ -107,7 +108,7 @@ async function readSlowRequests(admin: AdminReader, id: number): Promise<SlowReq
 }
 
 function slowRequestOf(request: wire.SlowRequestInfo.$Properties): SlowRequest {
-  const { at, kind, code, shard, key } = request
+  const { at, code, shard, key } = request
   const totalMs = request.totalMs ?? 0
   const stages = (request.stages ?? [])
     .map(({ name, ms }) => ({ name: shortened((name ?? '').replaceAll('_', ' ')), ms: ms ?? 0 }))
@@ -115,7 +116,7 @@ function slowRequestOf(request: wire.SlowRequestInfo.$Properties): SlowRequest {
     .sort((a, b) => b.ms - a.ms)
   return {
     at: at ?? 0,
-    kind: shortened(kind ?? ''),
+    kind: shortened(requestLabel(request)),
     code: shortened(code ?? ''),
     totalMs,
     stages,

@@ -93,7 +93,7 @@ export class Diagnostics {
     return this.sources.slow
       .latest()
       .slice(-limit)
-      .map(({ at, kind, code, durationMs, stages, shard, leader, keyspace, key }) => ({
+      .map(({ at, kind, code, durationMs, stages, shard, leader, keyspace, key, query }) => ({
         at,
         kind,
         code,
@@ -103,6 +103,7 @@ export class Diagnostics {
         totalMs: durationMs,
         stages: [...stages],
         key: key === undefined ? null : { keyspace, key },
+        query: query ?? null,
       }))
   }
 
