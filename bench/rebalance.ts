@@ -5,7 +5,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { describeEvents } from '../src/cli/kvbench/periods.ts'
+import { eventRows } from '../src/cli/kvbench/periods.ts'
+import { lineOf } from '../src/cli/kvbench/summary-row.ts'
 import type { Summary } from '../src/cli/kvbench/report.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { kvbenchProgram } from '../test/e2e/harness/program.ts'
@@ -44,7 +45,7 @@ try {
   const run = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
   const [summary] = await Promise.all([run, addNode()])
   console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`))
-  console.log(describeEvents(summary).join('\n'))
+  console.log(eventRows(summary).map(lineOf).join('\n'))
   const plot = /<svg[^>]*"Latency".*?<\/svg>\n/s.exec(readFileSync(`${path}.html`, 'utf8'))!
   writeFileSync(`${path}.svg`, plot[0])
   const p99 = (name: string): number =>

@@ -4,7 +4,8 @@ import { EventRecorder, pollEvents } from '../../src/cli/kvbench/cluster-events.
 import { newHistogram } from '../../src/cli/kvbench/histogram.ts'
 import { htmlReport } from '../../src/cli/kvbench/html-report.ts'
 import { encodeInterval } from '../../src/cli/kvbench/intervals.ts'
-import { describeEvents, summarizeEvents } from '../../src/cli/kvbench/periods.ts'
+import { eventRows, summarizeEvents } from '../../src/cli/kvbench/periods.ts'
+import { lineOf } from '../../src/cli/kvbench/summary-row.ts'
 
 const START_MS = Date.parse('2027-01-15T08:00:00Z')
 const CLOCK_AHEAD_MS = 3_600_000
@@ -38,7 +39,7 @@ describe("the cluster's events in kvbench", () => {
     recorder.recordEnded([ended(2, 'balance', 5.5, 6), ended(3, 'asked', 8, 9.5)])
     recorder.recordEnded([ended(4, 'asked', 20.1, 20.2, 'split shard 1'), ended(5, '', 31, 32)])
     const summary = summaryOf(recorder)
-    assert.deepEqual(describeEvents(summary).slice(0, 2), [
+    assert.deepEqual(eventRows(summary).map(lineOf).slice(0, 2), [
       '  event       08:00:05Z to 08:00:09Z rebalance of 2 replicas',
       '  event       08:00:20Z to 08:00:20Z split of 1 shard',
     ])
@@ -78,18 +79,18 @@ describe("the cluster's events in kvbench", () => {
       events.map(({ fromSecond, toSecond }) => `${fromSecond}-${toSecond}`),
       ['1-4', '4-30'],
     )
-    const blank = { summary: '', json: '', failure: [], offeredRate: 0, timeline: [] }
+    const blank = { title: '', summary: [], json: '', failure: [], offeredRate: 0, timeline: [] }
     const html = htmlReport({ ...blank, histogram: newHistogram(), events })
     assert.match(html, />08:00:04Z to the end node 1 down or unresponsive<\/text>/)
   })
 
   it('add nothing to the summary of an uneventful run', () => {
-    assert.deepEqual(describeEvents(summaryOf(recorder)), [])
+    assert.deepEqual(eventRows(summaryOf(recorder)), [])
   })
 
   it('are not polled again without the permission, and the summary says so', async () => {
     const list = () => Promise.reject(new RingKvError('PERMISSION_DENIED', 'needs "observe"'))
     const eventsProblem = await pollEvents({ list }, recorder, new AbortController().signal)
-    assert.match(describeEvents({ eventsProblem }).join(), /not recorded: .*needs "observe"/)
+    assert.match(eventRows({ eventsProblem }).map(lineOf).join(), /not recorded: .*needs "observe"/)
   })
 })

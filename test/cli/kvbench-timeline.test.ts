@@ -11,7 +11,14 @@ import { IntervalMerger, IntervalRecorder, type Interval } from '../../src/cli/k
 import { cellsOf, condense, pointOf, type TimelinePoint } from '../../src/cli/kvbench/timeline.ts'
 
 const DATE_MS = 1_800_000_000_000
-const BLANK = { summary: '', json: '', failure: [], offeredRate: 0, histogram: newHistogram() }
+const BLANK = {
+  title: '',
+  summary: [],
+  json: '',
+  failure: [],
+  offeredRate: 0,
+  histogram: newHistogram(),
+}
 
 /** Records operations that complete at the given times; one without a latency fails. */
 function record(warmUpMs: number, durationMs: number, ends: [atMs: number, micros?: number][]) {
@@ -104,7 +111,8 @@ describe('the timeline of kvbench', () => {
     const text = '<script>"&\n</pre><script>'
     const html = htmlReport({
       ...BLANK,
-      summary: text,
+      title: text,
+      summary: [{ label: text, text }],
       json: text,
       failure: [text, text],
       timeline,
@@ -115,9 +123,28 @@ describe('the timeline of kvbench', () => {
 
   it('puts failures before the results, in the text and among the charts', () => {
     const timeline = stalled().map((interval) => pointOf(interval, 3000))
-    const html = htmlReport({ ...BLANK, summary: 'put\nresults', failure: ['1 failed'], timeline })
-    assert.match(html, /<title>FAILED[^]*<h2>1 failed<[^]*<pre>results[^]*"Errors"[^]*"Throughput"/)
+    const summary = [{ label: 'results' }]
+    const html = htmlReport({ ...BLANK, summary, failure: ['1 failed'], timeline })
+    assert.match(html, /<title>FAILED[^]*<h2>1 failed<[^]*>results<[^]*"Errors"[^]*"Throughput"/)
     assert.doesNotMatch(htmlReport({ ...BLANK, timeline }), /FAILED|<section/)
+  })
+
+  it('shows the summary as a table with a column for each latency', () => {
+    const latencyMs = { p50: 1, max: 2.5 }
+    const summary = [
+      { label: 'ops/s', text: '1,000' },
+      { label: 'before', latencyMs },
+      { label: 'during', latencyMs, text: '(3 s)' },
+    ]
+    const [table] = /<table>[^]*?<\/table>/.exec(htmlReport({ ...BLANK, summary, timeline: [] }))!
+    const cells = (row: string) => [...row.matchAll(/>([^<]*)<\/t[hd]>/g)].map(([, text]) => text)
+    assert.deepEqual(table.split('\n').slice(1, -1).map(cells), [
+      ['ops/s', '1,000'],
+      ['', 'p50', 'max'],
+      ['before', '1.00', '2.50', ''],
+      ['during', '1.00', '2.50', '(3 s)'],
+    ])
+    assert.match(table, /<td colspan="3">1,000</)
   })
 
   it('draws the offered rate of an open loop, on an axis that reaches it', () => {

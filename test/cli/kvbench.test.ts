@@ -16,6 +16,7 @@ import {
 } from '../../src/cli/kvbench/report.ts'
 import { stepOf } from '../../src/cli/kvbench/ycsb.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import { VERSION } from '../../src/base/version.ts'
 import { fakeAdmin } from '../client/fake-admin.ts'
 
 const PLAN: BenchPlan = {
@@ -64,6 +65,13 @@ function measured(
 }
 
 describe('kvbench', () => {
+  it('prints its version without a workload', () => {
+    let printed = ''
+    const program = buildProgram().configureOutput({ writeOut: (text) => (printed += text) })
+    assert.throws(() => program.parse(['--version'], { from: 'user' }), { exitCode: 0 })
+    assert.equal(printed, `${VERSION}\n`)
+  })
+
   it('merges the measurements of its workers', () => {
     const { summary } = summarize([
       measured(

@@ -70,9 +70,3 @@ export function latencyOf(micros: Histogram): LatencyMs {
   latencyMs['mean'] = micros.totalCount === 0 ? 0 : micros.mean / 1000
   return latencyMs
 }
-
-export function describeLatency(latencyMs: LatencyMs): string {
-  return Object.entries(latencyMs)
-    .map(([name, ms]) => `${name} ${ms.toFixed(2)}`)
-    .join('  ')
-}

@@ -9,6 +9,7 @@ import {
   type Series,
 } from './chart.ts'
 import { describeEvent, type TimelineEvent } from './periods.ts'
+import type { SummaryRow } from './summary-row.ts'
 import { cellsOf, condense, LATENCIES, TIMELINE_TITLES, type TimelinePoint } from './timeline.ts'
 
 /** Maximum number of points per line: about one per pixel. */
@@ -23,11 +24,16 @@ pre { background: #f4f4f4; padding: 0.8rem; white-space: pre-wrap; overflow-wrap
 .failure { background: #fdecee; border-left: 0.4rem solid ${FAILURE_COLOR}; padding: 0.1rem 1rem; overflow-wrap: anywhere }
 .failure h2 { color: ${FAILURE_COLOR}; margin-top: 0.8rem }
 summary { cursor: pointer; margin: 0.5rem 0 }
-th, td { text-align: right; padding: 0.1rem 0.8rem; font-variant-numeric: tabular-nums }`
+th, td { text-align: right; padding: 0.1rem 0.8rem; font-variant-numeric: tabular-nums }
+.summary { background: #f4f4f4; padding: 0.8rem 0; overflow-x: auto }
+.summary th, .summary td { white-space: nowrap; vertical-align: top }
+.summary th[scope=row] { text-align: left; white-space: pre }
+.summary td[colspan] { text-align: left; white-space: normal; width: 100% }`
 
 export interface HtmlReport {
-  /** The text that kvbench prints. Its first line describes the run. */
-  readonly summary: string
+  /** Describes the run. */
+  readonly title: string
+  readonly summary: readonly SummaryRow[]
   /** The parameters and results as JSON. */
   readonly json: string
   /** What went wrong: a heading and its paragraphs. Empty if nothing did. */
@@ -48,7 +54,7 @@ export function htmlReport(report: HtmlReport): string {
   const bands = events.map((event) => {
     return { from: event.fromSecond, to: event.toSecond, label: describeEvent(event) }
   })
-  const [shape = '', ...results] = escapeMarkup(summary).split('\n')
+  const title = escapeMarkup(report.title)
   const points = condense(timeline, POINTS_MAX)
   const note =
     points.length < timeline.length
@@ -61,13 +67,13 @@ export function htmlReport(report: HtmlReport): string {
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${failure.length > 0 ? 'FAILED: ' : ''}kvbench: ${shape}</title>
+<title>${failure.length > 0 ? 'FAILED: ' : ''}kvbench: ${title}</title>
 <style>${STYLE}</style>
 </head>
 <body>
 <main>
-<h1>kvbench: ${shape}</h1>
-${failureNotice(failure)}<pre>${results.join('\n')}</pre>
+<h1>kvbench: ${title}</h1>
+${failureNotice(failure)}${summaryTable(summary)}
 <h2>Timeline</h2>
 <p>An operation counts in the second in which it completed, so a stall shows as a drop in throughput followed by a peak in latency.${note}</p>
 ${charts.join('\n')}
@@ -94,6 +100,19 @@ function failureNotice(failure: readonly string[]): string {
   if (heading === undefined) return ''
   const paragraphs = details.map((text) => `<p>${text}</p>`).join('')
   return `<section class="failure"><h2>${heading}</h2>${paragraphs}</section>\n`
+}
+
+/** Each latency has a column, with a heading above each group of rows that have latencies. */
+function summaryTable(summary: readonly SummaryRow[]): string {
+  const names = Object.keys(summary.find((row) => row.latencyMs)?.latencyMs ?? {})
+  const headings = `<tr><td></td>${names.map((name) => `<th scope="col">${name}</th>`).join('')}</tr>\n`
+  const rows = summary.map(({ label, latencyMs, text = '' }, at) => {
+    const latencies = Object.values(latencyMs ?? {}).map((ms) => `<td>${ms.toFixed(2)}</td>`)
+    const rest = `<td colspan="${names.length - latencies.length + 1}">${escapeMarkup(text)}</td>`
+    const above = latencyMs && !summary[at - 1]?.latencyMs ? headings : ''
+    return `${above}<tr><th scope="row">${escapeMarkup(label)}</th>${latencies.join('')}${rest}</tr>`
+  })
+  return `<div class="summary"><table>\n${rows.join('\n')}\n</table></div>`
 }
 
 function timelineCharts(points: readonly TimelinePoint[], offeredRate: number): Chart[] {

@@ -1,8 +1,9 @@
 /** Divides a run into the periods before, during, between and after the cluster's events. */
 import { addTo } from '../../base/maps.ts'
 import type { ClusterEvent, ClusterEvents } from './cluster-events.ts'
-import { describeLatency, latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
+import { latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
 import type { EncodedInterval } from './intervals.ts'
+import type { SummaryRow } from './summary-row.ts'
 
 export interface TimelineEvent extends Pick<ClusterEvent, 'kind' | 'text'> {
   /** ISO 8601. An event that outlasts the run has no end. */
@@ -78,15 +79,15 @@ export function describeEvent({ start, end, text }: TimelineEvent): string {
   return `${clock(start)} to ${end === undefined ? 'the end' : clock(end)} ${text}`
 }
 
-/** The lines of the summary. */
-export function describeEvents(summary: Partial<EventSummary>): string[] {
+export function eventRows(summary: Partial<EventSummary>): SummaryRow[] {
   const { events = [], eventsProblem, periods = [] } = summary
   return [
-    ...(eventsProblem === undefined ? [] : [`  events      ${eventsProblem}`]),
-    ...events.map((event) => `  event       ${describeEvent(event)}`),
-    ...periods.map(({ period, seconds, operations, errors, latencyMs }) => {
-      const latency = operations === 0 ? 'no operation succeeded' : describeLatency(latencyMs)
-      return `  ${period.padEnd(12)}${latency}  (${Math.round(seconds)} s, ${errors} failed)`
+    ...(eventsProblem === undefined ? [] : [{ label: 'events', text: eventsProblem }]),
+    ...events.map((event) => ({ label: 'event', text: describeEvent(event) })),
+    ...periods.map(({ period: label, seconds, operations, errors, latencyMs }) => {
+      const text = `(${Math.round(seconds)} s, ${errors} failed)`
+      if (operations === 0) return { label, text: `no operation succeeded  ${text}` }
+      return { label, latencyMs, text }
     }),
   ]
 }

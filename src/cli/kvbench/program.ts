@@ -1,5 +1,6 @@
 /** Defines kvbench's flags and help. Has no side effects. */
 import { Argument, Option } from 'commander'
+import { VERSION } from '../../base/version.ts'
 import { CliCommand } from '../common/command.ts'
 import { SDK_WORKLOADS, WORKLOADS } from './plan.ts'
 import { LIST_LENGTH_DEFAULT, WORK_MS_DEFAULT } from './sdk-workloads.ts'
@@ -69,6 +70,7 @@ Examples:
 export function buildProgram(): CliCommand {
   return new CliCommand('kvbench')
     .description('Generates load on a RingKV cluster and reports throughput and latency.')
+    .version(VERSION, '-V, --version')
     .addArgument(
       new Argument('<workload>', 'workload to run').choices([...WORKLOADS, ...SDK_WORKLOADS]),
     )

@@ -6,11 +6,12 @@ import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../../base/exit.ts'
 import { formatCount } from '../../syntax/counted.ts'
 import { describeCluster, type ClusterFacts } from './cluster-facts.ts'
-import { describeLatency, latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
+import { latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
 import { htmlReport } from './html-report.ts'
-import { describeEvents, type EventSummary } from './periods.ts'
+import { eventRows, type EventSummary } from './periods.ts'
 import { ACCESSES, isTransactional, type Access, type BenchPlan, type BenchResult } from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
+import { lineOf, type SummaryRow } from './summary-row.ts'
 import type { TimelinePoint } from './timeline.ts'
 
 const HGRM_TICKS = 5
@@ -108,38 +109,43 @@ export function describeFailure({ summary, histogram, firstError }: Report): str
 }
 
 /** Formats the summary as text. */
-export function describeSummary({ plan, workers, cluster }: Setup, summary: Summary): string {
+export function describeSummary(setup: Setup, summary: Summary): string {
+  return [describeRun(setup), ...summaryRows(setup, summary).map(lineOf)].join('\n')
+}
+
+function describeRun({ plan, workers }: Setup): string {
   const load =
     plan.rate > 0 ? `${formatCount(plan.rate)} ops/s offered` : `${plan.inFlight} in flight`
-  const shape = [
+  return [
     plan.lock === true ? `${plan.workload} with lock` : plan.workload,
     ...describeData(plan),
     load,
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
     `${plan.durationMs / 1000} s`,
   ].join(', ')
-  const latency = describeLatency(summary.latencyMs)
+}
+
+function summaryRows({ plan, cluster }: Setup, summary: Summary): SummaryRow[] {
+  const { latencyMs, reads, writes, retries, attemptsPerCommit, misses } = summary
   const rate = formatCount(Math.round(summary.operationsPerSecond))
-  const lines = [shape, `  ops/s       ${rate}`]
+  const rows: SummaryRow[] = [{ label: 'ops/s', text: rate }]
   // Omit the latency if no operation succeeded, rather than print 0.
-  if (summary.latencyMs['max'] !== 0) lines.push(`  latency ms  ${latency}`)
-  if (summary.reads && summary.writes) {
-    lines.push(`    reads     ${describeLatency(summary.reads.latencyMs)}`)
-    lines.push(`    writes    ${describeLatency(summary.writes.latencyMs)}`)
+  if (latencyMs['max'] !== 0) rows.push({ label: 'latency ms', latencyMs })
+  if (reads && writes) {
+    rows.push({ label: '  reads', latencyMs: reads.latencyMs })
+    rows.push({ label: '  writes', latencyMs: writes.latencyMs })
   }
-  if (summary.retries > 0) lines.push(`  retries     ${formatCount(summary.retries)}`)
-  if (isTransactional(plan.workload) && summary.attemptsPerCommit > 0) {
-    lines.push(`  attempts    ${summary.attemptsPerCommit.toFixed(2)} per commit`)
-  }
-  if (summary.misses > 0) lines.push(`  not found   ${formatCount(summary.misses)}`)
-  const errors = Object.entries(summary.errors)
-  lines.push(
-    errors.length === 0
-      ? '  errors      none'
-      : `  errors      ${errors.map(([code, count]) => `${code} ${count}`).join(', ')}`,
-  )
-  lines.push(`  cluster     ${describeCluster(cluster)}`, ...describeEvents(summary))
-  return lines.join('\n')
+  if (retries > 0) rows.push({ label: 'retries', text: formatCount(retries) })
+  if (isTransactional(plan.workload) && attemptsPerCommit > 0)
+    rows.push({ label: 'attempts', text: `${attemptsPerCommit.toFixed(2)} per commit` })
+  if (misses > 0) rows.push({ label: 'not found', text: formatCount(misses) })
+  const errors = Object.entries(summary.errors).map(([code, count]) => `${code} ${count}`)
+  return [
+    ...rows,
+    { label: 'errors', text: errors.join(', ') || 'none' },
+    { label: 'cluster', text: describeCluster(cluster) },
+    ...eventRows(summary),
+  ]
 }
 
 /** The values and keys of the workload. */
@@ -179,13 +185,13 @@ export function writeReport(
   report: Report & { readonly timeline: readonly TimelinePoint[] },
 ): void {
   const json = summaryJson(setup, report.summary)
-  const summary = describeSummary(setup, report.summary)
   const failure = describeFailure(report)
   const { events = [] } = report.summary
   const html = htmlReport({
     ...report,
     events,
-    summary,
+    title: describeRun(setup),
+    summary: summaryRows(setup, report.summary),
     json,
     failure,
     offeredRate: setup.plan.rate,
