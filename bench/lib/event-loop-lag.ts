@@ -26,7 +26,7 @@ export function since(before: LagHistogram | undefined, now: LagHistogram): LagH
 }
 
 /** Counts the ticks that lagged by more than `ms`, which must be a bucket bound. */
-export function ticksLaterThan(ms: number, all: readonly LagHistogram[]): number {
+function ticksLaterThan(ms: number, all: readonly LagHistogram[]): number {
   return all.reduce((sum, each) => sum + each.get(Infinity)! - each.get(ms)!, 0)
 }
 

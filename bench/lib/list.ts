@@ -2,7 +2,6 @@
 export const BENCHMARKS = {
   admission: 'useful rate, memory and elections when unary gRPC or HTTP clients overload nodes',
   backup: 'rate and memory of backup and restore, and their effect on latency',
-  bulk: 'scans and gets of more data than the caches hold, and puts of 1 MiB',
   collections: 'rows, memory and time of queries and indexed writes, beside MongoDB',
   compare: 'throughput and latency beside etcd and Redis, or beside another build',
   console: 'time until the web console shows 1,000 nodes and 100,000 shards',
@@ -24,7 +23,6 @@ export const BENCHMARKS = {
   participants:
     'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
-  price: 'CPU time per command, log entry and wake-up, fitted over several shard counts',
   publish: 'the tables and plots of the performance page and the README',
   'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',
   queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',
@@ -38,7 +36,5 @@ export const BENCHMARKS = {
   shards: 'idle cost, restart time and election time with thousands of shards',
   soak: 'whether memory levels off under a long, steady load',
   stall: 'time until each workload of kvbench has recovered from a pause of all nodes',
-  start: 'startup time of the SDK and kvctl',
   transfers: 'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
-  trouble: 'tail latency during splits, moves and restarts',
 }

@@ -31,12 +31,6 @@ function waitedByThread(directory: string): number {
   }
 }
 
-/** The number of times that a process's main thread blocked and was woken. */
-export function wakeupCount(pid: number): number {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-  return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)![1])
-}
-
 /** The resident memory of a process, in MiB. */
 export function residentMib(pid: number): number {
   return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
