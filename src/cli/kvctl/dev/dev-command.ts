@@ -26,6 +26,7 @@ import { freePorts, HOST } from '../../../local-cluster/ports.ts'
 import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import { parsePort } from '../console/port.ts'
 import { Output } from '../output/output.ts'
+import { ProgressLine } from '../output/progress.ts'
 import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from '../common/session.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { LocalCluster } from '../../../local-cluster/local-cluster.ts'
@@ -176,15 +177,12 @@ class DevCluster {
 
   private async waitUntilReady(): Promise<void> {
     const count = this.cluster.nodes.length
-    // This module loads slowly, so import it after the nodes have been started.
-    const { default: ora } = await import('ora')
-    const spinner = ora({
-      text: `${this.plan.action === 'bootstrap' ? 'bootstrapping' : 'starting'} ${counted(count, 'node')}`,
-      isEnabled: this.output.isTerminal,
-      isSilent: !this.output.isTerminal,
-      discardStdin: false,
-    }).start()
-    await this.cluster.waitUntilReady(spinner).finally(() => spinner.stop())
+    const verb = this.plan.action === 'bootstrap' ? 'bootstrapping' : 'starting'
+    const status = { text: `${verb} ${counted(count, 'node')}` }
+    const line = new ProgressLine(process.stderr, (elapsedMs) => {
+      return `${status.text} (${Math.floor(elapsedMs / 1000)}s)`
+    })
+    await this.cluster.waitUntilReady(status).finally(() => line.end())
   }
 
   private printSummary(): void {
