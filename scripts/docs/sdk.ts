@@ -190,7 +190,7 @@ class SdkWriter {
           return name === 'RingKvError' ? [] : [{ symbol: constructor, heading: `new ${name}` }]
         }
         const member = this.checker.getSymbolAtLocation(element.name!)!
-        // The first overload is the most general one.
+        // All overloads share one section.
         if (element !== member.declarations![0]) return []
         const flags = ts.getCombinedModifierFlags(element)
         if ((flags & ts.ModifierFlags.Override) !== 0) return []
@@ -219,7 +219,9 @@ class SdkWriter {
   }
 
   private writeCallable(heading: string, symbol: ts.Symbol): void {
-    const signature = this.withExportedNames(heading + this.signatureOf(symbol, heading.length))
+    const signatures = overloadsOf(symbol).map((node) =>
+      this.withExportedNames(this.signatureOf(symbol, node, heading.length)),
+    )
     const tags = (wanted: string): string[] =>
       symbol
         .getJsDocTags()
@@ -231,18 +233,15 @@ class SdkWriter {
       ...tags('throws').map((text) => `- Throws ${text}`),
     ]
     this.page.add(
-      codeBlock('ts', signature),
+      codeBlock('ts', signatures.map((each) => heading + each).join('\n')),
       this.description(heading, symbol),
       items.join('\n'),
-      this.seeAlso(signature.slice(heading.length)),
+      this.seeAlso(signatures.join('\n')),
     )
   }
 
   /** The signature without the name. `indent` is the length of the name, for line wrapping. */
-  private signatureOf(symbol: ts.Symbol, indent: number): string {
-    const first = symbol.declarations![0]!
-    // An overload for options of the type `any` tells a reader nothing.
-    const node = first.getText().includes('OnlyAny<') ? symbol.declarations!.at(-2)! : first
+  private signatureOf(symbol: ts.Symbol, node: ts.Declaration, indent: number): string {
     if (ts.isPropertyDeclaration(node) || ts.isGetAccessor(node)) {
       return `: ${node.type?.getText() ?? this.checker.typeToString(this.typeOf(symbol))}`
     }
@@ -251,8 +250,10 @@ class SdkWriter {
       const [signature] = this.typeOf(symbol).getCallSignatures()
       return this.checker.signatureToString(signature!).replaceAll(' | undefined', '')
     }
-    const generics = node.typeParameters?.map((each) => each.getText()).join(', ')
-    const start = generics === undefined ? '(' : `<${generics}>(`
+    const generics = (node.typeParameters ?? [])
+      .filter(({ name }) => name.text !== '_Erased')
+      .map((each) => each.getText())
+    const start = generics.length === 0 ? '(' : `<${generics.join(', ')}>(`
     const end = node.type === undefined ? ')' : `): ${node.type.getText()}`
     const parameters = node.parameters.map(parameterText)
     const oneLine = start + parameters.join(', ') + end
@@ -340,10 +341,25 @@ class SdkWriter {
   }
 }
 
+/**
+ * The signatures that a caller chooses from. Left out are the implementation, and overloads that
+ * only keep older programs compiling: for options of the type `any`, without the value's type, or
+ * with the narrower parameters of an earlier release.
+ */
+function overloadsOf({ declarations = [] }: ts.Symbol): ts.Declaration[] {
+  const overloads = declarations.filter(
+    (node) => ts.isFunctionLike(node) && !('body' in node && node.body !== undefined),
+  )
+  const shown = overloads.filter(
+    (node) => !/OnlyAny<|<_V\b|the signature of release/.test(node.getFullText()),
+  )
+  return shown.length > 0 ? shown : declarations.slice(0, 1)
+}
+
 /** A default of `{}` only makes the parameter optional, so it is printed as `?`. */
 function parameterText(parameter: ts.ParameterDeclaration): string {
   const name = ts.isIdentifier(parameter.name) ? parameter.name.text : 'options'
   const dots = parameter.dotDotDotToken === undefined ? '' : '...'
   const text = dots + name + parameter.getText().slice(parameter.name.end - parameter.getStart())
-  return text.replace(/^(\w+)(: [^]*) = \{\}$/, '$1?$2')
+  return text.replace(/^(\w+)(: [^]*) = \{\}$/, '$1?$2').replace(' | _Erased', '')
 }

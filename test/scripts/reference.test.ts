@@ -42,6 +42,13 @@ describe('reference pages', () => {
     assert.doesNotMatch(text, /^Inherits +from/m)
   })
 
+  it('show each overload of a method, but none that exists only for the compiler', () => {
+    const text = readFileSync('docs/reference/sdk.md', 'utf8')
+    for (const name of ['kv.watch', 'kv.count', 'collection.put', 'collection.get'])
+      assert.equal(text.match(new RegExp(`^${name}[(<]`, 'gm'))?.length, 2, name)
+    assert.doesNotMatch(text, /_Erased|<_V\b|options: OnlyAny/)
+  })
+
   it('have a section for every command of the four programs', () => {
     assertCovered('commands', /^([^:\n]+)$/gm, 'cli', ([command]) => `^#+ ${command!}$`)
   })
