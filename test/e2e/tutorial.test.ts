@@ -1,6 +1,7 @@
 /**
  * Follows docs/tutorial.md with real processes: saves its files, runs its `sh` blocks in a shell,
- * and compares what they print with its `text` blocks. Only ports and timeouts are changed.
+ * and compares what they print with its `text` blocks. Only ports, timeouts and the length of the
+ * measurement are changed.
  */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +11,7 @@ import { forCluster, shapeOf } from '../docs/shown-output.ts'
 import { Child } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freeBasePort } from './harness/ports.ts'
-import { kvctlProgram } from './harness/program.ts'
+import { kvbenchProgram, kvctlProgram } from './harness/program.ts'
 
 const PAGE = readFileSync(new URL('../../docs/tutorial.md', import.meta.url), 'utf8')
 /** Prose, the block that follows it, and the output of that block if the page shows one. */
@@ -19,10 +20,12 @@ const STEP = /([^]*?)^```(\w+)\n([^]*?)^```\n(?:\n```text\n([^]*?)^```\n)?/gm
 const ENDLESS = /(npm start|dev join|--watch)$/m
 /** Only ends a step that hangs. */
 const TIMEOUT_MS = 150_000
+const SHORT_RUN = '--warm-up 1s --duration 4s'
 
 function normalized(text: string): string {
   return shapeOf(text)
     .replaceAll(/\bpid \d+/g, 'PID')
+    .replaceAll(/^ (ops\/s|latency ms) .*$/gm, (row) => row.replaceAll(/ [\d.,]+/g, ' N'))
     .replaceAll(/\b[\d.]+ ?(m \d+s|\/?s)\b/g, 'AMOUNT')
 }
 
@@ -59,6 +62,7 @@ describe('the tutorial', () => {
     const script = commands
       .replace(/^npm start$/m, `npx kvctl dev --base-port ${basePort}`)
       .replaceAll(/^npx kvctl/gm, () => `node "$1" --timeout ${TIMEOUT_MS}ms`)
+      .replace(/^npx kvbench/m, `node '${kvbenchProgram()}' ${SHORT_RUN} --timeout ${TIMEOUT_MS}ms`)
       .replaceAll(/^node/gm, () => '"$0"')
       .replace(/.*\n$/, 'exec $&')
     const wrapper = ['sh', '-ec', `exec 2>&1\n${script}`]
