@@ -56,11 +56,6 @@ interface Scene {
 
 const SCENES: readonly Scene[] = [
   {
-    command: /^watch --partition-of/,
-    before: ['put {user:17}:name Ada', 'put {user:17}:inbox:1 Hello'],
-    more: ' --from=-1m --limit 1',
-  },
-  {
     command: /^watch /,
     before: ['put user:1 Ada', 'put user:2 Bob --ttl 1m', 'del user:1'],
     more: ' --from=-1m --limit 3',

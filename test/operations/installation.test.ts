@@ -98,11 +98,11 @@ describe('installing the npm packages', () => {
       assert.doesNotMatch(readFileSync(join(project, 'package-lock.json'), 'utf8'), /"(os|cpu)":/)
     })
 
-    it('runs the examples of the README and the client guide', async () => {
+    it('runs the examples of the README and of a protected timestamp', async () => {
       await assertReadmeRuns(project, 'ringkv-client')
       writeFileSync(
         join(project, 'own.mjs'),
-        exampleOf('docs/guide/client.md', 'ringkv-client', 'takeHold'),
+        exampleOf('docs/guide/data-model.md', 'ringkv-client', 'takeHold'),
       )
       assert.equal(await run(project, process.execPath, 'own.mjs'), 'ada signed in\n')
     })
