@@ -1,4 +1,4 @@
-// Who may import whom inside src/: the table of docs/internals/architecture.md, enforced. A folder always may import itself.
+// Who may import whom inside src/: the layers of src/README.md, enforced. A folder always may import itself.
 const TABLE = {
   base: [],
   raft: ['base'],

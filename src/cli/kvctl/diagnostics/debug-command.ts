@@ -40,8 +40,9 @@ export function addDebugCommands(program: KvctlCommand): void {
     .epilog(
       `
 The archive contains no keys, values or secrets. It does contain addresses, labels, and the names of
-keyspaces and users. Logs, configuration and profiles need the permission "operate". What cannot be
-collected is listed in manifest.json; the command fails only if the cluster's status cannot be read.
+keyspaces, collections, indexes and users. Logs, configuration and profiles need the permission
+"operate". What cannot be collected is listed in manifest.json; the command fails only if the
+cluster's status cannot be read.
 
 Examples:
   kvctl debug bundle
