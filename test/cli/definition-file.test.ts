@@ -9,10 +9,13 @@ describe('the file of a collection definition', () => {
   before(() => void (directory = mkdtempSync(join(tmpdir(), 'ringkv-definition-'))))
   after(() => rmSync(directory, { recursive: true }))
 
+  let warnings: string[] = []
+
   function prefixOf(text: string): string {
+    warnings = []
     const path = join(directory, 'c.yaml')
     writeFileSync(path, text)
-    return String(readDefinition(path).prefix)
+    return String(readDefinition(path, (it) => warnings.push(it)).prefix)
   }
 
   it('refuses a prefix that YAML would read as empty', () => {
@@ -24,9 +27,22 @@ describe('the file of a collection definition', () => {
       )
   })
 
-  it('refuses curly quotation marks', () => {
-    for (const text of ['prefix: “user:”', 'prefix: ‘u/’', 'prefix: „u“', '{“prefix”: “u”}'])
-      assert.throws(() => prefixOf(text), /:1:\d+: curly/, text)
+  it('keeps curly quotation marks and slashes in plain text, with a warning', () => {
+    for (const prefix of ['“user:”', '‘u/’', '„u“', '«u»', '‘ohana/', 'u/ // users']) {
+      assert.equal(prefixOf(`prefix: ${prefix}`), prefix)
+      assert.match(warnings.join(), /:1:9: (curly|a comment begins with #)/, prefix)
+    }
+    assert.throws(() => prefixOf('{“prefix”: “u”}'), /:1:2: curly/)
+  })
+
+  it('accepts a value that is explicitly empty or literal', () => {
+    for (const [text, prefix] of Object.entries({
+      'prefix: !!str': '',
+      'prefix: //': '//',
+      'prefix: |-\n  “u”': '“u”',
+      'prefix: u\nindexes:\n  a:\n    - path: /a\n      type: !!null': 'u',
+    }))
+      assert.deepEqual([prefixOf(text), warnings], [prefix, []], text)
   })
 
   it('explains a comment of JavaScript, and a second document', () => {
@@ -35,7 +51,6 @@ describe('the file of a collection definition', () => {
       '//users\n{"prefix": "u"}',
       '{\n  "name": "c", // the name\n  "prefix": "u"\n}',
       '{\n  /* users */\n  "prefix": "u"\n}',
-      'prefix: u/ // users',
       'prefix: "u" //users',
       '// note: users\nprefix: u',
     ]) {

@@ -18,9 +18,13 @@ import { readInput, textOfFile } from '../../../syntax/strict-text.ts'
 import { printWarning } from '../output/warnings.ts'
 
 const QUOTE_ADVICE = 'put text that begins with !, &, | or > in quotation marks'
+const EMPTY_TYPES = ['tag:yaml.org,2002:str', 'tag:yaml.org,2002:null']
 const CURLY_QUOTES = /^[“”„‘’‚«»].*[“”‘’«»]$|^[“„‘]/s
 
-export function readDefinition(path: string): wire.DefineCollectionRequest.$Properties {
+export function readDefinition(
+  path: string,
+  warn: (text: string) => void = printWarning,
+): wire.DefineCollectionRequest.$Properties {
   const what = path === '-' ? 'standard input' : path
   const text = textOfFile(readInput(path), what, 'save it as UTF-8')
   if (/^collection {2}/.test(text))
@@ -29,19 +33,22 @@ export function readDefinition(path: string): wire.DefineCollectionRequest.$Prop
     )
   const yaml = parseYaml(text)
   const { data, problems } = yaml
-  const misread = misreadText(yaml)
-  if (misread !== undefined) throw usageError(`${what}:${misread}`)
+  const doubts = doubtfulScalars(yaml)
+  const parsed = collectionDefinition.safeParse(data)
+  const isValid = problems.length === 0 && parsed.success
+  const misread = doubts.find(({ isEmptyPrefix }) => isEmptyPrefix || !isValid)
+  if (misread !== undefined) throw usageError(`${what}:${misread.problem}`)
   if (problems.length > 0) {
     const advice = /prefix: +[^\s'"]+:\s/.test(text)
       ? '; put a prefix that ends with a colon in quotation marks'
       : ''
     throw usageError(`${what}:${problems[0]}${advice}`)
   }
+  for (const { problem } of doubts) warn(`${what}:${problem}`)
   for (const { code, pos } of yaml.document.warnings) {
     if (code === 'TAG_RESOLVE_FAILED')
-      printWarning(`${what}:${yaml.placeAt(pos[0])}: the tag is ignored; ${QUOTE_ADVICE}`)
+      warn(`${what}:${yaml.placeAt(pos[0])}: the tag is ignored; ${QUOTE_ADVICE}`)
   }
-  const parsed = collectionDefinition.safeParse(data)
   if (!parsed.success) {
     const issue = parsed.error.issues[0]!
     throw usageError(
@@ -61,20 +68,35 @@ export function readDefinition(path: string): wire.DefineCollectionRequest.$Prop
   }
 }
 
-/** The first text that YAML reads differently than its author meant, with its location. */
-function misreadText({ document, placeAt }: YamlText): string | undefined {
-  let found: string | undefined
+interface Doubt {
+  /** With its location. */
+  readonly problem: string
+  /** Such a prefix would select every key. Other text is kept as written, and may be meant so. */
+  readonly isEmptyPrefix: boolean
+}
+
+/** The text that YAML may read differently than its author meant. */
+function doubtfulScalars({ document, placeAt }: YamlText): Doubt[] {
+  const doubts: Doubt[] = []
+  const prefix = document.get('prefix', true)
   visit(document, {
-    Scalar(_key, { type, tag, anchor, source = '', range }) {
+    Scalar(_key, node) {
+      const { type, tag, anchor, source = '', range } = node
       if (type === 'QUOTE_DOUBLE' || type === 'QUOTE_SINGLE') return
-      const isMarked = type !== 'PLAIN' || (tag ?? anchor) !== undefined
-      let problem: string | undefined
-      if (source === '' && isMarked) problem = `this value is empty in YAML; ${QUOTE_ADVICE}`
-      else if (CURLY_QUOTES.test(source))
-        problem = 'curly quotation marks would be part of the text; use straight ones'
-      else if (foreignCommentAt(`: ${source}`) !== undefined) problem = FOREIGN_COMMENT
-      if (problem !== undefined) found ??= `${placeAt(range?.[0] ?? 0)}: ${problem}`
+      const add = (problem: string): void =>
+        void doubts.push({
+          problem: `${placeAt(range?.[0] ?? 0)}: ${problem}`,
+          isEmptyPrefix: node === prefix && source === '',
+        })
+      if (source === '') {
+        const isMarked = type !== 'PLAIN' || (tag ?? anchor) !== undefined
+        if (isMarked && !EMPTY_TYPES.includes(tag ?? ''))
+          add(`this value is empty in YAML; ${QUOTE_ADVICE}`)
+      } else if (type === 'PLAIN' && CURLY_QUOTES.test(source))
+        add('curly quotation marks are part of the text; use straight ones')
+      else if (/\s/.test(source) && foreignCommentAt(`: ${source}`) !== undefined)
+        add(FOREIGN_COMMENT)
     },
   })
-  return found
+  return doubts
 }
