@@ -2,13 +2,20 @@
  * Tells titles above a CSV header from the rows of a table. A line that names the key column is not
  * always the header: ID is also the code of Idaho, and `key` a word in a list.
  */
+import { shapeOf } from './spellings.ts'
 
-/** The trimmed cells of each line. */
-type Table = readonly (readonly string[])[]
+/** The trimmed cells of a line. */
+type Line = readonly string[]
 
 const NUMBER = /^[-+]?[\d.,]+$/
-/** A name, unlike the words that stand for a missing number. */
-const NAME = /^(?!(?:null|none|na[nt]?|n\/a|unknown)$)\p{L}/iu
+/** A number in any notation, or what stands for a missing one. */
+const VALUE = /^(?:\P{L}*\d\P{L}*|[-–—.…?]+|null|none|na[nt]?|#?n[/.]a\.?|\\N|unknown)$/iu
+/** Names of columns that begin with a digit, such as 2024, 2023-24 and 1st. */
+const NUMBERED_NAME = /^(?:(?:19|20)\d\d(?!\d)|\d+\p{L})/u
+const DATE = /^\d{4}([-/.])\d\d?\1\d/
+const CODE = /^(?:[A-Z]{2,3}|[a-z]{2})$/
+/** This many lines like the rows are rows, whatever else is above the header. */
+const ROWS_MIN = 3
 
 /**
  * The index of the first line above `at` that could be the header in its place, or undefined.
@@ -16,39 +23,74 @@ const NAME = /^(?!(?:null|none|na[nt]?|n\/a|unknown)$)\p{L}/iu
  * @param namesValue whether it names the value column too, which a row hardly does
  */
 export function rivalHeader(
-  table: Table,
+  table: readonly Line[],
   at: number,
   keyColumn: number,
   namesValue: boolean,
 ): number | undefined {
   const line = table[at]!
   const width = widthOf(line)
-  const isAsWide = (cells: readonly string[]): boolean =>
-    widthOf(cells) >= width && cells.filter(Boolean).length > Math.max(1, width / 2)
-  const rivals = table.slice(0, at).filter(isAsWide)
-  if (rivals.length === 0 || (namesValue && rivals.length === 1)) return undefined
-  // Such as `Exported,2026-01-31` above a line of words.
-  const hasFigure = (cells: readonly string[]): boolean => cells.some((cell) => /^\d|:$/.test(cell))
-  if (!namesValue && rivals.every(hasFigure) && !hasFigure(line)) return undefined
   const below = table.slice(at + 1)
   const rows = below.filter((cells) => widthOf(cells) > 0)
-  const headsNumbers = line.some(
-    (name, column) =>
-      NAME.test(name) &&
-      rows.some((cells) => cells[column]) &&
-      rows.every((cells) => !cells[column] || NUMBER.test(cells[column])) &&
-      !rivals.some((cells) => NUMBER.test(cells[column] ?? '')),
-  )
-  const isCode = (cells: readonly string[]): boolean =>
-    cells[keyColumn]?.length === line[keyColumn]?.length && NAME.test(cells[keyColumn] ?? 'a')
+  const key = line[keyColumn] ?? ''
+  const hasCode = ({ [keyColumn]: cell = '' }: Line): boolean =>
+    CODE.test(cell) && cell.length === key.length && shapeOf(cell) === shapeOf(key)
+  const isAmongCodes = !namesValue && rows.filter(hasCode).length > rows.length / 2
+  // Data frames write no name for their first column.
+  const isAsWide = (cells: Line): boolean =>
+    (widthOf(cells) >= width && cells.filter(Boolean).length > Math.max(1, width / 2)) ||
+    (isAmongCodes && keyColumn > 0 && widthOf(cells) >= Math.max(2, width - 1))
+  const rivals = table.slice(0, at).filter(isAsWide)
+  if (rivals.length === 0) return undefined
+  const rival = table.indexOf(rivals[0]!)
   const isSetApart =
     widthOf(table[at - 1]!) === 0 &&
     rows.length > 0 &&
-    below.slice(0, rows.length).every((cells) => widthOf(cells) > 0) &&
-    (namesValue || !rows.every(isCode))
-  return headsNumbers || isSetApart ? undefined : table.indexOf(rivals[0]!)
+    below.slice(0, rows.length).every((cells) => widthOf(cells) > 0)
+  const standsOut = isSetApart || headsNumbers(line, rivals, rows)
+  if (namesValue) return !standsOut && areRows(rivals, rows) ? rival : undefined
+  const followsCode = rivals.length > 1 && hasCode(rivals.at(-1)!)
+  if (hasValue(line, rows) || (followsCode && (isAmongCodes || rows.length === 0))) return rival
+  const isTitle = (cells: Line): boolean =>
+    cells.some((cell) => cell.endsWith(':') || isFigure(cell)) ||
+    (!isAmongCodes && widthOf(cells) === 2 && /^\d/.test(cells[1]!))
+  if (rivals.every(isTitle) && !line.some((cell) => /^\d|:$/.test(cell))) return undefined
+  return standsOut && !isAmongCodes ? undefined : rival
 }
 
-function widthOf(cells: readonly string[]): number {
+/** A number or a date, as in the title `Exported,2026-01-31`. */
+function isFigure(cell: string): boolean {
+  return /^\d/.test(cell) && (!NUMBERED_NAME.test(cell) || DATE.test(cell))
+}
+
+/** Whether a cell of the line cannot be the name of its column. */
+function hasValue(line: Line, rows: readonly Line[]): boolean {
+  return line.some((cell, column) =>
+    cell === ''
+      ? column > 0 && rows.some((cells) => cells[column])
+      : VALUE.test(cell) && !NUMBERED_NAME.test(cell),
+  )
+}
+
+/** Whether the line has a word where the numbers of a column begin. */
+function headsNumbers(line: Line, above: readonly Line[], rows: readonly Line[]): boolean {
+  return line.some(
+    (name, column) =>
+      /^\p{L}/u.test(name) &&
+      rows.some((cells) => cells[column]) &&
+      rows.every((cells) => !cells[column] || NUMBER.test(cells[column])) &&
+      !above.some((cells) => NUMBER.test(cells[column] ?? '')),
+  )
+}
+
+/** Whether the lines above a header resemble the rows, as in a file that was sorted. */
+function areRows(above: readonly Line[], rows: readonly Line[]): boolean {
+  const shape = (cells: Line): string => cells.slice(0, widthOf(cells)).map(shapeOf).join()
+  const shapes = new Set((rows.length > 0 ? rows : above.slice(-1)).map(shape))
+  const alike = above.filter((cells) => shapes.has(shape(cells))).length
+  return above.length > 1 && alike >= Math.min(above.length, ROWS_MIN)
+}
+
+function widthOf(cells: Line): number {
   return cells.findLastIndex(Boolean) + 1
 }

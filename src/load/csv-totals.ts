@@ -2,6 +2,8 @@
  * Warns of the totals and footers that spreadsheets and reports add to a table. They are still
  * stored, because a company may be named Total.
  */
+import { shapeOf } from './spellings.ts'
+
 const WORDS =
   'totals?|totale|totaal|totalt|totaux|sum|summe|summa|suma|somme|soma|gesamt(?:summe|ergebnis)?|insgesamt|ergebnis|razem|celkem|toplam|итого|всего|合計|合计|总计|합계|average|mean'
 /** Such as `Grand Total`, `Total:`, `Total (3 players)` and `red Total`. */
@@ -18,6 +20,8 @@ export class Totals {
   private rows = 0
   /** The columns in which an ordinary row has had an empty cell. */
   private readonly sparse = new Set<number>()
+  /** The shapes of the cells with which ordinary rows have begun. */
+  private readonly shapes = new Set<number>()
   /** The first of the suspect lines since the last ordinary row. */
   private footer: number | undefined
   private hasWarned = false
@@ -34,8 +38,11 @@ export class Totals {
     const words = texts.filter((text) => LETTER.test(text))
     const hasGap = texts.some((text, at) => text === '' && !this.sparse.has(at))
     const hasLabel = LABEL.test(words[0] ?? '') && texts.some((text) => /\d/.test(text))
-    const isBare = words.length === 1 && hasGap && this.rows >= ROWS_MIN
-    const startsWithWord = words[0] === texts.find((text) => text !== '')
+    const first = texts.find((text) => text !== '') ?? ''
+    const shape = shapeOf(first)
+    // A gap alone is only a missing value.
+    const isBare = words.length === 1 && hasGap && this.rows >= ROWS_MIN && !this.shapes.has(shape)
+    const startsWithWord = words[0] === first
     if (
       this.rows > 0 &&
       startsWithWord &&
@@ -48,6 +55,7 @@ export class Totals {
     }
     this.footer = undefined
     this.rows++
+    this.shapes.add(shape)
     for (const [at, text] of texts.entries()) if (text === '') this.sparse.add(at)
   }
 

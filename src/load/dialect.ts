@@ -1,7 +1,8 @@
 /**
  * The decimal mark and the date order of a CSV file. Unless an option names them, a cell with
  * several meanings, such as 1.250 or 3/4/2026, is read like the unambiguous cells of its column, or
- * else of the file. Those may come later, so rows are held back from the first such cell on.
+ * else of the file. Those may come later, so rows are held back from the first such cell on: those
+ * of a pipe only until a cell decides.
  */
 import { usageError } from '../base/exit.ts'
 import {
@@ -18,6 +19,8 @@ import {
 export interface DialectOptions {
   readonly decimal?: (typeof DECIMAL_MARKS)[number] | undefined
   readonly dateOrder?: (typeof DATE_ORDERS)[number] | undefined
+  /** Whether no producer is still writing the input, so that rows can wait for a contradiction. */
+  readonly isComplete?: boolean
   readonly warn?: (text: string) => void
 }
 
@@ -28,6 +31,9 @@ export type ColumnKind = 'number' | 'time' | 'json' | 'text' | 'ignored'
 const LOOK_AHEAD_BYTES = 8 << 20
 const COMMA_PRICE = /^-?[\d.]{1,20},\d\d$/
 const DOTTED_DATE = /^\d\d?\.\d\d?\.\d{4}\b/
+/** Digits that identify something: with a leading zero or plus, a phone number, an IP address. */
+const IDENTIFIER = /^(?:\+|-?0\d|[\d ]+$|\d{1,3}(?:\.\d{3}){3}$)/
+const DOTTED_GROUPS = /^\d+(?:\.\d+){2,}$/
 
 export class DialectChanged extends Error {}
 
@@ -60,17 +66,20 @@ export class Dialect {
     }
     const held: Row[] = []
     let bytes = 0
-    let hasLookedAhead = false
     try {
       for await (const row of rows) {
         this.observe(row.record)
-        if (hasLookedAhead) this.checkUnchanged()
+        this.checkUnchanged()
         held.push(row)
-        if (this.ambiguous.size > 0 && !hasLookedAhead) {
-          bytes += row.record.reduce((sum, cell) => sum + cell.length + 1, 0)
-          if (bytes < LOOK_AHEAD_BYTES) continue
-          hasLookedAhead = true
-          this.checkUnchanged()
+        if (this.ambiguous.size > 0) {
+          if (
+            bytes < LOOK_AHEAD_BYTES &&
+            (this.options.isComplete === true || this.isUndecided())
+          ) {
+            bytes += row.record.reduce((sum, cell) => sum + cell.length + 1, 0)
+            if (bytes < LOOK_AHEAD_BYTES) continue
+          }
+          this.assume()
         }
         yield* held.splice(0)
       }
@@ -98,14 +107,17 @@ export class Dialect {
   }
 
   /**
-   * For a cell without a declared type, where 1,5 may be a list: only `--decimal` rewrites it.
-   * Throws a usage error if JSON would misread it.
+   * For a cell without a declared type, where 1,5 may be a list: only `--decimal` rewrites it,
+   * and only if it is a number with that mark. Throws a usage error if JSON would misread it.
    */
   json(column: number, cell: string): string {
     const text = cell.trim()
     const spelled = spelledNumber(text)
-    if (typeof spelled !== 'object' || /^[+-]?0\d/.test(text)) return cell
-    if (this.options.decimal !== undefined) return this.read(column, spelled)!
+    if (typeof spelled !== 'object' || IDENTIFIER.test(text)) return cell
+    const { decimal, warn } = this.options
+    if (decimal === 'comma' && spelled.values.has(decimal) && DOTTED_GROUPS.test(text))
+      warn?.('with --decimal comma, a cell such as 555.123.456 is read as a number')
+    if (decimal !== undefined) return spelled.values.get(decimal) ?? cell
     const isMisread = spelled.values.get('point') === text && this.read(column, spelled) !== text
     if (isMisread) throw ambiguity(spelled)
     return cell
@@ -147,7 +159,6 @@ export class Dialect {
     const { signs } = this
     const isForeign = this.delimiter !== ','
     if (value?.includes('.') !== true || signs.has('ambiguous comma')) return {}
-    if (isForeign && signs.has('comma in text')) return {}
     if (!isForeign && signs.size === 0) return { value }
     const doubt =
       'a point as in 1.234 is read as a decimal point; if it separates thousands, use --decimal comma'
@@ -191,15 +202,29 @@ export class Dialect {
     if (!this.ambiguous.has(own)) this.ambiguous.set(own, [column, readings])
   }
 
-  private checkUnchanged(): void {
+  /** Whether a column has an ambiguous cell that neither it nor the file has decided. */
+  private isUndecided(): boolean {
+    return [...this.ambiguous].some(([scope, [, { form, values }]]) => {
+      const left = this.narrowed(scope, [...values.keys()])
+      return left.length > 1 && this.narrowed(form, left).length !== 1
+    })
+  }
+
+  private assume(): void {
     for (const [scope, [column, readings]] of this.ambiguous) {
       const { value } = this.choose(column, readings)
-      if (value !== (this.assumed.get(scope) ?? value)) {
+      if (value !== undefined) this.assumed.set(scope, value)
+    }
+  }
+
+  private checkUnchanged(): void {
+    for (const [scope, value] of this.assumed) {
+      const [column, readings] = this.ambiguous.get(scope)!
+      if (this.choose(column, readings).value !== value) {
         throw new DialectChanged(
           `this row contradicts how earlier ones were read, so stored rows may be wrong; load the whole input again with ${optionOf(readings)}`,
         )
       }
-      if (value !== undefined) this.assumed.set(scope, value)
     }
   }
 }

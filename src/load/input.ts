@@ -68,7 +68,11 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
     const layout = header
       ? layoutByHeader(lines, delimiters, options)
       : layoutWithoutHeader(head, delimiters)
-    if (layout) return { unit: 'line', records: csvRecords(all(layout.offset), layout, options) }
+    if (layout) {
+      const isComplete = options.isComplete === true || head.length < HEAD_BYTES
+      const records = csvRecords(all(layout.offset), layout, { ...options, isComplete })
+      return { unit: 'line', records }
+    }
     if (isCsv || !SOME_JSON_LINE.test(head)) throw noHeader(head, options)
   }
   if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {

@@ -30,6 +30,8 @@ type CollectedRow = Pick<InputRecord, 'parse'> & { readonly length: number }
 /** Stands for the text of a record that cannot be read. */
 const INVALID = 'invalid'
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count']
+/** An object or an array of objects, other than a value of mongoexport such as `{"$date":…}`. */
+const NESTED_DOCUMENT = /^(?:\[\s*)?\{(?!\s*"\$)/
 const MAP_NOTICE =
   'reading the object as a map from keys to values; to load it as one document, use "kvctl put KEY --document --from-file FILE"'
 const DOCUMENTS_NOTICE = 'reading the object as a map from ids to documents'
@@ -73,6 +75,7 @@ export async function detectCollection(
   let collection: Collection | undefined
   if (!target && isEtcdOutput(members)) collection = 'etcd'
   else if (isMap && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
+    if (target) checkNotWrapped([...members])
     collection = 'map'
     options.warn?.(target ? DOCUMENTS_NOTICE : MAP_NOTICE)
   }
@@ -92,6 +95,20 @@ function isMapOfDocuments(members: readonly [string, string][], options: RowOpti
     return false
   } catch {
     return !members.some(([name]) => name === '_id')
+  }
+}
+
+/** Throws a usage error if a member may hold the documents, as in `{"players":{"ada":{…}}}`. */
+function checkNotWrapped(members: readonly [string, string][]): void {
+  for (const [name, text] of members) {
+    if (text === 'null') continue
+    const values = membersOfJson(text).filter(([, value]) => value !== 'null')
+    const nested = values.filter(([, value]) => NESTED_DOCUMENT.test(value)).length
+    if (nested > 0 && (nested === values.length || members.length === 1)) {
+      throw usageError(
+        `${quoted(describeValue(name))} may be one document or hold several: extract those and load them, or use --format map to store it as one`,
+      )
+    }
   }
 }
 

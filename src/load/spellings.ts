@@ -103,3 +103,11 @@ function readingsOf<Name extends Convention>(
   }
   return values.size === 0 ? undefined : { form, values }
 }
+
+/** Sentences, numbers, dates, capitals, capitalized words, other words, and empty cells. */
+const SHAPES = [/: |\s\S+\s/, /^[-+]?[\d.,]+$/, /^\d/, /^\p{Lu}{2}/u, /^\p{Lu}/u, /^\p{L}/u, /^$/]
+
+/** A rough class of a cell, which most cells of a column share. */
+export function shapeOf(cell: string): number {
+  return SHAPES.findIndex((shape) => shape.test(cell.slice(0, SPELLING_MAX)))
+}

@@ -209,7 +209,6 @@ describe('kvctl with documents', () => {
     const load = ['load', '--key-column', 'id', '--whole-row', '--dry-run']
     const { stderr } = await cluster.current.kvctl(load, '[{"id":1},{"id":null}]')
     assert.match(stderr, /^line 1: element 2: "id" must be a string/m)
-    assert.match(await kvctl('load --key-column a --key-column b', 2), /takes one column/)
   })
 
   it('loads whole rows, and says how many replaced an earlier one', async () => {

@@ -153,6 +153,23 @@ describe('a load into a collection', () => {
     })
   })
 
+  it('refuses an object that wraps the documents, unless the format is given', async () => {
+    const players = { ada: { price: 1 }, bob: { price: 2 } }
+    for (const wrapper of [
+      { players },
+      { meta: { version: 1 }, players },
+      { players: { count: 2, ...players } },
+      { data: { players: Object.values(players) } },
+    ]) {
+      const text = JSON.stringify(wrapper, null, 2)
+      await assert.rejects(load(text), /may be one document or hold several.*--format map/)
+      const { documents } = await load(text, { format: 'map' })
+      assert.deepEqual(Object.values(documents), Object.values(wrapper))
+    }
+    const map = { ada: { price: 1, place: { lon: 2 } }, bob: { price: { $numberInt: '2' } } }
+    assert.equal(Object.keys((await load(JSON.stringify(map))).documents).length, 2)
+  })
+
   it('leaves out a missing counter, and warns of one that is no integer', async () => {
     const { documents, warnings } = await load('id,views\n1,\n2,NA\n3,\\N\n4,5.0\n')
     assert.deepEqual(Object.values(documents), [

@@ -1,7 +1,8 @@
 /** CSV files as spreadsheets and databases write them: dialects, titles and totals. */
 import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
 import { Dialect, DialectChanged } from '../../src/load/dialect.ts'
-import type { InputOptions } from '../../src/load/input.ts'
+import { openInput, type InputOptions } from '../../src/load/input.ts'
 import { load, read, warned } from './read-input.ts'
 
 /** The stored values of one column, with the messages. */
@@ -72,10 +73,46 @@ describe('kvctl load: the dialect of a CSV file', () => {
     assert.equal(await priceOf(`id;price\na;1.250\n${'b;7\n'.repeat(100)}c;19,99\n`), 1250)
     assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\n'), 1250)
     assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\nb;2.5;1\n'), 1.25)
-    assert.equal(await priceOf('id;price;untyped\na;1.250;19,99\n'), undefined)
     assert.equal(await priceOf('id,price,sizes\na,1.250,\nb,1,"1,2"\n'), 1.25)
     assert.deepEqual(await column('price', ['1.250']), { values: [1.25], errors: '', warnings: '' })
     assert.match((await load('id,price,at\na,1.250,31.03.2026\n')).warnings(), /--decimal comma/)
+  })
+
+  it('only warns of a decimal comma in a column of text', async () => {
+    for (const delimiter of ['\t', ';', '|']) {
+      for (const name of ['note', 'zip']) {
+        const text = `id,price,${name}\na,1.250,`.replaceAll(',', delimiter)
+        const { documents, warnings } = await load(`${text}38,40\n`)
+        assert.deepEqual(documents, { 'é:a': { id: 'a', price: 1.25, [name]: '38,40' } })
+        assert.match(warnings(), /--decimal comma/)
+      }
+    }
+  })
+
+  it('passes rows on as soon as a cell decides their column', async () => {
+    for (const cells of [
+      ['12.345', '0.5', '7'],
+      ['0.5', '12.345', '7'],
+    ]) {
+      const pipe = new Readable({ encoding: 'latin1', read: () => undefined })
+      // The format is detected in the first 64 KiB.
+      pipe.push(`key,value\n${'x'.repeat(1 << 16)},1\n`)
+      pipe.push(`${cells.map((cell) => `k,${cell}\n`).join('')}unfinished,`)
+      const values = []
+      for await (const record of (await openInput(pipe, { json: true })).records) {
+        const row = record.parse()
+        if (row?.key === 'k') values.push(row.value)
+        if (values.length === cells.length) break
+      }
+      assert.equal(pipe.readableEnded, false)
+      assert.equal(values.at(-1), 7n)
+    }
+  })
+
+  it('stops if a row contradicts the cell that decided its column', async () => {
+    const text = `id;price\na;1.250\nb;0.5\n${`${'c'.repeat(999)};1\n`.repeat(200)}d;19,99\n`
+    await assert.rejects(load(text), /line 204: this row contradicts/)
+    assert.match((await load(text, { isComplete: true })).errors, /^line 2: .*ambiguous/)
   })
 
   it('stops if a row beyond the look-ahead shows that earlier ones were misread', async () => {
@@ -103,6 +140,19 @@ describe('kvctl load: the dialect of a CSV file', () => {
     assert.match((await read(counts, { int: true })).errors, /^line 2: .*--decimal/)
     const { pairs } = await read(counts, { int: true, decimal: 'comma' })
     assert.deepEqual(pairs, Object.entries({ a: 1250n, b: 3n }))
+  })
+
+  it('leaves an untyped cell alone unless it is a number with the given mark', async () => {
+    const texts = ['555 123 456', '+49 301 234', '192.168.100.200', '1.2.3']
+    for (const [decimal, cells, values] of [
+      ['point', ['38,40', '1,250.5'], ['38,40', 1250.5]],
+      ['comma', ['1.5', '1,250.5', '1 250,5'], [1.5, '1,250.5', 1250.5]],
+    ] as const) {
+      const result = await column('n', [...texts, ...cells], { json: true, decimal })
+      assert.deepEqual([result.values, result.errors], [[...texts, ...values], ''])
+    }
+    const dotted = await column('n', ['555.123.456'], { json: true, decimal: 'comma' })
+    assert.match(dotted.warnings, /is read as a number/)
   })
 
   it('reads the usual words for a missing value, but keeps them in text', async () => {
@@ -152,10 +202,47 @@ describe('kvctl load: titles and totals', () => {
       'column\ttype\nid\tint\nname\ttext\n',
       'table;columns\nusers;name,id,age\n',
       'AF,4\nID,360\nIN,356\n',
+      'word,count\n\nkey,5\ndoor,7\n',
+      'field,type,2024\nid,int,yes\nname,text,no\n',
+      ',code\nIdaho,ID\nMaine,ME\n',
+      'state,code\nfirst,Idaho,ID\nsecond,Maine,ME\n',
     ]) {
       await assert.rejects(load(text), /looks like the header.*--key-column.*--header-line/s, text)
     }
     await assert.rejects(read('a,1\nb,2\nkey,value\nz,3\n'), /line 1 looks like the header/)
+  })
+
+  it('does not take a row for the header, whatever it has in place of a number', async () => {
+    const [india, iran] = ['India,IN,7.0\n', 'Iran,IR,3.5\n']
+    for (const name of ['2024', '2024 est.', 'growth']) {
+      for (const cell of ['-2.1', '+2', '.5', '(2)', '$5', '<1', 'n/a', '..', '', 'no data']) {
+        const row = `Indonesia,ID,${cell}\n`
+        for (const rows of [india + row + iran, row + iran, india + row]) {
+          const text = `country,code,${name}\n${rows}`
+          await assert.rejects(load(text), /line 1 looks like the header/, text)
+        }
+      }
+    }
+  })
+
+  it('skips several titles that are as wide as the header', async () => {
+    for (const titles of [
+      'Exported,2026-01-31\nRows,2\n',
+      'Rows,2\nVersion,3\n',
+      'By,Ada\nTeam,Sales\nOn,Monday\n',
+    ]) {
+      for (const value of ['x', '1']) {
+        const { pairs, warnings } = await warned(`${titles}key,value\na,${value}\n`)
+        assert.deepEqual(pairs, [['a', value]])
+        assert.match(warnings, /^lines 1 to \d are skipped/)
+      }
+    }
+    for (const text of [
+      'Exported,2026-01-31\nRows,1\nid,name\nde,Germany\n',
+      'Year,2026\nkey,name\nada,Ada\n',
+    ])
+      assert.equal(Object.keys((await load(text)).documents).length, 1, text)
+    await assert.rejects(read('a,1\nb,2\nkey,value\n'), /line 1 looks like the header/)
   })
 
   it('skips titles, and says which', async () => {
@@ -201,7 +288,9 @@ describe('kvctl load: titles and totals', () => {
     ]) {
       assert.match(await warningsOf(rest), /^line 4 looks like a total/, rest)
     }
-    for (const rest of ['total,TotalEnergies,3', 'cy,,3\ndee,Dee,4', 'cy,Cy,'])
+    for (const rest of ['total,TotalEnergies,3', 'cy,,3\ndee,Dee,4', 'cy,Cy,', 'cy,,3', 'cy,,'])
       assert.equal(await warningsOf(rest), '', rest)
+    for (const rows of ['a,1\nb,2\nc,', 'a,x\nb,y\nc,', 'Ada,1\nBob,2\nCy,'])
+      assert.equal((await warned(`key,value\n${rows}\n`)).warnings, '', rows)
   })
 })

@@ -46,7 +46,7 @@ const TYPES = {
 } as const
 
 /** Reads for a collection with the prefix `é:`, the indexes of `TYPES` and the counter `views`. */
-export async function load(input: string, options: InputOptions = {}) {
+export async function load(input: string | Buffer, options: InputOptions = {}) {
   const all = new Set<string>()
   const warn = (text: string): void => void all.add(text)
   const indexes = Object.entries(TYPES).map(([name, type]) => ({

@@ -6,7 +6,7 @@ import { formatCount } from '../../../syntax/counted.ts'
 import type { KvctlCommand } from '../common/command.ts'
 import { messageOf } from '../../../base/message-of.ts'
 import { systemClock } from '../../../base/clock.ts'
-import { printable } from '../../../base/printable.ts'
+import { printable, quoted } from '../../../base/printable.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
@@ -20,6 +20,7 @@ import { repeated } from '../keys/write-flags.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import type { Output } from '../output/output.ts'
 import { ProgressLine, renderProgress } from '../output/progress.ts'
+import { printWarning } from '../output/warnings.ts'
 import type { CliSession } from '../common/session.ts'
 import { formatSeconds, parseCount } from '../../../syntax/units.ts'
 import { Checkpointer, resolveEarlierWrites, targetOf } from '../../../load/checkpointer.ts'
@@ -49,12 +50,12 @@ export function addLoadCommand(program: KvctlCommand): void {
     .option(
       '--key-column <name>',
       'column or JSON field that contains the key (default: key)',
-      once('--key-column'),
+      lastColumn('--key-column'),
     )
     .option(
       '--value-column <name>',
       'column or JSON field that contains the value; unknown ones then cause no warning',
-      once('--value-column'),
+      lastColumn('--value-column'),
     )
     .option('--whole-row', 'store each row with all its fields as a JSON document')
     .option(
@@ -136,11 +137,15 @@ Examples:
     })
 }
 
-/** Refuses a second column, which would silently replace the first. */
-function once(flag: string): (name: string, earlier: string | undefined) => string {
+/** A script may override its default with a second flag, but a user may expect a compound key. */
+function lastColumn(flag: string): (name: string, earlier: string | undefined) => string {
   return (name, earlier = name) => {
-    if (name === earlier) return name
-    throw usageError(`${flag} takes one column: to use several, join them in a new column first`)
+    if (name !== earlier) {
+      printWarning(
+        `${flag} takes one column, so ${quoted(name)} replaces ${quoted(earlier)}; to use several, join them in a new column first`,
+      )
+    }
+    return name
   }
 }
 
@@ -161,7 +166,9 @@ async function load(
     collection === undefined
       ? undefined
       : new TargetCollection(await storedCollection(session, collection), warn)
-  const options = { ...flags, file, warn, ...(target && { target, wholeRow: true }) }
+  // A named pipe has no size.
+  const isComplete = (size ?? 0) > 0
+  const options = { ...flags, file, isComplete, warn, ...(target && { target, wholeRow: true }) }
   const { unit, records } = await openInput(stream.setEncoding('latin1'), options)
   const kv = flags.dryRun === true ? undefined : await session.kv()
   const idOf = (name: string) => kv?.dispatcher.routes.keyspaceIdOf(name)
