@@ -2,6 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const SNAPSHOT = 'src/client/api/transactions/snapshot.ts'
+const POINTS = 'src/client/api/transactions/interval-snapshot.ts'
 const INTERVAL = 'src/server/store/replica/valid-interval.ts'
 const MODEL = 'test/client/api/transactions/snapshot.test.ts'
 const ROWS = 'test/server/store/replica/valid-interval.test.ts'
@@ -19,7 +20,7 @@ export const READ_INTERVALS: MutantGroup = {
     {
       name: 'interval-before-own-write',
       rule: "rows must be valid up to the client's last write of their keys",
-      where: SNAPSHOT,
+      where: POINTS,
       find: 'Math.max(at, ownWrites.lastOf(key))',
       put: 'at',
       caughtBy: { tests: ['test/cluster/clocks/recent-timestamps.test.ts'] },
@@ -76,7 +77,7 @@ export const READ_INTERVALS: MutantGroup = {
       name: 'snapshot-transaction-after-begin',
       rule: 'a transaction that is not validated takes its timestamp from a checked clock',
       where: SNAPSHOT,
-      find: ' && !this.context.isSnapshot',
+      find: ' && this.source.isValidatedLater',
       put: '',
       caughtBy: { tests: ['test/cluster/clocks/recent-timestamps.test.ts'] },
     },
@@ -99,7 +100,7 @@ export const READ_INTERVALS: MutantGroup = {
     {
       name: 'new-rows-end-too-early',
       rule: 'new rows whose interval ends before the others start are read again',
-      where: SNAPSHOT,
+      where: POINTS,
       find: 'parts.filter(({ until }) => until < from)',
       put: 'parts.slice(0, 0)',
       caughtBy: { tests: [MODEL], sim: { ...DEPOSED, seeds: 300, rare: true } },
@@ -107,7 +108,7 @@ export const READ_INTERVALS: MutantGroup = {
     {
       name: 'seen-rows-end-too-early',
       rule: 'a newer row waits until the earlier rows are known to be valid with it',
-      where: SNAPSHOT,
+      where: POINTS,
       find: ' && this.until >= from',
       put: '',
       caughtBy: { tests: [MODEL] },
@@ -115,7 +116,7 @@ export const READ_INTERVALS: MutantGroup = {
     {
       name: 'seen-rows-not-compared',
       rule: 'an attempt ends if a row that it has seen differs at the read timestamp',
-      where: SNAPSHOT,
+      where: POINTS,
       find: 'isSameVersion(row, part.rows[i]!)',
       put: 'true',
       caughtBy: { tests: [MODEL] },
@@ -139,9 +140,9 @@ export const READ_INTERVALS: MutantGroup = {
     {
       name: 'snapshot-transaction-not-final',
       rule: 'a transaction that is not validated reads final rows',
-      where: 'src/client/api/transactions/transact.ts',
-      find: 'TransactionReads(context, true)',
-      put: 'TransactionReads(context, false)',
+      where: 'src/client/api/transactions/attempt-mode.ts',
+      find: 'isValidatedLater: false }, true',
+      put: 'isValidatedLater: false }, false',
       caughtBy: { tests: [MODEL] },
     },
     {

@@ -11,7 +11,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'commit-skipped-near-deadline',
       rule: 'an attempt sends its commit despite contention if a retry may not fit in the timeout',
-      where: 'src/client/api/transactions/transact.ts',
+      where: 'src/client/api/transactions/retry-state.ts',
       find: 'share: 0.25',
       put: 'share: 1',
       caughtBy: { tests: [CLUSTER] },

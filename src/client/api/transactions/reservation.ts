@@ -30,12 +30,8 @@ export interface TransactionContext {
   readonly age: number
   readonly deadlineMs: number
   readonly signal: AbortSignal | undefined
-  /** With `consistency: 'snapshot'`: it keeps no read set, and never commits. */
-  readonly isSnapshot: boolean
   /** The caller gets the commit timestamp, which must therefore be recent. */
   readonly returnsTimestamp: boolean
-  /** An attempt has lost without sending its commit, and no node has been told yet. */
-  skippedCommit?: boolean
 }
 
 /** A key's version as a read or a grant returns it. */
@@ -74,6 +70,7 @@ export class Reservation {
   /** A renewal has found that it had ended. */
   wasLost = false
   private readonly context: TransactionContext
+  private readonly takeSkippedCommit: () => boolean
   private readonly header: Header
   /** By `pointId`: the keys that were asked for, and those that were granted. */
   private readonly requested = new Map<string, KeyName>()
@@ -85,8 +82,10 @@ export class Reservation {
   private hasCommit = false
   private hasEnded = false
 
-  constructor(context: TransactionContext) {
+  /** @param takeSkippedCommit see `RetryState` */
+  constructor(context: TransactionContext, takeSkippedCommit: () => boolean) {
     this.context = context
+    this.takeSkippedCommit = takeSkippedCommit
     this.header = context.core.newHeader(context.deadlineMs)
     this.scheduleRenewal()
   }
@@ -166,9 +165,9 @@ export class Reservation {
     uses: readonly KeyUse[],
     hasWaited: boolean,
   ): Promise<Grant | undefined> {
-    const { core, deadlineMs, signal, skippedCommit } = this.context
-    this.context.skippedCommit = false
-    const request = { reserve: skippedCommit === true ? { ...reserve, skippedCommit } : reserve }
+    const { core, deadlineMs, signal } = this.context
+    const skippedCommit = this.takeSkippedCommit()
+    const request = { reserve: skippedCommit ? { ...reserve, skippedCommit } : reserve }
     const { keyspace, key } = uses[0]!
     const completes = hasWaited || this.held.size > 0
     const invocation = { kind: 'read', request, keyspace, key, completes } as const

@@ -18,19 +18,15 @@ import {
   type CallOptions,
   type Consistency,
 } from '../options/options.ts'
-import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
+import { snapshotMode, strictMode } from './attempt-mode.ts'
+import type { Reservation, TransactionContext } from './reservation.ts'
+import { RetryState } from './retry-state.ts'
 import type { Snapshot } from './snapshot.ts'
 import { TransactionCalls, type Failure } from './transaction-calls.ts'
 import { TransactionReads } from './transaction-reads.ts'
-import {
-  abortedInDoubt,
-  pauseBeforeRetry,
-  resolveDoubt,
-  starved,
-  starvedOr,
-} from './transaction-retries.ts'
+import { abortedInDoubt, resolveDoubt } from './transaction-retries.ts'
 import { Transaction } from './transaction.ts'
-import { lockedKeys, merged, type KeyUse, type LockedKey } from './wanted-keys.ts'
+import { lockedKeys, type KeyUse, type LockedKey } from './wanted-keys.ts'
 
 /** Options of `transact`. */
 export interface TransactOptions extends CallOptions, ActorOption {
@@ -67,15 +63,8 @@ const LEVELS = new KnownKeys<Record<Exclude<Consistency, 'stale'>, 1>>(
   { strict: 1, snapshot: 1 },
 )
 const NO_USES: readonly KeyUse[] = []
-/**
- * After this many attempts have held up other writers for long and still lost, reserving is not
- * expected to help.
- */
-const LONG_LOSSES_MAX = 2
 /** Milliseconds for confirming the reads of a body that has thrown after the deadline. */
 const LATE_CONFIRM_MS = 1000
-/** An attempt that took longer, or a larger share of its timeout, sends its commit in any case. */
-const SKIPPED_ATTEMPT_MAX = { ms: 100, share: 0.25 }
 /** The errors of a commit that a shard derives from the stored values. */
 const DATA_ERRORS: readonly ErrorCode[] = [
   'CONFLICT',
@@ -94,11 +83,6 @@ const REQUEST_ERRORS: readonly ErrorCode[] = [
   'KEYSPACE_UNKNOWN',
   'PERMISSION_DENIED',
 ]
-const CONTENDED = 'another transaction has reserved a key; try again'
-const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
-const SNAPSHOT_HINT =
-  "If the function only reads, pass { consistency: 'snapshot' }: it then runs once, with no limit " +
-  'on its reads'
 
 /** See `RingKvClient.transact`. */
 export async function transact<Result>(
@@ -129,10 +113,10 @@ async function run<Result>(
   const deadlineMs = core.deadline(options)
   // Older transactions go first. The age is kept across attempts to prevent starvation.
   const age = core.dispatcher.clusterClock.now()
-  const context = { core, age, deadlineMs, signal, isSnapshot: false, returnsTimestamp }
+  const context = { core, age, deadlineMs, signal, returnsTimestamp }
   const locked = lock === undefined ? NO_USES : lockedKeys(core, lock)
   if (isSnapshot(options) && locked.length === 0) {
-    const report = await runOnSnapshot({ ...context, isSnapshot: true }, body, actor)
+    const report = await runOnSnapshot(context, body, actor)
     if (report !== undefined) return report
   }
   return await runUntilCommitted(context, body, actor, locked)
@@ -151,7 +135,7 @@ async function runOnSnapshot<Result>(
   actor: string,
 ): Promise<Committed<Result> | undefined> {
   const { core } = context
-  const reads = new TransactionReads(context, true)
+  const reads = new TransactionReads(context, snapshotMode(context))
   const calls = new TransactionCalls(core.dispatcher.scheduler)
   const transaction = new Transaction(core, reads, calls, actor)
   const { result, error } = await runBody(transaction, calls, body)
@@ -166,22 +150,11 @@ async function runUntilCommitted<Result>(
   actor: string,
   locked: readonly KeyUse[],
 ): Promise<Committed<Result>> {
-  const { core, deadlineMs, signal } = context
-  let mayWrite = locked.length > 0
-  const giveUp = (error: unknown): never => {
-    const isAvoidable = hasCode(error, 'RETRY') || hasCode(error, 'TXN_TOO_LARGE')
-    if (mayWrite || !isAvoidable) throw error
-    error.message += `. ${SNAPSHOT_HINT}`
-    throw withCallerStack(error)
-  }
-  let wanted = locked
-  let longLosses = 0
-  let hasLapsed = false
-  let lost: RingKvError | undefined
-  for (let attempt = 1; ; attempt++) {
-    const sinceMs = core.dispatcher.nowMs()
-    // A deposed leader could serve the same outdated rows to every attempt.
-    const reads = new TransactionReads(context, attempt > 1)
+  const { core } = context
+  const retries = new RetryState(context, locked)
+  for (;;) {
+    const { attempt, wanted } = retries
+    const reads = new TransactionReads(context, strictMode(context, retries))
     const calls = new TransactionCalls(core.dispatcher.scheduler)
     const transaction = new Transaction(core, reads, calls, actor)
     let bodyResult: BodyResult<Result>
@@ -189,14 +162,12 @@ async function runUntilCommitted<Result>(
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
-      mayWrite ||= transaction.intendsToWrite
-      const isFutile = attempt === 1 && bodyResult.error === undefined && transaction.expectsToLose
-      context.skippedCommit = isFutile && canAffordRetry(context, sinceMs)
-      ending = context.skippedCommit
-        ? new RingKvError('RETRY', CONTENDED)
-        : await finishAttempt(context, transaction, reads, bodyResult, attempt)
+      const expectsToLose = bodyResult.error === undefined && transaction.expectsToLose
+      ending =
+        retries.skipCommit(transaction.intendsToWrite, expectsToLose) ??
+        (await finishAttempt(context, transaction, reads, bodyResult, attempt))
     } catch (error) {
-      return giveUp(starvedOr(error, lost, attempt))
+      throw retries.failure(error)
     } finally {
       reads.end()
     }
@@ -204,25 +175,8 @@ async function runUntilCommitted<Result>(
       if (bodyResult.error !== undefined) throw bodyResult.error.thrown
       return { result: bodyResult.result as Result, timestamp: ending }
     }
-    lost = ending
-    const { reservation } = reads
-    if (reservation?.hasGivenUp === true) giveUp(starved(lost, attempt, ''))
-    if (reservation?.hasLastedLong === true) longLosses++
-    hasLapsed ||= reservation?.wasLost === true
-    if (hasLapsed) lost = new RingKvError('RETRY', `${lost.message}; ${LAPSED}`)
-    wanted = longLosses < LONG_LOSSES_MAX ? merged([...wanted, ...transaction.uses()]) : locked
-    // The queue of a reservation does what a backoff would.
-    if (attempt > 1 || wanted.length === 0 || !canReserve(core)) {
-      await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, signal).catch(giveUp)
-    }
+    await retries.next(ending, reads.reservation, transaction.uses())
   }
-}
-
-/** Contention is only a hint, so the skipped commit might have succeeded. */
-function canAffordRetry({ core, deadlineMs }: TransactionContext, sinceMs: number): boolean {
-  const usedMs = core.dispatcher.nowMs() - sinceMs
-  const { ms, share } = SKIPPED_ATTEMPT_MAX
-  return usedMs <= Math.min(ms, share * (deadlineMs - sinceMs)) && canReserve(core)
 }
 
 /**

@@ -9,15 +9,17 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
 import { shownKeyspace } from '../../wire/keys.ts'
 import { decodeListPart, type ListPart } from '../writes/lists.ts'
+import type { AttemptMode } from './attempt-mode.ts'
+import { readKeyOf, type ReadSet } from './read-set.ts'
 import {
   canReserve,
   fetchedRow,
-  Reservation,
   type FetchedRow,
   type Grant,
+  type Reservation,
   type TransactionContext,
 } from './reservation.ts'
-import { Snapshot } from './snapshot.ts'
+import type { Snapshot } from './snapshot.ts'
 import { explicitUses, forUpdate, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 
 type ReadPage = (request: wire.ScanRequest.$Properties) => Promise<wire.ScanResponse.$Properties>
@@ -29,22 +31,19 @@ interface LockBatch {
 }
 
 export class TransactionReads {
-  readonly keys: wire.ReadKey.$Properties[] = []
-  readonly ranges: wire.ReadRange.$Properties[] = []
+  readonly readSet: ReadSet
   /** Created by the first request for a reservation. */
   reservation: Reservation | undefined
   readonly context: TransactionContext
   /** A grant replaces it. */
   snapshot: Snapshot
+  private readonly mode: AttemptMode
   /** Settles after the locking reads so far. Later reads wait, because the snapshot may move. */
   private locking: Promise<unknown> | undefined
   /** A read has succeeded, so this attempt has passed admission control. */
   private hasRead = false
   /** Number of reads that have their snapshot, but are not in the read set yet. */
   private inFlight = 0
-  private readonly points = new Map<string, Promise<FetchedRow>>()
-  /** The `pointId` of each of `keys`. */
-  private readonly keyIds = new Set<string>()
   /** The id of each keyspace name that was read so far. */
   private readonly keyspaceIds = new Map<string, number>()
   /** Rows that came with a reservation, as of the read timestamp. */
@@ -53,10 +52,11 @@ export class TransactionReads {
   private lockBatch: LockBatch | undefined
   private readonly locked: KeyName[] = []
 
-  /** @param isFinal every read waits until its rows are final as of the read timestamp */
-  constructor(context: TransactionContext, isFinal: boolean) {
+  constructor(context: TransactionContext, mode: AttemptMode) {
     this.context = context
-    this.snapshot = new Snapshot(context, this.read.bind(this), 0, isFinal)
+    this.mode = mode
+    this.readSet = mode.readSet
+    this.snapshot = mode.newSnapshot(this.read.bind(this), 0)
   }
 
   /** Reserves keys before the body runs. The grant sets the read timestamp. */
@@ -67,6 +67,7 @@ export class TransactionReads {
 
   /** Reserves a key for a locking read. Its newest version is in the snapshot afterwards. */
   async lock(name: KeyName): Promise<void> {
+    if (this.mode.newReservation === undefined) return
     this.locked.push(name)
     if (this.reservation?.isExclusive(name) === true) return
     this.lockBatch ??= this.startLockBatch()
@@ -77,15 +78,12 @@ export class TransactionReads {
   /** The row is shared by all reads of the key, and must not reach the program. */
   point(name: KeyName): Promise<FetchedRow> {
     const id = pointId(name)
-    if (this.context.isSnapshot) return this.fetchPoint(name, id)
-    let read = this.points.get(id)
-    if (read === undefined) this.points.set(id, (read = this.fetchPoint(name, id)))
-    return read
+    return this.readSet.point(id, () => this.fetchPoint(name, id))
   }
 
   listRange(name: KeyName, range: wire.ListRangeRequest.$Properties): Promise<ListPart> {
     const decode = ({ listRange }: WireResponse): ListPart => {
-      const isKnown = this.keyIds.has(pointId(name))
+      const isKnown = this.readSet.has(name)
       const keyspaceId = this.sameKeyspace(name.keyspace, listRange?.keyspaceId)
       if (!isKnown) this.addKey(name, listRange?.timestamp ?? 0, keyspaceId)
       return decodeListPart(listRange!)
@@ -109,7 +107,7 @@ export class TransactionReads {
       const result = await run((request) =>
         this.snapshot.range((time) => ({ scan: { ...request, keyspace, ...time } }), name, decode),
       )
-      if (!this.context.isSnapshot) this.ranges.push({ ...result.range, keyspace })
+      this.readSet.addRange({ ...result.range, keyspace })
       return result
     })
   }
@@ -121,8 +119,8 @@ export class TransactionReads {
     }
     return [
       ...this.locked.map((name) => ({ ...forUpdate(name), isExplicit: false })),
-      ...this.keys.map(({ keyspace, key }) => read(keyspace!, keyOfBytes(key!))),
-      ...this.ranges.flatMap(({ keyspace, rows }) =>
+      ...this.readSet.keys.map(({ keyspace, key }) => read(keyspace!, keyOfBytes(key!))),
+      ...this.readSet.ranges.flatMap(({ keyspace, rows }) =>
         rows!.map(({ key }) => read(keyspace!, keyOfBytes(key!))),
       ),
     ]
@@ -141,7 +139,7 @@ export class TransactionReads {
   private async acquire(uses: readonly KeyUse[], atLeast: number): Promise<Grant | undefined> {
     const { core } = this.context
     if (this.hasEnded || !canReserve(core)) return undefined
-    this.reservation ??= new Reservation(this.context)
+    this.reservation ??= this.mode.newReservation!()
     const floor = Math.max(atLeast, core.dispatcher.newestTimestamp)
     const grant = await this.reservation.acquire(uses, floor)
     if (grant !== undefined) this.hasRead = true
@@ -170,7 +168,8 @@ export class TransactionReads {
       this.snapshot.finalize(),
     ])
     if (grant === undefined) return
-    if (this.keys.length + this.ranges.length + this.inFlight > 0) {
+    const { keys, ranges } = this.readSet
+    if (keys.length + ranges.length + this.inFlight > 0) {
       const rows = await Promise.all(names.map((name) => this.grantedRow(grant, name)))
       if (rows.every(({ changedAt }) => changedAt <= at)) {
         this.keepUnchanged(grant)
@@ -183,7 +182,7 @@ export class TransactionReads {
   }
 
   private moveTo({ readAt, rows }: Grant): void {
-    this.snapshot = new Snapshot(this.context, this.read.bind(this), readAt, true)
+    this.snapshot = this.mode.newSnapshot(this.read.bind(this), readAt)
     this.granted = rows
   }
 
@@ -207,7 +206,7 @@ export class TransactionReads {
     if (this.inFlight > 0) {
       throw new RingKvError('RETRY', 'a locking read found a newer version during another read')
     }
-    const commit = { reads: [newest, ...this.keys], ranges: [...this.ranges] }
+    const commit = { reads: [newest, ...this.readSet.keys], ranges: [...this.readSet.ranges] }
     const name = { keyspace: newest.keyspace!, key: keyOfBytes(newest.key!) }
     await this.read({ commit }, name, () => undefined)
   }
@@ -215,9 +214,7 @@ export class TransactionReads {
   // ---- requests ---------------------------------------------------------------------------------
 
   private addKey(name: KeyName, timestamp: number, keyspaceId: number): void {
-    if (this.context.isSnapshot) return
-    this.keyIds.add(pointId(name))
-    this.keys.push(readKeyOf(name, timestamp, this.snapshot.at, keyspaceId))
+    this.readSet.addKey(name, timestamp, this.snapshot.at, keyspaceId)
   }
 
   /** Runs a read after the locking reads that precede it. The snapshot does not move meanwhile. */
@@ -256,10 +253,7 @@ export class TransactionReads {
       this.hasRead = true
       return result
     } catch (error) {
-      if (!hasCode(error, 'SNAPSHOT_TOO_OLD') || this.context.isSnapshot) throw error
-      // The key is readable at a later timestamp, so restart the transaction.
-      const message = `the transaction ran longer than the history retention: ${error.message}`
-      throw new RingKvError('RETRY', message)
+      throw hasCode(error, 'SNAPSHOT_TOO_OLD') ? this.readSet.lostSnapshot(error) : error
     }
   }
 
@@ -274,17 +268,8 @@ export class TransactionReads {
     else if (known !== found) {
       const name = shownKeyspace(keyspace)
       const message = `the keyspace "${name}" was dropped and recreated during the transaction`
-      throw new RingKvError(this.context.isSnapshot ? 'KEYSPACE_UNKNOWN' : 'RETRY', message)
+      throw this.readSet.lostSnapshot(new RingKvError('KEYSPACE_UNKNOWN', message))
     }
     return found
   }
-}
-
-function readKeyOf(
-  { keyspace, key }: KeyName,
-  timestamp: number,
-  readAt: number,
-  keyspaceId: number,
-): wire.ReadKey.$Properties {
-  return { keyspace, key: keyBytes(key), timestamp, readAt, keyspaceId }
 }

@@ -17,8 +17,8 @@ import { isElsewhere, sharedPrefix } from '../reads/partition-bounds.ts'
 import { warnOfPartition } from '../reads/scan-warnings.ts'
 import type { ScanOptions } from '../reads/scan.ts'
 
-/** Maximum number of stored rows in a page, and in a scan that the commit validates. */
-const ROWS_MAX = 1000
+/** Maximum number of stored rows in a page. */
+const PAGE_ROWS_MAX = 1000
 /** The most rows that a first page has beyond the limit, in case own writes hide some. */
 const SPARE_ROWS_MAX = 16
 const NO_RULE =
@@ -30,8 +30,8 @@ type Options = Pick<ScanOptions, 'prefix' | 'start' | 'end' | 'partitionOf' | 'l
 
 /** The transaction's view of the scanned keyspace. */
 interface Source {
-  /** The commit validates the range, and so needs its rows. */
-  readonly isValidated: boolean
+  /** The most stored rows that the commit can validate; `Infinity` = it needs none of them. */
+  readonly rowsMax: number
   /** Reads a page at the transaction's snapshot timestamp. */
   readPage(request: wire.ScanRequest.$Properties): Promise<Page>
   /** The keys that have buffered writes, in ascending order. */
@@ -82,9 +82,9 @@ export async function scanInTransaction(
   source: Source,
 ): Promise<{ readonly rows: KeyedEntry[]; readonly range: wire.ReadRange.$Properties }> {
   const range = { partitionKey, ...boundsOf(options), reverse: isReverse(options) }
-  const limit = limitOf(options, source.isValidated ? ROWS_MAX : Number.MAX_SAFE_INTEGER)
+  const limit = limitOf(options, Math.min(source.rowsMax, Number.MAX_SAFE_INTEGER))
   // Each own write may hide one stored row, but only deletions do.
-  const pageRows = Math.min(limit + source.writtenKeys(range).length, ROWS_MAX)
+  const pageRows = Math.min(limit + source.writtenKeys(range).length, PAGE_ROWS_MAX)
   const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
   const first = await source.readPage({
     ...request,
@@ -124,11 +124,12 @@ class StoredRows {
 
   /** Passes the row that `peek` returned. */
   take(): KeyedEntry {
-    if (!this.source.isValidated) return this.rows.pop()!
-    if (this.taken.length === ROWS_MAX) {
+    const { rowsMax } = this.source
+    if (rowsMax === Infinity) return this.rows.pop()!
+    if (this.taken.length === rowsMax) {
       throw new RingKvError(
         'TXN_TOO_LARGE',
-        `a scan inside a transaction may see at most ${ROWS_MAX} rows; narrow its range or set a limit. ` +
+        `a scan inside a transaction may see at most ${rowsMax} rows; narrow its range or set a limit. ` +
           "If the function only reads, pass { consistency: 'snapshot' }",
       )
     }

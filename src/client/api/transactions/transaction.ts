@@ -265,7 +265,7 @@ export class Transaction {
       const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
         scanInTransaction(key, options, {
           readPage,
-          isValidated: !this.reads.context.isSnapshot,
+          rowsMax: this.reads.readSet.rangeRowsMax,
           writtenKeys: (range) => this.writtenKeys.inside(keyspace, range),
           get: async (written) => (await this.find({ keyspace, key: written })).entry,
         }),
@@ -396,7 +396,8 @@ export class Transaction {
   /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
     const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []
-    const request = { reads: [...this.reads.keys], ranges: [...this.reads.ranges], writes }
+    const { keys, ranges } = this.reads.readSet
+    const request = { reads: [...keys], ranges: [...ranges], writes }
     return this.actor === '' ? request : { ...request, actor: this.actor }
   }
 
@@ -423,7 +424,7 @@ export class Transaction {
     const name = { key: toKey(key), keyspace: this.core.keyspaceOf(options) }
     if (flagOf('forUpdate', options.forUpdate)) {
       this.intendsToWrite = true
-      if (!this.reads.context.isSnapshot) await this.reads.lock(name)
+      await this.reads.lock(name)
     }
     return this.find(name)
   }

@@ -1,0 +1,76 @@
+/** What a transaction attempt remembers of its reads, for the commit to validate. */
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import type { FetchedRow } from './reservation.ts'
+import { pointId, type KeyName } from './wanted-keys.ts'
+
+export interface ReadSet {
+  readonly keys: readonly wire.ReadKey.$Properties[]
+  readonly ranges: readonly wire.ReadRange.$Properties[]
+  /** The most stored rows that a scan may pass. */
+  readonly rangeRowsMax: number
+  /** The row of an earlier read of the key, if it is kept; otherwise that of `fetch`. */
+  point(id: string, fetch: () => Promise<FetchedRow>): Promise<FetchedRow>
+  has(name: KeyName): boolean
+  addKey(name: KeyName, timestamp: number, readAt: number, keyspaceId: number): void
+  addRange(range: wire.ReadRange.$Properties): void
+  /** What the program is told when the snapshot can no longer be read. */
+  lostSnapshot(cause: RingKvError): RingKvError
+}
+
+/** That of an attempt with `consistency: 'snapshot'`, which may read more than fits in memory. */
+export const NO_READ_SET: ReadSet = {
+  keys: [],
+  ranges: [],
+  rangeRowsMax: Infinity,
+  point: (_id, fetch) => fetch(),
+  has: () => false,
+  addKey: () => undefined,
+  addRange: () => undefined,
+  lostSnapshot: (cause) => cause,
+}
+
+export class ValidatedReadSet implements ReadSet {
+  readonly keys: wire.ReadKey.$Properties[] = []
+  readonly ranges: wire.ReadRange.$Properties[] = []
+  readonly rangeRowsMax = 1000
+  private readonly points = new Map<string, Promise<FetchedRow>>()
+  /** The `pointId` of each of `keys`. */
+  private readonly keyIds = new Set<string>()
+
+  point(id: string, fetch: () => Promise<FetchedRow>): Promise<FetchedRow> {
+    let read = this.points.get(id)
+    if (read === undefined) this.points.set(id, (read = fetch()))
+    return read
+  }
+
+  has(name: KeyName): boolean {
+    return this.keyIds.has(pointId(name))
+  }
+
+  addKey(name: KeyName, timestamp: number, readAt: number, keyspaceId: number): void {
+    this.keyIds.add(pointId(name))
+    this.keys.push(readKeyOf(name, timestamp, readAt, keyspaceId))
+  }
+
+  addRange(range: wire.ReadRange.$Properties): void {
+    this.ranges.push(range)
+  }
+
+  /** The next attempt reads at a later timestamp. */
+  lostSnapshot(cause: RingKvError): RingKvError {
+    const isOld = cause.code === 'SNAPSHOT_TOO_OLD'
+    const reason = isOld ? 'the transaction ran longer than the history retention: ' : ''
+    return new RingKvError('RETRY', reason + cause.message)
+  }
+}
+
+export function readKeyOf(
+  { keyspace, key }: KeyName,
+  timestamp: number,
+  readAt: number,
+  keyspaceId: number,
+): wire.ReadKey.$Properties {
+  return { keyspace, key: keyBytes(key), timestamp, readAt, keyspaceId }
+}
