@@ -6,7 +6,6 @@
  * and would then grow at a rate that the cluster normally serves. Queries therefore wait here,
  * before they have a timestamp, and only as many run as finish promptly.
  */
-import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
@@ -34,7 +33,14 @@ export class QueryRuns {
   constructor(context: GatewayContext) {
     this.context = context
     this.timestamps = new QueryTimestamps(context)
-    this.turns = new Turns(context.router.options, RUNNING_MIN)
+    const nextLimit = this.nextLimit.bind(this)
+    this.turns = new Turns(context.router.options, RUNNING_MIN, { turnMsMax: TURN_MS_MAX, nextLimit })
+  }
+
+  /** A prompt page lets one more run at once, as far as there is demand, and a slow one fewer. */
+  private nextLimit(limit: number, tookMs: number, demand: number): number {
+    const isPrompt = tookMs <= PROMPT_MS + (2 * this.context.options.farthestLinkMicros()) / 1000
+    return Math.max(RUNNING_MIN, Math.min(limit + (isPrompt ? 1 : -1), 2 * demand))
   }
 }
 
@@ -54,7 +60,7 @@ export class QueryRun {
   private readonly arrivedAt: Timestamp
   private readonly floor: Timestamp
   private hasStarted = false
-  private turn: { readonly held: Turn; readonly sinceMs: number; readonly timer: Timer } | undefined
+  private turn: Turn | undefined
 
   /** @param floor the least timestamp that the client accepts; not above `arrivedAt` */
   constructor(runs: QueryRuns, arrivedAt: Timestamp, floor: Timestamp) {
@@ -70,15 +76,10 @@ export class QueryRun {
       start()
       return
     }
-    const { clock, scheduler } = this.runs.context.router.options
-    const held = this.runs.turns.turnOf(`${keyspace}/${query.prefix}`)
-    held.wait(waiter.peer, waiter, (refusal) => {
+    this.turn = this.runs.turns.turnOf(`${keyspace}/${query.prefix}`)
+    this.turn.wait(waiter.peer, waiter, (refusal) => {
       if (refusal) waiter.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
-      else {
-        const timer = scheduler.after(TURN_MS_MAX, () => this.endTurn())
-        this.turn = { held, sinceMs: clock.monotonicMs(), timer }
-        start()
-      }
+      else start()
     })
   }
 
@@ -102,19 +103,8 @@ export class QueryRun {
     this.endTurn()
   }
 
-  /** A prompt page lets one more run at once, as far as there is demand, and a slow one fewer. */
   endTurn(): void {
-    if (this.turn === undefined) return
-    const { held, sinceMs, timer } = this.turn
-    this.turn = undefined
-    timer.cancel()
-    const { monotonic, farthestLinkMicros } = this.runs.context.options
-    const isPrompt =
-      monotonic.monotonicMs() - sinceMs <= PROMPT_MS + (2 * farthestLinkMicros()) / 1000
-    const { queue } = held
-    const limit = Math.min(queue.limit + (isPrompt ? 1 : -1), 2 * queue.all.size)
-    queue.limit = Math.max(RUNNING_MIN, limit)
-    held.end()
+    this.turn?.end()
   }
 
   private now(): Timestamp {

@@ -2,19 +2,30 @@
  * Limits how many pages of one kind a gateway reads at once, where each would slow the others down.
  * The connections take turns, and the pages of a connection start in order of arrival.
  */
+import type { Timer } from '../../../base/clock.ts'
 import { bindToScope } from '../../../base/request-scope.ts'
 import { acquire, type Refusal } from '../../common/memory/acquire.ts'
 
 type Time = Parameters<typeof acquire>[1]
+
+/** Optional rules for the turns of all queues. */
+interface TurnRules {
+  /** A turn ends after this many milliseconds, even if its request still waits for something. */
+  readonly turnMsMax?: number
+  /** The queue's limit after a turn that took this long, given how many turns run or wait. */
+  readonly nextLimit?: (limit: number, tookMs: number, demand: number) => number
+}
 
 /** Has a queue for each name that is in use. */
 export class Turns<Name> {
   private readonly queues = new Map<Name, TurnQueue>()
   private readonly time: Time
   private readonly limit: number
+  private readonly rules: TurnRules
 
   /** @param limit that of a new queue */
-  constructor(time: Time, limit: number) {
+  constructor(time: Time, limit: number, rules: TurnRules = {}) {
+    this.rules = rules
     this.time = time
     this.limit = limit
   }
@@ -27,7 +38,7 @@ export class Turns<Name> {
   turnOf(name: Name): Turn {
     const queue = this.queues.get(name) ?? new TurnQueue(this.limit, () => this.queues.delete(name))
     this.queues.set(name, queue)
-    return new Turn(queue, this.time)
+    return new Turn(queue, this.time, this.rules)
   }
 }
 
@@ -83,11 +94,14 @@ class TurnQueue {
 }
 
 export class Turn {
-  readonly queue: TurnQueue
+  private readonly queue: TurnQueue
   private readonly time: Time
+  private readonly rules: TurnRules
   private cancelWait: (() => void) | undefined
+  private running: { readonly sinceMs: number; readonly timer: Timer | undefined } | undefined
 
-  constructor(queue: TurnQueue, time: Time) {
+  constructor(queue: TurnQueue, time: Time, rules: TurnRules) {
+    this.rules = rules
     this.queue = queue
     this.time = time
   }
@@ -98,7 +112,7 @@ export class Turn {
     queue.all.add(this)
     if (queue.admits(peer)) {
       queue.running.set(this, peer)
-      done()
+      this.begin(done)
       return
     }
     const enqueue = (start: () => void) => queue.enqueue(peer, start)
@@ -110,13 +124,28 @@ export class Turn {
       }
       queue.running.set(this, peer)
       // Not within the response of another request.
-      time.scheduler.endOfTurn(bindToScope(() => done()))
+      time.scheduler.endOfTurn(bindToScope(() => this.begin(done)))
     })
   }
 
   /** Ends the turn, or the wait for it. A further call does nothing. */
   end(): void {
+    const { queue, running } = this
     this.cancelWait?.()
-    this.queue.remove(this)
+    if (running !== undefined) {
+      this.running = undefined
+      running.timer?.cancel()
+      const tookMs = this.time.clock.monotonicMs() - running.sinceMs
+      queue.limit = this.rules.nextLimit?.(queue.limit, tookMs, queue.all.size) ?? queue.limit
+    }
+    queue.remove(this)
+  }
+
+  private begin(start: () => void): void {
+    const { clock, scheduler } = this.time
+    const { turnMsMax } = this.rules
+    const timer = turnMsMax === undefined ? undefined : scheduler.after(turnMsMax, () => this.end())
+    this.running = { sinceMs: clock.monotonicMs(), timer }
+    start()
   }
 }

@@ -18,12 +18,12 @@ export class OneShotTurns {
 
   constructor(context: GatewayContext) {
     this.context = context
-    this.turns = new Turns(context.router.options, RUNNING_MAX)
+    this.turns = new Turns(context.router.options, RUNNING_MAX, { turnMsMax: TURN_MS_MAX })
   }
 
   /** Calls `start` in the transaction's turn, or fails it with `OVERLOADED`. */
   whenDue(peer: string, call: TransactionCall, start: () => void): void {
-    const { shards, router } = this.context
+    const { shards } = this.context
     const { tokens } = call.request
     if (tokens.length === 1 || participantsOf(shards, tokens).length === 1) {
       start()
@@ -35,11 +35,7 @@ export class OneShotTurns {
         call.fail(refusal)
         return
       }
-      const timer = router.options.scheduler.after(TURN_MS_MAX, () => turn.end())
-      call.endTurn = () => {
-        timer.cancel()
-        turn.end()
-      }
+      call.endTurn = () => turn.end()
       call.resume(start)
     })
   }
