@@ -116,7 +116,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'pages-unbounded',
       rule: 'a gateway assembles only as many pages at once as its memory allows',
-      where: 'src/server/gateway/read/page-reads.ts',
+      where: 'src/server/gateway/read/page-memory.ts',
       find: 'if (account === undefined || account.takeRows(bytes, true)) begin()',
       put: 'if (limit > 0) begin()',
       caughtBy: SCANS,

@@ -130,11 +130,11 @@ export class OrderedRound {
     const limit = Math.min(Math.ceil((share + 3 * Math.sqrt(share) + 1) * growth), merge.limit)
     const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
     const scan = { keyspace, at, ...rest, limit, maxBytes, keysOnly, reverse, anyReplica }
-    const currentAt = this.reads.queryRun?.currentAt
+    const { currentAt } = this.reads.timestamp
     const read = { kind: 'ordered' as const, ...scan, currentAt, ranges, shards: group.shards }
     this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.reads.fail(reply)
-      else if (currentAt && hasExpired(reply.rows, currentAt)) this.reads.abandonPrediction()
+      else if (currentAt && hasExpired(reply.rows, currentAt)) this.reads.abandonTimestamp()
       else if (reply.isIndexed) {
         merge.add(reply.covered, placedRows(reply), reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)

@@ -104,7 +104,7 @@ export function countOrdered(reads: PageReads, limit: number): void {
       reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
       // A write could otherwise make a long count start again when it is nearly done.
       const hasMore = count < limit && merge.completeTo !== undefined
-      if (hasMore && reads.queryRun?.currentAt) reads.abandonPrediction()
+      if (hasMore && reads.timestamp.currentAt) reads.abandonTimestamp()
       return hasMore
     },
     end: () => reads.respond({ count: { count, readAt: reads.page.at, warning } }),

@@ -1,38 +1,22 @@
 /**
  * The reads for one page of a scan or query, or for a count. They stop once the request has its
  * response or its caller is gone.
- *
- * A page from several shards holds their rows until the slowest has responded. It therefore waits
- * until its ticket has room for an estimate, and for at most half of its time.
  */
-import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
-import { rowsMemory } from '../../common/calls/read-replies.ts'
-import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
-import { acquire, type Refusal } from '../../common/memory/acquire.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { Turn } from '../shared/turns.ts'
-import type { QueryRun } from './query-run.ts'
-import { PAGE_BYTES, scanError } from './scan-cursors.ts'
+import { PageMemory } from './page-memory.ts'
+import { GIVEN_TIMESTAMP, type PageTimestamp } from './page-timestamp.ts'
+import { scanError } from './scan-cursors.ts'
 
-/** The size of a row until it is known, in bytes. */
-const ROW_BYTES_GUESS = 4096
-/**
- * After this many milliseconds only the rows that have arrived are charged, so that pages which
- * wait for a lock or a leader do not keep out the others. Under overload all pages are slow, so
- * they keep the estimate for half their time, or the replies would be dropped and read again.
- */
-const ESTIMATE_MS = 1_000
 /** Under overload a response is slow, so reads end this much early, or a tenth of their time. */
 const OVERLOAD_MARGIN_MS = 2_000
-/** Time for this node's clock to pass a shard's oldest readable timestamp, in milliseconds. */
-const TOO_OLD_PAUSE_MS = 25
 const NO_INDEX =
   'a node is still building its key index, so a scan in key order reads all keys: ' +
   '"kvctl status" shows the progress'
@@ -40,10 +24,11 @@ const NO_TURN = `other scans are ahead of this one: retry with backoff; ${NO_IND
 
 export class PageReads {
   readonly context: GatewayContext
-  /** With a `queryRun`, its timestamp is final only once `whenRoomFor` has started it. */
+  /** Its timestamp is final only once `whenRoomFor` has started it. */
   page: ScanPage
-  /** Set if the page takes its own timestamp, and a later one if it starts again. */
-  readonly queryRun: QueryRun | undefined
+  readonly timestamp: PageTimestamp
+  /** Ends with the request. */
+  readonly turn: Turn | undefined
   readonly startMs: number
   readonly deadlineMs: number
   isFinished = false
@@ -52,12 +37,9 @@ export class PageReads {
   private readonly from: Requester
   private readonly request: wire.Request
   private readonly run: (reads: PageReads) => void
-  private readonly account = currentScope()?.account
+  private readonly memory = new PageMemory(this)
   private readonly routeOptions = { isAbandoned: () => this.isFinished }
-  private timer: Timer | undefined
   private walk: Turn | undefined
-  private estimate = 0
-  private bytes = 0
 
   /**
    * @param run reads the page from its start
@@ -69,14 +51,15 @@ export class PageReads {
     request: wire.Request,
     page: ScanPage,
     run: (reads: PageReads) => void,
-    shared?: Partial<Pick<PageReads, 'queryRun' | 'startMs' | 'deadlineMs'>>,
+    shared?: Partial<Pick<PageReads, 'timestamp' | 'turn' | 'startMs' | 'deadlineMs'>>,
   ) {
     this.context = context
     this.page = page
     this.from = from
     this.request = request
     this.run = run
-    this.queryRun = shared?.queryRun
+    this.timestamp = shared?.timestamp ?? GIVEN_TIMESTAMP
+    this.turn = shared?.turn
     this.deadlineMs = shared?.deadlineMs ?? context.deadlineOf(request)
     this.startMs = shared?.startMs ?? context.options.monotonic.monotonicMs()
   }
@@ -93,23 +76,13 @@ export class PageReads {
 
   /** Calls `start` once there is room for this many full replies. */
   whenRoomFor(replies: number, start: () => void): void {
-    const { account } = this
-    const { limit } = this.page
-    const bytes =
-      replies * (Math.min(PAGE_BYTES, limit * ROW_BYTES_GUESS) + limit * ROW_OBJECT_BYTES)
-    const begin = (): void => {
-      account?.keepRows(0, (this.estimate = bytes))
-      this.timer = this.context.router.options.scheduler.every(ESTIMATE_MS, () => {
-        if (this.isLate || !this.context.options.load.isOverloaded) this.dropEstimate()
-      })
-      if (this.queryRun) this.page = { ...this.page, at: this.queryRun.timestampFor(this.page) }
-      start()
-    }
-    if (account === undefined || account.takeRows(bytes, true)) begin()
-    else {
-      const done = (refusal?: Refusal): void => (refusal ? this.fail(refusal) : begin())
-      acquire(account.queueForRows(bytes), this.context.router.options, this, done)
-    }
+    this.memory.reserve(replies, this.page.limit, (refusal) => {
+      if (refusal) this.fail(refusal)
+      else {
+        this.page = { ...this.page, at: this.timestamp.choose(this.page) }
+        start()
+      }
+    })
   }
 
   /**
@@ -121,7 +94,7 @@ export class PageReads {
     const call = this.walk === undefined ? this : { startMs: deadlineMs, deadlineMs }
     this.walk = this.context.walks.turnOf(this.page.keyspace)
     this.timeoutAdvice = NO_INDEX
-    this.dropEstimate()
+    this.memory.dropEstimate()
     currentScope()?.onFailure?.(() => this.finish())
     this.walk.wait(this.peer, call, (refusal) => {
       if (refusal) this.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
@@ -146,44 +119,41 @@ export class PageReads {
 
   /** Charges the ticket for only the rows that the page still holds. */
   hold(rows: readonly ReadRow[]): void {
-    if (!this.isFinished) this.account?.keepRows((this.bytes = rowsMemory(rows)), this.estimate)
+    if (!this.isFinished) this.memory.hold(rows)
   }
 
   respond(response: wire.Response.$Properties): void {
     if (this.isFinished) return
     this.finish()
-    this.queryRun?.succeeded()
+    this.timestamp.succeeded()
+    this.turn?.end()
     const retentionMicros = this.context.cluster.rules(this.page.keyspace)?.retentionMicros ?? 0
     if (response.scan) response.scan.retentionMs = Math.floor(retentionMicros / 1000)
     this.from.respond(this.request.id, response)
   }
 
   /** Discards what has been read, and reads this page instead. */
-  restartAs(page: ScanPage): void {
+  restartAs(page: ScanPage, pauseMs = 0): void {
     if (this.isFinished) return
     this.finish()
-    this.run(new PageReads(this.context, this.from, this.request, page, this.run, this))
+    const { context, from, request, run } = this
+    const again = (): void => run(new PageReads(context, from, request, page, run, this))
+    if (pauseMs === 0) again()
+    else context.router.options.scheduler.after(pauseMs, again)
   }
 
-  /** Starts a page that reads at an earlier timestamp again, at the current time. */
-  abandonPrediction(): void {
-    if (this.isFinished) return
-    this.queryRun!.mispredicted()
-    this.restartAs(this.page)
+  /** Starts the page again at a later timestamp, if it may have one. */
+  abandonTimestamp(): void {
+    const pauseMs = this.isFinished ? undefined : this.timestamp.abandon(this.isLate)
+    if (pauseMs !== undefined) this.restartAs(this.page, pauseMs)
   }
 
   fail(error: RingKvError): void {
-    const { queryRun, timeoutAdvice, page } = this
-    if (error.code === 'SNAPSHOT_TOO_OLD' && queryRun?.currentAt) this.abandonPrediction()
+    const { timeoutAdvice, page } = this
+    if (error.code === 'SNAPSHOT_TOO_OLD') this.abandonTimestamp()
     if (this.isFinished) return
     this.finish()
-    if (error.code === 'SNAPSHOT_TOO_OLD' && queryRun !== undefined && !this.isLate) {
-      const { context, from, request, run } = this
-      const again = (): void => run(new PageReads(context, from, request, page, run, this))
-      this.context.router.options.scheduler.after(TOO_OLD_PAUSE_MS, again)
-      return
-    }
-    queryRun?.endTurn()
+    this.turn?.end()
     const isSlow = timeoutAdvice && (error.code === 'DEADLINE' || error.code === 'NO_QUORUM')
     const advised = isSlow
       ? new RingKvError(error.code, `${error.message}; ${timeoutAdvice}`)
@@ -191,15 +161,9 @@ export class PageReads {
     this.context.respondError(this.from, this.request.id, advised)
   }
 
-  private dropEstimate(): void {
-    this.timer?.cancel()
-    this.account?.keepRows(this.bytes, (this.estimate = 0))
-  }
-
   private finish(): void {
     this.isFinished = true
-    this.timer?.cancel()
-    this.account?.keepRows(0, 0)
+    this.memory.release()
     this.endWalk()
   }
 }

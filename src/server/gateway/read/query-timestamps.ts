@@ -25,7 +25,7 @@ const PAUSE_MICROS_MIN = 250_000
 const PAUSE_MICROS_MAX = 16_000_000
 
 export class QueryTimestamps {
-  private readonly context: GatewayContext
+  readonly context: GatewayContext
   /** The last current time that a query read at. All shards have raised their bounds to it. */
   private lastAt = 0
   private pausedUntil = 0

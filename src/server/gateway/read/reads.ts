@@ -22,7 +22,8 @@ import type { GatewayContext } from '../shared/context.ts'
 import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
 import { countOrdered, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
-import { QueryRun, QueryRuns } from './query-run.ts'
+import { OwnTimestamp } from './page-timestamp.ts'
+import { QueryRuns, whenDue } from './query-run.ts'
 import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
 import { asNewest, withContext } from '../shared/row-contexts.ts'
@@ -146,9 +147,10 @@ export class GatewayReads {
       run(new PageReads(context, from, request, { ...current, at: floor }, run))
       return
     }
-    const queryRun = new QueryRun(this.runs[request.count ? 'count' : 'query'], at, floor)
-    const reads = new PageReads(context, from, request, current, run, { queryRun })
-    queryRun.whenDue(reads, () => run(reads))
+    const runs = this.runs[request.count ? 'count' : 'query']
+    const shared = { timestamp: new OwnTimestamp(runs.timestamps, at, floor), turn: runs.turnOf(page) }
+    const reads = new PageReads(context, from, request, current, run, shared)
+    whenDue(reads, () => run(reads))
   }
 
   /**
