@@ -34,7 +34,10 @@ export class QueryRuns {
     this.context = context
     this.timestamps = new QueryTimestamps(context)
     const nextLimit = this.nextLimit.bind(this)
-    this.turns = new Turns(context.router.options, RUNNING_MIN, { turnMsMax: TURN_MS_MAX, nextLimit })
+    this.turns = new Turns(context.router.options, RUNNING_MIN, {
+      turnMsMax: TURN_MS_MAX,
+      nextLimit,
+    })
   }
 
   /** A count without an index needs none. */

@@ -7,6 +7,7 @@
  * Otherwise it uses the oldest timestamp that the client accepts, which a leader can almost always
  * serve without writing to its log.
  */
+import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -46,12 +47,9 @@ export function chooseReadTimestamp(
   context.checkReadTime(floor)
   // A restored keyspace cannot be read before its publication.
   const { clock, cluster } = context.options
-  const minTimestamp = Math.max(floor, Math.min(cluster.lastRestoredAt, clock.peek()))
-  if (requested.consistency === CONSISTENCY_SNAPSHOT) {
-    if (at !== 0) return at
-    checkClockIsCurrent(context)
-    return timestamp(Math.max(context.options.clock.now(), minTimestamp))
-  }
+  const minTimestamp = timestamp(Math.max(floor, Math.min(cluster.lastRestoredAt, clock.peek())))
+  if (requested.consistency === CONSISTENCY_SNAPSHOT)
+    return at === 0 ? currentTimestamp(context, minTimestamp) : at
   if (at !== 0)
     throw invalid(
       'a stale read chooses its own timestamp; use snapshot consistency to read at a given timestamp',
@@ -67,11 +65,21 @@ export function chooseReadTimestamp(
 }
 
 /**
- * Call before using this node's clock as the timestamp of a read that must not be stale.
- * @throws RingKvError NO_QUORUM if the clock may be behind after a suspend
+ * Now, but not below `floor`, which the client may have from a node with a faster clock.
+ * @param isValidatedLater the read is a transaction's. Its commit would reveal a clock that has
+ *   missed a suspend, and is ordered after the floor.
+ * @throws RingKvError CLOCK_AHEAD, or NO_QUORUM if the clock may be behind
  */
-export function checkClockIsCurrent(context: GatewayContext): void {
-  remainingStaleness(context, 0)
+export function currentTimestamp(
+  context: GatewayContext,
+  floor: Timestamp,
+  { isValidatedLater = false } = {},
+): Timestamp {
+  const { clock, cluster } = context.options
+  if (!isValidatedLater) remainingStaleness(context, 0)
+  context.checkReadTime(floor)
+  if (isValidatedLater) clock.mergeNear(floor, maxSkewMicros(cluster.limits))
+  return timestamp(Math.max(clock.now(), floor))
 }
 
 /**

@@ -19,7 +19,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import { inFormat } from '../../../versions/indexes/index-query.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { checkClockIsCurrent, isStrict, chooseReadTimestamp } from './read-timestamp.ts'
+import { chooseReadTimestamp, currentTimestamp, isStrict } from './read-timestamp.ts'
 import { countOrdered, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
 import { OwnTimestamp } from './page-timestamp.ts'
@@ -148,7 +148,10 @@ export class GatewayReads {
       return
     }
     const runs = this.runs[request.count ? 'count' : 'query']
-    const shared = { timestamp: new OwnTimestamp(runs.timestamps, at, floor), turn: runs.turnOf(page) }
+    const shared = {
+      timestamp: new OwnTimestamp(runs.timestamps, at, floor),
+      turn: runs.turnOf(page),
+    }
     const reads = new PageReads(context, from, request, current, run, shared)
     whenDue(reads, () => run(reads))
   }
@@ -174,13 +177,6 @@ export class GatewayReads {
         : [page.token]
     return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
-}
-
-/** @param floor the client's newest write, which may be ahead of this node's clock */
-function currentTimestamp(context: GatewayContext, floor: Timestamp): Timestamp {
-  checkClockIsCurrent(context)
-  context.checkReadTime(floor)
-  return timestamp(Math.max(context.options.clock.now(), floor))
 }
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {

@@ -3,19 +3,13 @@
  * first reads choose, with the interval in which the rows are known to be valid. A shard logs an
  * entry only if that interval would otherwise be empty, or end before the client needs it to.
  */
-import { maxSkewMicros } from '../../../base/clock-skew.ts'
 import { hasFeature } from '../../../base/features.ts'
-import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { PointRead } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { readKeys, type ReadKeysResult } from './read-keys.ts'
-
-/** Makes the timestamp of a new transaction exceed `floor`, the newest that its client has seen. */
-export function mergeFloor(context: GatewayContext, floor: Timestamp): void {
-  context.checkReadTime(floor)
-  context.options.clock.mergeNear(floor, maxSkewMicros(context.cluster.limits))
-}
+import { currentTimestamp } from './read-timestamp.ts'
 
 export function readForTransaction(
   context: GatewayContext,
@@ -24,8 +18,8 @@ export function readForTransaction(
   deadlineMs: number,
   done: (result: ReadKeysResult) => void,
 ): void {
-  if (given === 0) mergeFloor(context, timestamp(body.floor ?? 0))
-  const at = given === 0 ? context.options.clock.now() : given
+  const floor = timestamp(body.floor ?? 0)
+  const at = given === 0 ? currentTimestamp(context, floor, { isValidatedLater: true }) : given
   const readUntil = (wanted: number): void => {
     const minValidUntil = hasFeature(context.cluster.view, 'readIntervals')
       ? timestamp(Math.min(wanted, at))

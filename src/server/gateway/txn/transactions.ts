@@ -40,7 +40,7 @@ import {
   planTransaction,
   type TransactionPlan,
 } from './transaction-plan.ts'
-import { mergeFloor } from '../read/transaction-read.ts'
+import { currentTimestamp } from '../read/read-timestamp.ts'
 import { locationsIn } from '../shared/former-keyspaces.ts'
 
 export class GatewayTransactions {
@@ -60,13 +60,15 @@ export class GatewayTransactions {
    */
   begin(from: Requester, request: wire.Request, body: wire.BeginRequest.$Properties): void {
     const { clock, commitBacklog, monotonic, router } = this.context.options
-    mergeFloor(this.context, timestamp(body.floor ?? 0))
+    const now = currentTimestamp(this.context, timestamp(body.floor ?? 0), {
+      isValidatedLater: true,
+    })
     const clusterVersion = this.context.cluster.view.clusterVersion.number
     const rules = body.rulesOf?.length ? storedRulesOf(this.context.cluster, body.rulesOf) : null
-    const respond = (): void =>
-      from.respond(request.id, { begin: { timestamp: clock.now(), clusterVersion, rules } })
+    const respond = (at = clock.now()): void =>
+      from.respond(request.id, { begin: { timestamp: at, clusterVersion, rules } })
     if (body.behindCommits !== true || !commitBacklog.isQueueing) {
-      respond()
+      respond(now)
       return
     }
     const remainingMs = this.context.deadlineOf(request) - monotonic.monotonicMs()
