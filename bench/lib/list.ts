@@ -22,6 +22,7 @@ export const BENCHMARKS = {
   overload: 'useful throughput when several times the peak rate is offered',
   participants:
     'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
+  'partition-queries': 'packets and rows of a query of one partition on 3 and 192 nodes, simulated',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
   publish: 'the tables and plots of the performance page and the README',
   'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',

@@ -82,6 +82,7 @@ export const FEATURES = {
     12,
     'conflicts with unseen deletions and expiries, merges after pruning, and `max` of times',
   ),
+  partitionQueries: gated(12, 'queries of one partition, and queries in transactions'),
   gatheredLeaders: gated(12, 'one leader for the shards of a replica set'),
 }
 

@@ -111,6 +111,7 @@ export type {
   QueryOptions,
   QueryPage,
 } from './api/reads/query.ts'
+export type { PartitionOption } from './api/options/partition-option.ts'
 export type { DeletePrefixOptions, DeletePrefixResult } from './api/writes/delete-prefix.ts'
 export { orderedKey, type KeyPart } from './wire/ordered-key.ts'
 export { decodeOrderedKey, type KeyPartOf, type KeyPartType } from './wire/ordered-key-decoder.ts'

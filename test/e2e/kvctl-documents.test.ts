@@ -253,6 +253,11 @@ describe('kvctl with documents', () => {
       assert.equal(await tracker(`query issues mine ${filter} -o name`), keys)
     }
     assert.equal(await tracker('count issues mine --equals ada'), '2')
+    await tracker(`put 'issue:{p}' '{"owner":"ada"}' --json`)
+    for (const line of ['query issues mine', 'scan --collection issues'])
+      assert.equal(await tracker(`${line} --partition p -o name`), 'issue:{p}')
+    assert.equal(await tracker('count issues --partition p'), '1')
+    await tracker(`del 'issue:{p}'`)
     assert.deepEqual(await data('count --prefix issue: --limit 4 --keyspace tracker'), { count: 4 })
     for (const [line, exit] of [
       [`${define} --index mine=/owner`, 4],

@@ -16,7 +16,7 @@ import {
   decodePlacementRow,
   encodePlacementRow,
 } from '../../src/server/store/placement/placement-row.ts'
-import { decodeKeyCursor, encodeKeyCursor } from '../../src/server/gateway/codec/key-cursor.ts'
+import { decodeKeyCursor, encodeKeyCursor } from '../../src/net/wire/key-cursor.ts'
 import { encodeResumeToken } from '../../src/net/wire/watch-token.ts'
 import { decodeWatch } from '../../src/server/gateway/codec/watch-codec.ts'
 import { headKey } from '../../src/shard/rows/keys.ts'

@@ -57,7 +57,7 @@ describe('installing the npm packages', () => {
   /** A page's first program that contains `text`, adapted to this cluster and package `name`. */
   function exampleOf(page: string, name: string, text: string): string {
     const programs = readFileSync(join(ROOT, page), 'utf8').matchAll(
-      /^```[jt]s\n(import \{ RingKv \}[^]*?)^```$/gm,
+      /^```[jt]s\n(import \{ (?:\w+, )*RingKv \}[^]*?)^```$/gm,
     )
     const [, code] = [...programs].find(([block]) => block.includes(text))!
     return code!
@@ -98,13 +98,19 @@ describe('installing the npm packages', () => {
       assert.doesNotMatch(readFileSync(join(project, 'package-lock.json'), 'utf8'), /"(os|cpu)":/)
     })
 
-    it('runs the examples of the README and of a protected timestamp', async () => {
+    it('runs the examples of the README, a protected timestamp and a checked limit', async () => {
       await assertReadmeRuns(project, 'ringkv-client')
       writeFileSync(
         join(project, 'own.mjs'),
         exampleOf('docs/guide/data-model.md', 'ringkv-client', 'takeHold'),
       )
       assert.equal(await run(project, process.execPath, 'own.mjs'), 'ada signed in\n')
+      const joining = exampleOf('docs/guide/modeling.md', 'ringkv-client', 'inTeam')
+      writeFileSync(join(project, 'teams.mjs'), joining.replace(/: (string|Promise<string>)/g, ''))
+      assert.equal(
+        await run(project, process.execPath, 'teams.mjs'),
+        '5\njoined\nname is taken\naddress is taken\n',
+      )
     })
 
     it('contains every page that its README links to', () => {

@@ -609,6 +609,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'live',
     'available',
     'refusals',
+    'partitions',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
@@ -619,6 +620,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   )
   if (options.seed % 11 === 4) workloads.push('current')
   if (options.seed % 11 === 9) workloads.push('live')
+  if (options.seed % 11 === 2 || options.seed % 11 === 7) workloads.push('partitions')
   if (options.seed % 7 === 6) workloads.push('backup')
   if (options.seed % 7 === 0 || options.seed % 14 === 6) workloads.push('documents')
   if (options.seed % 14 === 11) workloads.push('patches')

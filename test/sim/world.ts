@@ -79,6 +79,7 @@ export class ClientFactory {
         new SimSession(this.host, { id, time }, this.nodeAt(address), hello, events),
       seeds: this.cluster.all.map((node) => node.address),
       actor: defaults.actor,
+      cluster: { id: 'rig' },
       clientId: Uint8Array.from({ length: 16 }, () => random.integer(0, 255)),
     })
     await new Promise<void>((resolve) => dispatcher.whenOpen(resolve))

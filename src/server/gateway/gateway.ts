@@ -340,6 +340,8 @@ function handlersOf(
     scan: reads.scan.bind(reads),
     query: reads.query.bind(reads),
     count: reads.count.bind(reads),
+    queryPartition: reads.query.bind(reads),
+    countPartition: reads.count.bind(reads),
     ...(singleWrites as Record<WriteKind, Handler<WriteBody>>),
     listLength: (from, request, body) => readListRange(context, from, request, body, LENGTH_ONLY),
     listRange: (from, request, body) =>

@@ -29,6 +29,7 @@ const TYPES = ['none', 'number', 'string', 'boolean', 'time'] as const
 const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
 const REVERSE = 1
 const HAS_CURRENT_AT = 2
+const MAY_WALK = 4
 /** The progress of a build is sent in units of this fraction. */
 const PROGRESS_UNITS = 1000
 
@@ -37,7 +38,8 @@ export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   const order = read.query?.isLegacy === true ? 'legacy-' : 'query-'
   const form = `${read.query ? order : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
   writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form))
-  writer.u8((read.reverse ? REVERSE : 0) | (read.currentAt === undefined ? 0 : HAS_CURRENT_AT))
+  const flags = (read.reverse ? REVERSE : 0) | (read.mayWalk === true ? MAY_WALK : 0)
+  writer.u8(flags | (read.currentAt === undefined ? 0 : HAS_CURRENT_AT))
   if (read.currentAt !== undefined) writer.varint(read.currentAt)
   writeTokenRanges(writer, read.ranges)
   writeList(writer, read.shards, (to, shard) => to.varint(shard))
@@ -70,12 +72,15 @@ export function readOrderedRead(
   }
 }
 
-function readFlagged(reader: ByteReader): Pick<OrderedRead, 'reverse' | 'currentAt'> {
+function readFlagged(reader: ByteReader): Pick<OrderedRead, 'reverse' | 'currentAt' | 'mayWalk'> {
   const flags = reader.u8()
-  if (flags > (REVERSE | HAS_CURRENT_AT))
+  if (flags > (REVERSE | HAS_CURRENT_AT | MAY_WALK))
     throw new MalformedBytes('unknown flags of an ordered read')
-  const reverse = (flags & REVERSE) !== 0
-  return flags & HAS_CURRENT_AT ? { reverse, currentAt: readTimestamp(reader) } : { reverse }
+  return {
+    reverse: (flags & REVERSE) !== 0,
+    ...((flags & MAY_WALK) !== 0 && { mayWalk: true }),
+    ...((flags & HAS_CURRENT_AT) !== 0 && { currentAt: readTimestamp(reader) }),
+  }
 }
 
 function writeQuery(writer: ByteWriter, query: IndexQuery): void {

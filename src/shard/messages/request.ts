@@ -58,6 +58,7 @@ export interface ExportRead {
 export interface OrderedRead {
   readonly kind: 'ordered'
   readonly keyspace: KeyspaceId
+  /** With `mayWalk` and one token, 0 = the leader uses its current time. */
   readonly at: Timestamp
   readonly start: Key
   /** Exclusive; empty = unbounded. */
@@ -79,6 +80,11 @@ export interface OrderedRead {
    * shard is unchanged since `at`. Needs cluster version 11.
    */
   readonly currentAt?: Timestamp | undefined
+  /**
+   * For a query: read the heads of `ranges` if the index cannot serve `at`, or if they are one
+   * token and that is cheaper. Needs cluster version 12.
+   */
+  readonly mayWalk?: boolean | undefined
 }
 
 /** One key of a reservation. */

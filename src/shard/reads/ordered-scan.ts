@@ -39,6 +39,8 @@ import type { ReadLocked, ReadTooOld } from './reads.ts'
 const INDEX_ROWS = 10_000
 /** Index rows that the first read takes beyond the expected number. */
 const SLACK_ROWS = 16
+/** The most rows of the first read, if any share of them may be candidates. */
+const PROBE_ROWS = 32
 /** Maximum bytes of one read of the index, which matters for long keys. */
 const INDEX_BYTES = 4 * SLACK_BYTES
 
@@ -69,20 +71,28 @@ export function orderedObstacle(
     const isUnchanged = state.lastChangeBy(read.currentAt) <= read.at
     return isUnchanged ? undefined : { kind: 'too-old', gcPoint: read.currentAt }
   }
-  // The old index rows of keys that changed since are gone, and only the change index names them.
-  if (read.query !== undefined && state.storedUpTo > read.at && !isListedSince(state, read.at))
+  if (read.query !== undefined && read.mayWalk !== true && lacksChanges(state, read))
     return { kind: 'too-old', gcPoint: state.storedUpTo }
-  const inScan = ({ key }: Position): boolean => insideRange(read, key)
+  const inScan = (position: Position): boolean => isInside(read, read.ranges, position)
   const lock = state.prepared.locks.exclusiveInside(read.keyspace, inScan, read.at)
   return lock && { kind: 'locked', holder: lock.holder, key: lock.key }
+}
+
+/** Keys that changed since T have lost their old index rows. Only the change index names them. */
+export function lacksChanges(state: ShardState, { at }: OrderedRead): boolean {
+  return state.storedUpTo > at && !isListedSince(state, at)
+}
+
+function isInside(read: OrderedRead, ranges: readonly TokenRange[], place: Position): boolean {
+  const { token, key } = place
+  return insideRange(read, key) && ranges.some(({ start, end }) => token >= start && token < end)
 }
 
 /** Take the engine snapshot in the same event-loop turn. */
 export function freezeShard(state: ShardState, read: OrderedRead): FrozenShard {
   const ranges = intersectRanges(read.ranges, state.descriptor.range)
   const source = sourceOf(state, read.keyspace)
-  const inScan = ({ token, key }: Position): boolean =>
-    insideRange(read, key) && ranges.some(({ start, end }) => token >= start && token < end)
+  const inScan = (position: Position): boolean => isInside(read, ranges, position)
   return { ranges, source, heads: freezeHeads(state, source, read, inScan) }
 }
 
@@ -148,12 +158,13 @@ export function orderedPage(
 /**
  * @param unlisted the candidates that the index may lack, in any order
  * @param rowsPerCandidate the expected number of index rows for each that is a candidate; the
- *   others belong to replicas that this node only follows
+ *   others belong to replicas that this node only follows. If it is unknown, the reads start small,
+ *   and the caller bounds their work.
  */
 export function* indexPage(
   read: OrderedRead,
   unlisted: readonly Candidate[],
-  rowsPerCandidate: number,
+  rowsPerCandidate: number | 'unknown',
   page: PageRows,
   index: IndexRange,
 ): EngineReads<OrderedPage> {
@@ -164,8 +175,11 @@ export function* indexPage(
     return read.query === undefined ? { rows, completeTo } : { rows, positions, completeTo }
   }
   let { start, end } = index
-  let limit = Math.min(Math.ceil(read.limit * rowsPerCandidate) + SLACK_ROWS, INDEX_ROWS)
-  for (let rowsLeft = limit + INDEX_ROWS, last: Key | undefined; ;) {
+  const isProbe = rowsPerCandidate === 'unknown'
+  let limit = isProbe
+    ? Math.min(read.limit + SLACK_ROWS, PROBE_ROWS)
+    : Math.min(Math.ceil(read.limit * rowsPerCandidate) + SLACK_ROWS, INDEX_ROWS)
+  for (let rowsLeft = isProbe ? Infinity : limit + INDEX_ROWS, last: Key | undefined; ;) {
     const range = {
       ...index.boundsOf(start, end),
       reverse,
@@ -190,7 +204,7 @@ export function* indexPage(
     if (last === undefined || page.isFull || rowsLeft <= 0) return endAt(last)
     if (reverse) end = last
     else start = index.after(last)
-    limit = Math.min(limit * GROWTH, rowsLeft)
+    limit = Math.min(limit * (isProbe ? 2 : GROWTH), rowsLeft, INDEX_ROWS)
   }
 }
 

@@ -41,12 +41,15 @@ import {
 import { decodeHeadKey, garbageKey, partitionBounds, type KeyBounds } from '../rows/keys.ts'
 import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
 import type { ShardState } from '../state/shard-state.ts'
+import { tokenCount } from '../token-ranges.ts'
 import { resolvedOf } from './changes.ts'
 import { FirstMatches } from './first-matches.ts'
+import { raceWithWalk, walkHeads } from './head-walk.ts'
 import type { KnownPositions } from './known-positions.ts'
 import {
   freezeShard,
   indexPage,
+  lacksChanges,
   Owners,
   type FrozenShard,
   type Listed,
@@ -111,6 +114,8 @@ export class QueryPlan {
   /** The first matches among the keys whose positions the index does not give. */
   private readonly placed: FirstMatches
   private placedBytes = 0
+  /** A shard cannot name its keys that have changed since T. */
+  private lacksChanges = false
   /** For a count: the keys that its rounds have placed. */
   private readonly remembered: KnownPositions | undefined
 
@@ -156,19 +161,52 @@ export class QueryPlan {
       if (since < state.storedUpTo)
         this.changes.push({ lists, state, ranges, resolved: resolvedOf(state) })
     }
+    this.lacksChanges ||= read.mayWalk === true && lacksChanges(state, read)
     this.shards.push(shard)
     return shard
   }
 
   /** The memory that the plan needs beyond that of a scan, in bytes. */
   get extraBytes(): number {
-    const readsMore = this.index?.mayOverflow !== false || this.changes.length > 0
+    const readsMore =
+      this.index?.mayOverflow !== false || this.changes.length > 0 || this.read.mayWalk === true
     const held = this.dirty.size * DIRTY_HEAD_BYTES + (this.remembered?.bytes ?? 0)
     return held + (readsMore ? PLACE_READ.maxBytes : 0)
   }
 
-  /** For a complete index. */
-  *page(rowsPerCandidate: number): EngineReads<OrderedPage> {
+  /** Whether it is a query of one partition, which needs no index. */
+  get isOfPartition(): boolean {
+    return this.read.mayWalk === true && tokenCount(this.read.ranges) === 1
+  }
+
+  /**
+   * For a complete index, or a query of one partition.
+   * @param hasRowsAtT the index still has the rows of all documents that had not expired at T
+   */
+  *page(rowsPerCandidate: number, hasRowsAtT: boolean): EngineReads<OrderedPage> {
+    const hasIndex = this.index !== undefined && hasRowsAtT && !this.lacksChanges
+    if (hasIndex && !this.isOfPartition) return yield* this.pageByIndex(rowsPerCandidate)
+    const found = new FirstMatches(this.read)
+    const walk = this.placeAll(found)
+    if (!hasIndex) yield* walk
+    const page = hasIndex ? yield* raceWithWalk(this.pageByIndex('unknown'), walk) : undefined
+    if (page === undefined) return yield* this.pageOf(found)
+    // The last index row may be of another partition, which the cursor must not show.
+    return { ...page, completeTo: page.completeTo && (page.positions!.at(-1) ?? page.completeTo) }
+  }
+
+  private *placeAll(found: FirstMatches): EngineReads<void> {
+    const { dirty } = this
+    yield* this.place([...dirty.values()], found)
+    yield* walkHeads(this.read, this.shards, (heads) =>
+      this.place(
+        heads.filter(({ key }) => !dirty.has(key)),
+        found,
+      ),
+    )
+  }
+
+  private *pageByIndex(rowsPerCandidate: number | 'unknown'): EngineReads<OrderedPage> {
     const { read, filter, dirty } = this
     const { table, mayOverflow } = this.index!
     const owners = new Owners(this.shards)
@@ -260,8 +298,12 @@ export class QueryPlan {
     }
     yield* this.place([...keys.values()], this.placed, WALK.maxBytes)
     if (this.placedBytes > WALK.maxBytes) return undefined
+    return yield* this.pageOf(this.placed)
+  }
+
+  private *pageOf(matches: FirstMatches): EngineReads<OrderedPage> {
     const page = this.newPage()
-    const tookAll = yield* page.fetchAndTake(this.placed.all())
+    const tookAll = yield* page.fetchAndTake(matches.all())
     const completeTo = tookAll ? undefined : page.lastPosition
     return { rows: page.rows, positions: page.positions, completeTo }
   }

@@ -1,10 +1,18 @@
-/** Queries and counts of three nodes against SQLite, over the whole domain of values. */
+/** Queries and counts of a changing cluster against SQLite, over the whole domain of values. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import type { JsonData, JsonObject, QueryFilter } from '../../../src/client/index.ts'
+import type {
+  Collection,
+  JsonData,
+  JsonObject,
+  QueryFilter,
+  Transaction,
+} from '../../../src/client/index.ts'
 import { aLongText, anyDouble, anyFieldValue, anyInt64, anyText, few } from '../../domain.ts'
 import { runs } from '../../properties.ts'
 import { OrderedData } from '../rig/ordered-data.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
+import { beginSplit } from '../rig/split-shard.ts'
 import { SqliteOracle, type OracleField, type OracleType } from '../rig/sqlite-oracle.ts'
 
 const typed = (type: OracleType, path = `/${type}`): OracleField => ({ path, type })
@@ -22,6 +30,8 @@ const INDEXES: Record<string, readonly OracleField[]> = {
   dates: [typed('time', '/dates/*'), typed('string')],
 }
 const DOCUMENTS = 160
+/** The first has most documents. */
+const PARTITIONS = ['a', 'a', 'a', 'a', 'b', 'b', 'c']
 const DAY_MS = 86_400_000
 /** The format for `strftime`, its offset in minutes, and its precision in milliseconds. */
 const SPELLINGS = [
@@ -115,68 +125,118 @@ function filtersOf(values: Values, fields: readonly OracleField[]): fc.Arbitrary
     .chain(withEquals)
 }
 
+interface Reading {
+  readonly filter: QueryFilter
+  readonly partition: string | undefined
+  readonly reverse: boolean
+  readonly pageCount: number
+}
+
 describe('queries and counts equal those of SQLite', () => {
   let data: OrderedData
   let oracle: SqliteOracle
   let values: Values
-  const keys = fc.sample(anyText, DOCUMENTS).map((text, at) => `doc:${text}${at}`)
+  let docs: Collection
+  const keys = fc
+    .sample(anyText, DOCUMENTS)
+    .map(
+      (text, at) => `doc:{${PARTITIONS[at % PARTITIONS.length]!}}${text.replaceAll('{', '(')}${at}`,
+    )
 
   /** Undefined deletes the document. */
-  async function write(key: string, document: JsonObject | undefined): Promise<void> {
+  async function write(key: string, document: JsonObject | undefined, tx?: Transaction) {
     if (document === undefined) oracle.delete(key)
     else oracle.put(key, document)
-    await (document === undefined ? data.kv.delete(key) : data.kv.put(key, document))
+    await (document === undefined
+      ? (tx ?? data.kv).delete(key)
+      : (tx ?? data.kv).put(key, document))
   }
 
-  async function pages(index: string, options: QueryFilter & { limit: number; reverse: boolean }) {
+  /** Returns the number of documents that are selected. */
+  async function compare(index: string, reading: Reading, tx?: Transaction): Promise<number> {
+    const { filter, partition, reverse, pageCount } = reading
+    const expected = oracle.query(INDEXES[index]!, filter, partition)
+    const limit = Math.ceil(expected.length / pageCount) || 1
+    const options = { ...filter, partition, tx } as object
     const found: string[] = []
     let cursor: string | undefined
     do {
-      const page = await data.kv.query('docs', index, { ...options, cursor })
+      const page = await docs.query(index, { ...options, reverse, limit, cursor })
       found.push(...page.rows.map(({ keyBytes }) => Buffer.from(keyBytes).toString()))
       cursor = page.cursor
     } while (cursor !== undefined && found.length <= DOCUMENTS)
-    return found
+    assert.deepEqual(found, reverse ? expected.toReversed() : expected)
+    assert.equal(await docs.count(index, options), expected.length)
+    return expected.length
+  }
+
+  /** Starts to split the shard of the largest partition, or to move the replica that leads it. */
+  async function reshape(splits: boolean): Promise<void> {
+    const { cluster } = data
+    const shard = cluster.node(1).shardOf('{a}')
+    const { replicas } = cluster.node(1).node.cluster.view.shards.byShard(shard)!
+    const to = cluster.all.find(({ id }) => replicas.every(({ node }) => node !== id))!.id
+    const from = cluster.leader(shard).node.id
+    if (splits) await beginSplit(cluster, shard)
+    else await data.run(new RigAdmin(cluster).call('MoveReplica', { shard, from, to }))
   }
 
   // The build indexes one half of the documents, and their writes the other.
   before(async () => {
-    data = await OrderedData.started({ settings: { initialShards: 3 } })
+    data = await OrderedData.started({ nodes: 4, settings: { initialShards: 4 } })
     oracle = await SqliteOracle.open()
     values = sampleValues(oracle)
     for (const [at, document] of fc.sample(documentsOf(values), DOCUMENTS).entries()) {
       await data.run(write(keys[at]!, document))
       if (at !== DOCUMENTS / 2) continue
       await data.cluster.time.pass(5_000)
-      await data.run(
+      docs = await data.run(
         data.kv.defineCollection('docs', { prefix: 'doc:', indexes: INDEXES as never, wait: true }),
       )
     }
   })
   after(() => oracle.close())
 
-  for (const [index, fields] of Object.entries(INDEXES)) {
+  for (const [at, [index, fields]] of Object.entries(INDEXES).entries()) {
     it(`on ${JSON.stringify(fields)}`, async () => {
       await data.cluster.time.pass(5_000)
+      if (at % 3 !== 0) await reshape(at % 3 === 1)
       const change = fc.tuple(
         fc.constantFrom(...keys),
         fc.option(documentsOf(values), { nil: undefined }),
       )
       const cases = fc.record({
-        change,
+        changes: fc.array(change, { minLength: 1, maxLength: 4 }),
+        way: fc.constantFrom('alone', 'alone', 'strict', 'snapshot'),
+        partition: fc.constantFrom(undefined, undefined, 'a', 'a', 'b', 'c'),
         filter: filtersOf(values, fields),
         reverse: fc.boolean(),
         pageCount: fc.constantFrom(1, 2, 7),
       })
       let selected = 0
-      const property = fc.asyncProperty(cases, async ({ change, filter, reverse, pageCount }) => {
-        await data.run(write(...change))
-        const expected = oracle.query(fields, filter)
-        const limit = Math.ceil(expected.length / pageCount) || 1
-        const found = await data.run(pages(index, { ...filter, reverse, limit }))
-        assert.deepEqual(found, reverse ? expected.toReversed() : expected)
-        assert.equal(await data.run(data.kv.count('docs', index, filter)), expected.length)
-        selected += expected.length
+      const property = fc.asyncProperty(cases, async ({ changes, way, ...reading }) => {
+        const writeAll = (tx?: Transaction) =>
+          Promise.all([...new Map(changes)].map((each) => write(...each, tx)))
+        const ways = {
+          alone: () => writeAll().then(() => compare(index, reading)),
+          strict: () =>
+            data.kv.transact(async (tx) => {
+              await writeAll(tx)
+              return compare(index, { ...reading, partition: reading.partition ?? 'a' }, tx)
+            }),
+          snapshot: () =>
+            data.kv.transact(
+              async (tx) => {
+                const count = await compare(index, reading, tx)
+                for (const [key] of changes) await data.kv.put(key, {})
+                assert.equal(await compare(index, reading, tx), count)
+                await writeAll()
+                return count
+              },
+              { consistency: 'snapshot' },
+            ),
+        }
+        selected += await data.run(ways[way]())
       })
       // Each case changes the collection, so a failure cannot be shrunk.
       await fc.assert(property, { ...runs(20), endOnFailure: true })

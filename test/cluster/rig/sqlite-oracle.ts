@@ -94,7 +94,7 @@ export class SqliteOracle {
   }
 
   /** The keys of the selected documents, in ascending order. */
-  query(fields: readonly OracleField[], filter: QueryFilter): string[] {
+  query(fields: readonly OracleField[], filter: QueryFilter, partition?: string): string[] {
     const { equals = [], startsWith } = filter
     const [joins, conditions, order, parameters]: [string[], string[], string[], string[]] = [
       [],
@@ -103,6 +103,8 @@ export class SqliteOracle {
       [],
     ]
     const parameter = (value: unknown): string => `?${parameters.push(textOf(value as JsonData))}`
+    if (partition !== undefined)
+      conditions.push(`instr(name, ${parameter(`{${partition}}`)} ->> '$') > 0`)
     for (const [at, field] of fields.entries()) {
       const { path, type } = typeof field === 'string' ? { path: field, type: undefined } : field
       const table = `field${at}`

@@ -142,6 +142,8 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   Patch: (each) => ({ key: b(`json${each}`), mergePatch: JSON.stringify({ [each]: each }) }),
   Query: (each) => ({ ...AWKWARD_INDEX, filter: { gte: JSON.stringify(each) } }),
   Count: (each) => ({ ...AWKWARD_INDEX, filter: { equals: [JSON.stringify(each)] } }),
+  QueryPartition: (each) => ({ ...AWKWARD_INDEX, partitionOf: b(`json${each}`) }),
+  CountPartition: (each) => ({ ...AWKWARD_INDEX, partitionOf: b(`json${each}`) }),
   BatchPut: (each) => ({ puts: [put(each), put(`${each}2`)] }),
   Transact: (each) => ({ then: [{ put: put(each) }, { put: put(`${each}3`) }] }),
   Reserve: reserved,

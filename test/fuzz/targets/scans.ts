@@ -3,7 +3,7 @@ import { keyOfText, keyspaceId, segment, timestamp } from '../../../src/base/ids
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { decodeSyncToken, encodeSyncToken } from '../../../src/net/wire/sync-token.ts'
-import { decodeKeyCursor, encodeKeyCursor } from '../../../src/server/gateway/codec/key-cursor.ts'
+import { decodeKeyCursor, encodeKeyCursor } from '../../../src/net/wire/key-cursor.ts'
 import { decodeCount, decodeQuery } from '../../../src/server/gateway/codec/query-codec.ts'
 import { decodeIndexRow, IndexTable } from '../../../src/shard/rows/index-rows.ts'
 import { CHECKSUM_START, checksumOf, sumBytes, sumU32 } from '../../../src/versions/checksum.ts'

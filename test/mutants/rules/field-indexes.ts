@@ -258,7 +258,7 @@ export const FIELD_INDEXES: MutantGroup = {
       name: 'query-trusts-incomplete-change-index',
       rule: 'a query fails if the change index may lack keys since T',
       where: 'src/shard/reads/ordered-scan.ts',
-      find: '&& !isListedSince(state, read.at)',
+      find: '&& !isListedSince(state, at)',
       put: '&& !isListedSince',
       caughtBy: QUERIES,
     },

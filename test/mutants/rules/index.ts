@@ -27,6 +27,7 @@ import { LIVE_QUERIES } from './live-queries.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
+import { PARTITION_QUERIES } from './partition-queries.ts'
 import { PLACEMENT } from './placement.ts'
 import { LONG_QUERIES } from './long-queries.ts'
 import { QUERIES } from './queries.ts'
@@ -78,6 +79,7 @@ export const GROUPS: readonly MutantGroup[] = [
   QUERIES,
   LIVE_QUERIES,
   LONG_QUERIES,
+  PARTITION_QUERIES,
   FIELD_INDEXES,
   BACKUP_NODES,
   WATCHES_GROUP,

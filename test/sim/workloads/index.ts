@@ -24,6 +24,7 @@ import { Names } from './names.ts'
 import { Ordered } from './ordered.ts'
 import { Outcomes } from './outcomes.ts'
 import { Pairs } from './pairs.ts'
+import { Partitions } from './partitions.ts'
 import { Past } from './past.ts'
 import { Patches } from './patches.ts'
 import { Queue } from './queue.ts'
@@ -71,6 +72,7 @@ export const WORKLOADS = {
   available: (world) => new Available(world),
   live: (world) => new Live(world),
   refusals: (world) => new Refusals(world),
+  partitions: (world) => new Partitions(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

@@ -96,3 +96,13 @@ const loose: sdk.Collection<Offer>[] = [
 
 for await (const { added } of offers.watchQuery('byPrice', { gte: 1 })) added[0]?.value.price
 ;(await offers.list({ limit: 1, after: '1' })).rows[0]?.id
+
+// Wrappers and fakes of the calls for many documents.
+declare const countOptions: Parameters<Offers['count']>[0]
+declare const queryOptions: Parameters<sdk.Collection['query']>[1]
+await kv.count({ ...countOptions, prefix })
+await kv.query('offers', 'byPrice', queryOptions)
+export const selections: Pick<sdk.Collection, 'query' | 'count'> = {
+  query: (_index: string, _options?: Omit<sdk.QueryOptions, 'keyspace'>) => unused(),
+  count: (_of?: string | sdk.CallOptions, _options?: sdk.CountOptions) => unused(),
+}

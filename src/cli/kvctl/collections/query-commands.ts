@@ -2,18 +2,19 @@
 import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
 import { FilterReader } from '../../../base/filter-reader.ts'
-import type { QueryFilter } from '../../../client/index.ts'
+import type { CountOptions, QueryFilter } from '../../../client/index.ts'
 import { filterOf, type FilterTexts } from '../../../syntax/field-values.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import type { CliSession } from '../common/session.ts'
+import { partitionFlag, partitionOption, type PartitionFlag } from '../keys/partition-flag.ts'
 import { printRows } from '../keys/scan-command.ts'
 import { keysOfCollection, storedCollections } from '../keys/stored-collections.ts'
 import { repeated } from '../keys/write-flags.ts'
 import { printWarning } from '../output/warnings.ts'
 import { printLiveResult } from './live-results.ts'
 
-interface FilterFlags extends FilterTexts {
+interface FilterFlags extends FilterTexts, PartitionFlag {
   readonly limit?: string
 }
 
@@ -56,19 +57,20 @@ changed and removed.
 Examples:
   kvctl query issues mine --equals ada --equals open --reverse --limit 20
   kvctl query issues mine --equals ada --limit 20 --watch
+  kvctl query orders byDate --partition ada
   kvctl query issues byVotes --gte 10 -o json
   kvctl query issues byAge --gte 2026-03-01 --lt -1h`,
     )
     .run(async (session, collection: string, index: string, flags: QueryFlags) => {
       const { reverse = false, keysOnly = false } = flags
-      const options = { ...limitOf(flags), reverse, keysOnly }
+      const options = { ...scopeOf(flags), reverse, keysOnly }
       const kv = await session.kv()
       const { fields, filter } = await selectionOf(session, collection, index, flags)
       if (flags.watch === true) {
         const handle = await kv.collection(collection)
         for await (const result of handle.watchQuery(index, {
           ...filter,
-          ...limitOf(flags),
+          ...scopeOf(flags),
           reverse,
         }))
           printLiveResult(session.output, result, keysOnly, fields)
@@ -103,7 +105,7 @@ Examples:
         index: string | undefined,
         flags: CountFlags,
       ) => {
-        const limit = limitOf(flags)
+        const scope = scopeOf(flags)
         const isByIndex = index !== undefined || FILTER_FLAGS.some((name) => name in flags)
         if (isByIndex && (index === undefined || flags.prefix !== undefined)) {
           throw usageError('a filter needs a collection and one of its indexes, and no --prefix')
@@ -112,8 +114,8 @@ Examples:
         const selection = isByIndex && (await selectionOf(session, collection!, index!, flags))
         const keys = isByIndex ? {} : await keysOfCollection(session, collection, flags.prefix)
         const counted = selection
-          ? await kv.count(collection!, index!, { ...selection.filter, ...limit })
-          : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...keys, ...limit })
+          ? await kv.count(collection!, index!, { ...selection.filter, ...scope })
+          : await kv.count({ prefix: keyOfArgument(flags.prefix ?? ''), ...keys, ...scope })
         if (session.output.structured) session.output.data({ count: counted })
         else session.output.line(String(counted))
       },
@@ -128,6 +130,7 @@ function addFilterFlags(command: KvctlCommand): KvctlCommand {
     .option('--lt <value>', 'that field is below this value')
     .option('--lte <value>', 'that field is at most this value')
     .option('--starts-with <text>', 'that field is a string that starts with this text')
+    .addOption(partitionFlag())
 }
 
 /** The fields of the index, and the filter as their types read it. */
@@ -145,6 +148,10 @@ async function selectionOf(
   return { fields: spec?.fields ?? [], filter }
 }
 
-function limitOf({ limit }: FilterFlags): { readonly limit?: number } {
-  return limit === undefined ? {} : { limit: parseCount(limit, '--limit') }
+function scopeOf(flags: FilterFlags): Pick<CountOptions, 'limit' | 'partition'> {
+  const { limit } = flags
+  return {
+    ...partitionOption(flags),
+    ...(limit !== undefined && { limit: parseCount(limit, '--limit') }),
+  }
 }

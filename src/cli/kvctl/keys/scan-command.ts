@@ -10,12 +10,14 @@ import { fieldCell } from '../../../syntax/field-values.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
+import { partitionField } from '../../../client/api/options/partition-option.ts'
+import { partitionFlag, partitionOption, type PartitionFlag } from './partition-flag.ts'
 import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { jsonOfValue, valueCell } from '../../../syntax/values.ts'
 import { parseCount } from '../../../syntax/units.ts'
 
-interface ScanFlags extends ReadFlags {
+interface ScanFlags extends ReadFlags, PartitionFlag {
   readonly collection?: string
   readonly start?: string
   readonly end?: string
@@ -43,6 +45,7 @@ export function addScanCommand(program: KvctlCommand): void {
       new Option('--order <order>', 'the order of the rows; ring by default').choices(ORDERS),
     )
     .option('--after <key>', 'continue after this key, in key order')
+    .addOption(partitionFlag())
     .option('--partition-of <key>', 'scan only the partition of this key, in key order')
     .option('--reverse', 'descending key order')
     .option('--limit <rows>', 'maximum number of rows')
@@ -69,7 +72,8 @@ Examples:
       const kv = await session.kv()
       const keys = await keysOfCollection(session, flags.collection, prefix)
       if (keys.prefix !== undefined) checkBounds(options, keys.prefix)
-      const rows = kv.scan({ ...options, ...keys, ...readOptions(kv, flags) })
+      const partition = partitionField(kv.core, partitionOption(flags))
+      const rows = kv.scan({ ...options, ...keys, ...partition, ...readOptions(kv, flags) })
       await printRows(session.output, rows, flags.keysOnly === true)
     })
 }

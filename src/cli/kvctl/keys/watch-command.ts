@@ -11,12 +11,14 @@ import { bytesOfBase64, jsonOfKey } from '../../../syntax/exact-json.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
+import { partitionField } from '../../../client/api/options/partition-option.ts'
+import { partitionFlag, partitionOption, type PartitionFlag } from './partition-flag.ts'
 import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
 import { displayValue, jsonOfValue } from '../../../syntax/values.ts'
 import { parseCount, parseDuration } from '../../../syntax/units.ts'
 
-interface WatchFlags {
+interface WatchFlags extends PartitionFlag {
   readonly collection?: string
   readonly prefix?: string
   readonly partitionOf?: string
@@ -33,6 +35,7 @@ export function addWatchCommand(program: KvctlCommand): void {
     .description('stream changes to a key, a prefix, a partition or the whole keyspace')
     .option('--prefix <prefix>', 'watch all keys with this prefix')
     .option('--collection <name>', 'watch all keys of this collection')
+    .addOption(partitionFlag())
     .option('--partition-of <key>', 'watch only the partition of this key')
     .option('--initial', 'first print the current rows, and then a line that says "synced"')
     .option(
@@ -73,6 +76,7 @@ Examples:
       for await (const event of kv.watch({
         ...options,
         ...keys,
+        ...partitionField(kv.core, partitionOption(flags)),
         initial: flags.initial === true,
       })) {
         printEvent(session.output, event)
@@ -86,8 +90,8 @@ function watchOptions(key: string | undefined, flags: WatchFlags, now: number): 
     throw usageError('specify a key or --prefix, not both')
   }
   const { partitionOf, progressInterval } = flags
-  if (key !== undefined && partitionOf !== undefined) {
-    throw usageError('specify a key or --partition-of, not both')
+  if (key !== undefined && (partitionOf ?? flags.partition) !== undefined) {
+    throw usageError(`specify a key or --partition${partitionOf ? '-of' : ''}, not both`)
   }
   const from = flags.from === undefined ? undefined : fromOf(flags.from, now)
   if (flags.initial === true && typeof from === 'number') {

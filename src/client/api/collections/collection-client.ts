@@ -24,12 +24,16 @@ export interface DocumentClient {
   delete(key: string, options: OverwriteOptions): unknown
 }
 
-export interface CollectionClient extends DocumentClient {
-  /** @internal */
-  readonly core: ClientCore
+/** The calls for many documents. `transaction-selections.ts` makes them in a transaction. */
+export interface SelectionClient {
   query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
   scanPage<V>(options: ScanPageOptions): Promise<ScanPageResult<V>>
   count(options: CountPrefixOptions): Promise<number>
   count(collection: string, index: string, options: CountOptions): Promise<number>
+}
+
+export interface CollectionClient extends DocumentClient, SelectionClient {
+  /** @internal */
+  readonly core: ClientCore
   watch<V>(options: SyncedWatchOptions): AsyncGenerator<SyncedWatchEvent<V>, void, undefined>
 }

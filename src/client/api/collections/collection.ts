@@ -15,6 +15,7 @@ import { watchQuery, type WatchQueryOptions, type WatchQueryResult } from '../li
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, ReadOptions } from '../options/options.ts'
+import { partitionField, type PartitionOption } from '../options/partition-option.ts'
 import {
   checkTransactionOption,
   refuseTransaction,
@@ -25,17 +26,19 @@ import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
 import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
-import type { CollectionClient, DocumentClient } from './collection-client.ts'
+import type { CollectionClient, DocumentClient, SelectionClient } from './collection-client.ts'
 import type { ChangesOf, IndexesOf, MergeRulesOf, PatchOperationOf } from './document-types.ts'
 import type {
   InTransaction,
   OnlyAny,
   OptionallyInTransaction,
   PutOptionsOf,
+  TransactionOption,
   WithFilterOf,
   WithoutKeyspace,
 } from './handle-options.ts'
 import { documentsIn } from './transaction-documents.ts'
+import { TransactionSelections } from './transaction-selections.ts'
 
 /** The definition of a collection of `T`, and the options of the call. */
 export interface CollectionDefinition<T, Indexes = IndexesOf<T>> extends Omit<
@@ -68,22 +71,25 @@ export interface CollectionPage<T> extends QueryPage<T> {
 }
 
 /** Options of `Collection.list`. */
-export interface CollectionListOptions extends CallOptions {
+export interface CollectionListOptions extends CallOptions, PartitionOption, TransactionOption {
   /** Maximum number of rows, at most 10,000. Default: 100. */
   readonly limit?: number
   /** Descending order. Default: false. */
   readonly reverse?: boolean
-  /** The `cursor` of the previous page. Repeat its `reverse`. Default: the first page. */
+  /**
+   * The `cursor` of the previous page. Repeat its `partition` and `reverse`. Default: the first
+   * page.
+   */
   readonly cursor?: string | null | undefined
   /** Continue after this id, in the current data. Default: from the start. */
   readonly after?: string | undefined
 }
 
 /** Options of `Collection.watch`. */
-export interface CollectionWatchOptions extends Pick<
-  WatchOptions,
-  'from' | 'progress' | 'progressIntervalMs' | 'signal'
-> {
+export interface CollectionWatchOptions
+  extends
+    PartitionOption,
+    Pick<WatchOptions, 'from' | 'progress' | 'progressIntervalMs' | 'signal'> {
   /** Watch only this document. Default: all. */
   readonly id?: string
   /** First deliver the current documents, and then a `synced` event. Default: false. */
@@ -103,8 +109,12 @@ type AnyIndexes = Readonly<Record<string, readonly unknown[]>>
 /** The options of a read that may be a step of a transaction. */
 type ReadInTransaction = OptionallyInTransaction<ReadOptions, TransactionRead, keyof ReadOptions>
 
+/** Options of `Collection.count` without an index. */
+type CountKeysOptions = CallOptions & Pick<CountOptions, 'limit' | 'partition'> & TransactionOption
+
 const WATCH_KEYS = new KnownKeys<CollectionWatchOptions>("the options of a collection's watch", {
   id: 1,
+  partition: 1,
   initial: 1,
   from: 1,
   progress: 1,
@@ -116,20 +126,25 @@ const LIST_KEYS = new KnownKeys<CollectionListOptions>("the options of a collect
   reverse: 1,
   cursor: 1,
   after: 1,
+  partition: 1,
+  tx: 1,
   timeoutMs: 1,
   signal: 1,
 })
-const COUNT_KEYS = new KnownKeys<CallOptions & Pick<CountOptions, 'limit'>>(
-  'the options of a count without an index',
-  { limit: 1, timeoutMs: 1, signal: 1 },
-)
+const COUNT_KEYS = new KnownKeys<CountKeysOptions>('the options of a count without an index', {
+  limit: 1,
+  partition: 1,
+  tx: 1,
+  timeoutMs: 1,
+  signal: 1,
+})
 
 /**
  * A collection of documents of type `T`, addressed by id. `RingKvClient.defineCollection` and
  * `RingKvClient.collection` return one. Each method is that of the client with the same name, for
  * the collection's keys and keyspace. Stored documents are not checked against `T`.
  *
- * With the option `tx`, a call for one document is part of that transaction. `put`, `patch` and
+ * With the option `tx`, any call but a watch is part of that transaction. `put`, `patch` and
  * `delete` then return nothing, and `transact` throws the errors that depend on stored values.
  *
  * Once the collection has been defined again with another prefix, a method fails with `NOT_FOUND`
@@ -264,45 +279,56 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Returns one page of documents in the order of an index. */
-  async query<Index extends keyof Indexes & string>(
+  query<Index extends keyof Indexes & string>(
     index: Index,
-    options: WithFilterOf<QueryOptions, T, Indexes[Index]> = {},
+    options: WithFilterOf<QueryOptions & TransactionOption, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
-    const page = await this.kv.query<T>(this.name, index, this.own(options))
-    // Rows show for themselves whether they have the handle's prefix.
-    if (page.rows.length === 0 && this.held.isReplaced()) throw redefinedError(this.name)
-    return { ...page, rows: page.rows.map((row) => this.withId(row)) }
+    return this.select(options, async (client, own) => {
+      const page = await client.query<T>(this.name, index, own)
+      // Rows show for themselves whether they have the handle's prefix.
+      if (page.rows.length === 0 && this.held.isReplaced()) throw redefinedError(this.name)
+      return { ...page, rows: page.rows.map((row) => this.withId(row)) }
+    })
   }
 
   /**
    * Returns one page of all keys of the collection, in the order of their ids. As in `scanPage`,
    * its cursor continues the same snapshot, within the keyspace's retention.
    */
-  async list(options: CollectionListOptions = {}): Promise<CollectionPage<T>> {
-    const { after, ...own } = this.own(options)
-    LIST_KEYS.require(options)
-    const range = {
-      prefix: this.prefixBytes,
-      ...(after !== undefined && { after: this.key(after) }),
-    }
-    const page = await this.whileCurrent(this.kv.scanPage<T>({ ...own, ...range }))
-    return { ...page, rows: page.rows.map((row) => this.withId(row)) }
+  list(options: CollectionListOptions = {}): Promise<CollectionPage<T>> {
+    return this.select(options, async (client, own) => {
+      LIST_KEYS.require(options)
+      const { after, partition, ...rest } = own
+      const range = {
+        prefix: this.prefixBytes,
+        ...(after !== undefined && { after: this.key(after) }),
+        ...this.partitionField(partition),
+      }
+      const page = await this.whileCurrent(client.scanPage<T>({ ...rest, ...range }))
+      return { ...page, rows: page.rows.map((row) => this.withId(row)) }
+    })
   }
 
   /** Counts the documents that `query` would return or, without an index, all keys. */
   count<Index extends keyof Indexes & string>(
     index: Index,
-    options?: WithFilterOf<CountOptions, T, Indexes[Index]>,
+    options?: WithFilterOf<CountOptions & TransactionOption, T, Indexes[Index]>,
   ): Promise<number>
-  count(options?: CallOptions & Pick<CountOptions, 'limit'>): Promise<number>
-  async count(index?: string | CallOptions, options?: object): Promise<number> {
-    if (typeof index === 'string')
-      return this.whileCurrent(this.kv.count(this.name, index, this.own(options ?? {})))
-    if (options !== undefined || !(index === undefined || isDocument(index)))
-      throw invalid(`the name of an index must be a string, not ${describeTyped(index)}`)
-    const all = (index ?? {}) as CallOptions
-    COUNT_KEYS.require(all)
-    return this.whileCurrent(this.kv.count({ ...this.own(all), prefix: this.prefixBytes }))
+  count(options?: CountKeysOptions): Promise<number>
+  count(index?: string | CountKeysOptions, options?: object): Promise<number> {
+    if (typeof index === 'string') {
+      return this.select(options ?? {}, (client, own) =>
+        this.whileCurrent(client.count(this.name, index, own)),
+      )
+    }
+    const isOptions = index === undefined || transactionOf(index) !== undefined || isDocument(index)
+    const all: CountKeysOptions = isOptions ? (index ?? {}) : {}
+    return this.select(all, (client, own) => {
+      if (options !== undefined || !isOptions)
+        throw invalid(`the name of an index must be a string, not ${describeTyped(index)}`)
+      COUNT_KEYS.require(all)
+      return this.whileCurrent(client.count({ ...own, prefix: this.prefixBytes }))
+    })
   }
 
   /**
@@ -311,9 +337,14 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
    */
   watch(options: CollectionWatchOptions = {}): AsyncGenerator<CollectionEvent<T>, void, undefined> {
     WATCH_KEYS.require(options)
-    const { id, initial = false, ...rest } = options
+    const { id, partition, initial = false, ...rest } = options
+    if ('id' in options && partition !== undefined)
+      throw invalid('a watch takes an id or a partition, not both')
     // An `id` that is undefined by mistake must not select every document.
-    const keys = 'id' in options ? { key: this.keyOf(id!) } : { prefix: this.prefixBytes }
+    const keys =
+      'id' in options
+        ? { key: this.keyOf(id!) }
+        : { prefix: this.prefixBytes, ...this.partitionField(partition) }
     const events = this.kv.watch<T>({ ...this.own(rest), ...keys, initial })
     // A generator around it could not be ended while it waits for an event.
     const next = events.next.bind(events)
@@ -330,8 +361,9 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
 
   /**
    * Yields the result of a query, and again whenever it changes. Each result is one snapshot, and a
-   * slow consumer gets the latest. The client receives all changes of the collection, through one
-   * watch that its live queries share. Transient failures are retried indefinitely.
+   * slow consumer gets the latest. The client receives all changes of the collection, or of the
+   * `partition`, through one watch that its live queries share. Transient failures are retried
+   * indefinitely.
    * @throws `INVALID_ARGUMENT`, synchronously, for an unknown option or a bad limit.
    * @throws `NOT_FOUND` if the index or the collection does not exist, or is dropped.
    */
@@ -349,11 +381,36 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     options: object,
     run: (client: DocumentClient, own: { keyspace: string }) => Result | Promise<Result>,
   ): Promise<Result> {
+    return this.join(options, (tx, own) => run(tx ? documentsIn(tx) : this.kv, own))
+  }
+
+  /** The same for many documents. */
+  private select<Options extends object, Result>(
+    options: Options,
+    run: (client: SelectionClient, own: Options & { keyspace: string }) => Promise<Result>,
+  ): Promise<Result> {
+    const { kv, prefixBytes } = this
+    return this.join(options, (tx, own) =>
+      run(tx ? new TransactionSelections(tx, kv.core, prefixBytes) : kv, own),
+    )
+  }
+
+  private join<Options extends object, Result>(
+    options: Options,
+    run: (
+      tx: Transaction | undefined,
+      own: Options & { keyspace: string },
+    ) => Result | Promise<Result>,
+  ): Promise<Result> {
     return stepOf(transactionOf(options), async () => {
       const { tx, ...rest } = options as { tx?: Transaction | null }
       if (tx !== null) checkTransactionOption(options)
-      return run(tx ? documentsIn(tx) : this.kv, this.own(rest))
+      return run(tx ?? undefined, this.own(rest as Options))
     })
+  }
+
+  private partitionField(partition: PartitionOption['partition']): { partitionOf?: Uint8Array } {
+    return partitionField(this.kv.core, { keyspace: this.keyspace, partition })
   }
 
   private keyOf(id: string): string {

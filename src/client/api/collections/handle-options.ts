@@ -29,6 +29,16 @@ export type InTransaction<Options, Refused extends string = never> = WithoutKeys
 export type OptionallyInTransaction<Options, Step = Options, Refused extends string = never> =
   InTransaction<Step, Refused> | (WithoutKeyspace<Options> & { readonly tx?: undefined })
 
+/** The option of a query, count or list that makes it a step of a transaction. */
+export interface TransactionOption {
+  /**
+   * The call sees this transaction's snapshot and its own writes, and the commit validates the
+   * result. That needs a `partition` with at most 1,000 keys of the collection, unless the
+   * transaction has `consistency: 'snapshot'`. Default: the call runs on its own.
+   */
+  readonly tx?: Transaction | undefined
+}
+
 /**
  * Matches only options of the type `any`. Those select the first overload, which must therefore
  * have the result of a call outside a transaction.

@@ -1,5 +1,6 @@
 /**
- * The one watch of a collection that all live queries of a client share. It keeps no document.
+ * The one watch of a collection, or of one partition of it, that all its live queries on a client
+ * share. It keeps no document.
  *
  * A query that reads at or above `floor` includes every change that the feed has delivered or
  * skipped, and the feed delivers all later ones. Dropping an index produces no event, so the feed
@@ -31,6 +32,8 @@ export interface FeedTarget {
   readonly keyspace: string
   readonly name: string
   readonly prefix: Key
+  /** A key of the only partition to watch. */
+  readonly partitionOf?: Key | undefined
 }
 
 export interface FeedListener {
@@ -46,6 +49,13 @@ export interface FeedListener {
   fail(error: Error): void
 }
 
+/** What the feeds of one collection share, so that many partitions need only one poll. */
+interface Polled {
+  definition: wire.CollectionInfo.$Properties | undefined
+  /** Monotonic time of the last poll, in milliseconds. */
+  atMs: number
+}
+
 const feeds = new WeakMap<ClientCore, Map<string, CollectionFeed>>()
 
 export class CollectionFeed {
@@ -58,10 +68,11 @@ export class CollectionFeed {
   /** By index name, those whose result may have the old order. The oldest result is first. */
   private readonly unconfirmed = new Map<string, Set<FeedListener>>()
   private readonly stop = new AbortController()
-  private definition: wire.CollectionInfo.$Properties | undefined
+  private readonly polled: Polled
   private lookup: Promise<void> | undefined
 
-  private constructor(core: ClientCore, target: FeedTarget) {
+  private constructor(core: ClientCore, target: FeedTarget, polled: Polled) {
+    this.polled = polled
     this.core = core
     this.target = target
     Promise.all([this.follow(), this.pollDefinition()]).catch((error: unknown) => {
@@ -73,10 +84,13 @@ export class CollectionFeed {
   static join(core: ClientCore, target: FeedTarget, listener: FeedListener): CollectionFeed {
     const open = feeds.get(core) ?? new Map<string, CollectionFeed>()
     feeds.set(core, open)
-    const id = JSON.stringify([target.keyspace, target.name, target.prefix])
+    const collection = JSON.stringify([target.keyspace, target.name, target.prefix])
+    const id = collection + (target.partitionOf ?? '')
     let feed = open.get(id)
     if (feed === undefined) {
-      open.set(id, (feed = new CollectionFeed(core, target)))
+      const sibling = [...open].find(([other]) => other.startsWith(collection))?.[1]
+      const polled = sibling?.polled ?? { definition: undefined, atMs: -Infinity }
+      open.set(id, (feed = new CollectionFeed(core, target, polled)))
       feed.stop.signal.addEventListener('abort', () => open.delete(id))
     }
     feed.listeners.add(listener)
@@ -103,13 +117,14 @@ export class CollectionFeed {
 
   /** Undefined is no proof that the index is gone: the node that was asked may lag. */
   indexNamed(name: string): Index | undefined {
-    const info = this.definition?.indexes?.find((index) => index.name === name)
+    const info = this.polled.definition?.indexes?.find((index) => index.name === name)
     return info && { ...decodeIndexInfo(info), id: info.id! }
   }
 
   /** @throws RingKvError NOT_FOUND if the collection no longer consists of the watched keys */
   checkPrefix(): void {
-    const { definition, target } = this
+    const { target } = this
+    const { definition } = this.polled
     if (definition && keyOfBytes(definition.prefix!) !== target.prefix)
       throw redefinedError(target.name)
   }
@@ -122,10 +137,11 @@ export class CollectionFeed {
     )
       .then(
         ({ collections }) => collections.find((each) => each.name === name),
-        (error: unknown) => (isRetryable(error) ? this.definition : undefined),
+        (error: unknown) =>
+          isRetryable(error) || this.stop.signal.aborted ? this.polled.definition : undefined,
       )
       .then((definition) => {
-        this.definition = definition
+        this.polled.definition = definition
         this.lookup = undefined
       }))
   }
@@ -133,7 +149,11 @@ export class CollectionFeed {
   private async pollDefinition(): Promise<never> {
     for (;;) {
       await this.core.pause(DEFINITION_POLL_MS, this.stop.signal)
-      await this.lookUp()
+      const nowMs = this.core.dispatcher.nowMs()
+      if (nowMs - this.polled.atMs > DEFINITION_POLL_MS / 2) {
+        this.polled.atMs = nowMs
+        await this.lookUp()
+      }
       for (const listener of this.listeners) listener.checkIndex()
       for (const listeners of this.unconfirmed.values())
         [...listeners].find(({ isWaiting }) => isWaiting)?.invalidate()
@@ -143,7 +163,12 @@ export class CollectionFeed {
   private async follow(): Promise<never> {
     const { core, target, listeners } = this
     const { signal } = this.stop
-    const keys = { keyspace: target.keyspace, prefix: keyBytes(target.prefix) }
+    const { keyspace, prefix, partitionOf } = target
+    const keys = {
+      keyspace,
+      prefix: keyBytes(prefix),
+      ...(partitionOf && { partitionOf: keyBytes(partitionOf) }),
+    }
     for (let failures = 1; ; failures++) {
       const from = (this.floor = core.dispatcher.clusterClock.now())
       for (const listener of listeners) listener.invalidate()

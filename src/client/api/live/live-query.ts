@@ -6,7 +6,7 @@
 import { hasCode } from '../../../base/errors.ts'
 import { keyOfBytes, type Key } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
-import type { QueryFilter } from '../../../versions/indexes/index-query.ts'
+import { QueryFilter } from '../../../versions/indexes/index-query.ts'
 import type { Value } from '../../../versions/value.ts'
 import { onAbort, reasonOf } from '../abort.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -19,7 +19,7 @@ import {
   type FeedTarget,
 } from './collection-feed.ts'
 import type { Interest } from './interests.ts'
-import { storedDocument, storedFilter } from './stored-form.ts'
+import { storedDocument, storedQuery } from './stored-form.ts'
 
 /** The least time between two runs, in milliseconds. It coalesces a stream of changes. */
 const RUN_INTERVAL_MS = 50
@@ -147,7 +147,7 @@ export class LiveQuery implements FeedListener {
     const index = feed.indexNamed(this.indexName)
     this.index = index && {
       id: index.id,
-      filter: storedFilter(this.prefix, index, request.filter!),
+      filter: new QueryFilter(storedQuery(this.prefix, index, request.filter!), false),
     }
     this.nextRunMs = core.dispatcher.nowMs() + RUN_INTERVAL_MS
     this.isStale = false

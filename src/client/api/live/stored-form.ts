@@ -1,9 +1,8 @@
 /** Gives documents and filters the form in which a node compares them. */
-import type { Index } from '../../../base/collections.ts'
+import type { IndexSpec } from '../../../base/collections.ts'
 import type { Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { QueryFilter } from '../../../versions/indexes/index-query.ts'
-import type { ValueBound } from '../../../versions/indexes/types.ts'
+import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import type { Value } from '../../../versions/value.ts'
 import { documentText, isDocument } from '../../wire/documents.ts'
@@ -13,18 +12,18 @@ export function storedDocument(value: unknown): Value | undefined {
 }
 
 /** The node checks whether the filter fits the index. */
-export function storedFilter(
+export function storedQuery(
   prefix: Key,
-  { fields, types }: Index,
+  { fields, types }: IndexSpec,
   { equals, gt, gte, lt, lte, startsWith }: wire.IndexFilter.$Properties,
-): QueryFilter {
+): IndexQuery {
   const conditions = {
     equals: equals!.map((text) => parseJson(text).value),
     lower: boundOf(gt, false) ?? boundOf(gte, true),
     upper: boundOf(lt, false) ?? boundOf(lte, true),
     startsWith: startsWith ? parseJson(startsWith).value : undefined,
   }
-  return new QueryFilter({ prefix, fields, types, ...conditions }, false)
+  return { prefix, fields, types, ...conditions }
 }
 
 function boundOf(text: string | null | undefined, inclusive: boolean): ValueBound | undefined {

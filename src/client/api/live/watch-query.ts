@@ -4,13 +4,14 @@ import type { KeyedEntry } from '../../wire/entries.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import type { ClientCore } from '../client-core.ts'
 import { KnownKeys } from '../options/known-keys.ts'
+import type { PartitionOption } from '../options/partition-option.ts'
 import { interruptible } from '../reads/interruptible.ts'
-import { pageLimit, queryRequest, type QueryFilter } from '../reads/query.ts'
+import { pageLimit, queryRequest, routeOf, type QueryFilter } from '../reads/query.ts'
 import type { FeedTarget } from './collection-feed.ts'
 import { LiveQuery } from './live-query.ts'
 
 /** Options of `Collection.watchQuery`. */
-export interface WatchQueryOptions extends QueryFilter {
+export interface WatchQueryOptions extends QueryFilter, PartitionOption {
   /** Descending order. Default: false. */
   readonly reverse?: boolean
   /** Maximum number of rows, at most 10,000. Default: 100. */
@@ -40,6 +41,7 @@ const KEYS = new KnownKeys<WatchQueryOptions>('the options of watchQuery', {
   lt: 1,
   lte: 1,
   startsWith: 1,
+  partition: 1,
   reverse: 1,
   limit: 1,
   signal: 1,
@@ -57,11 +59,12 @@ export function watchQuery<Row extends KeyedEntry<unknown>>(
   const { signal } = options
   const selection = queryRequest(core, { collection, index }, { ...options, keyspace })
   const request = { ...selection, limit: pageLimit(options) }
+  const watched = { ...target, partitionOf: routeOf(request).key }
   return interruptible(async function* (interruption) {
     try {
       interruption.follow(signal)
       interruption.check()
-      const query = new LiveQuery(core, target, request, interruption.signal)
+      const query = new LiveQuery(core, watched, request, interruption.signal)
       for (let before: Map<Key, Row> | undefined; ;) {
         const { rows, readAt } = await query.next()
         interruption.check()

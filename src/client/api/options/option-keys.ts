@@ -34,7 +34,8 @@ const WRITE = { ...KEYSPACE, actor: 1 }
 const TRANSACT = { ...CALL, actor: 1, lock: 1 }
 const READ = { ...KEYSPACE, at: 1, consistency: 1, maxStalenessMs: 1, floor: 1 }
 const SCAN = { ...READ, ...RANGE_KEYS, after: 1, partitionOf: 1, limit: 1, keysOnly: 1, reverse: 1 }
-const COUNT = { ...KEYSPACE, equals: 1, gt: 1, gte: 1, lt: 1, lte: 1, startsWith: 1, limit: 1 }
+const FILTER = { equals: 1, gt: 1, gte: 1, lt: 1, lte: 1, startsWith: 1 }
+const COUNT = { ...KEYSPACE, ...FILTER, partition: 1, limit: 1 }
 const QUERY = { ...COUNT, reverse: 1, keysOnly: 1 }
 const CREDENTIALS = { tls: 1, user: 1, password: 1, token: 1, clusterId: 1 }
 
@@ -89,6 +90,7 @@ export const OPTIONS = {
   countPrefix: new KnownKeys<CountPrefixOptions>('the options of a count of keys', {
     ...KEYSPACE,
     prefix: 1,
+    partition: 1,
     limit: 1,
   }),
   past: new KnownKeys<ConflictsOptions>('the options of history and conflicts', {

@@ -1,13 +1,16 @@
 /** Queries and counts by the index of a collection, and counts of a prefix. */
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
+import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
 import { documentText, type JsonData } from '../../wire/documents.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../../wire/entries.ts'
 import type { KeyInput } from '../../wire/keys.ts'
 import { withCallerStack } from '../caller-stack.ts'
-import type { ClientCore } from '../client-core.ts'
-import type { KeyspaceOptions } from '../options/options.ts'
+import type { ClientCore, Invocation } from '../client-core.ts'
+import type { CallOptions, KeyspaceOptions } from '../options/options.ts'
+import { partitionField, type PartitionOption } from '../options/partition-option.ts'
 import { relayWarning } from '../warn-once.ts'
 import { getMany } from '../writes/batch.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
@@ -43,7 +46,7 @@ export interface QueryFilter {
 }
 
 /** Options of `query`. `timeoutMs` applies to each request that the page takes. */
-export interface QueryOptions extends QueryFilter, KeyspaceOptions {
+export interface QueryOptions extends QueryFilter, PartitionOption, KeyspaceOptions {
   /** Descending order. Default: false. */
   readonly reverse?: boolean
   /** Do not fetch values; `value` is then an empty string. Default: false. */
@@ -51,8 +54,8 @@ export interface QueryOptions extends QueryFilter, KeyspaceOptions {
   /** Maximum number of rows, at most 10,000. It may differ from page to page. Default: 100. */
   readonly limit?: number
   /**
-   * The `cursor` of the previous page. Repeat that page's filter and `reverse`. Default, or if
-   * empty: the first page.
+   * The `cursor` of the previous page. Repeat that page's filter, `partition` and `reverse`.
+   * Default, or if empty: the first page.
    */
   readonly cursor?: string | null | undefined
 }
@@ -90,13 +93,13 @@ export interface QueryPage<V = KeyedEntry['value']> {
 }
 
 /** Options of `count` with an index. */
-export interface CountOptions extends QueryFilter, KeyspaceOptions {
+export interface CountOptions extends QueryFilter, PartitionOption, KeyspaceOptions {
   /** Stop counting at this number. Default: no limit. */
   readonly limit?: number
 }
 
 /** Options of `count` without an index. */
-export interface CountPrefixOptions extends KeyspaceOptions {
+export interface CountPrefixOptions extends PartitionOption, KeyspaceOptions {
   /** Only keys with this prefix. Default: any. */
   readonly prefix?: KeyInput
   /** Stop counting at this number. Default: no limit. */
@@ -115,6 +118,36 @@ export interface QuerySnapshot extends Pick<QueryPage, 'rows' | 'readAt'> {
   readonly hasCurrentOrder: boolean
 }
 
+/** The shard of `key` serves the read. Without one, any node does. */
+export type ReadRoute = Pick<Invocation, 'key'> & { readonly keyspace: string }
+
+/** Sends a read, and gives it a timestamp or a floor. A transaction has its own way. */
+export type SendRead = <Result>(
+  requestAt: (time: Pick<QueryRequest, 'at' | 'floor'>) => WireRequest,
+  route: ReadRoute,
+  decode: (response: WireResponse) => Result,
+) => Promise<Result>
+
+/** A list must show what this client has just written, even if the gateway's clock is behind. */
+function sendNow(core: ClientCore, options: CallOptions): SendRead {
+  return (requestAt, route, decode) => {
+    const request = requestAt({ floor: core.dispatcher.newestWriteTimestamp })
+    const invocation = { kind: 'read', request, ...route } as const
+    return core.invoke(invocation, core.deadline(options), options.signal, decode)
+  }
+}
+
+export function routeOf({
+  keyspace,
+  partitionOf,
+}: Pick<QueryRequest, 'keyspace' | 'partitionOf'>): ReadRoute {
+  return { keyspace: keyspace!, ...(partitionOf && { key: keyOfBytes(partitionOf) }) }
+}
+
+function asQuery(query: QueryRequest): WireRequest {
+  return query.partitionOf ? { queryPartition: query } : { query }
+}
+
 /** See `RingKvClient.query`. */
 export function query(
   core: ClientCore,
@@ -122,7 +155,8 @@ export function query(
   options: QueryOptions,
 ): Promise<QueryPage> {
   const limit = pageLimit(options)
-  return readPage(core, queryRequest(core, name, options), { ...options, limit })
+  const request = queryRequest(core, name, options)
+  return readPage(sendNow(core, options), request, options.cursor, limit)
 }
 
 /** See `RingKvClient.queryAll`. */
@@ -137,10 +171,11 @@ export function queryAll(
 
   async function* rowsOf(interruption: Interruption): AsyncGenerator<KeyedEntry, void, undefined> {
     const call = { ...options, signal: interruption.signal }
+    const send = sendNow(core, call)
     const keysRequest = { ...request, keysOnly: true }
     const iteration = new QueryIteration({
-      page: (cursor, rows) => readPage(core, request, { ...call, cursor, limit: rows }),
-      keysPage: (cursor, rows) => readPage(core, keysRequest, { ...call, cursor, limit: rows }),
+      page: (cursor, rows) => readPage(send, request, cursor, rows),
+      keysPage: (cursor, rows) => readPage(send, keysRequest, cursor, rows),
       getMany: (keys, at) => getMany(core, keys, { ...call, at }),
     })
     try {
@@ -167,6 +202,7 @@ export function count(
   core: ClientCore,
   name: IndexName | undefined,
   options: CountOptions & CountPrefixOptions,
+  send = sendNow(core, options),
 ): Promise<number> {
   const limit = checkLimit(options.limit)
   const request = {
@@ -174,12 +210,11 @@ export function count(
     keyspace: core.keyspaceOf(options),
     prefix: boundBytes(options.prefix, 'the prefix'),
     limit: limit === Infinity ? 0 : limit,
-    floor: core.dispatcher.newestWriteTimestamp,
+    ...partitionField(core, options),
   }
-  return core.invoke(
-    { kind: 'read', request: { count: request } },
-    core.deadline(options),
-    options.signal,
+  return send(
+    (time) => ({ [request.partitionOf ? 'countPartition' : 'count']: { ...request, ...time } }),
+    routeOf(request),
     (response) => {
       relayWarning('RINGKV_RANGE_TYPES', response.count?.warning)
       return response.count?.count ?? 0
@@ -187,25 +222,23 @@ export function count(
   )
 }
 
-async function readPage(
-  core: ClientCore,
+export async function readPage(
+  send: SendRead,
   request: QueryRequest,
-  options: QueryOptions & { readonly limit: number },
+  start: QueryOptions['cursor'],
+  rows: number,
 ): Promise<QueryPage> {
   let warning: string | undefined
-  const page = await fillPage(options.limit, options.cursor, (cursor, limit, take) => {
-    // A list must show what this client has just written, even if the gateway's clock is behind.
-    const floor = core.dispatcher.newestWriteTimestamp
-    return core.invoke(
-      { kind: 'read', request: { query: { ...request, cursor, limit, floor } } },
-      core.deadline(options),
-      options.signal,
+  const page = await fillPage(rows, start, (cursor, limit, take) =>
+    send(
+      (time) => asQuery({ ...request, cursor, limit, ...time }),
+      routeOf(request),
       (response) => {
         if (response.query?.warning) warning = response.query.warning
         take(response.query ?? {})
       },
-    )
-  })
+    ),
+  )
   relayWarning('RINGKV_RANGE_TYPES', warning)
   return warning === undefined ? page : { ...page, warning }
 }
@@ -233,10 +266,9 @@ export async function querySnapshot(
   }
   do {
     const limit = request.limit! - rows.length
-    const query = { ...request, cursor, limit, floor, sameSnapshot: true }
-    await core.invoke({ kind: 'read', request: { query } }, core.deadline({}), signal, (response) =>
-      take(response.query!),
-    )
+    const query = asQuery({ ...request, cursor, limit, floor, sameSnapshot: true })
+    const invocation = { kind: 'read', request: query, ...routeOf(request) } as const
+    await core.invoke(invocation, core.deadline({}), signal, (response) => take(response.query!))
   } while (cursor.length > 0 && rows.length < request.limit!)
   return { rows, readAt, hasCurrentOrder }
 }
@@ -253,7 +285,8 @@ export function queryRequest(
   const { keysOnly = false } = options
   if (typeof keysOnly !== 'boolean') throw invalid('keysOnly must be true or false')
   const keyspace = core.keyspaceOf(options)
-  return { ...selection(name, options), keyspace, reverse: isReverse(options), keysOnly }
+  const selected = { ...selection(name, options), ...partitionField(core, options) }
+  return { ...selected, keyspace, reverse: isReverse(options), keysOnly }
 }
 
 function selection({ collection, index }: IndexName, filter: QueryFilter): QueryRequest {
@@ -290,7 +323,7 @@ function encodeFilter(filter: QueryFilter): wire.IndexFilter.$Properties {
   return encoded
 }
 
-function checkLimit(limit: number = Infinity): number {
+export function checkLimit(limit: number = Infinity): number {
   if (limit === Infinity || (Number.isSafeInteger(limit) && limit > 0)) return limit
   throw invalid(`the limit must be an integer above 0, not ${describeTyped(limit)}`)
 }

@@ -99,7 +99,7 @@ function withoutKeysOf(earlier: readonly KeyedEntry[], rows: KeyedEntry[]): Keye
 }
 
 /** `Buffer.from` skips characters that it cannot decode, so the result is encoded again. */
-function bytesOfCursor(cursor: unknown): Buffer {
+export function bytesOfCursor(cursor: unknown): Buffer {
   const bytes = typeof cursor === 'string' ? Buffer.from(cursor, 'base64url') : undefined
   if (bytes !== undefined && bytes.toString('base64url') === cursor) return bytes
   throw invalid(

@@ -1,6 +1,6 @@
 /** What a transaction attempt remembers of its reads, for the commit to validate. */
 import { RingKvError } from '../../../base/errors.ts'
-import { keyBytes } from '../../../base/ids.ts'
+import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { FetchedRow } from './reservation.ts'
 import { pointId, type KeyName } from './wanted-keys.ts'
@@ -38,6 +38,7 @@ export class ValidatedReadSet implements ReadSet {
   private readonly points = new Map<string, Promise<FetchedRow>>()
   /** The `pointId` of each of `keys`. */
   private readonly keyIds = new Set<string>()
+  private readonly rangeIds = new Set<string>()
 
   point(id: string, fetch: () => Promise<FetchedRow>): Promise<FetchedRow> {
     let read = this.points.get(id)
@@ -54,8 +55,12 @@ export class ValidatedReadSet implements ReadSet {
     this.keys.push(readKeyOf(name, timestamp, readAt, keyspaceId))
   }
 
+  /** Every page of a query covers the same range, which the commit needs only once. */
   addRange(range: wire.ReadRange.$Properties): void {
-    this.ranges.push(range)
+    const { keyspace, partitionOf, start, end } = range
+    const id = JSON.stringify([keyspace, ...[partitionOf!, start!, end!].map(keyOfBytes)])
+    if (!this.rangeIds.has(id)) this.ranges.push(range)
+    this.rangeIds.add(id)
   }
 
   /** The next attempt reads at a later timestamp. */

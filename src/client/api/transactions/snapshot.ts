@@ -6,15 +6,15 @@ import { keyBytes } from '../../../base/ids.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
+import type { ReadRoute } from '../reads/query.ts'
 import { fetchedRow, type FetchedRow, type TransactionContext } from './reservation.ts'
 import type { KeyName } from './wanted-keys.ts'
 
 const { CONSISTENCY_SNAPSHOT } = wire.Consistency
 
-/** Sends a read to the leader of a key. */
 type SendRead = <Result>(
   request: WireRequest,
-  name: KeyName,
+  route: ReadRoute,
   decode: (response: WireResponse) => Result,
 ) => Promise<Result>
 
@@ -60,7 +60,7 @@ export class Snapshot {
   /** Reads what is known to be valid only at `at`, such as a page of a scan or a part of a list. */
   async range<Result>(
     requestAt: (time: ReadTime) => WireRequest,
-    name: KeyName,
+    route: ReadRoute,
     decode: (response: WireResponse) => Result,
   ): Promise<Result> {
     this.directRangesLeft--
@@ -68,8 +68,9 @@ export class Snapshot {
     if (this.at === 0) await new Promise<void>(afterMicrotasks)
     if (this.directRangesLeft < 0 && this.source.isValidatedLater) await this.begin()
     return this.inTurn(async () => {
-      const reading = this.source.send(requestAt(this.readTime(true)), name, (response) => {
-        this.at ||= (response.scan ?? response.listRange ?? response.get)?.readAt ?? 0
+      const reading = this.source.send(requestAt(this.readTime(true)), route, (response) => {
+        const { scan, listRange, get, query, count } = response
+        this.at ||= (scan ?? listRange ?? get ?? query ?? count)?.readAt ?? 0
         return decode(response)
       })
       return (await Promise.all([reading, this.finalize()]))[0]

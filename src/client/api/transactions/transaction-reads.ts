@@ -8,6 +8,7 @@ import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
 import { shownKeyspace } from '../../wire/keys.ts'
+import type { ReadRoute, SendRead } from '../reads/query.ts'
 import { decodeListPart, type ListPart } from '../writes/lists.ts'
 import type { AttemptMode } from './attempt-mode.ts'
 import { readKeyOf, type ReadSet } from './read-set.ts'
@@ -23,6 +24,8 @@ import type { Snapshot } from './snapshot.ts'
 import { explicitUses, forUpdate, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 
 type ReadPage = (request: wire.ScanRequest.$Properties) => Promise<wire.ScanResponse.$Properties>
+
+const OLDER_NODE = 'a query or count in a transaction requires RingKV 0.12.0 on every node'
 
 /** Locking reads that start together, and share one request. */
 interface LockBatch {
@@ -111,6 +114,18 @@ export class TransactionReads {
       return result
     })
   }
+
+  /** Reads a page or a count from the snapshot. It adds nothing to the read set. */
+  page: SendRead = (requestAt, route, decode) =>
+    this.onSnapshot(() =>
+      this.snapshot.range(requestAt, route, (response) => {
+        const keyspaceId = (response.scan ?? response.query ?? response.count)?.keyspaceId
+        // Such a node has also ignored the timestamp.
+        if (!keyspaceId) throw new RingKvError('UNIMPLEMENTED', OLDER_NODE)
+        this.sameKeyspace(route.keyspace, keyspaceId)
+        return decode(response)
+      }),
+    )
 
   /** The keys that this attempt has read or tried to lock, for the next attempt to reserve. */
   uses(): KeyUse[] {
@@ -243,11 +258,17 @@ export class TransactionReads {
 
   private async read<Result>(
     request: WireRequest,
-    { keyspace, key }: KeyName,
+    { keyspace, key }: ReadRoute,
     decode: (response: WireResponse) => Result,
   ): Promise<Result> {
     const { core, deadlineMs, signal } = this.context
-    const invocation = { kind: 'read', request, keyspace, key, completes: this.hasRead } as const
+    const invocation = {
+      kind: 'read',
+      request,
+      keyspace,
+      ...(key && { key }),
+      completes: this.hasRead,
+    } as const
     try {
       const result = await core.invoke(invocation, deadlineMs, signal, decode)
       this.hasRead = true

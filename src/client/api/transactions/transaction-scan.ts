@@ -26,7 +26,17 @@ const NO_RULE =
   "the transaction's own writes: upgrade the server"
 
 type Page = wire.ScanResponse.$Properties
-type Options = Pick<ScanOptions, 'prefix' | 'start' | 'end' | 'partitionOf' | 'limit' | 'reverse'>
+export type RangeOptions = Pick<
+  ScanOptions,
+  'keyspace' | 'prefix' | 'start' | 'end' | 'partitionOf' | 'limit' | 'reverse' | 'keysOnly'
+>
+
+export interface ScannedRange {
+  /** Those that the transaction has written have the timestamp 0, and always their values. */
+  readonly rows: KeyedEntry[]
+  /** For the commit to validate. */
+  readonly range: wire.ReadRange.$Properties
+}
 
 /** The transaction's view of the scanned keyspace. */
 interface Source {
@@ -49,7 +59,7 @@ interface Range {
 }
 
 /** @throws `KEY_INVALID` unless `partitionOf` or a tag in the bounds selects a partition. */
-export function partitionKeyOf(options: Options | null | undefined): Key {
+export function partitionKeyOf(options: RangeOptions | null | undefined): Key {
   if (options?.partitionOf !== undefined) return toKey(options.partitionOf, 'partitionOf')
   const { start, end } = boundsOf(options ?? {})
   const prefix = sharedPrefix({ start: keyBytes(start), end: keyBytes(end) })
@@ -75,17 +85,17 @@ function checkPartition(range: Range, { partition }: Page, isEmpty: boolean): vo
   warnOfPartition(bounds, rule, isEmpty)
 }
 
-/** Returns the rows, and the range for the commit to validate. */
 export async function scanInTransaction(
   partitionKey: Key,
-  options: Options,
+  options: RangeOptions,
   source: Source,
-): Promise<{ readonly rows: KeyedEntry[]; readonly range: wire.ReadRange.$Properties }> {
+): Promise<ScannedRange> {
   const range = { partitionKey, ...boundsOf(options), reverse: isReverse(options) }
   const limit = limitOf(options, Math.min(source.rowsMax, Number.MAX_SAFE_INTEGER))
   // Each own write may hide one stored row, but only deletions do.
   const pageRows = Math.min(limit + source.writtenKeys(range).length, PAGE_ROWS_MAX)
-  const request = { ...encodeRange(range), reverse: range.reverse, limit: pageRows }
+  const { keysOnly = false } = options
+  const request = { ...encodeRange(range), reverse: range.reverse, keysOnly, limit: pageRows }
   const first = await source.readPage({
     ...request,
     limit: Math.min(pageRows, limit + SPARE_ROWS_MAX),
@@ -200,7 +210,7 @@ function encodeRange({
   return { partitionOf: keyBytes(partitionKey), start: keyBytes(start), end: keyBytes(end) }
 }
 
-function limitOf({ limit }: Options, max: number): number {
+function limitOf({ limit }: RangeOptions, max: number): number {
   if (limit === undefined) return Infinity
   checkNumber('the limit of a scan in a transaction', limit)
   if (Number.isInteger(limit) && limit > 0 && limit <= max) return limit

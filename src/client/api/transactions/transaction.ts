@@ -29,6 +29,7 @@ import {
   type ListPositions,
   type PopEnd,
 } from '../options/list-options.ts'
+import type { SendRead } from '../reads/query.ts'
 import { lengthIn, popIn, rangeIn, type ListHost } from './transaction-lists.ts'
 import { encodeOperation, type AnyWriteOperation } from '../writes/operations.ts'
 import {
@@ -41,7 +42,12 @@ import {
 import { Overlay, type BufferedWrite } from './overlay.ts'
 import type { FetchedRow } from './reservation.ts'
 import type { TransactionCalls } from './transaction-calls.ts'
-import { partitionKeyOf, scanInTransaction } from './transaction-scan.ts'
+import {
+  partitionKeyOf,
+  scanInTransaction,
+  type RangeOptions,
+  type ScannedRange,
+} from './transaction-scan.ts'
 import type { TransactionReads } from './transaction-reads.ts'
 import { pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 import { WrittenKeys } from './written-keys.ts'
@@ -260,17 +266,7 @@ export class Transaction {
     return this.call(async () => {
       // The copy is an object even if a JavaScript caller passes no options.
       SCAN_KEYS.require(withoutCallOptions({ ...options }))
-      const key = partitionKeyOf(options)
-      const keyspace = this.core.keyspaceOf(options)
-      const { rows } = await this.reads.scan({ keyspace, key }, (readPage) =>
-        scanInTransaction(key, options, {
-          readPage,
-          rowsMax: this.reads.readSet.rangeRowsMax,
-          writtenKeys: (range) => this.writtenKeys.inside(keyspace, range),
-          get: async (written) => (await this.find({ keyspace, key: written })).entry,
-        }),
-      )
-      return rows
+      return (await this.scanning(options)).rows
     })
   }
 
@@ -350,6 +346,20 @@ export class Transaction {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('step', step())
   }
 
+  /** @internal The most stored rows that a scan may pass; `Infinity` = nothing is validated. */
+  get rangeRowsMax(): number {
+    return this.reads.readSet.rangeRowsMax
+  }
+
+  /** @internal Like `scan`, but may leave out the stored values. */
+  scanRange(options: RangeOptions): Promise<ScannedRange> {
+    return this.call(() => this.scanning(options))
+  }
+
+  /** @internal Reads stored rows from the snapshot. The commit does not validate them. */
+  readonly readStored: SendRead = (requestAt, route, decode) =>
+    this.call(() => this.reads.page(requestAt, route, decode))
+
   /** @internal The same object for all attempts of one call of `transact`. */
   get origin(): object {
     return this.reads.context
@@ -413,6 +423,19 @@ export class Transaction {
 
   private call<Result>(read: () => Promise<Result>): Promise<Result> {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
+  }
+
+  private async scanning(options: RangeOptions): Promise<ScannedRange> {
+    const key = partitionKeyOf(options)
+    const keyspace = this.core.keyspaceOf(options)
+    return this.reads.scan({ keyspace, key }, (readPage) =>
+      scanInTransaction(key, options, {
+        readPage,
+        rowsMax: this.rangeRowsMax,
+        writtenKeys: (range) => this.writtenKeys.inside(keyspace, range),
+        get: async (written) => (await this.find({ keyspace, key: written })).entry,
+      }),
+    )
   }
 
   private async entry(key: KeyInput, options: TransactionRead): Promise<Entry | undefined> {

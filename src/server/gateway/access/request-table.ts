@@ -44,6 +44,16 @@ const SINGLE_KEY = Object.fromEntries(
   ]),
 ) as Record<(typeof OPERATIONS)[keyof typeof OPERATIONS]['request'], RequestSpec<KeyRef>>
 
+const QUERY = { metric: 'query', firstKey: ownKey, authorize: checkQuery } as const
+const COUNT: RequestSpec<wire.CountRequest.$Properties> = {
+  metric: 'count',
+  firstKey: ownKey,
+  authorize: (authorizer, count, names) => {
+    if (count.collection) checkQuery(authorizer, count, names)
+    else authorizer.range('read', count)
+  },
+}
+
 export const REQUESTS: {
   readonly [Body in RequestBody]: RequestSpec<NonNullable<wire.Request[Body]>>
 } = {
@@ -62,15 +72,10 @@ export const REQUESTS: {
     firstKey: ownKey,
     authorize: checkScan,
   },
-  query: { metric: 'query', firstKey: ownKey, authorize: checkQuery },
-  count: {
-    metric: 'count',
-    firstKey: ownKey,
-    authorize: (authorizer, count, names) => {
-      if (count.collection) checkQuery(authorizer, count, names)
-      else authorizer.range('read', count)
-    },
-  },
+  query: QUERY,
+  count: COUNT,
+  queryPartition: QUERY,
+  countPartition: COUNT,
   watch: {
     metric: 'watch',
     firstKey: ownKey,

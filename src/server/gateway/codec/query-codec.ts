@@ -4,13 +4,14 @@
  */
 import type { Collection, FieldType, Index } from '../../../base/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { endOfPrefix, keyOfText, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { endOfPrefix, timestamp, type Timestamp } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   bytesOf,
   DEFAULT_KEYSPACE_NAME,
   keyspaceOf,
   NotInMap,
+  optionalKeyOf,
   type KeyspaceRef,
   type RequestContext,
 } from '../../../net/wire/request-context.ts'
@@ -25,14 +26,14 @@ import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { describePointer, pathOf } from '../../../versions/json/text.ts'
 import type { Authorizer } from '../access/authorizer.ts'
-import { decodeKeyCursor, type CursorScope } from './key-cursor.ts'
-import { decodeScan, SCAN_ROWS_MAX, type ScanPage } from './read-codec.ts'
+import { decodeKeyCursor, queryScope } from '../../../net/wire/key-cursor.ts'
+import { decodeScan, partitionFields, SCAN_ROWS_MAX, type ScanPage } from './read-codec.ts'
 
 type QueryRequest = wire.QueryRequest.$Properties
 type Filter = wire.IndexFilter.$Properties
 
 export interface QueryPage {
-  /** Its timestamp is not chosen yet. */
+  /** Its timestamp is 0, unless the request has one. */
   readonly page: ScanPage
   /** The minimum read timestamp. */
   readonly floor: Timestamp
@@ -70,22 +71,21 @@ export function decodeQuery(
   const filter = decodeFilter(context, request.filter ?? {}, index, indexTitle)
   const query = { prefix, fields: index.fields, types: index.types, ...filter }
   const reverse = request.reverse ?? false
-  const bounds = identityOf(query)
-  const cursorScope: CursorScope = { kind: 'query', clusterId, keyspace, reverse, bounds }
+  const named = optionalKeyOf(context, request.partitionOf)
+  const cursorScope = queryScope({ clusterId, keyspace, reverse }, query, named)
   const bytes = bytesOf(request.cursor)
   const cursor = bytes.length > 0 ? decodeKeyCursor(cursorScope, bytes) : undefined
   const page: ScanPage = {
     keyspace,
     rule,
-    token: undefined,
-    isOfPartition: () => true,
+    ...partitionFields(keyspace, rule, named || undefined),
     start: prefix,
     end: endOfPrefix(prefix),
     cursorScope,
     isResumed: cursor !== undefined,
     after: undefined,
     until: undefined,
-    at: timestamp(0),
+    at: timestamp(request.at ?? 0),
     limit: Math.min(request.limit || QUERY_ROWS_DEFAULT, SCAN_ROWS_MAX),
     keysOnly: request.keysOnly ?? false,
     reverse,
@@ -112,9 +112,13 @@ export function decodeCount(
     filter = null,
     prefix = null,
     floor = 0,
+    partitionOf = null,
+    at = 0,
   } = request
   const rows = {
     keyspace,
+    partitionOf,
+    at,
     keysOnly: true,
     limit: Math.min(request.limit || Infinity, COUNT_ROWS),
   }
@@ -240,19 +244,4 @@ export function canonicalValue(name: string, text: string): string {
 
 function isSet(text: string | null | undefined): boolean {
   return text !== null && text !== undefined
-}
-
-/** What a cursor must agree on. No value is empty, so different queries have different lists. */
-function identityOf({
-  prefix,
-  fields,
-  types,
-  equals,
-  lower,
-  upper,
-  startsWith,
-}: IndexQuery): string[] {
-  const bounds = [lower, upper].map((bound) => (bound ? `${+bound.inclusive}${bound.value}` : ''))
-  const typed = fields.map((field, at) => keyOfText((types?.[at] ?? '') + field))
-  return [prefix, ...typed, '', ...equals, ...bounds, startsWith ?? '']
 }

@@ -21,7 +21,12 @@ import {
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import type { IndexQuery } from '../../../versions/indexes/types.ts'
-import { decodeKeyCursor, KEY_CURSOR_VERSION, type CursorScope } from './key-cursor.ts'
+import {
+  decodeKeyCursor,
+  KEY_CURSOR_VERSION,
+  scanScope,
+  type CursorScope,
+} from '../../../net/wire/key-cursor.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { BATCH_MAX } from '../../../net/wire/request-bounds.ts'
 import {
@@ -73,6 +78,10 @@ export interface ScanPage {
   readonly query?: IndexQuery | undefined
   /** Names that index in errors. */
   readonly indexTitle?: string
+  /** For a query of one partition or at a given timestamp; see `OrderedRead`. */
+  readonly mayWalk?: boolean
+  /** The least timestamp that the first shard may choose. */
+  readonly floor?: Timestamp
 }
 
 export interface ScanPosition {
@@ -130,13 +139,7 @@ export function decodeScan(
   const reverse = request.reverse ?? false
   const hasAfter = optionalKeyOf(context, request.after) !== ''
   const isKeyOrder = request.keyOrder === true || hasAfter || (reverse && named === '')
-  const cursorScope: CursorScope = {
-    kind: 'scan',
-    clusterId,
-    keyspace,
-    reverse,
-    bounds: [...bounds, named],
-  }
+  const cursorScope = scanScope({ clusterId, keyspace, reverse }, bounds, named)
   const cursor = bytesOf(request.cursor)
   const keyCursor =
     isKeyOrder && cursor.length > 0 ? decodeKeyCursor(cursorScope, cursor) : undefined
@@ -146,15 +149,13 @@ export function decodeScan(
     throw invalid(`the cursor continues the snapshot at ${keyCursor.at}: omit the read timestamp`)
   }
   const partition = named === '' ? impliedPartition(bounds[0]!, keyspace, rule, ringCursor) : named
-  const partitionText = partition === undefined ? undefined : partitionOf(partition, rule)
   const range = scanBounds(request)
   const wanted = request.limit ?? 0
   return {
     keyspace,
     rule,
     reverse,
-    token: partition === undefined ? undefined : tokenOf(keyspace, partition, rule),
-    isOfPartition: (key) => partitionText === undefined || partitionOf(key, rule) === partitionText,
+    ...partitionFields(keyspace, rule, partition),
     ...(keyCursor === undefined ? range : rangeAfterKey(range, keyCursor.key, reverse)),
     cursorScope: isKeyOrder ? cursorScope : undefined,
     isResumed: cursor.length > 0,
@@ -164,6 +165,20 @@ export function decodeScan(
     limit: Math.min(wanted === 0 ? SCAN_ROWS_DEFAULT : wanted, SCAN_ROWS_MAX),
     keysOnly: request.keysOnly ?? false,
     anyReplica: false,
+  }
+}
+
+/** @param member a key of the partition; undefined = all partitions */
+export function partitionFields(
+  keyspace: KeyspaceId,
+  rule: PartitionRule,
+  member: Key | undefined,
+): Pick<ScanPage, 'token' | 'isOfPartition'> {
+  if (member === undefined) return { token: undefined, isOfPartition: () => true }
+  const partition = partitionOf(member, rule)
+  return {
+    token: tokenOf(keyspace, member, rule),
+    isOfPartition: (key) => partitionOf(key, rule) === partition,
   }
 }
 

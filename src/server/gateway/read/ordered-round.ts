@@ -123,7 +123,7 @@ export class OrderedRound {
 
   private readIndex(group: Group, attempt: number): void {
     const { rest, tokens, growth, merge } = this.plan
-    const { keyspace, at, keysOnly, reverse, anyReplica } = this.reads.page
+    const { keyspace, at, keysOnly, reverse, anyReplica, mayWalk, isOfPartition } = this.reads.page
     const ranges = joinRanges(group.ranges)
     // Hashing spreads the rows binomially, so three standard deviations nearly always suffice.
     const share = (merge.limit * tokenCount(ranges)) / tokenCount(tokens)
@@ -131,12 +131,21 @@ export class OrderedRound {
     const maxBytes = Math.ceil((merge.maxBytes * limit) / merge.limit)
     const scan = { keyspace, at, ...rest, limit, maxBytes, keysOnly, reverse, anyReplica }
     const { currentAt } = this.reads.timestamp
-    const read = { kind: 'ordered' as const, ...scan, currentAt, ranges, shards: group.shards }
+    const read = {
+      kind: 'ordered' as const,
+      ...scan,
+      currentAt,
+      mayWalk,
+      ranges,
+      shards: group.shards,
+    }
     this.reads.read(ranges[0]!.start, read, (reply) => {
       if (reply instanceof RingKvError) this.reads.fail(reply)
       else if (currentAt && hasExpired(reply.rows, currentAt)) this.reads.abandonTimestamp()
+      else if (!this.reads.adoptTimestamp(reply.readAt)) return
       else if (reply.isIndexed) {
-        merge.add(reply.covered, placedRows(reply), reply.completeTo)
+        const rows = placedRows(reply).filter(({ key }) => isOfPartition(key))
+        merge.add(reply.covered, rows, reply.completeTo)
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
       } else if (rest.query !== undefined) this.awaitIndex(ranges, reply, attempt)
       else this.unindexed.push(...group.ranges)

@@ -6,14 +6,14 @@
  * rounds ask the nodes that have more rows for twice as many. After a few rounds, or half of the
  * request's time, a page is returned as it is. A count drops the rows of each round, and goes on.
  */
-import { TOKEN_END, type Key } from '../../../base/ids.ts'
-import { encodeKeyCursor } from '../codec/key-cursor.ts'
-import { encodeRow } from '../codec/read-codec.ts'
+import { RingKvError } from '../../../base/errors.ts'
+import { keyBytes, TOKEN_END, type Key, type Position } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { encodeKeyCursor, isLong, shortened } from '../../../net/wire/key-cursor.ts'
+import { encodeRow, type ScanPage } from '../codec/read-codec.ts'
 import { rangeAfterKey } from '../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
-import { IndexLayout, ROW_FIELD_BYTES } from '../../../versions/indexes/index-layout.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
-import type { IndexQuery } from '../../../versions/indexes/types.ts'
 import { OrderedMerge } from './ordered-merge.ts'
 import { OrderedRound, type Remainder } from './ordered-round.ts'
 import { otherTypeWarning } from './other-types.ts'
@@ -22,8 +22,6 @@ import { PAGE_BYTES } from './scan-cursors.ts'
 
 /** Bounds the work of a page: in each round, a node passes up to 10,000 deleted keys. */
 const ROUNDS_MAX = 4
-/** A longer position is shortened for the cursor, which should fit a URL. */
-const CURSOR_POSITION_BYTES = 2 * ROW_FIELD_BYTES
 
 interface Consumer {
   /** The rows of earlier rounds that are still in memory. */
@@ -39,6 +37,7 @@ interface Consumer {
 /** The page must have a timestamp and `cursorScope`. */
 export function readOrderedPage(reads: PageReads): void {
   const { reverse, keyspace, limit, query, cursorScope } = reads.page
+  const index = queriedIndex(reads.page)
   const held: ReadRow[] = []
   let bytes = 0
   let rounds = 0
@@ -68,26 +67,26 @@ export function readOrderedPage(reads: PageReads): void {
       const { at } = reads.page
       const isLegacy = query?.isLegacy
       const cursor = key === undefined ? null : encodeKeyCursor(cursorScope!, { key, at, isLegacy })
-      const page = { rows: held.map(encodeRow), cursor, readAt: at }
+      const page = { rows: held.map(encodeRow), cursor, readAt: at, keyspaceId: keyspace }
       if (query !== undefined)
         reads.respond({
-          query: { ...page, currentOrder: !isLegacy, warning: otherTypeWarning(reads.page, held) },
+          query: {
+            ...page,
+            index,
+            currentOrder: !isLegacy,
+            warning: otherTypeWarning(reads.page, held),
+          },
         })
-      else reads.respond({ scan: { ...page, keyspaceId: keyspace, reverse, keyOrder: true } })
+      else reads.respond({ scan: { ...page, reverse, keyOrder: true } })
     },
   })
 }
 
-function isLong(query: IndexQuery, position = ''): boolean {
-  if (position.length <= CURSOR_POSITION_BYTES) return false
-  return new IndexLayout(query).truncatedPartOf(position) !== undefined
-}
-
-/** A start of `position` that `next` does not have. A query resumes beyond all that start so. */
-function shortened(position: Key, next: Key): Key {
-  let shared = 0
-  while (shared < position.length && position[shared] === next[shared]) shared++
-  return position.slice(0, Math.max(shared + 1, CURSOR_POSITION_BYTES)) as Key
+/** Only a transaction needs it, and that gives a partition and a timestamp. */
+function queriedIndex({ query, token, at }: ScanPage): wire.QueriedIndex.$Properties | null {
+  if (query === undefined || token === undefined || at === 0) return null
+  const types = query.types?.map((type) => type ?? '') ?? []
+  return { prefix: keyBytes(query.prefix), fields: [...query.fields], types }
 }
 
 /** Counts the rows of the page and of all that follow it, up to `limit`. */
@@ -107,8 +106,31 @@ export function countOrdered(reads: PageReads, limit: number): void {
       if (hasMore && reads.timestamp.currentAt) reads.abandonTimestamp()
       return hasMore
     },
-    end: () => reads.respond({ count: { count, readAt: reads.page.at, warning } }),
+    end: () => respondWithCount(reads, count, warning),
   })
+}
+
+/** Counts keys by scanning their partition, since the key index mixes it with all others. */
+export function countPartition(reads: PageReads, limit: number): void {
+  const { keyspace, token, start, end, isOfPartition } = reads.page
+  const scan = { kind: 'scan', keyspace, token, start, end, keysOnly: true } as const
+  const readAfter = (after: Position | undefined, before: number): void => {
+    const rows = { limit: Math.min(reads.page.limit, limit - before), maxBytes: PAGE_BYTES }
+    reads.read(token!, { ...scan, ...rows, after, at: reads.page.at }, (reply) => {
+      if (reply instanceof RingKvError) reads.fail(reply)
+      else if (reads.adoptTimestamp(reply.readAt)) {
+        const count = before + reply.rows.filter(({ key }) => isOfPartition(key)).length
+        if (reply.next === undefined || count === limit) respondWithCount(reads, count, null)
+        else readAfter(reply.next, count)
+      }
+    })
+  }
+  reads.whenRoomFor(1, () => readAfter(undefined, 0))
+}
+
+function respondWithCount(reads: PageReads, count: number, warning: string | null): void {
+  const { at: readAt, keyspace: keyspaceId } = reads.page
+  reads.respond({ count: { count, readAt, keyspaceId, warning } })
 }
 
 function readRounds(reads: PageReads, consumer: Consumer): void {

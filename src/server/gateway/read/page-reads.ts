@@ -3,6 +3,7 @@
  * response or its caller is gone.
  */
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import type { Timestamp } from '../../../base/ids.ts'
 import { currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -140,6 +141,19 @@ export class PageReads {
     const again = (): void => run(new PageReads(context, from, request, page, run, this))
     if (pauseMs === 0) again()
     else context.router.options.scheduler.after(pauseMs, again)
+  }
+
+  /**
+   * Keeps the timestamp that the page's only shard has chosen. Returns false if that is below the
+   * floor, at which the page then starts again.
+   */
+  adoptTimestamp(readAt: Timestamp): boolean {
+    const { page } = this
+    if (page.at !== 0) return true
+    const { floor = readAt } = page
+    if (readAt < floor) this.restartAs({ ...page, at: floor })
+    else this.page = { ...page, at: readAt }
+    return !this.isFinished
   }
 
   /** Starts the page again at a later timestamp, if it may have one. */

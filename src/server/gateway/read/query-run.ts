@@ -27,7 +27,7 @@ const NO_TURN =
 export class QueryRuns {
   readonly timestamps: QueryTimestamps
   private readonly context: GatewayContext
-  /** By collection. */
+  /** By collection and partition. */
   private readonly turns: Turns<string>
 
   constructor(context: GatewayContext) {
@@ -40,9 +40,9 @@ export class QueryRuns {
     })
   }
 
-  /** A count without an index needs none. */
-  turnOf({ keyspace, query }: ScanPage): Turn | undefined {
-    return query && this.turns.turnOf(`${keyspace}/${query.prefix}`)
+  /** A count without an index needs none. A partition must not wait for shards that are down. */
+  turnOf({ keyspace, token, query }: ScanPage): Turn | undefined {
+    return query && this.turns.turnOf(`${keyspace}/${token}/${query.prefix}`)
   }
 
   /** A prompt page lets one more run at once, as far as there is demand, and a slow one fewer. */

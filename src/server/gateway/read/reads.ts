@@ -2,7 +2,7 @@
  * The gateway's handlers for point reads, batch reads, scans, queries and counts. They decode the
  * request and choose its read timestamp.
  */
-import { RingKvError } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
@@ -20,9 +20,9 @@ import { inFormat } from '../../../versions/indexes/index-query.ts'
 import type { Authorizer } from '../access/authorizer.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { chooseReadTimestamp, currentTimestamp, isStrict } from './read-timestamp.ts'
-import { countOrdered, readOrderedPage } from './ordered-scan.ts'
+import { countOrdered, countPartition, readOrderedPage } from './ordered-scan.ts'
 import { PageReads } from './page-reads.ts'
-import { OwnTimestamp } from './page-timestamp.ts'
+import { GIVEN_TIMESTAMP, OwnTimestamp } from './page-timestamp.ts'
 import { QueryRuns, whenDue } from './query-run.ts'
 import { readSnapshot, type Snapshot } from './read-snapshot.ts'
 import { ScanCoordinator } from './scan-coordinator.ts'
@@ -114,6 +114,7 @@ export class GatewayReads {
   query(from: Requester, request: wire.Request, body: wire.QueryRequest.$Properties): void {
     const { cluster, options } = this.context
     requireFeature(cluster.view, 'collections', 'a query')
+    this.checkPartition(request, body)
     const page = decodeQuery(cluster, body, options.clusterId, this.authorizerOf(from))
     this.readNow(from, request, page, readOrderedPage)
   }
@@ -121,9 +122,23 @@ export class GatewayReads {
   count(from: Requester, request: wire.Request, body: wire.CountRequest.$Properties): void {
     const { cluster } = this.context
     requireFeature(cluster.view, body.collection ? 'collections' : 'keyIndex', 'a count')
+    this.checkPartition(request, body)
     const limit = body.limit || Infinity
     const page = decodeCount(cluster, body, this.authorizerOf(from))
-    this.readNow(from, request, page, (reads) => countOrdered(reads, limit))
+    const count = request.countPartition && !page.page.query ? countPartition : countOrdered
+    this.readNow(from, request, page, (reads) => count(reads, limit))
+  }
+
+  /** A partition has its own kinds of requests, because an older node would ignore a new field. */
+  private checkPartition(
+    request: wire.Request,
+    { partitionOf, at }: Pick<wire.QueryRequest.$Properties, 'partitionOf' | 'at'>,
+  ): void {
+    if (isOfPartition(request) !== Boolean(partitionOf?.length))
+      throw invalid('QueryPartition and CountPartition need partition_of, and only they take it')
+    const what = at ? 'a query or count in a transaction' : 'a query or count of one partition'
+    if (at || partitionOf?.length)
+      requireFeature(this.context.cluster.view, 'partitionQueries', what)
   }
 
   private authorizerOf({ identity }: Requester): Authorizer | undefined {
@@ -138,18 +153,21 @@ export class GatewayReads {
     run: (reads: PageReads) => void,
   ): void {
     const { context } = this
-    const at = currentTimestamp(context, floor)
     const isLegacy = !hasFeature(context.cluster.view, 'typedIndexes')
     // A cursor that cannot be converted continues in its own format.
     const query = page.query && (inFormat(page.query, isLegacy) ?? page.query)
-    const current = { ...page, at, query }
-    if (request.query?.sameSnapshot === true && page.isResumed) {
+    const mayWalk = page.at !== 0 || isOfPartition(request)
+    if (mayWalk) context.checkReadTime(page.at || floor)
+    const at = mayWalk ? page.at : currentTimestamp(context, floor)
+    const current = { ...page, at, query, mayWalk, floor }
+    const asQuery = request.query ?? request.queryPartition
+    if (asQuery?.sameSnapshot === true && page.isResumed && page.at === 0) {
       run(new PageReads(context, from, request, { ...current, at: floor }, run))
       return
     }
-    const runs = this.runs[request.count ? 'count' : 'query']
+    const runs = this.runs[asQuery ? 'query' : 'count']
     const shared = {
-      timestamp: new OwnTimestamp(runs.timestamps, at, floor),
+      timestamp: mayWalk ? GIVEN_TIMESTAMP : new OwnTimestamp(runs.timestamps, at, floor),
       turn: runs.turnOf(page),
     }
     const reads = new PageReads(context, from, request, current, run, shared)
@@ -177,6 +195,10 @@ export class GatewayReads {
         : [page.token]
     return { ...page, at: chooseReadTimestamp(context, body, tokens), anyReplica: true }
   }
+}
+
+function isOfPartition({ body }: wire.Request): boolean {
+  return body === 'queryPartition' || body === 'countPartition'
 }
 
 function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {

@@ -22,7 +22,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
-import { encodeKeyCursor } from '../codec/key-cursor.ts'
+import { encodeKeyCursor } from '../../../net/wire/key-cursor.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {

@@ -59,6 +59,8 @@ export const METHODS = {
   ScanPage: ['scan', 'scan'],
   Query: ['query', 'query'],
   Count: ['count', 'count'],
+  QueryPartition: ['queryPartition', 'query'],
+  CountPartition: ['countPartition', 'count'],
   ListLength: ['listLength', 'listRange'],
   ListRange: ['listRange', 'listRange'],
   ListWait: ['listWait', 'listWait'],

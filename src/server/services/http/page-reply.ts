@@ -22,7 +22,7 @@ interface PageParameters {
 /** The gateway may return fewer rows than it is asked for, so a page can take several requests. */
 export async function pageReply(
   exchange: Exchange,
-  kind: 'scan' | 'query',
+  kind: 'scan' | 'query' | 'queryPartition',
   request: wire.ScanRequest.$Properties | wire.QueryRequest.$Properties,
   { limit = PAGE_ROWS_DEFAULT, cursor: start = '' }: PageParameters,
   filter?: FilterReader,
@@ -38,7 +38,7 @@ export async function pageReply(
       kind,
       { ...request, cursor, limit: limit - rows.length },
       (response) => {
-        const page = response[kind]!
+        const page = (response.scan ?? response.query)!
         for (const row of page.rows ?? []) {
           const text = jsonText(rowOf(request.keysOnly === true ? { ...row, value: null } : row))
           rows.push(new RawJson(text))

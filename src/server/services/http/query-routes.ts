@@ -7,7 +7,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { canonicalValue } from '../../gateway/codec/query-codec.ts'
-import { prefixOf } from './collection-prefix.ts'
+import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { pageReply } from './page-reply.ts'
 import { JSON_TYPE, jsonReply, warningsOf } from './replies.ts'
@@ -27,12 +27,14 @@ export const queryRoute: Route<z.infer<typeof indexQuery>> = {
   query: indexQuery,
   headers: [],
   response: { [JSON_TYPE]: responses.queryPage },
-  handle: async ({ exchange, keyspace, query }) => {
+  handle: async (call) => {
+    const { exchange, keyspace, query } = call
+    const partitionOf = partitionKeyOf(call)
     const { reverse = false, keysOnly = false } = query
     const reader = readerOf(exchange, keyspace, query)
     const selection = await exchange.sliced(selectionOf(query, reader))
-    const request = { keyspace, ...selection, reverse, keysOnly }
-    return pageReply(exchange, 'query', request, query, reader)
+    const request = { keyspace, ...selection, partitionOf, reverse, keysOnly }
+    return pageReply(exchange, partitionOf ? 'queryPartition' : 'query', request, query, reader)
   },
 }
 
@@ -54,8 +56,9 @@ export const countRoute: Route<CountQuery> = {
       query.index === undefined && !selection.filter
         ? { collection: '', prefix: await prefixOf(call) }
         : { prefix: bytesOfParameter(prefix) }
-    const request = { keyspace, ...selection, ...keys, limit }
-    return exchange.ask('count', request, ({ count }) =>
+    const partitionOf = partitionKeyOf(call)
+    const request = { keyspace, ...selection, ...keys, partitionOf, limit }
+    return exchange.ask(partitionOf ? 'countPartition' : 'count', request, ({ count }) =>
       jsonReply({
         count: count!.count ?? 0,
         readAt: count!.readAt ?? 0,

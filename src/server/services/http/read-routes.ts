@@ -4,7 +4,7 @@ import { invalid } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import { prefixOf } from './collection-prefix.ts'
+import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import { bodyOfValue, BYTES_TYPE, NOTATION_TYPE, TEXT_TYPE } from './media-types.ts'
 import { opaqueText } from './notation.ts'
 import { pageReply } from './page-reply.ts'
@@ -169,7 +169,7 @@ async function scan(request: ApiRequest<ScanQuery>): Promise<Reply> {
     start: bytesOfParameter(query.start),
     end: bytesOfParameter(query.end),
     after: bytesOfParameter(query.after),
-    partitionOf: bytesOfParameter(query.partitionOf),
+    partitionOf: partitionKeyOf(request),
   }
   return pageReply(exchange, 'scan', range, query)
 }

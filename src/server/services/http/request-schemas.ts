@@ -60,6 +60,7 @@ export const KEY_PARAMETERS: ReadonlySet<string> = new Set([
   'end',
   'after',
   'partitionOf',
+  'partition',
 ])
 
 const digits = (schema: z.ZodNumber) =>
@@ -106,12 +107,15 @@ const readParameters = {
   ),
 }
 
+const partition = text('Only the keys with this tag, such as ada for {ada}. Asks one shard.', 1)
+
 const rangeParameters = {
   collection: text('In place of a prefix: only the keys of this collection.', 1),
   prefix: text('Only keys with this prefix.'),
   start: text('Only keys from this one on.'),
   end: text('Only keys below this one.'),
   partitionOf: text('Only the partition of this key.', 1),
+  partition,
 }
 
 const IF_EXISTS = 'Fail with NOT_FOUND if the key has no value, instead of patching {}.'
@@ -140,6 +144,7 @@ const filterParameters = {
   lt: text('As JSON, or as text if it has a type: the exclusive upper bound of the next field.'),
   lte: text('As JSON, or as text if it has a type: the inclusive upper bound of the next field.'),
   startsWith: text('As plain text: a prefix of the next field, which is a string.'),
+  partition,
   minTimestamp: readParameters.minTimestamp,
 }
 
@@ -150,7 +155,9 @@ export const indexQuery = plainQuery.extend({
   reverse: flag('Descending order.'),
   keysOnly: scanQuery.shape.keysOnly,
   limit: scanQuery.shape.limit,
-  cursor: text('From the previous page. Repeat the index, the filter and the order of that page.'),
+  cursor: text(
+    'From the previous page. Repeat the index, filter, partition and order of that page.',
+  ),
 })
 
 export const countQuery = plainQuery.extend({

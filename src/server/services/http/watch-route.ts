@@ -12,7 +12,7 @@ import {
   type Polled,
 } from '../../../net/wire/synced-watch.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
-import { prefixOf } from './collection-prefix.ts'
+import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { jsonText } from './json-writer.ts'
 import { EVENTS_TYPE } from './media-types.ts'
@@ -155,7 +155,8 @@ function changeOf(row: wire.Row.$Properties): Change {
   return { keyBytes: row.key!, timestamp: data.timestamp, data }
 }
 
-function watchRequestOf({ keyspace, query, headers }: ApiRequest<WatchQuery>): WatchRequest {
+function watchRequestOf(request: ApiRequest<WatchQuery>): WatchRequest {
+  const { keyspace, query, headers } = request
   if (query.token !== undefined && query.from !== undefined)
     throw invalid('send from or token, not both')
   if (query.initial === true) checkInitial(query)
@@ -165,7 +166,7 @@ function watchRequestOf({ keyspace, query, headers }: ApiRequest<WatchQuery>): W
     key: bytesOfParameter(query.key),
     start: bytesOfParameter(query.start),
     end: bytesOfParameter(query.end),
-    partitionOf: bytesOfParameter(query.partitionOf),
+    partitionOf: partitionKeyOf(request),
     progressIntervalMs: query.progressIntervalMs ?? 0,
     ...(token === undefined
       ? { from: query.from ?? 0 }
@@ -181,7 +182,8 @@ function checkInitial({
   prefix,
   start,
   end,
-  partitionOf,
+  partition,
+  partitionOf = partition,
 }: WatchQuery): void {
   if (from !== undefined) throw invalid('with initial, a watch starts now: omit from')
   if ([key, collection ?? prefix, start || end].filter(Boolean).length > 1)

@@ -44,15 +44,17 @@ export function serveOrdered(
   local: LocalReplicas,
   routed: KvReplica,
   call: ReadCall,
-  read: OrderedRead,
+  requested: OrderedRead,
 ): void {
+  let read = requested
   const scope = currentScope()
   const { environment } = routed
   const { expired } = environment.keyIndex.fields
   // An earlier timestamp can be reused for minutes, and must not hold back deletions.
-  const { currentAt = read.at } = read
-  if (read.query !== undefined) expired.keepFor(currentAt, environment.monotonic.monotonicMs())
-  const others = read.shards.flatMap((shard) => local.replica(shard) ?? [])
+  if (read.query !== undefined && read.at !== 0)
+    expired.keepFor(read.currentAt ?? read.at, environment.monotonic.monotonicMs())
+  // Only one replica can choose the timestamp.
+  const others = read.at === 0 ? [] : read.shards.flatMap((shard) => local.replica(shard) ?? [])
   const replicas = new Set([routed, ...others])
   const stable: KvReplica[] = []
   let waiting = replicas.size
@@ -78,7 +80,8 @@ export function serveOrdered(
     if (readsRows && !admitRead(call, environment, isolated, readPage)) return
     const index = query && keyIndex.fields.find({ keyspace, ...query })
     const complete = index?.serves(keyspace) === true ? index : undefined
-    if (complete !== undefined && read.at < expired.deletedUpTo) {
+    const hasRowsAtT = read.at >= expired.deletedUpTo
+    if (complete !== undefined && !hasRowsAtT && read.mayWalk !== true) {
       call.onReadOutcome(snapshotTooOld(read.at, expired.deletedUpTo))
       return
     }
@@ -110,7 +113,8 @@ export function serveOrdered(
     let reads: EngineReads<OrderedPage | undefined> | undefined
     if (plan === undefined)
       reads = readsRows ? orderedPage(read, shards, rowsPerCandidate) : undefined
-    else if (complete !== undefined) reads = plan.page(rowsPerCandidate)
+    else if (complete !== undefined || plan.isOfPartition)
+      reads = plan.page(rowsPerCandidate, hasRowsAtT)
     else reads = plan.walk(keyIndex.listingOf(keyspace))
     if (reads === undefined) {
       respond(undefined)
@@ -126,7 +130,7 @@ export function serveOrdered(
           else respond(page)
           if (complete === undefined || plan!.expired.length === 0) return
           expired
-            .delete(complete.table, plan!.expired, currentAt)
+            .delete(complete.table, plan!.expired, read.currentAt ?? read.at)
             .catch((error: unknown) => readFailed(environment, error))
         }),
       (error: unknown) => readFailed(environment, error),
@@ -143,8 +147,10 @@ export function serveOrdered(
       deadlineMs: call.deadlineMs,
       marks: isRouted ? call.marks : undefined,
       onReadOutcome: (outcome) => {
-        if (outcome.kind === 'read') stable.push(replica)
-        else if (rejection === undefined && (isRouted || isOutdated(read, outcome)))
+        if (outcome.kind === 'read') {
+          stable.push(replica)
+          if (read.at === 0) read = { ...read, at: outcome.reply.readAt }
+        } else if (rejection === undefined && (isRouted || isOutdated(read, outcome)))
           call.onReadOutcome((rejection = outcome))
         if (--waiting === 0 && rejection === undefined) isolated(readPage)
       },

@@ -229,7 +229,8 @@ export class ShardRead {
 
   private chooseScanTimestamp(): void {
     const { read } = this.call
-    if (read.kind === 'scan' && read.at === 0) this.at = this.host.replica.environment.clock.now()
+    const isScan = read.kind === 'scan' || read.kind === 'ordered'
+    if (isScan && read.at === 0) this.at = this.host.replica.environment.clock.now()
   }
 
   private stepWhenApplied(index: number): void {
@@ -363,13 +364,13 @@ export class ShardRead {
   private prepareOrdered(read: OrderedRead): void {
     if (this.rulesOf(read) === undefined) return
     const { machine } = this.host.replica
-    const obstacle = machine.orderedScanObstacle(read)
+    const obstacle = machine.orderedScanObstacle({ ...read, at: this.at })
     if (obstacle !== undefined) this.handleNoResult(obstacle)
     else {
       const nothing = { rows: [], isIndexed: false, covered: [], completeTo: undefined }
       const reply = { kind: 'ordered', readAt: this.at, ...nothing } as const
       // A later leader may have written between the bound and the current time.
-      if ((read.currentAt ?? 0) > machine.readBound) this.respondIfLeader(reply)
+      if (read.at === 0 || (read.currentAt ?? 0) > machine.readBound) this.respondIfLeader(reply)
       else this.respond({ kind: 'read', reply })
     }
   }

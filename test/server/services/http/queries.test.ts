@@ -59,6 +59,22 @@ describe('queries and counts over HTTP', () => {
     assert.equal((await api.send('GET /count?collection=issues&gt=1')).status, 400)
   })
 
+  it('select one partition by its tag', async () => {
+    for (const key of ['{é}5', '{é}6', '{b}7'])
+      await api.ok(`PUT /keys/issue:${encodeURIComponent(key)}`, { owner: key })
+    const partition = `partition=${encodeURIComponent('é')}`
+    assert.equal(await idsOf(`${MINE}&${partition}&reverse=true`), '65')
+    for (const selection of [MINE, 'collection=issues', 'prefix=issue:'])
+      assert.equal((await api.ok(`GET /count?${selection}&${partition}`)).json.count, 2)
+    assert.equal((await api.ok(`GET /scan?collection=issues&${partition}`)).json.rows.length, 2)
+    const raw = await api.connect()
+    raw.socket.write(
+      `GET ${BASE}/watch?collection=issues&partition=b&initial=true HTTP/1.0\r\n\r\n`,
+    )
+    await api.until(() => raw.received.includes('event: synced'))
+    assert.equal(raw.received.match(/event: put/g)?.length, 1)
+  })
+
   it('reject bad parameters', async () => {
     const cases = {
       [`query?${MINE}&equals=ada`]: /must be a JSON array/,
@@ -68,6 +84,8 @@ describe('queries and counts over HTTP', () => {
       [`query?${MINE}&cursor=AAAA`]: /cursor is damaged/,
       [`query?${MINE}&at=1`]: /"at" is not known/,
       'query?collection=issues': /index in the query is required/,
+      [`query?${MINE}&partition=%7Bb%7D`]: /text inside a tag/,
+      'scan?partition=b&partitionOf=b': /not both/,
       'count?equals=[]': /name a collection/,
       [`count?${MINE}&prefix=issue:`]: /not by both/,
     }

@@ -5,22 +5,12 @@
  * The checksum detects damage, not forgery. A forged key can only narrow the range of the request,
  * and a forged timestamp reads history that the request's user may read anyway.
  */
-import { ByteReader, ByteWriter, MalformedBytes } from '../../../base/bytes.ts'
-import { invalid, RingKvError } from '../../../base/errors.ts'
-import {
-  keyOfText,
-  timestamp,
-  type Key,
-  type KeyspaceId,
-  type Timestamp,
-} from '../../../base/ids.ts'
-import {
-  CHECKSUM_START,
-  checksumOf,
-  sumBytes,
-  sumLatin1,
-  sumU32,
-} from '../../../versions/checksum.ts'
+import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
+import { invalid, RingKvError } from '../../base/errors.ts'
+import { keyOfText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { CHECKSUM_START, checksumOf, sumBytes, sumLatin1, sumU32 } from '../../versions/checksum.ts'
+import { IndexLayout, ROW_FIELD_BYTES } from '../../versions/indexes/index-layout.ts'
+import type { IndexQuery } from '../../versions/indexes/types.ts'
 
 /** Cursors of ring-order scans have the versions 1 to 4. */
 export const KEY_CURSOR_VERSION = 5
@@ -35,19 +25,22 @@ const KINDS = {
   query: {
     version: 7,
     issuer: 'a query',
-    other: "another query: repeat that query's collection, index and filter",
+    other: "another query: repeat that query's collection, index, filter and partition",
   },
 }
 const CHECKSUM_BYTES = 4
+/** A longer position is shortened for the cursor, which should fit a URL. */
+const CURSOR_POSITION_BYTES = 2 * ROW_FIELD_BYTES
 const RESTART = 'start again without a cursor'
 
 /** What a cursor is valid for. */
 export interface CursorScope {
   readonly kind: keyof typeof KINDS
   readonly clusterId: string
-  readonly keyspace: KeyspaceId
+  /** Undefined = a cursor of any keyspace is decoded. */
+  readonly keyspace: KeyspaceId | undefined
   readonly reverse: boolean
-  /** A scan's prefix, start, end and partition, or a query's index and filter. */
+  /** A scan's prefix, start, end and partition, or a query's index, filter and partition. */
   readonly bounds: readonly string[]
 }
 
@@ -60,9 +53,51 @@ export interface KeyCursor {
   readonly isLegacy?: boolean | undefined
 }
 
+type Origin = Pick<CursorScope, 'clusterId' | 'keyspace' | 'reverse'>
+
+/**
+ * @param bounds the prefix, start and end
+ * @param partitionOf as in the request; empty = none
+ */
+export function scanScope(origin: Origin, bounds: readonly Key[], partitionOf: Key): CursorScope {
+  return { kind: 'scan', ...origin, bounds: [...bounds, partitionOf] }
+}
+
+export function queryScope(origin: Origin, query: IndexQuery, partitionOf: Key): CursorScope {
+  const partition = partitionOf === '' ? [] : ['', partitionOf]
+  return { kind: 'query', ...origin, bounds: [...partition, ...identityOf(query)] }
+}
+
+/** What a cursor must agree on. No value is empty, so different queries have different lists. */
+function identityOf({
+  prefix,
+  fields,
+  types,
+  equals,
+  lower,
+  upper,
+  startsWith,
+}: IndexQuery): string[] {
+  const bounds = [lower, upper].map((bound) => (bound ? `${+bound.inclusive}${bound.value}` : ''))
+  const typed = fields.map((field, at) => keyOfText((types?.[at] ?? '') + field))
+  return [prefix, ...typed, '', ...equals, ...bounds, startsWith ?? '']
+}
+
+export function isLong(query: IndexQuery, position = ''): boolean {
+  if (position.length <= CURSOR_POSITION_BYTES) return false
+  return new IndexLayout(query).truncatedPartOf(position) !== undefined
+}
+
+/** A start of `position` that `next` does not have. A query resumes beyond all that start so. */
+export function shortened(position: Key, next: Key): Key {
+  let shared = 0
+  while (shared < position.length && position[shared] === next[shared]) shared++
+  return position.slice(0, Math.max(shared + 1, CURSOR_POSITION_BYTES)) as Key
+}
+
 export function encodeKeyCursor(scope: CursorScope, { key, at, isLegacy }: KeyCursor): Buffer {
   const writer = new ByteWriter(64).u8(isLegacy ? LEGACY_QUERY_VERSION : KINDS[scope.kind].version)
-  writer.u32be(hashOf([keyOfText(scope.clusterId)])).varint(scope.keyspace)
+  writer.u32be(hashOf([keyOfText(scope.clusterId)])).varint(scope.keyspace!)
   writer.bool(scope.reverse).u32be(hashOf(scope.bounds)).varint(at).rawLatin1(key)
   return writer.u32be(checksumOfBytes(writer.view())).finish()
 }
@@ -93,7 +128,8 @@ export function decodeKeyCursor(scope: CursorScope, bytes: Uint8Array): KeyCurso
 function checkScope(scope: CursorScope, reader: ByteReader): void {
   if (reader.u32be() !== hashOf([keyOfText(scope.clusterId)]))
     throw invalid(`the cursor was issued by another cluster: ${RESTART}`)
-  if (reader.varint() !== scope.keyspace) {
+  const keyspace = reader.varint()
+  if (keyspace !== (scope.keyspace ?? keyspace)) {
     throw new RingKvError(
       'KEYSPACE_UNKNOWN',
       `the cursor belongs to another keyspace, or to one that has been replaced since: ${RESTART}`,

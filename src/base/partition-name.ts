@@ -1,0 +1,23 @@
+/** The option `partition`, which names a partition by the text of its tag. */
+import { invalid } from './errors.ts'
+import { keyText, type Key } from './ids.ts'
+import { quoted } from './printable.ts'
+import type { PartitionRule } from './token.ts'
+
+/**
+ * A key of the partition with this name.
+ * @param rule that of the keyspace, if it is known
+ * @throws RingKvError INVALID_ARGUMENT if no tag can select that partition
+ */
+export function keyOfPartition(name: Key, rule: PartitionRule | undefined): Key {
+  if (name.includes('}')) {
+    throw invalid(
+      `a partition is the text inside a tag, such as "ada" for {ada}, not ${quoted(keyText(name))}`,
+    )
+  }
+  if (rule?.kind === 'all')
+    throw invalid(
+      'the keyspace has the partition rule "all", which ignores tags: omit the partition',
+    )
+  return `{${name}}` as Key
+}

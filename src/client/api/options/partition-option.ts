@@ -1,0 +1,31 @@
+/** The option `partition` of queries, counts, lists and watches. */
+import { keyBytes } from '../../../base/ids.ts'
+import { keyOfPartition } from '../../../base/partition-name.ts'
+import { toKey, type KeyInput } from '../../wire/keys.ts'
+import { orderedKey } from '../../wire/ordered-key.ts'
+import type { ClientCore } from '../client-core.ts'
+
+/** Selects one partition. */
+export interface PartitionOption {
+  /**
+   * Only the keys with this tag, such as `'ada'` for `order:{ada}:1`. The call then asks only their
+   * shard. For keys from `orderedKey`, pass their `{ tag }`. Default: all partitions.
+   */
+  readonly partition?: KeyInput | { readonly tag: string | number | bigint } | undefined
+}
+
+/** The same choice as the option of a scan, or the field of a request. */
+export function partitionField(
+  core: ClientCore,
+  options: PartitionOption & { readonly keyspace?: string },
+): { readonly partitionOf?: Uint8Array } {
+  const { partition } = options
+  if (partition === undefined) return {}
+  const name = toKey(isTag(partition) ? orderedKey(partition).slice(1, -2) : partition, 'partition')
+  const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
+  return { partitionOf: keyBytes(keyOfPartition(name, rule)) }
+}
+
+function isTag(partition: unknown): partition is { readonly tag: string | number | bigint } {
+  return typeof partition === 'object' && partition !== null && 'tag' in partition
+}
