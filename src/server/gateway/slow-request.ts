@@ -62,7 +62,7 @@ export function subjectOf(
   const keyspace = ref?.keyspace || DEFAULT_KEYSPACE_NAME
   const known = cluster.keyspace(keyspace)
   if (!ref || known === undefined) return { keyspace: '', key: undefined }
-  const query = request.query ?? request.count
+  const query = request.query ?? request.count ?? request.queryPartition ?? request.countPartition
   const collection = query && collectionNamed(known, query.collection ?? '')
   if (collection) {
     const index = collection.indexes.find(({ name }) => name === query.index)?.name ?? ''
