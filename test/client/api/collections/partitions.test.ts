@@ -120,7 +120,7 @@ describe('the option partition', () => {
     const options = { partition, timeoutMs: 300 }
     assert.equal(idsOf(await run(orders.query('byN', options))), '0,1,2')
     assert.equal(await run(orders.count(options)), 3)
-    assert((await run(Promise.all(waiting))).every(({ error }) => error))
+    for (const { error } of await run(Promise.all(waiting))) assert(error, 'no shard was down')
   })
 
   it('gets no outdated rows from a deposed leader, and respects the floor', async () => {
@@ -130,7 +130,7 @@ describe('the option partition', () => {
     const body = { collection: 'orders', index: 'byN', partitionOf: Buffer.from('{ada}') }
     const floor = deposed.node.clock.now() + 200_000
     const early = await run(cluster.client(deposed.id).ask({ countPartition: { ...body, floor } }))
-    assert(early.count!.readAt! >= floor)
+    assert(early.count!.readAt! >= floor, 'the count is below its floor')
     const others = cluster.all.filter((node) => node !== deposed)
     for (const { id } of others) cluster.network.cut(id, deposed.id)
     replica.raft.transferLeader(replica.raft.confState.voters.find((id) => id !== replica.id)!)
