@@ -83,7 +83,7 @@ export function readOrderedPage(reads: PageReads): void {
 }
 
 /** Only a transaction needs it, and that gives a partition and a timestamp. */
-function queriedIndex({ query, token, at }: ScanPage): wire.QueriedIndex.$Properties | null {
+function queriedIndex({ query, token, at }: ScanPage): wire.CollectionIndex.$Properties | null {
   if (query === undefined || token === undefined || at === 0) return null
   const types = query.types?.map((type) => type ?? '') ?? []
   return { prefix: keyBytes(query.prefix), fields: [...query.fields], types }
