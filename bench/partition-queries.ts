@@ -40,7 +40,7 @@ async function costsOn(size: number): Promise<[Cost, Cost]> {
   await cluster.waitFor(Promise.all(writes))
   await time.pass(6_000)
   const rowsRead = () => sum(cluster.running.map(({ node }) => node.stats.meters.scanRowsRead))
-  const costOf = async (partition?: string): Promise<Cost> => {
+  const costOf = async (scope: { partition?: string }): Promise<Cost> => {
     let [packets, rows] = [0, 0]
     for (let query = -1; query < QUERIES; query++) {
       // The first query opens the connection and wakes the shards.
@@ -51,12 +51,12 @@ async function costsOn(size: number): Promise<[Cost, Cost]> {
           packets++
         return 'pass'
       }
-      await cluster.waitFor(orders.query('byDate', { partition, limit: 10 }))
+      await cluster.waitFor(orders.query('byDate', { ...scope, limit: 10 }))
       await time.pass(PAUSE_MS)
     }
     return { packets: packets / QUERIES, rows: (rowsRead() - rows) / QUERIES }
   }
-  return [await costOf('0'), await costOf()]
+  return [await costOf({ partition: '0' }), await costOf({})]
 }
 
 const [small, large] = [await costsOn(3), await costsOn(nodes)]

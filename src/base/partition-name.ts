@@ -15,9 +15,13 @@ export function keyOfPartition(name: Key, rule: PartitionRule | undefined): Key 
       `a partition is the text inside a tag, such as "ada" for {ada}, not ${quoted(keyText(name))}`,
     )
   }
-  if (rule?.kind === 'all')
-    throw invalid(
-      'the keyspace has the partition rule "all", which ignores tags: omit the partition',
-    )
-  return `{${name}}` as Key
+  const key = `{${name}}` as Key
+  refuseIgnoredTag(key, rule)
+  return key
+}
+
+/** @throws RingKvError INVALID_ARGUMENT if `key` is only a tag, and the rule ignores tags */
+export function refuseIgnoredTag(key: Key, rule: PartitionRule | undefined): void {
+  if (rule?.kind !== 'all' || !/^\{[^}]*\}$/.test(key)) return
+  throw invalid('the keyspace has the partition rule "all", which ignores tags: omit the partition')
 }

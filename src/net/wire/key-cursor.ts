@@ -63,8 +63,14 @@ export function scanScope(origin: Origin, bounds: readonly Key[], partitionOf: K
   return { kind: 'scan', ...origin, bounds: [...bounds, partitionOf] }
 }
 
+/** Names the partition of a collection that has only one. A query of it is a query of all. */
+export function impliedPartitionKey(prefix: Key): Key {
+  return `${prefix}\0` as Key
+}
+
 export function queryScope(origin: Origin, query: IndexQuery, partitionOf: Key): CursorScope {
-  const partition = partitionOf === '' ? [] : ['', partitionOf]
+  const isOfAll = partitionOf === '' || partitionOf === impliedPartitionKey(query.prefix)
+  const partition = isOfAll ? [] : ['', partitionOf]
   return { kind: 'query', ...origin, bounds: [...partition, ...identityOf(query)] }
 }
 

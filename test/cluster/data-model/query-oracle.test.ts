@@ -157,7 +157,7 @@ describe('queries and counts equal those of SQLite', () => {
     const { filter, partition, reverse, pageCount } = reading
     const expected = oracle.query(INDEXES[index]!, filter, partition)
     const limit = Math.ceil(expected.length / pageCount) || 1
-    const options = { ...filter, partition, tx } as object
+    const options = { ...filter, ...(partition !== undefined && { partition }), tx } as object
     const found: string[] = []
     let cursor: string | undefined
     do {

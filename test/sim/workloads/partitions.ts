@@ -157,7 +157,8 @@ export class Partitions implements Workload {
     const index = choose(random, ['byState', 'byRank', undefined] as const)
     const filter = index === 'byState' ? { equals: [choose(random, ['open', 'closed'])] } : {}
     const reverse = random.float() < 0.5
-    const paging = { tx, partition, reverse, limit: choose(random, partition ? [2, 5] : [15]) }
+    const scope = { tx, ...(partition !== undefined && { partition }) }
+    const paging = { ...scope, reverse, limit: choose(random, partition ? [2, 5] : [15]) }
     const found: Row[] = []
     let cursor: string | undefined
     do {
@@ -168,8 +169,8 @@ export class Partitions implements Workload {
       cursor = page.cursor
     } while (cursor !== undefined && found.length < PAGES_MAX * paging.limit)
     const count = await (index
-      ? tickets.count(index, { ...filter, tx, partition })
-      : tickets.count({ tx, partition }))
+      ? tickets.count(index, { ...filter, ...scope })
+      : tickets.count(scope))
     const keys = keysOf(partition ? [partition] : PROJECTS)
     const stored = rowsOf(keys, await tx.getMany<Ticket>(keys))
     const expected = modelQuery(stored, index ? INDEXES[index] : [], { ...filter, reverse })

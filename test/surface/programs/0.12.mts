@@ -8,7 +8,7 @@ interface Order {
 const indexes = { byState: ['/state', { path: '/total', type: 'number' }] } as const
 
 declare const kv: sdk.RingKvClient
-declare const owner: string | undefined
+declare const owner: string
 declare const untyped: any
 const orders = await kv.collection<Order, typeof indexes>('orders')
 const mine: sdk.PartitionOption = { partition: owner }

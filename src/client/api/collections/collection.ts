@@ -302,7 +302,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
       const range = {
         prefix: this.prefixBytes,
         ...(after !== undefined && { after: this.key(after) }),
-        ...this.partitionField(partition),
+        ...('partition' in own && this.partitionField(partition!)),
       }
       const page = await this.whileCurrent(client.scanPage<T>({ ...rest, ...range }))
       return { ...page, rows: page.rows.map((row) => this.withId(row)) }
@@ -338,13 +338,16 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   watch(options: CollectionWatchOptions = {}): AsyncGenerator<CollectionEvent<T>, void, undefined> {
     WATCH_KEYS.require(options)
     const { id, partition, initial = false, ...rest } = options
-    if ('id' in options && partition !== undefined)
+    if ('id' in options && 'partition' in options)
       throw invalid('a watch takes an id or a partition, not both')
     // An `id` that is undefined by mistake must not select every document.
     const keys =
       'id' in options
         ? { key: this.keyOf(id!) }
-        : { prefix: this.prefixBytes, ...this.partitionField(partition) }
+        : {
+            prefix: this.prefixBytes,
+            ...('partition' in options && this.partitionField(partition!)),
+          }
     const events = this.kv.watch<T>({ ...this.own(rest), ...keys, initial })
     // A generator around it could not be ended while it waits for an event.
     const next = events.next.bind(events)
@@ -409,7 +412,9 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     })
   }
 
-  private partitionField(partition: PartitionOption['partition']): { partitionOf?: Uint8Array } {
+  private partitionField(partition: Required<PartitionOption>['partition']): {
+    partitionOf?: Uint8Array
+  } {
     return partitionField(this.kv.core, { keyspace: this.keyspace, partition })
   }
 

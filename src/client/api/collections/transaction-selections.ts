@@ -19,6 +19,7 @@ import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'
 import {
   decodeKeyCursor,
   encodeKeyCursor,
+  impliedPartitionKey,
   isLong,
   queryScope,
   scanScope,
@@ -242,7 +243,7 @@ export class TransactionSelections implements SelectionClient {
   /** A key of the partition that has the whole collection. */
   private onlyPartition(keyspace: string): Uint8Array {
     const rule = this.core.dispatcher.routes.ruleOf(keyspace) ?? { kind: 'key' }
-    if (determinesPartition(this.prefix, rule)) return keyBytes(`${this.prefix}\0` as Key)
+    if (determinesPartition(this.prefix, rule)) return keyBytes(impliedPartitionKey(this.prefix))
     throw invalid(NO_PARTITION)
   }
 

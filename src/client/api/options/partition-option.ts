@@ -1,4 +1,5 @@
 /** The option `partition` of queries, counts, lists and watches. */
+import { invalid } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { keyOfPartition } from '../../../base/partition-name.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
@@ -9,9 +10,10 @@ import type { ClientCore } from '../client-core.ts'
 export interface PartitionOption {
   /**
    * Only the keys with this tag, such as `'ada'` for `order:{ada}:1`. The call then asks only their
-   * shard. For keys from `orderedKey`, pass their `{ tag }`. Default: all partitions.
+   * shard. For keys from `orderedKey`, pass their `{ tag }`. `undefined` is refused. Default: all
+   * partitions.
    */
-  readonly partition?: KeyInput | { readonly tag: string | number | bigint } | undefined
+  readonly partition?: KeyInput | { readonly tag: string | number | bigint }
 }
 
 /** The same choice as the option of a scan, or the field of a request. */
@@ -20,7 +22,11 @@ export function partitionField(
   options: PartitionOption & { readonly keyspace?: string },
 ): { readonly partitionOf?: Uint8Array } {
   const { partition } = options
-  if (partition === undefined) return {}
+  if (partition === undefined) {
+    if (!('partition' in options)) return {}
+    // An owner that is undefined by mistake must not select the documents of every owner.
+    throw invalid('the partition is undefined: give a tag, or omit the option for all partitions')
+  }
   const name = toKey(isTag(partition) ? orderedKey(partition).slice(1, -2) : partition, 'partition')
   const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
   return { partitionOf: keyBytes(keyOfPartition(name, rule)) }

@@ -38,7 +38,8 @@ export function refuseTransaction(options: unknown, key = 'tx'): void {
   if (!isTransaction(options) && !isTransaction(value)) return
   throw invalid(
     'this call cannot take part in the transaction that it was given: use a method of the ' +
-      'transaction, such as tx.put, or a call that has the option "tx"',
+      'transaction, such as tx.put, or a call that has the option "tx", such as query, count and ' +
+      'list of the handle that kv.collection returns',
   )
 }
 

@@ -79,7 +79,7 @@ function checkPartition(range: Range, { partition }: Page, isEmpty: boolean): vo
   const prefix = sharedPrefix(bounds)
   if (isElsewhere(prefix, range.partitionKey, rule)) {
     const [start, named] = [prefix, range.partitionKey].map((key) => quoted(keyText(key)))
-    const message = `keys with the prefix ${start!} are not in the partition of ${named!}: omit partitionOf`
+    const message = `keys with the prefix ${start!} are not in the partition of ${named!}: omit the option partition or partitionOf`
     throw new RingKvError('KEY_INVALID', message)
   }
   warnOfPartition(bounds, rule, isEmpty)

@@ -5,6 +5,7 @@
 import type { Collection, FieldType, Index } from '../../../base/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { endOfPrefix, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { refuseIgnoredTag } from '../../../base/partition-name.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   bytesOf,
@@ -72,6 +73,7 @@ export function decodeQuery(
   const query = { prefix, fields: index.fields, types: index.types, ...filter }
   const reverse = request.reverse ?? false
   const named = optionalKeyOf(context, request.partitionOf)
+  refuseIgnoredTag(named, rule)
   const cursorScope = queryScope({ clusterId, keyspace, reverse }, query, named)
   const bytes = bytesOf(request.cursor)
   const cursor = bytes.length > 0 ? decodeKeyCursor(cursorScope, bytes) : undefined
@@ -124,6 +126,7 @@ export function decodeCount(
   }
   if (!collection && !index && !filter) {
     const page = decodeScan(context, { ...rows, prefix, keyOrder: true })
+    refuseIgnoredTag(optionalKeyOf(context, partitionOf), page.rule)
     return { page, floor: timestamp(floor ?? 0) }
   }
   if (prefix?.length) throw invalid('count by a prefix or by an index, not by both')

@@ -171,6 +171,18 @@ describe('the option partition', () => {
     await fill(partition, 3)
     for (const bad of ['', '{ada}', 7, null])
       await assert.rejects(orders.query('byN', { partition: bad as string }), /partition/)
+    const unset: object = { partition: undefined }
+    for (const call of [
+      () => orders.query('byN', unset),
+      () => orders.count('byN', unset),
+      () => orders.count(unset),
+      () => orders.list(unset),
+      () => orders.watch(unset).next(),
+      () => orders.watchQuery('byN', unset).next(),
+      () => data.kv.queryAll('orders', 'byN', unset).next(),
+      () => data.kv.transact((tx) => orders.list({ ...unset, tx }), SNAPSHOT),
+    ])
+      await assert.rejects(async () => run<unknown>(call()), /partition is undefined/)
     assert.throws(() => orders.watch({ id: '1', partition }), INVALID)
     const reads = [
       (options: object) => orders.query('byN', options),
@@ -178,8 +190,8 @@ describe('the option partition', () => {
     ]
     for (const read of reads) {
       const { cursor } = await run(read({ partition, limit: 1 }))
-      for (const other of ['bob', undefined])
-        await assert.rejects(run(read({ partition: other, cursor })), /repeat that .* partition/)
+      for (const other of [{ partition: 'bob' }, {}])
+        await assert.rejects(run(read({ ...other, cursor })), /repeat that .* partition/)
       const inOther = data.kv.transact((tx) => read({ tx, partition: 'bob', cursor }))
       await assert.rejects(run(inOther), /repeat that .* partition/)
     }
@@ -193,6 +205,12 @@ describe('the option partition', () => {
     await run(all.put('1', { n: 1 }))
     await assert.rejects(all.list({ partition }), /ignores tags/)
     assert.equal(await run(data.kv.transact((tx) => all.count('byN', { tx }))), 1)
+    const ofTag = { ...count, keyspace: 'one' }
+    const queryPartition = { ...ofTag, collection: 'all', index: 'byN' }
+    for (const request of [{ queryPartition }, { countPartition: ofTag }]) {
+      const { error } = await run(data.cluster.client(1).exchange(request))
+      assert.match(error?.message ?? '', /ignores tags/)
+    }
   })
 
   it('is refused below cluster version 12, as are queries in transactions', async () => {
@@ -270,6 +288,33 @@ describe('queries, counts and lists in a transaction', () => {
       '5,2,1',
     )
     assert.equal(idsOf(await run(orders.list({ partition, cursor: listed.cursor }))), '3,4,5')
+  })
+
+  it('share cursors with plain queries if the prefix implies the partition', async () => {
+    const { kv } = data
+    const tagged = await run(kv.defineCollection<Order>('ada', { ...DEFINITION, prefix: '{ada}:' }))
+    for (const n of [1, 2, 3]) await run(tagged.put(String(n), { n }))
+    let page = 0
+    const alternately = (cursor?: string) =>
+      page++ % 2 === 0
+        ? tagged.query('byN', { limit: 1, cursor })
+        : kv.transact((tx) => tagged.query('byN', { tx, limit: 1, cursor }))
+    assert.equal(await run(pages(alternately)), '1,2,3')
+    const elsewhere = kv.transact((tx) => tagged.count({ tx, partition: 'bob' }))
+    await assert.rejects(run(elsewhere), /omit the option partition /)
+    await assert.rejects(run(kv.transact((tx) => kv.query('ada', 'byN', tx as never))), /handle/)
+  })
+
+  it('commit in a partition with the token of another only once it has a document', async () => {
+    await fill('p5360', 1)
+    const add = async (tx: Transaction) => {
+      const n = await orders.count({ tx, partition: 'p182429' })
+      await orders.put('{p182429}1', { n }, { tx })
+    }
+    await assert.rejects(run(data.kv.transact(add, { timeoutMs: 500 })), /range/)
+    await fill('p182429', 1)
+    await run(data.kv.transact(add))
+    assert.equal((await run(orders.get('{p182429}1')))?.value.n, 1)
   })
 
   it('run again if a counted document expires before the commit', async () => {
