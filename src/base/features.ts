@@ -83,6 +83,7 @@ export const FEATURES = {
     'conflicts with unseen deletions and expiries, merges after pruning, and `max` of times',
   ),
   partitionQueries: gated(12, 'queries of one partition, and queries in transactions'),
+  emptyRanges: applied(12, 'validating an empty scan within its own partition'),
   gatheredLeaders: gated(12, 'one leader for the shards of a replica set'),
 }
 

@@ -54,6 +54,10 @@ export interface RangeCheck {
   readonly start: Key
   /** Exclusive; empty string = no upper bound inside the partition. */
   readonly end: Key
+  /**
+   * Partitions can share a token, so the first row tells which was scanned. From cluster version 12
+   * an empty scan has one row for that alone, with timestamp 0.
+   */
   readonly rows: readonly { readonly key: Key; readonly timestamp: Timestamp }[]
   readonly readAt: Timestamp
 }

@@ -134,7 +134,8 @@ export class TransactionWork {
     for (const check of ranges) {
       const usesRule = this.context.batch.evaluationVersion >= FEATURES.partitionRanges.evaluation
       const rule = usesRule ? this.context.rules(check.keyspace)?.partition : undefined
-      const validity = validateRange(state, check, fetched, writeTimestamp, rule)
+      const isLegacy = this.context.batch.evaluationVersion < FEATURES.emptyRanges.evaluation
+      const validity = validateRange(state, check, fetched, writeTimestamp, rule, isLegacy)
       if (validity.kind === 'changed') return validationFailed('a range')
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }

@@ -58,6 +58,7 @@ export function validateRead(
 /**
  * @param fetched must contain the range's rows (entries/needed-rows.ts)
  * @param rule the keyspace's partition rule; undefined = validate all keys with the range's token
+ * @param isLegacy a row with timestamp 0 must exist like any other
  */
 export function validateRange(
   state: ShardState,
@@ -65,11 +66,16 @@ export function validateRange(
   fetched: RowFetch | undefined,
   at: Timestamp,
   rule: PartitionRule | undefined,
+  isLegacy = false,
 ): Validity {
   const { keyspace } = check
   const gcPoint = state.gcPoint(keyspace)
   if (gcPoint > check.readAt) return changed(keyspace, check.start)
-  const unseen = new Map(check.rows.map((row) => [row.key, row.timestamp]))
+  const unseen = new Map(
+    check.rows
+      .filter((row) => isLegacy || row.timestamp !== 0)
+      .map((row) => [row.key, row.timestamp]),
+  )
   let leastExpiry = NEVER
   const isScanned = partitionFilter(check, rule)
   for (const [key, head] of headsInRange(state, check, fetched)) {

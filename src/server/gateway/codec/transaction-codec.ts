@@ -4,7 +4,7 @@
  * before anything is prepared. The error states the limit and the actual value.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { requireFeature } from '../../../base/features.ts'
+import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
 import type { Compare, TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
@@ -100,7 +100,7 @@ export function decodeCommit(
   for (const read of decoded.reads) bytes += read.key.length
   for (const range of decoded.ranges) {
     bytes += range.start.length + range.end.length
-    for (const row of range.rows) bytes += row.key.length
+    for (const row of range.rows) if (row.timestamp !== 0) bytes += row.key.length
   }
   checkBytes(context, bytes, decoded.writes)
   return decoded
@@ -219,7 +219,7 @@ function decodeReadKey(context: RequestContext, read: wire.ReadKey.$Properties):
   }
 }
 
-function decodeReadRange(context: RequestContext, range: wire.ReadRange.$Properties): RangeCheck {
+function decodeReadRange(context: VersionedContext, range: wire.ReadRange.$Properties): RangeCheck {
   const keyspace = keyspaceOf(context, range.keyspace)
   const partition = keyOf(context, range.partitionOf)
   const rows = range.rows ?? []
@@ -229,15 +229,18 @@ function decodeReadRange(context: RequestContext, range: wire.ReadRange.$Propert
       `a scanned range of ${rows.length} rows, more than the limit of ${RANGE_ROWS_MAX}; read less, or outside the transaction`,
     )
   }
+  const namesPartition = rows.length === 0 && hasFeature(context.view, 'emptyRanges')
   return {
     keyspace: keyspace.id,
     token: tokenOf(keyspace.id, partition, keyspace.partition),
     start: boundOf(context, range.start),
     end: boundOf(context, range.end),
-    rows: rows.map((row) => ({
-      key: keyOf(context, row.key),
-      timestamp: timestamp(row.timestamp ?? 0),
-    })),
+    rows: namesPartition
+      ? [{ key: partition, timestamp: timestamp(0) }]
+      : rows.map((row) => ({
+          key: keyOf(context, row.key),
+          timestamp: timestamp(row.timestamp ?? 0),
+        })),
     readAt: timestamp(range.readAt ?? 0),
   }
 }

@@ -65,8 +65,10 @@ function addTransaction(
   writer.varint(reads.length).varint(ranges.length).varint(then.length).varint(otherwise.length)
   for (const read of reads) addName(view, read).latin1(read.key).varint(read.timestamp)
   for (const range of ranges) {
-    addName(view, range).varint(range.rows.length)
-    for (const row of range.rows) writer.latin1(row.key).varint(row.timestamp)
+    // The row that only names a partition depends on the cluster version.
+    const rows = range.rows.filter((row) => row.timestamp !== 0)
+    addName(view, range).varint(rows.length)
+    for (const row of rows) writer.latin1(row.key).varint(row.timestamp)
   }
   for (const operation of then) addOperation(view, operation)
   for (const operation of otherwise) addOperation(view, operation)
