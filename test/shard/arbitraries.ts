@@ -375,6 +375,7 @@ export const aRead = fc.oneof(
   plain(ORDERED_READ),
   plain({ ...ORDERED_READ, query: aQuery }),
   plain({ ...ORDERED_READ, query: aQuery, at: aTimestamp, mayWalk: fc.constant(true) }),
+  plain({ ...ORDERED_READ, query: aQuery, at: aTimestamp, isCount: fc.constant(true) }),
   plain({ ...ORDERED_READ, query: aQuery, currentAt: aTimestamp }),
   plain({
     kind: fc.constant('export'),

@@ -24,12 +24,13 @@ const READ_FORMS = [
   'query-rows',
   'query-keys',
 ] as const
-const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions', 'has-legacy'] as const
+const REPLY_FORMS = ['not-indexed', 'rows', 'progress', 'positions', 'has-legacy', 'count'] as const
 const TYPES = ['none', 'number', 'string', 'boolean', 'time'] as const
 const BOUNDS = ['none', 'exclusive', 'inclusive'] as const
 const REVERSE = 1
 const HAS_CURRENT_AT = 2
 const MAY_WALK = 4
+const IS_COUNT = 8
 /** The progress of a build is sent in units of this fraction. */
 const PROGRESS_UNITS = 1000
 
@@ -38,7 +39,10 @@ export function writeOrderedRead(writer: ByteWriter, read: OrderedRead): void {
   const order = read.query?.isLegacy === true ? 'legacy-' : 'query-'
   const form = `${read.query ? order : ''}${read.keysOnly ? 'keys' : 'rows'}` as const
   writer.varint(read.limit).varint(read.maxBytes).u8(READ_FORMS.indexOf(form))
-  const flags = (read.reverse ? REVERSE : 0) | (read.mayWalk === true ? MAY_WALK : 0)
+  const flags =
+    (read.reverse ? REVERSE : 0) |
+    (read.mayWalk === true ? MAY_WALK : 0) |
+    (read.isCount === true ? IS_COUNT : 0)
   writer.u8(flags | (read.currentAt === undefined ? 0 : HAS_CURRENT_AT))
   if (read.currentAt !== undefined) writer.varint(read.currentAt)
   writeTokenRanges(writer, read.ranges)
@@ -72,13 +76,16 @@ export function readOrderedRead(
   }
 }
 
-function readFlagged(reader: ByteReader): Pick<OrderedRead, 'reverse' | 'currentAt' | 'mayWalk'> {
+function readFlagged(
+  reader: ByteReader,
+): Pick<OrderedRead, 'reverse' | 'currentAt' | 'mayWalk' | 'isCount'> {
   const flags = reader.u8()
-  if (flags > (REVERSE | HAS_CURRENT_AT | MAY_WALK))
+  if (flags > (REVERSE | HAS_CURRENT_AT | MAY_WALK | IS_COUNT))
     throw new MalformedBytes('unknown flags of an ordered read')
   return {
     reverse: (flags & REVERSE) !== 0,
     ...((flags & MAY_WALK) !== 0 && { mayWalk: true }),
+    ...((flags & IS_COUNT) !== 0 && { isCount: true }),
     ...((flags & HAS_CURRENT_AT) !== 0 && { currentAt: readTimestamp(reader) }),
   }
 }
@@ -132,7 +139,9 @@ export function writeOrderedReply(writer: ByteWriter, reply: OrderedReply): void
   writeTokenRanges(writer, reply.covered)
   if (form === 'progress' || form === 'has-legacy')
     writer.varint(Math.round(reply.progress! * PROGRESS_UNITS))
-  if (form === 'positions') for (const position of reply.positions!) writer.latin1(position)
+  if (form === 'positions' || form === 'count')
+    for (const position of reply.positions!) writer.latin1(position)
+  if (form === 'count') writer.varint(reply.omitted!)
 }
 
 function formOf({
@@ -140,7 +149,9 @@ function formOf({
   positions,
   progress,
   hasLegacy,
+  omitted,
 }: OrderedReply): (typeof REPLY_FORMS)[number] {
+  if (omitted !== undefined) return 'count'
   if (isIndexed) return positions === undefined ? 'rows' : 'positions'
   if (progress === undefined) return 'not-indexed'
   return hasLegacy === true ? 'has-legacy' : 'progress'
@@ -152,10 +163,12 @@ export function readOrderedReply(
   readAt: Timestamp,
 ): OrderedReply {
   const form = readMember(reader, REPLY_FORMS, 'form of an ordered reply')
-  const isIndexed = form === 'rows' || form === 'positions'
+  const isIndexed = form === 'rows' || form === 'positions' || form === 'count'
   const [completeTo, covered] = [readKey(reader) || undefined, readTokenRanges(reader)]
   const reply = { kind: 'ordered', rows, readAt, isIndexed, covered, completeTo } as const
   if (form === 'positions') return { ...reply, positions: rows.map(() => readKey(reader)) }
+  if (form === 'count')
+    return { ...reply, positions: rows.map(() => readKey(reader)), omitted: reader.varint() }
   if (form !== 'progress' && form !== 'has-legacy') return reply
   const units = reader.varint()
   if (units > PROGRESS_UNITS) throw new MalformedBytes('a build is more than complete')

@@ -85,6 +85,8 @@ export interface OrderedRead {
    * token and that is cheaper. Needs cluster version 12.
    */
   readonly mayWalk?: boolean | undefined
+  /** With `mayWalk` and one token: the reply may give the number of rows in place of them. */
+  readonly isCount?: boolean | undefined
 }
 
 /** One key of a reservation. */
@@ -293,6 +295,8 @@ export type ReadReply =
       readonly completeTo: Key | undefined
       /** For a query: the position of each row. */
       readonly positions?: readonly Key[] | undefined
+      /** For `isCount`: the number of further rows between the two that it has. */
+      readonly omitted?: number | undefined
       /** For a query that is not `isIndexed`: the fraction of the index that is built. */
       readonly progress?: number | undefined
       /** With `progress`: the node can serve the query in the legacy format meanwhile. */

@@ -50,15 +50,23 @@ function headOf(row: Row, source: HeadSource): ScanHead {
   return { token, key, source, head: decodeHead(row.value, source.incarnation), past: undefined }
 }
 
-/** Returns undefined if the walk ends first. */
+/**
+ * Returns undefined if the walk ends first.
+ * @param isFinal whether a page spares later requests, each of which would begin the walk again
+ */
 export function* raceWithWalk<Page>(
   byIndex: EngineReads<Page>,
   walk: EngineReads<void>,
+  isFinal: (page: Page) => boolean,
 ): EngineReads<Page | undefined> {
   let wasted = 0
   let walking: IteratorResult<EngineRequest, void> | undefined
   for (let step = byIndex.next(); ;) {
-    if (step.done === true) return step.value
+    if (step.done === true) {
+      if (walking === undefined || isFinal(step.value)) return step.value
+      while (walking.done !== true) walking = walk.next(yield walking.value)
+      return undefined
+    }
     const isOfRanges = 'length' in step.value
     while (isOfRanges && wasted > 0) {
       walking ??= walk.next()

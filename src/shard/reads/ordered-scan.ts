@@ -56,6 +56,8 @@ export interface OrderedPage {
   readonly rows: readonly ReadRow[]
   /** For a query: the position of each row. */
   readonly positions?: readonly Key[]
+  /** For a count: the number of further rows between the two that it has. */
+  readonly omitted?: number
   /** The last key or position that the page covers; undefined = all that were requested. */
   readonly completeTo: Key | undefined
 }

@@ -20,6 +20,7 @@ import {
   type Timestamp,
 } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
+import type { PartitionRule } from '../../base/token.ts'
 import { rangeAfter, reachedEnd, type Row, type ScanRange } from '../../storage/engine.ts'
 import { timestampOf } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
@@ -43,6 +44,7 @@ import { decodeGarbageList, listsHeads } from '../state/garbage-lists.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { tokenCount } from '../token-ranges.ts'
 import { resolvedOf } from './changes.ts'
+import { CountedMatches } from './counted-matches.ts'
 import { FirstMatches } from './first-matches.ts'
 import { raceWithWalk, walkHeads } from './head-walk.ts'
 import type { KnownPositions } from './known-positions.ts'
@@ -183,16 +185,36 @@ export class QueryPlan {
    * For a complete index, or a query of one partition.
    * @param hasRowsAtT the index still has the rows of all documents that had not expired at T
    */
-  *page(rowsPerCandidate: number, hasRowsAtT: boolean): EngineReads<OrderedPage> {
+  *page(
+    rowsPerCandidate: number,
+    hasRowsAtT: boolean,
+    rule?: PartitionRule,
+  ): EngineReads<OrderedPage> {
     const hasIndex = this.index !== undefined && hasRowsAtT && !this.lacksChanges
     if (hasIndex && !this.isOfPartition) return yield* this.pageByIndex(rowsPerCandidate)
-    const found = new FirstMatches(this.read)
+    const counted =
+      this.read.isCount === true && rule !== undefined
+        ? new CountedMatches(this.read, rule)
+        : undefined
+    const found = counted ?? new FirstMatches(this.read)
+    const isFinal = ({ completeTo }: OrderedPage): boolean =>
+      counted === undefined || completeTo === undefined
     const walk = this.placeAll(found)
     if (!hasIndex) yield* walk
-    const page = hasIndex ? yield* raceWithWalk(this.pageByIndex('unknown'), walk) : undefined
-    if (page === undefined) return yield* this.pageOf(found)
+    const page = hasIndex
+      ? yield* raceWithWalk(this.pageByIndex('unknown'), walk, isFinal)
+      : undefined
+    if (page === undefined)
+      return (counted && (yield* this.countOf(counted))) ?? (yield* this.pageOf(found.all()))
     // The last index row may be of another partition, which the cursor must not show.
     return { ...page, completeTo: page.completeTo && (page.positions!.at(-1) ?? page.completeTo) }
+  }
+
+  private *countOf({ ends, count }: CountedMatches): EngineReads<OrderedPage | undefined> {
+    if (ends === undefined) return undefined
+    const page = yield* this.pageOf(ends)
+    if (page.rows.length < ends.length) return undefined
+    return { ...page, completeTo: undefined, omitted: count - ends.length }
   }
 
   private *placeAll(found: FirstMatches): EngineReads<void> {
@@ -298,12 +320,12 @@ export class QueryPlan {
     }
     yield* this.place([...keys.values()], this.placed, WALK.maxBytes)
     if (this.placedBytes > WALK.maxBytes) return undefined
-    return yield* this.pageOf(this.placed)
+    return yield* this.pageOf(this.placed.all())
   }
 
-  private *pageOf(matches: FirstMatches): EngineReads<OrderedPage> {
+  private *pageOf(matches: readonly Candidate[]): EngineReads<OrderedPage> {
     const page = this.newPage()
-    const tookAll = yield* page.fetchAndTake(matches.all())
+    const tookAll = yield* page.fetchAndTake(matches)
     const completeTo = tookAll ? undefined : page.lastPosition
     return { rows: page.rows, positions: page.positions, completeTo }
   }

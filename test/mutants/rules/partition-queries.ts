@@ -13,6 +13,13 @@ const MUTANTS: readonly Omit<Mutant, 'caughtBy'>[] = [
     put: '',
   },
   {
+    name: 'count-of-several-partitions',
+    rule: 'a count in one walk omits other partitions with the same token',
+    where: 'src/shard/reads/counted-matches.ts',
+    find: ' || this.hasSeveralPartitions',
+    put: '',
+  },
+  {
     name: 'partition-query-from-deposed-leader',
     rule: 'a leader that chooses the timestamp of a query confirms that it still leads',
     where: 'src/server/store/replica/shard-read.ts',

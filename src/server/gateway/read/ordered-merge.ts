@@ -20,6 +20,8 @@ export class OrderedMerge {
   rows: PlacedRow[] = []
   /** Undefined = the rows are complete to the end of the key range. */
   completeTo: Key | undefined
+  /** For a count: the number of rows that replies have left out. */
+  omitted = 0
   readonly limit: number
   /** The last row may exceed it. */
   readonly maxBytes: number

@@ -51,6 +51,8 @@ export interface RoundPlan {
   /** What the page holds from earlier rounds. */
   readonly earlierRows: readonly ReadRow[]
   readonly merge: OrderedMerge
+  /** See `OrderedRead`. */
+  readonly isCount?: boolean | undefined
 }
 
 type OrderedReply = Extract<ReadReply, { readonly kind: 'ordered' }>
@@ -122,7 +124,7 @@ export class OrderedRound {
   }
 
   private readIndex(group: Group, attempt: number): void {
-    const { rest, tokens, growth, merge } = this.plan
+    const { rest, tokens, growth, merge, isCount } = this.plan
     const { keyspace, at, keysOnly, reverse, anyReplica, mayWalk, isOfPartition } = this.reads.page
     const ranges = joinRanges(group.ranges)
     // Hashing spreads the rows binomially, so three standard deviations nearly always suffice.
@@ -136,6 +138,7 @@ export class OrderedRound {
       ...scan,
       currentAt,
       mayWalk,
+      isCount,
       ranges,
       shards: group.shards,
     }
@@ -146,6 +149,7 @@ export class OrderedRound {
       else if (reply.isIndexed) {
         const rows = placedRows(reply).filter(({ key }) => isOfPartition(key))
         merge.add(reply.covered, rows, reply.completeTo)
+        if (rows.length > 0) merge.omitted += reply.omitted ?? 0
         this.request(subtractRanges(ranges, reply.covered), attempt + 1)
       } else if (rest.query !== undefined) this.awaitIndex(ranges, reply, attempt)
       else this.unindexed.push(...group.ranges)

@@ -26,6 +26,8 @@ const ROUNDS_MAX = 4
 interface Consumer {
   /** The rows of earlier rounds that are still in memory. */
   readonly held: readonly ReadRow[]
+  /** See `OrderedRead`. */
+  readonly isCount?: boolean
   /** Sets the limits of the next round. */
   newMerge(): OrderedMerge
   /** Takes the rows of a round. Returns whether it wants more, if there are any. */
@@ -96,9 +98,11 @@ export function countOrdered(reads: PageReads, limit: number): void {
   let warning: string | null = null
   readRounds(reads, {
     held: [],
+    // A count up to one page gains nothing from a complete walk.
+    isCount: page.mayWalk === true && page.token !== undefined && limit > page.limit,
     newMerge: () => new OrderedMerge(false, Math.min(page.limit, limit - count), PAGE_BYTES),
     take: (merge) => {
-      count += merge.rows.length
+      count = Math.min(limit, count + merge.rows.length + merge.omitted)
       warning ??= otherTypeWarning(page, merge.rows)
       reads.timeoutAdvice = `the count had reached ${count}: set a limit, or a longer timeout`
       // A write could otherwise make a long count start again when it is nearly done.
@@ -138,7 +142,8 @@ function readRounds(reads: PageReads, consumer: Consumer): void {
 
   const readRound = (rest: Remainder, tokens: readonly TokenRange[], growth: number): void => {
     const merge = consumer.newMerge()
-    new OrderedRound(reads, { rest, tokens, growth, merge, earlierRows: consumer.held }, () => {
+    const { held: earlierRows, isCount } = consumer
+    new OrderedRound(reads, { rest, tokens, growth, merge, earlierRows, isCount }, () => {
       const { completeTo } = merge
       if (!consumer.take(merge) || completeTo === undefined) consumer.end(completeTo)
       else {

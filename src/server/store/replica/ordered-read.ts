@@ -114,7 +114,11 @@ export function serveOrdered(
     if (plan === undefined)
       reads = readsRows ? orderedPage(read, shards, rowsPerCandidate) : undefined
     else if (complete !== undefined || plan.isOfPartition)
-      reads = plan.page(rowsPerCandidate, hasRowsAtT)
+      reads = plan.page(
+        rowsPerCandidate,
+        hasRowsAtT,
+        environment.conditions.settings.keyspaces.get(keyspace)?.partition,
+      )
     else reads = plan.walk(keyIndex.listingOf(keyspace))
     if (reads === undefined) {
       respond(undefined)

@@ -9,6 +9,7 @@ import {
   type Transaction,
 } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { OrderedMerge } from '../../../../src/server/gateway/read/ordered-merge.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { BEFORE } from '../../../cluster/rig/releases.ts'
 import { RigAdmin } from '../../../cluster/rig/rig-admin.ts'
@@ -106,6 +107,26 @@ describe('the option partition', () => {
       data.kv.defineCollection('orders', { ...DEFINITION, indexes: { late: ['/x', '/n'] } }),
     )
     assert.equal(await run(orders.count('late', { partition, timeoutMs: 20 })), 10)
+  })
+
+  it('counts a large partition in one walk, also for a gateway on another node', async () => {
+    await start({ nodes: 2, settings: { initialShards: 1, replicas: 1 } })
+    // Every third index row is of the partition.
+    for (const owner of ['p5360', 'bob', 'eve'])
+      for (const first of [0, 900, 1800]) await fill(owner, 900, first)
+    await data.cluster.time.pass(10_000)
+    const only = { partition: 'p5360' }
+    assert.equal(await run(orders.count('byN', { ...only, gte: 100, limit: 2500 })), 2500)
+    assert.equal(await run(orders.count('byN', { partition: 'p182429' })), 0)
+    const query = { collection: 'orders', index: 'byN', partitionOf: Buffer.from('{p5360}') }
+    const replies = sinon.spy(OrderedMerge.prototype, 'add')
+    for (const { id } of data.cluster.all) {
+      const response = await run(data.cluster.client(id).exchange({ countPartition: query }))
+      assert.equal(response.count?.count, 2700, JSON.stringify(response))
+    }
+    assert.equal(replies.callCount, 2, 'a count took several rounds')
+    await fill('p182429', 3)
+    assert.equal(await run(orders.count('byN', only)), 2700)
   })
 
   it('works while another shard is down, and has queries and a transaction waiting', async () => {
@@ -305,15 +326,13 @@ describe('queries, counts and lists in a transaction', () => {
     await assert.rejects(run(kv.transact((tx) => kv.query('ada', 'byN', tx as never))), /handle/)
   })
 
-  it('commit in a partition with the token of another only once it has a document', async () => {
+  it('commit in a partition with the token of another, also while it is empty', async () => {
     await fill('p5360', 1)
     const add = async (tx: Transaction) => {
       const n = await orders.count({ tx, partition: 'p182429' })
       await orders.put('{p182429}1', { n }, { tx })
     }
-    await assert.rejects(run(data.kv.transact(add, { timeoutMs: 500 })), /range/)
-    await fill('p182429', 1)
-    await run(data.kv.transact(add))
+    await run(Promise.all([data.kv.transact(add), data.kv.transact(add)]))
     assert.equal((await run(orders.get('{p182429}1')))?.value.n, 1)
   })
 
