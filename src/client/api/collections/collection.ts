@@ -15,7 +15,11 @@ import { watchQuery, type WatchQueryOptions, type WatchQueryResult } from '../li
 import type { PatchOperation, PatchOptions } from '../options/document-options.ts'
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, ReadOptions } from '../options/options.ts'
-import { partitionField, type PartitionOption } from '../options/partition-option.ts'
+import {
+  partitionField,
+  refuseLateOptions,
+  type PartitionOption,
+} from '../options/partition-option.ts'
 import {
   checkTransactionOption,
   refuseTransaction,
@@ -284,6 +288,8 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     options: WithFilterOf<QueryOptions & TransactionOption, T, Indexes[Index]> = {},
   ): Promise<CollectionPage<T>> {
     return this.select(options, async (client, own) => {
+      // eslint-disable-next-line prefer-rest-params -- the signature must not offer this argument
+      refuseLateOptions(arguments[2])
       const page = await client.query<T>(this.name, index, own)
       // Rows show for themselves whether they have the handle's prefix.
       if (page.rows.length === 0 && this.held.isReplaced()) throw redefinedError(this.name)
@@ -315,11 +321,12 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     options?: WithFilterOf<CountOptions & TransactionOption, T, Indexes[Index]>,
   ): Promise<number>
   count(options?: CountKeysOptions): Promise<number>
-  count(index?: string | CountKeysOptions, options?: object): Promise<number> {
+  count(index?: string | CountKeysOptions, options?: object, extra?: unknown): Promise<number> {
     if (typeof index === 'string') {
-      return this.select(options ?? {}, (client, own) =>
-        this.whileCurrent(client.count(this.name, index, own)),
-      )
+      return this.select(options ?? {}, (client, own) => {
+        refuseLateOptions(extra)
+        return this.whileCurrent(client.count(this.name, index, own))
+      })
     }
     const isOptions = index === undefined || transactionOf(index) !== undefined || isDocument(index)
     const all: CountKeysOptions = isOptions ? (index ?? {}) : {}

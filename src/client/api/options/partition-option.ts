@@ -32,6 +32,12 @@ export function partitionField(
   return { partitionOf: keyBytes(keyOfPartition(name, rule)) }
 }
 
+/** In JavaScript, options in a further argument would select all partitions, or no transaction. */
+export function refuseLateOptions(extra: unknown): void {
+  if (typeof extra === 'object' && extra !== null && ('tx' in extra || 'partition' in extra))
+    throw invalid('give "tx" and "partition" in the same argument as the other options')
+}
+
 function isTag(partition: unknown): partition is { readonly tag: string | number | bigint } {
   return typeof partition === 'object' && partition !== null && 'tag' in partition
 }

@@ -85,6 +85,16 @@ describe('the option partition', () => {
     }
   })
 
+  it('is refused in an argument after the options', async () => {
+    await start({ nodes: 1 })
+    const untyped = orders as unknown as Record<string, (...all: unknown[]) => Promise<unknown>>
+    for (const method of ['query', 'count']) {
+      await assert.rejects(run(untyped[method]!('byN', {}, { partition })), INVALID)
+      const late = (tx: Transaction) => untyped[method]!('byN', { partition }, { tx })
+      await assert.rejects(run(data.kv.transact(late)), INVALID)
+    }
+  })
+
   it('reads rows in proportion to the partition or to the result, whichever is smaller', async () => {
     await start({ nodes: 1 })
     await fill(partition, 10, 5000)
