@@ -16,9 +16,12 @@ describe('the read-timestamp bound', () => {
       const cluster = await startWithSkew(skewMicros)
       const shard = cluster.shards[0]!
       for (let change = 0; change < 30; change++) {
-        const to = (cluster.leader(shard).node.id % 3) + 1
-        await cluster.waitFor(new RigAdmin(cluster).call('TransferLeader', { shard, to }))
-        await cluster.waitFor(cluster.client(to).put('key', 'value'))
+        const leader = cluster.leader(shard)
+        const { raft } = leader.replica
+        raft.transferLeader(raft.confState.voters.find((id) => id !== raft.id)!)
+        leader.node.node.driver.touch(shard)
+        await cluster.waitFor(cluster.client(3).put('key', 'value'))
+        assert.notEqual(cluster.leader(shard).replica.raft, raft)
       }
       const { node, time } = cluster.node(3)
       const aheadMicros = node.clock.peek() - time.wallMicros()

@@ -91,7 +91,7 @@ export const CONFLICTS: MutantGroup = {
       where: 'src/versions/pruned-dots.ts',
       find: '  }\n  return undefined\n',
       put: '  }\n  return pages\n',
-      caughtBy: { tests: [DEVICES] },
+      caughtBy: { tests: ['test/versions/pruned-dots.test.ts'] },
     },
     {
       name: 'rejected-resolution-logged',
