@@ -1,4 +1,4 @@
-/** A new leader writes above its predecessor's read-timestamp bound, which is ahead of real time. */
+/** A new leader writes above the last read-timestamp bound, which is ahead of real time. */
 import assert from 'node:assert/strict'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'

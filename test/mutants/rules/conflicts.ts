@@ -6,7 +6,6 @@ const LOG = 'test/shard/state/conflict-log.test.ts'
 const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
 const TTL = 'test/cluster/data-model/ttl.test.ts'
 const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
-const DEVICES = 'test/cluster/conflicts/many-devices.test.ts'
 const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
 const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
