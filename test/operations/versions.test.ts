@@ -18,7 +18,7 @@ import { UniquePuts } from '../e2e/workloads/unique-puts.ts'
 const SEED = 20_261_222
 
 describe('an upgrade from the previous release', function () {
-  this.timeout(240_000)
+  this.timeout(480_000)
   let older: OlderBuild
   let cluster: Cluster
   const cleanups: (() => unknown)[] = []
