@@ -53,6 +53,7 @@ class FakeSession implements Session {
   readonly events: SessionEvents
   /** Tests raise it to simulate a frame that is still in transit. */
   receivedBytes = 0
+  wantsRoutes = true
   private lastId = 0
   private ended = false
 
@@ -127,9 +128,10 @@ export class FakeCluster {
     return this.nodes.get(address)!
   }
 
-  readonly openSession: OpenSession = (address, _hello, events) => {
+  readonly openSession: OpenSession = (address, { wantRoutes = true }, events) => {
     const node = this.nodes.get(address)
     const session = new FakeSession(this, node ?? new FakeNode(address), events)
+    session.wantsRoutes = wantRoutes
     this.time.endOfTurn(() => {
       if (node?.up !== true) {
         session.fail('connection refused')
@@ -137,7 +139,7 @@ export class FakeCluster {
       }
       node.sessions.push(session)
       events.opened()
-      if (this.routes !== undefined) events.routes(this.routes)
+      if (this.routes !== undefined && wantRoutes) events.routes(this.routes)
     })
     return session
   }

@@ -183,10 +183,7 @@ export class SimSession implements Session {
       this.broken()
       return
     }
-    const name = Buffer.from(hello.client).toString('hex')
-    this.server = new ServerEnd(this, gateway, at.time, name, hello.actor, () =>
-      this.host.clockOf(this.node),
-    )
+    this.server = new ServerEnd(this, gateway, at.time, hello, () => this.host.clockOf(this.node))
     gateway.opened(this.server)
     this.fromNode(at.time, () => {
       if (!this.ended) this.events.opened()
@@ -218,7 +215,7 @@ class ServerEnd implements SessionRequester {
   readonly client: string
   readonly actor: string
   readonly peer = 'simulated'
-  readonly wantsRoutes = true
+  readonly wantsRoutes: boolean
   connected = true
   private readonly session: SimSession
   private readonly gateway: SessionHandler
@@ -232,15 +229,15 @@ class ServerEnd implements SessionRequester {
     session: SimSession,
     gateway: SessionHandler,
     boot: NodeTime,
-    client: string,
-    actor: string,
+    hello: SessionHello,
     clock: () => number,
   ) {
     this.session = session
     this.gateway = gateway
     this.boot = boot
-    this.client = client
-    this.actor = actor
+    this.client = Buffer.from(hello.client).toString('hex')
+    this.actor = hello.actor
+    this.wantsRoutes = hello.wantRoutes ?? true
     this.clock = clock
   }
 

@@ -47,6 +47,8 @@ const TICK_GAP_MS_MAX = 50
 const OPENING_BYTES_MIN = 8 << 10
 /** Number of other nodes that are dialed when the last open session breaks. */
 const REPLACEMENTS_AT_ONCE = 3
+/** Sessions that ask for routes. Every node would push the same ones, of the whole cluster. */
+const ROUTE_SOURCES = 8
 
 type SlotState = 'idle' | 'opening' | 'open' | 'silent'
 
@@ -130,6 +132,8 @@ export class SessionPool {
   private open: Slot[] = []
   /** Sessions that are silent despite outstanding requests. */
   private readonly silent = new Set<Slot>()
+  /** The sessions that have asked for routes, except those of a redial that is not open yet. */
+  private readonly routeSources = new Set<Slot>()
   private lastTickMs = 0
   /** Total time between ticks, excluding pauses of this process. */
   private ranMs = 0
@@ -374,10 +378,14 @@ export class SessionPool {
     slot.cutOff = false
     slot.progress = new LinkProgress()
     this.limitOpening(slot, 0)
+    const wantRoutes = this.routeSources.size < ROUTE_SOURCES
+    // The redials of a node that is down must not keep other sessions from asking.
+    if (wantRoutes && slot.failures === 0) this.routeSources.add(slot)
     const events: SessionEvents = {
       opened: () => {
         if (slot.session !== session) return
         slot.isForeign = false
+        if (wantRoutes) this.routeSources.add(slot)
         const sentMs = clock.monotonicMs()
         const onResponse = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
         this.probe(slot, PROBE, { ...IGNORE_RESPONSE, onResponse })
@@ -404,7 +412,7 @@ export class SessionPool {
         if (slot.session === session) this.retire(slot, reason, isForeign)
       },
     }
-    const session = openSession(slot.address, hello, events)
+    const session = openSession(slot.address, { ...hello, wantRoutes }, events)
     slot.session = session
   }
 
@@ -534,6 +542,18 @@ export class SessionPool {
     // The nodes that were dialed first may be permanently gone.
     if (this.open.length === 0) this.dialOthers(wasOpen ? REPLACEMENTS_AT_ONCE : 1)
     if (isForeign) this.events.foreign()
+    if (this.routeSources.delete(slot) && this.routeSources.size === 0) this.reopenForRoutes()
+  }
+
+  /** A session asks for routes only in its hello, so the least busy one is drained and redialed. */
+  private reopenForRoutes(): void {
+    const [slot] = this.open.toSorted(
+      (a, b) => a.longPolls - b.longPolls || a.outstanding - b.outstanding,
+    )
+    if (slot === undefined) return
+    slot.leaving = true
+    this.deprioritize(slot)
+    this.closeIfDrained(slot)
   }
 
   /** Dials up to `count` addresses that are not being tried: seeds first, then any known node. */

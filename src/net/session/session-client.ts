@@ -59,6 +59,8 @@ export interface SessionHello {
   /** 16 random bytes. */
   readonly client: Uint8Array
   readonly actor: string
+  /** Whether the node should push routes. Default: true. */
+  readonly wantRoutes?: boolean
 }
 
 /** Provides a client's current bearer token; empty = none. */
@@ -179,7 +181,7 @@ class GrpcSession implements ClientSession {
       this.requests.add(CLIENT_FRAME_RENEWAL, wire.Renewal, { token })
     })
     this.listen()
-    this.requests.add(CLIENT_FRAME_HELLO, wire.Hello, { ...hello, wantRoutes: true })
+    this.requests.add(CLIENT_FRAME_HELLO, wire.Hello, { wantRoutes: true, ...hello })
   }
 
   get receivedBytes(): number {

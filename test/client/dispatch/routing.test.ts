@@ -34,6 +34,29 @@ function keyLedBy(address: string): string {
 }
 
 describe('client: routes', () => {
+  it('takes them from eight nodes, and from another once all of these are gone', async () => {
+    const nodes = Array.from({ length: 20 }, (_, i) => ({ id: i + 1, address: `n${i}:1` }))
+    const cluster = new FakeCluster(nodes.map(({ address }) => address))
+    const shards = nodes.map(({ id }) => {
+      const [start, end] = [id - 1, id].map((at) => Math.floor((at * 2 ** 32) / nodes.length))
+      return { shard: id, start: start!, end: end!, leader: id }
+    })
+    cluster.routes = { ...ROUTES, nodes, shards }
+    cluster.behaviour = ({ reply }) => reply({ get: {} })
+    const kv = await cluster.client()
+    const gets = Array.from({ length: 200 }, (_, i) => kv.get(`key${i}`))
+    await outcomeOf(cluster.time, Promise.all(gets), 100)
+    const all = [...cluster.nodes.values()]
+    const sources = (): FakeNode[] =>
+      all.filter(({ sessions }) => sessions.some((each) => each.isOpen && each.wantsRoutes))
+    assert.equal(all.filter(({ sessions }) => sessions.length > 0).length, 20)
+    assert.equal(sources().length, 8)
+    for (const node of sources()) node.crash()
+    await cluster.time.pass(200)
+    assert.equal(sources().length, 1)
+    await kv.close()
+  })
+
   it('finds the leader of a key by its token', () => {
     const routes = new Routes()
     routes.apply(ROUTES)
