@@ -2,7 +2,8 @@
  * A deterministic performance regression check for the hot paths. It counts the steps (function
  * calls and loop iterations) that the code in src/ executes per operation under a simulated load.
  * The count does not depend on the machine or its load. Exits with 1 if a count differs from
- * steps.json by more than 5%, or if the work on a document grows faster than its size.
+ * steps.json by more than 5%, if the work on a document grows faster than its size, or if a
+ * scheduling round takes too many steps for each shard.
  *
  *   npm run check:steps
  *   npm run check:steps -- --layers      also lists the steps by layer
@@ -20,6 +21,7 @@ import type { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
 import { INDEXES } from './collections/issues.ts'
 import { LARGEST_BYTES, OPERATIONS, operationsAt, SMALL_BYTES } from './documents/operations.ts'
 import { table } from './lib/report.ts'
+import { schedulingRound, SHARDS_PER_NODE } from './lib/scheduling-round.ts'
 import { startSimulatedLoad, type LoadOptions } from './lib/simulated-load.ts'
 import { sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
@@ -35,6 +37,8 @@ const KEYS = 1_000
 const PERIOD_MS = 2_000
 /** Engine reads per overwrite of an uncached key, over three replicas. */
 const COLD_READS_MAX = 1.2
+/** Steps of a scheduling round for each shard. Its time depends on how busy the machine is. */
+const ROUND_STEPS_MAX = 40
 
 interface Case extends LoadOptions {
   readonly workload: Workload
@@ -160,6 +164,18 @@ for (const name of OPERATIONS) {
   const growthOverLinear = steps[1]! / steps[0]! / (LARGEST_BYTES / SMALL_BYTES)
   const title = `${name}: steps per byte, 1 MiB / 100 KiB`
   requirements.push([title, growthOverLinear, '≤', 1 + TOLERANCE])
+}
+for (const nodes of [20, 100]) {
+  const run = schedulingRound(nodes)
+  await takeSteps()
+  run()
+  const steps = (await takeSteps()) / (nodes * SHARDS_PER_NODE)
+  requirements.push([
+    `scheduling round, ${nodes} nodes: steps per shard`,
+    steps,
+    '≤',
+    ROUND_STEPS_MAX,
+  ])
 }
 checkTargets({ requirements })
 process.exit()

@@ -27,7 +27,8 @@ export function scanShards(
   const hostIndexes: number[] = []
   for (const slot of shards.slots()) {
     const count = shards.replicaCountAt(slot)
-    hostIndexes.length = count
+    // Setting the length is a slow call, even if it does not change.
+    if (hostIndexes.length !== count) hostIndexes.length = count
     let isPlain = count === hosts.wanted
     for (let position = 0; position < count; position++) {
       const hostIndex = hosts.indexOf(shards.nodeAt(slot, position)) ?? -1
