@@ -46,6 +46,7 @@ export interface MapDelta {
 export class ClusterView {
   readonly shards = new ShardMap()
   private readonly nodesById = new Map<NodeId, NodeRecord>()
+  private sortedNodes: readonly NodeRecord[] | undefined
   private readonly keyspacesById = new Map<KeyspaceId, Keyspace>()
   private readonly keyspacesByName = new Map<string, Keyspace>()
   /** The most recently dropped keyspaces, by id. */
@@ -113,7 +114,7 @@ export class ClusterView {
 
   /** All nodes, sorted by id. */
   nodes(): readonly NodeRecord[] {
-    return [...this.nodesById.values()].sort((a, b) => a.id - b.id)
+    return (this.sortedNodes ??= [...this.nodesById.values()].sort((a, b) => a.id - b.id))
   }
 
   keyspace(id: KeyspaceId): Keyspace | undefined {
@@ -174,6 +175,7 @@ export class ClusterView {
     if (delta.clusterVersion !== undefined) this.currentClusterVersion = delta.clusterVersion
     // Access rules stored by an older release may lack fields too.
     if (delta.access !== undefined) this.currentAccess = { ...RULES_BEFORE_USERS, ...delta.access }
+    if (delta.full || delta.nodes.length > 0) this.sortedNodes = undefined
     for (const node of delta.nodes) this.nodesById.set(node.id, node)
     for (const dropped of delta.droppedKeyspaces) this.dropKeyspace(dropped)
     for (const keyspace of delta.keyspaces) {

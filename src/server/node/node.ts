@@ -6,6 +6,7 @@
 import type { Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
+import { replicaOn } from '../../shard/descriptor.ts'
 import { ComposedNode } from './compose.ts'
 import { GracefulShutdown } from './graceful-shutdown.ts'
 
@@ -138,7 +139,7 @@ export class Node extends ComposedNode {
 
   private poll(): void {
     this.ticksToPoll = Math.round(POLL_MS / this.config.raftTick)
-    this.peers.time.update()
+    this.peers.compareClocks()
     this.maintenance.indexLag.update()
     this.fitness.update()
     this.store.trimCaches()
@@ -171,6 +172,10 @@ export class Node extends ComposedNode {
     this.store.mapChanged(delta)
     this.peers.mapChanged(delta)
     // New replicas contact their peers, whose addresses must be known by then.
-    if (delta.descriptors.length + delta.nodes.length > 0) this.store.createMissing()
+    const { self } = this
+    const isAffected =
+      delta.nodes.some(({ id }) => id === self) ||
+      delta.descriptors.some((descriptor) => replicaOn(descriptor, self) !== undefined)
+    if (isAffected) this.store.createMissing()
   }
 }

@@ -51,7 +51,8 @@ export class RequestPath {
       ...context,
       local: store,
       leaderChanged: (shard) => this.routes.leaderChanged(shard),
-      isReachable: (node) => peers.monitor(node),
+      isReachable: (node) => peers.isReachable(node),
+      monitor: (node) => peers.heartbeats.monitor(node),
     })
     this.router = router
     this.forwarded = new ForwardHandler({

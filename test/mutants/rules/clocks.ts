@@ -73,7 +73,7 @@ export const CLOCKS: MutantGroup = {
       rule: 'a node uses its own clock only if a majority of all clocks is close to it',
       where: 'src/server/common/peers/cluster-clock.ts',
       find: 'majorityAgrees(samples, nodes, local, localOffset)',
-      put: 'majorityAgrees(samples, nodes, median, maxOffset) && Math.abs(local - median) <= localOffset',
+      put: 'majorityAgrees(samples, nodes, medianOf(samples).base, maxOffset) && Math.abs(local - medianOf(samples).base) <= localOffset',
       caughtBy: { tests: [RULES] },
     },
     {

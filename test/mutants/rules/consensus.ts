@@ -278,8 +278,8 @@ export const CONSENSUS: MutantGroup = {
       name: 'heartbeat-later-than-announced',
       rule: 'the next peer heartbeat is sent at the time that the previous one announced',
       where: 'src/server/common/peers/heartbeat-schedule.ts',
-      find: 'return isExpected || isTurn',
-      put: 'return isTurn',
+      find: '!isExpected && !isTurn',
+      put: '!isTurn',
       caughtBy: { tests: ['test/server/common/peers/heartbeat-schedule.test.ts'] },
     },
     {
@@ -353,6 +353,22 @@ export const CONSENSUS: MutantGroup = {
       find: '  restoreMembership(state, confState)\n',
       put: '',
       caughtBy: { tests: ['test/raft/snapshot.test.ts'] },
+    },
+    {
+      name: 'neighbors-get-rare-heartbeats',
+      rule: 'in a large cluster, nodes that share a shard detect failures as fast as in a small one',
+      where: 'src/server/common/peers/heartbeat-schedule.ts',
+      find: 'this.neighbors = neighbors()',
+      put: 'neighbors()',
+      caughtBy: { tests: ['test/server/common/peers/heartbeat-schedule.test.ts'] },
+    },
+    {
+      name: 'overdue-peer-not-monitored',
+      rule: 'a peer whose response is overdue is monitored',
+      where: 'src/server/common/routing/retry-loop.ts',
+      find: '    this.routing.overdue.forwarded()\n',
+      put: '',
+      caughtBy: { tests: ['test/server/common/routing/shard-router.test.ts'] },
     },
     {
       name: 'restarted-leader-not-noticed',

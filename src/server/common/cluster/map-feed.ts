@@ -6,8 +6,7 @@
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import type { MapUpdate, Transport } from '../../../net/peer/transport.ts'
-import { decodeDelta, encodeDelta } from '../../../placement/map/delta-codec.ts'
-import type { MapDelta } from '../../../placement/map/cluster-view.ts'
+import { decodeDelta } from '../../../placement/map/delta-codec.ts'
 import type { ClusterState } from './cluster-state.ts'
 import type { LeaderHint } from './leader-table.ts'
 
@@ -120,50 +119,3 @@ export function applyUpdate(cluster: ClusterState, update: MapUpdate): boolean {
   if (update.delta.length === 0 || update.version <= cluster.view.version) return false
   return cluster.apply(decodeDelta(update.delta))
 }
-
-/**
- * The server side of the feed: pushes changes of this node's cluster state to the nodes that watch
- * it.
- */
-export class MapPublisher {
-  private readonly cluster: ClusterState
-  private readonly leaderHints: () => readonly LeaderHint[]
-  private readonly hintListeners = new Set<(hints: readonly LeaderHint[]) => void>()
-
-  constructor(cluster: ClusterState, leaderHints: () => readonly LeaderHint[]) {
-    this.cluster = cluster
-    this.leaderHints = leaderHints
-  }
-
-  publishLeaderHints(hints: readonly LeaderHint[]): void {
-    for (const listener of this.hintListeners) listener(hints)
-  }
-
-  watch(
-    since: number,
-    deltaSince: (version: number) => MapDelta,
-    push: (update: MapUpdate) => void,
-    cancelled: AbortSignal,
-  ): void {
-    // The watcher may have cancelled while it waited for bootstrap.
-    if (cancelled.aborted) return
-    const send = (delta: MapDelta | undefined, leaders: readonly LeaderHint[]): void => {
-      push({
-        version: this.cluster.view.version,
-        delta: delta === undefined ? NO_DELTA : encodeDelta(delta),
-        leaders,
-      })
-    }
-    const { version } = this.cluster.view
-    send(since >= version ? undefined : deltaSince(since), this.leaderHints())
-    const stopMap = this.cluster.onChange((delta) => send(delta, []))
-    const onHints = (hints: readonly LeaderHint[]): void => send(undefined, hints)
-    this.hintListeners.add(onHints)
-    cancelled.addEventListener('abort', () => {
-      stopMap()
-      this.hintListeners.delete(onHints)
-    })
-  }
-}
-
-const NO_DELTA = Buffer.alloc(0)

@@ -20,6 +20,12 @@ export interface AddressBookOptions {
   readonly isRemoved: (node: NodeId) => boolean
 }
 
+/**
+ * Entries that may be written in one second before further changes wait for the next. Every node
+ * that starts changes the book, and each write stores all of it.
+ */
+const ENTRIES_PER_SECOND = 200
+
 export class AddressBook {
   private readonly options: AddressBookOptions
   private readonly nodes = new Map<NodeId, NodeAddress>()
@@ -27,6 +33,7 @@ export class AddressBook {
   private currentAtMs: number | undefined
   private isWriting = false
   private isChanged = false
+  private writtenEntries = 0
 
   constructor(options: AddressBookOptions) {
     this.options = options
@@ -40,6 +47,16 @@ export class AddressBook {
   get contacts(): Contacts {
     const { placement, currentAtMs } = this
     return { placement, nodes: [...this.nodes.values()], currentAtMs }
+  }
+
+  /** The nodes of the placement group; empty if unknown. */
+  get placementNodes(): readonly NodeId[] {
+    return this.placement
+  }
+
+  everySecond(): void {
+    this.writtenEntries = 0
+    this.save()
   }
 
   /** Merges the newer entries. An empty `placement` means that the sender does not know it. */
@@ -83,7 +100,8 @@ export class AddressBook {
   }
 
   private save(): void {
-    if (this.isWriting || !this.isChanged) return
+    if (this.isWriting || !this.isChanged || this.writtenEntries >= ENTRIES_PER_SECOND) return
+    this.writtenEntries += this.nodes.size
     this.isChanged = false
     this.isWriting = true
     const written = (): void => {

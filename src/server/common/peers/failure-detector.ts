@@ -13,14 +13,17 @@
 import type { NodeId } from '../../../base/ids.ts'
 
 interface Peer {
+  readonly node: NodeId
   bootId: string
-  /** Ticks since the last message from the peer. */
-  silentTicks: number
+  /** The tick of the last message from the peer. */
+  messageTick: number
   alive: boolean
   /** Identifies the last heartbeat from this node that the peer has received. */
   echo: number
-  /** Ticks since the echo last changed. */
-  ticksSinceEcho: number
+  /** The tick at which the echo last changed. */
+  echoTick: number
+  /** Only a new echo sets this again, not the longer timeout of a peer that becomes idle. */
+  isReachable: boolean
   /** Whether the peer has been asked for a heartbeat at every interval. */
   isMonitored: boolean
   /**
@@ -44,7 +47,13 @@ const UNREACHABLE_ELECTIONS = 1.5
 const UNRESPONSIVE_ELECTIONS = 4
 
 export class FailureDetector {
+  /** The number of peers that are reachable. */
+  reachableCount = 0
+  private ticks = 0
+  /** No peer times out before this tick, so the ticks until then need not visit the peers. */
+  private nextTimeout = Infinity
   private readonly peers = new Map<NodeId, Peer>()
+  private readonly unreachable: NodeId[] = []
   private readonly failAfterTicks: number
   private readonly unreachableAfterTicks: number
 
@@ -62,19 +71,21 @@ export class FailureDetector {
     const known = this.peers.get(peer)
     if (known === undefined) {
       this.peers.set(peer, {
+        node: peer,
         bootId,
-        silentTicks: 0,
+        messageTick: this.ticks,
         alive: true,
         echo: 0,
-        ticksSinceEcho: Infinity,
+        echoTick: 0,
+        isReachable: false,
         isMonitored: false,
         extraTicks: 0,
         extraEchoTicks: 0,
       })
+      this.nextTimeout = Math.min(this.nextTimeout, this.ticks + this.failAfterTicks)
       return false
     }
-    known.silentTicks = 0
-    known.alive = true
+    this.heardFrom(known)
     const restarted = known.bootId !== bootId
     known.bootId = bootId
     return restarted
@@ -83,15 +94,15 @@ export class FailureDetector {
   /** Records a message that carries no boot id. */
   recordMessage(peer: NodeId): void {
     const known = this.peers.get(peer)
-    if (known === undefined) return
-    known.silentTicks = 0
-    known.alive = true
+    if (known !== undefined) this.heardFrom(known)
   }
 
   /** Allows the peer more silence, because it has announced a longer heartbeat period. */
   allowSilence(peer: NodeId, extraTicks: number): void {
     const known = this.peers.get(peer)
-    if (known !== undefined) known.extraTicks = extraTicks
+    if (known === undefined) return
+    known.extraTicks = extraTicks
+    this.noteTimeouts(known)
   }
 
   /**
@@ -104,11 +115,12 @@ export class FailureDetector {
     const known = this.peers.get(peer)
     if (known === undefined) return
     if (isMonitored && !known.isMonitored && known.extraTicks + known.extraEchoTicks > 0) {
-      if (known.alive) known.silentTicks = 0
-      if (this.isReachable(peer)) known.ticksSinceEcho = 0
+      if (known.alive) known.messageTick = this.ticks
+      known.echoTick = this.ticks
     }
     known.isMonitored = isMonitored
     known.extraEchoTicks = extraTicks
+    this.noteTimeouts(known)
   }
 
   /** Records which heartbeat from this node the peer received last; 0 = none. */
@@ -116,16 +128,20 @@ export class FailureDetector {
     const known = this.peers.get(peer)
     if (known === undefined || known.echo === echo) return
     known.echo = echo
-    known.ticksSinceEcho = 0
+    known.echoTick = this.ticks
+    if (!known.isReachable) this.reachableCount++
+    known.isReachable = true
+    this.noteTimeouts(known)
   }
 
   /** Whether messages have recently passed in both directions. */
   isReachable(peer: NodeId): boolean {
-    const known = this.peers.get(peer)
-    if (known === undefined) return false
-    const { ticksSinceEcho, isMonitored, extraTicks, extraEchoTicks } = known
-    const extra = isMonitored ? 0 : extraTicks + extraEchoTicks
-    return ticksSinceEcho < this.unreachableAfterTicks + extra
+    return this.peers.get(peer)?.isReachable ?? false
+  }
+
+  /** The peers that have become unreachable since the last call. */
+  takeUnreachable(): readonly NodeId[] {
+    return this.unreachable.splice(0)
   }
 
   /** Whether a message from the peer has arrived within the timeout. */
@@ -135,14 +151,14 @@ export class FailureDetector {
 
   /** Whether the peer is in the second half of the silence after which it fails. */
   isFailing(peer: NodeId): boolean {
-    const silentTicks = this.peers.get(peer)?.silentTicks ?? 0
+    const silentTicks = this.ticks - (this.peers.get(peer)?.messageTick ?? this.ticks)
     return silentTicks >= this.failAfterTicks / 2 && silentTicks < this.failAfterTicks
   }
 
   /** Whether every live peer has sent a message within the base timeout. */
   get areAllRecent(): boolean {
-    for (const { alive, silentTicks } of this.peers.values()) {
-      if (alive && silentTicks >= this.failAfterTicks) return false
+    for (const { alive, messageTick } of this.peers.values()) {
+      if (alive && this.ticks - messageTick >= this.failAfterTicks) return false
     }
     return true
   }
@@ -151,20 +167,48 @@ export class FailureDetector {
   isUnresponsive(peer: NodeId): boolean {
     const known = this.peers.get(peer)
     if (known === undefined) return false
-    return known.silentTicks >= UNRESPONSIVE_ELECTIONS * this.failAfterTicks + known.extraTicks
+    const silentTicks = this.ticks - known.messageTick
+    return silentTicks >= UNRESPONSIVE_ELECTIONS * this.failAfterTicks + known.extraTicks
   }
 
   /** Advances by one tick. Returns the peers that have just failed. */
   tick(): readonly NodeId[] {
-    let failed: NodeId[] | undefined
-    for (const [node, peer] of this.peers) {
-      peer.ticksSinceEcho++
-      const extra = peer.isMonitored ? 0 : peer.extraTicks
-      if (++peer.silentTicks < this.failAfterTicks + extra || !peer.alive) continue
-      peer.alive = false
-      failed ??= []
-      failed.push(node)
+    if (++this.ticks < this.nextTimeout) return NO_NODES
+    this.nextTimeout = Infinity
+    const failed: NodeId[] = []
+    for (const peer of this.peers.values()) {
+      if (peer.isReachable && this.unreachableAt(peer) <= this.ticks) {
+        peer.isReachable = false
+        this.reachableCount--
+        this.unreachable.push(peer.node)
+      }
+      if (peer.alive && this.failsAt(peer) <= this.ticks) {
+        peer.alive = false
+        failed.push(peer.node)
+      }
+      this.noteTimeouts(peer)
     }
-    return failed ?? NO_NODES
+    return failed
+  }
+
+  private heardFrom(peer: Peer): void {
+    peer.messageTick = this.ticks
+    if (peer.alive) return
+    peer.alive = true
+    this.noteTimeouts(peer)
+  }
+
+  /** Call after any change that may have moved a timeout of the peer to an earlier tick. */
+  private noteTimeouts(peer: Peer): void {
+    if (peer.alive) this.nextTimeout = Math.min(this.nextTimeout, this.failsAt(peer))
+    if (peer.isReachable) this.nextTimeout = Math.min(this.nextTimeout, this.unreachableAt(peer))
+  }
+
+  private failsAt({ messageTick, isMonitored, extraTicks }: Peer): number {
+    return messageTick + this.failAfterTicks + (isMonitored ? 0 : extraTicks)
+  }
+
+  private unreachableAt({ echoTick, isMonitored, extraTicks, extraEchoTicks }: Peer): number {
+    return echoTick + this.unreachableAfterTicks + (isMonitored ? 0 : extraTicks + extraEchoTicks)
   }
 }

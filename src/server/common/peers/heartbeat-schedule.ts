@@ -4,21 +4,26 @@
  * with a thousand peers does not spend all its time on heartbeats. A peer is active if
  *
  * - it has a replica of a shard that is awake on this node;
- * - a local request is waiting for it, so that its failure must be detected quickly; or
+ * - a local request has waited too long for it, so that its failure must be detected quickly; or
  * - it monitors this node, for one of these two reasons.
  *
  * In the first two cases this node _monitors_ the peer: it asks for a heartbeat every interval.
  * Each heartbeat states when the next one is due (`pause`), and whether the sender monitors the
  * receiver (`close`).
+ *
+ * A _neighbor_ shares a replica set with this node. Its hibernating shards fail over only when it
+ * misses this node's heartbeats, so the idle period of neighbors depends on their number alone.
  */
 import type { NodeId } from '../../../base/ids.ts'
 
 /** Maximum number of heartbeats to idle peers per interval. */
-export const IDLE_HEARTBEATS_MAX = 32
+const IDLE_HEARTBEATS_MAX = 32
 /** Minimum number of intervals between heartbeats to an idle peer. */
 export const IDLE_PERIOD_MIN = 3
 /** Number of intervals for which a peer is monitored after a request has waited for it. */
-const MONITOR_INTERVALS = 50
+const MONITOR_INTERVALS = 10
+/** Number of intervals between searches for the neighbors, which visit every replica. */
+const NEIGHBORS_INTERVALS = 10
 /**
  * Number of intervals for which a peer's monitoring flag stays valid, in case a heartbeat is lost.
  */
@@ -28,8 +33,10 @@ export class HeartbeatSchedule {
   private interval = 0
   private idlePeriod = IDLE_PERIOD_MIN
   private awake: ReadonlySet<NodeId> = new Set()
-  /** Peers whose last heartbeat from this node promised the next one within one interval. */
-  private readonly promisedNext = new Set<NodeId>()
+  /** Updated only in a cluster so large that their period can be shorter than the idle one. */
+  private neighbors: ReadonlySet<NodeId> = new Set()
+  /** For peers that were told a period below the idle one: the interval in which it ends. */
+  private readonly promised = new Map<NodeId, number>()
   private areAllIdle = false
   /** For each peer that a request has waited for, the last interval in which it is monitored. */
   private readonly monitoredUntil = new Map<NodeId, number>()
@@ -37,9 +44,15 @@ export class HeartbeatSchedule {
   private readonly monitoredByUntil = new Map<NodeId, number>()
 
   /** @param awake the nodes with a replica of a shard that is awake on this node */
-  beginInterval(peers: number, awake: ReadonlySet<NodeId>): void {
+  beginInterval(
+    peers: number,
+    awake: ReadonlySet<NodeId>,
+    neighbors: () => ReadonlySet<NodeId>,
+  ): void {
     this.interval++
-    this.idlePeriod = Math.max(IDLE_PERIOD_MIN, Math.ceil(peers / IDLE_HEARTBEATS_MAX))
+    this.idlePeriod = idlePeriodOf(peers)
+    if (this.idlePeriod > IDLE_PERIOD_MIN && this.interval % NEIGHBORS_INTERVALS === 0)
+      this.neighbors = neighbors()
     this.awake = awake
     for (const deadlines of [this.monitoredUntil, this.monitoredByUntil]) {
       for (const [peer, until] of deadlines) if (until < this.interval) deadlines.delete(peer)
@@ -90,20 +103,28 @@ export class HeartbeatSchedule {
 
   /** Number of intervals between heartbeats to the peer. */
   periodOf(peer: NodeId): number {
-    return this.isMonitored(peer) || this.monitoredByUntil.has(peer) ? 1 : this.idlePeriod
+    if (this.isMonitored(peer) || this.monitoredByUntil.has(peer)) return 1
+    if (!this.neighbors.has(peer)) return this.idlePeriod
+    return Math.min(this.idlePeriod, idlePeriodOf(this.neighbors.size))
   }
 
   /**
    * Whether the peer gets a heartbeat in this interval. Call once per interval. A peer expects the
-   * period that the last heartbeat stated, so one that has just become idle gets one more.
+   * period that the last heartbeat stated, so one whose period has just grown gets one more.
    */
   takeDue(peer: NodeId): boolean {
     const period = this.periodOf(peer)
-    const isExpected = this.promisedNext.delete(peer)
-    if (period === 1) this.promisedNext.add(peer)
+    const isExpected = (this.promised.get(peer) ?? Infinity) <= this.interval
     // With many peers, the heartbeats are staggered by node id.
     const isTurn =
       period === IDLE_PERIOD_MIN ? this.isIdleInterval : (peer + this.interval) % period === 0
-    return isExpected || isTurn
+    if (!isExpected && !isTurn) return false
+    if (period < this.idlePeriod) this.promised.set(peer, this.interval + period)
+    else this.promised.delete(peer)
+    return true
   }
+}
+
+function idlePeriodOf(peers: number): number {
+  return Math.max(IDLE_PERIOD_MIN, Math.ceil(peers / IDLE_HEARTBEATS_MAX))
 }

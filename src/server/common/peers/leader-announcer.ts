@@ -46,12 +46,18 @@ export class LeaderAnnouncer {
   /** The shards that this node leads, ordered by sequence number. */
   private readonly led = new Map<ShardId, Announcement>()
   private readonly peers = new Map<NodeId, Peer>()
+  private readonly laggingPeers = new Set<NodeId>()
   private lastSequence = 0
   /** The value of `lastSequence` at the last call of `takeFresh`. */
   private lastBroadcast = 0
 
   constructor(options: LeaderAnnouncerOptions) {
     this.options = options
+  }
+
+  /** The peers that may lack an announcement. */
+  get lagging(): ReadonlySet<NodeId> {
+    return this.laggingPeers
   }
 
   /**
@@ -71,6 +77,7 @@ export class LeaderAnnouncer {
   takeFresh(): boolean {
     const isFresh = this.lastSequence > this.lastBroadcast
     this.lastBroadcast = this.lastSequence
+    if (isFresh) for (const node of this.peers.keys()) this.laggingPeers.add(node)
     return isFresh
   }
 
@@ -82,6 +89,7 @@ export class LeaderAnnouncer {
     const shards: ShardId[] = []
     const terms: number[] = []
     const upTo = this.collect(peer, shards, terms)
+    if (upTo === 0) this.laggingPeers.delete(node)
     if (upTo === 0 && pendingAck === 0) return undefined
     peer.pendingAck = 0
     return { shards, terms, upTo, heard: pendingAck, heardOf: pendingAck === 0 ? '' : bootId }
@@ -96,6 +104,7 @@ export class LeaderAnnouncer {
     if (peer?.bootId !== bootId) {
       peer = { bootId, acknowledged: 0, pendingAck: 0 }
       this.peers.set(from, peer)
+      this.laggingPeers.add(from)
     }
     if (announcements === undefined) return false
     const { shards, terms, upTo, heard, heardOf } = announcements

@@ -60,7 +60,11 @@ export class PeerDiscovery {
   private addresses(): readonly string[] {
     const { address: own, seeds, stored, addressBook } = this.options
     const known = [...addressBook.contacts.nodes, ...stored.nodes].map(({ address }) => address)
-    return [...new Set([...seeds, ...known])].filter((address) => address !== own)
+    // Each node starts after its own address, or all would call the same one at once.
+    const first = known.indexOf(own)
+    return [...new Set([...seeds, ...known.slice(first), ...known])].filter(
+      (address) => address !== own,
+    )
   }
 
   private async exchange(address: string, isAlone: boolean): Promise<void> {

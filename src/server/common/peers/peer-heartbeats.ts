@@ -32,6 +32,8 @@ export interface RaftPayload {
    * @param peerCount the search may end once more nodes than this are found
    */
   activeNodes(peerCount: number): ReadonlySet<NodeId>
+  /** Nodes with a replica of any group that has one here. */
+  neighbors(): ReadonlySet<NodeId>
   /** Called at the start of each heartbeat interval. */
   beginInterval(): void
   /** Adds this interval's Raft heartbeats to the outbox. */
@@ -184,12 +186,15 @@ export class PeerHeartbeats {
   private addPeerHeartbeats(): void {
     const { peers, clockSync } = this.options
     const { schedule, failureDetector, outbox } = this
-    schedule.beginInterval(peers.size, this.raft.activeNodes(peers.size))
+    schedule.beginInterval(peers.size, this.raft.activeNodes(peers.size), () =>
+      this.raft.neighbors(),
+    )
     for (const peer of peers) {
+      // A peer that becomes active or idle is due at once, so the detector misses no change.
+      if (!schedule.takeDue(peer)) continue
       const isMonitored = schedule.isMonitored(peer)
       const intervals = schedule.periodOf(peer)
       failureDetector.setMonitored(peer, isMonitored, this.extraTicks(intervals))
-      if (!schedule.takeDue(peer)) continue
       const heartbeat = outbox.to(peer)
       heartbeat.clock = clockSync.sampleFor(peer)
       heartbeat.pause = intervals
@@ -199,8 +204,9 @@ export class PeerHeartbeats {
 
   private addAnnouncements(): void {
     const { announcements, peers } = this.options
-    for (const peer of peers) {
-      const pending = this.failureDetector.isLive(peer) ? announcements.pendingFor(peer) : undefined
+    for (const peer of announcements.lagging) {
+      if (!peers.has(peer) || !this.failureDetector.isLive(peer)) continue
+      const pending = announcements.pendingFor(peer)
       if (pending !== undefined) this.outbox.to(peer).announcements = pending
     }
   }

@@ -36,6 +36,11 @@ export interface PeersListener {
  */
 const OVERLOAD_TIMEOUT_FACTOR = 3
 
+/** The least time between two comparisons of the clocks, in milliseconds for each peer. */
+const COMPARISON_PAUSE_MS_PER_PEER = 1
+/** Divides that time while cluster time is unknown, because the node cannot serve until then. */
+const STARTUP_SPEEDUP = 5
+
 export class Peers {
   readonly addressBook: AddressBook
   /** Cluster time: the wall clock time that a majority of nodes agrees on. */
@@ -50,9 +55,8 @@ export class Peers {
   private readonly clockMonitor: ClockMonitor
   private readonly discovery: PeerDiscovery
   private readonly known = new Set<NodeId>()
-  /** Peers that were reachable at the last check. */
-  private reachable: ReadonlySet<NodeId> = new Set()
   private ticks = 0
+  private comparedMs = -Infinity
 
   constructor(context: NodeContext, listener: PeersListener) {
     const { self, config, cluster, bootId, bootCounter, contacts: stored, log } = context
@@ -118,7 +122,7 @@ export class Peers {
    * nodes.
    */
   get isInMinority(): boolean {
-    return (this.reachable.size + 1) * 2 <= this.known.size + 1
+    return (this.heartbeats.failureDetector.reachableCount + 1) * 2 <= this.known.size + 1
   }
 
   /** Whether the peer's messages are arriving. The opposite direction may still be broken. */
@@ -134,12 +138,6 @@ export class Peers {
   /** Whether the peer has been silent for several election timeouts: long enough to report it. */
   isUnresponsive(peer: NodeId): boolean {
     return this.heartbeats.failureDetector.isUnresponsive(peer)
-  }
-
-  /** Like `isReachable`, and raises the heartbeat rate, because a request waits for the peer. */
-  monitor(peer: NodeId): boolean {
-    this.heartbeats.monitor(peer)
-    return this.isReachable(peer)
   }
 
   /** The health flags that the peer has last reported. */
@@ -164,12 +162,21 @@ export class Peers {
       if (++this.ticks % factor === 0) groups.tick(this.heartbeats.failureDetector.tick())
       this.heartbeats.tick()
     }
-    const before = this.reachable
-    this.reachable = new Set([...this.known].filter((peer) => this.isReachable(peer)))
-    for (const peer of before) if (!this.reachable.has(peer)) this.listener.peerUnreachable(peer)
+    const unreachable = this.heartbeats.failureDetector.takeUnreachable()
+    for (const peer of unreachable) this.listener.peerUnreachable(peer)
+  }
+
+  /** Updates cluster time. The comparison visits every peer, so a large cluster makes it rarer. */
+  compareClocks(): void {
+    const nowMs = this.context.clock.monotonicMs()
+    const pauseMs = this.known.size * COMPARISON_PAUSE_MS_PER_PEER
+    if (nowMs < this.comparedMs + (this.time.known ? pauseMs : pauseMs / STARTUP_SPEEDUP)) return
+    this.comparedMs = nowMs
+    this.time.update()
   }
 
   everySecond(): void {
+    this.addressBook.everySecond()
     this.discovery.tick()
   }
 

@@ -60,6 +60,7 @@ import type { KnownLeader } from '../cluster/leader-table.ts'
 import { withCurrentRules } from '../cluster/stored-rules.ts'
 import { acquire } from '../memory/acquire.ts'
 import type { LocalShards } from './local-shards.ts'
+import type { OverduePeers } from './overdue-peers.ts'
 import type { RoutedRequest } from './routed-request.ts'
 import type { RequestClass, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
 import type { Reply, RoutingError } from './replies.ts'
@@ -92,12 +93,15 @@ export interface RoutingOptions {
   readonly self: NodeId
   /** Whether the node is reachable, as far as the failure detector knows. */
   readonly isReachable: (node: NodeId) => boolean
+  /** Exchanges heartbeats with the node at the full rate for a while. */
+  readonly monitor: (node: NodeId) => void
 }
 
 /** The routing state that a retry loop consults and updates. */
 export interface Routing {
   readonly options: RoutingOptions
   readonly waiting: WaitingRequests
+  readonly overdue: OverduePeers
   /** The leader with the highest term known to this node; undefined = none. */
   leaderOf(shard: ShardId): KnownLeader | undefined
   /** Records that a response named `node` as the leader. */
@@ -172,6 +176,11 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   /** The stages of the latest attempt, if that is on the local replica. */
   get marks(): StageMark[] | undefined {
     return this.attempt?.marks
+  }
+
+  get awaited(): Attempt | undefined {
+    const { target } = this
+    return target === undefined || target === this.routing.options.self ? undefined : this.attempt
   }
 
   get mustLog(): boolean {
@@ -296,10 +305,12 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   /** The next node to try in this round; undefined = none is left. */
   private remoteTarget(slot: number): NodeId | undefined {
-    const { self, cluster } = this.routing.options
+    const { self, cluster, isReachable, monitor } = this.routing.options
     const leader = this.routing.leaderOf(this.shard)?.node
     const canTryLeader = leader !== undefined && this.canTry(leader)
-    if (canTryLeader && this.routing.options.isReachable(leader)) return leader
+    if (canTryLeader && isReachable(leader)) return leader
+    // Heartbeats will show when it is reachable again.
+    if (canTryLeader) monitor(leader)
     // The local replica was elected and is about to serve. Other nodes are tried only if that takes
     // too long.
     if (leader === self && this.rounds === 0) return undefined
@@ -317,7 +328,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   private forward(node: NodeId): void {
-    const { clock, transport, isReachable } = this.routing.options
+    const { clock, transport, local, isReachable, monitor } = this.routing.options
     const timeoutMs = Math.ceil(this.deadlineMs - clock.monotonicMs())
     if (timeoutMs <= 0) return
     const attempt = this.beginAttempt(node, undefined)
@@ -326,6 +337,9 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       leader === undefined || leader === node || isReachable(leader) ? undefined : leader
     this.relayedTo = relayedTo
     if ((relayedTo ?? node) !== leader || !isReachable(node)) this.startGuessTimeout(node)
+    // A local replica takes part in the election if the node has failed, so it must not wait.
+    if (local.leaderOf(this.shard) !== undefined) monitor(node)
+    this.routing.overdue.forwarded()
     const { command, read } = this.request
     this.request.options?.onForward?.()
     transport.forward(
@@ -346,6 +360,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
         runInScope(this.scope, () => {
           attempt.endMs = clock.monotonicMs()
           attempt.remote = response.times
+          if (response.kind !== 'error') this.routing.overdue.responded(node)
           if (response.kind === 'error') attempt.rejection = errorCodeOfWire(response.code)
           this.onForwardResponse(node, response, relayedTo !== undefined)
         }),

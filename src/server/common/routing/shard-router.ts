@@ -15,6 +15,7 @@ import { scopedScheduler } from '../../../base/request-scope.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read } from '../../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
+import { OverduePeers } from './overdue-peers.ts'
 import { RetryLoop, type Routing, type RoutingOptions } from './retry-loop.ts'
 import { COMMAND_REPLIES, READ_REPLIES, type ResultOf, type RoutingError } from './replies.ts'
 import type { RouteOptions } from './routed-request.ts'
@@ -28,6 +29,7 @@ export interface ShardRouterOptions extends RoutingOptions {
 export class ShardRouter implements Routing {
   readonly options: ShardRouterOptions
   readonly waiting: WaitingRequests
+  readonly overdue: OverduePeers
   /** The leader cache, fed by other nodes and by local replicas. */
   private readonly leaders = new LeaderTable()
   private readonly stopListening: () => void
@@ -36,6 +38,7 @@ export class ShardRouter implements Routing {
     // The gateway sets the timers of its requests on this scheduler.
     this.options = { ...options, scheduler: scopedScheduler(options.scheduler) }
     this.waiting = new WaitingRequests(options.clock, options.scheduler)
+    this.overdue = new OverduePeers(options, this.waiting)
     this.stopListening = options.cluster.onChange(({ descriptors }) => {
       if (descriptors.length > 0) this.waiting.mapChanged()
     })
@@ -133,6 +136,7 @@ export class ShardRouter implements Routing {
   close(): void {
     this.stopListening()
     this.waiting.close()
+    this.overdue.close()
   }
 
   private redirectWaiting(shard: ShardId, leader: NodeId): void {

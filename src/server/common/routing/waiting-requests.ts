@@ -18,6 +18,8 @@ export type RequestClass = 'read' | 'write' | 'step'
 export interface WaitingRequest extends Expiring {
   /** The shard that owns the request's token according to the shard map. */
   readonly shard: ShardId
+  /** The peer whose response is awaited, and the monotonic time at which it was asked. */
+  readonly awaited: { readonly node: NodeId; readonly startMs: number } | undefined
   mapChanged(): void
   /** Called when `leader` is known to lead the request's shard. */
   leaderFound(leader: NodeId): void
@@ -58,6 +60,17 @@ export class WaitingRequests {
 
   searchersOf(shard: ShardId, requestClass: RequestClass): number {
     return this.searching[requestClass].get(shard) ?? 0
+  }
+
+  /** The peers that owe a response, each with the monotonic time of its oldest request. */
+  awaitedPeers(): ReadonlyMap<NodeId, number> {
+    const peers = new Map<NodeId, number>()
+    this.pending.forEach(({ awaited }) => {
+      if (awaited === undefined) return
+      const { node, startMs } = awaited
+      peers.set(node, Math.min(startMs, peers.get(node) ?? Infinity))
+    })
+    return peers
   }
 
   // ---- routing updates

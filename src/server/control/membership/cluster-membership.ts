@@ -8,7 +8,8 @@ import { FEATURES } from '../../../base/features.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { StatusReportResponse } from '../../../net/peer/transport.ts'
 import type { LeaderHint } from '../../common/cluster/leader-table.ts'
-import { MapFeed, MapPublisher } from '../../common/cluster/map-feed.ts'
+import { MapFeed } from '../../common/cluster/map-feed.ts'
+import { MapPublisher } from '../../common/cluster/map-publisher.ts'
 import { PeerMapFeed } from '../../common/cluster/peer-map-feed.ts'
 import { PlacementSearch } from '../../common/cluster/placement-search.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
@@ -64,7 +65,11 @@ export class ClusterMembership {
     this.context = context
     this.dependencies = dependencies
     this.initialMembers = initialPlacementNodes(config)
-    this.publisher = new MapPublisher(cluster, () => this.placementService.leaderHints())
+    this.publisher = new MapPublisher({
+      ...context,
+      deltaSince: (version) => this.placementService.deltaSince(version),
+      leaderHints: () => this.placementService.leaderHints(),
+    })
     this.placementService = new PlacementService({
       ...context,
       ...dependencies,
@@ -114,7 +119,7 @@ export class ClusterMembership {
   /** The nodes that hold the placement group, as far as this node knows. */
   get placementNodes(): readonly NodeId[] {
     const mapped = this.context.cluster.view.placementNodes
-    const stored = this.dependencies.peers.addressBook.contacts.placement
+    const stored = this.dependencies.peers.addressBook.placementNodes
     return [mapped, stored, this.initialMembers].find((nodes) => nodes.length > 0) ?? []
   }
 
@@ -172,15 +177,16 @@ export class ClusterMembership {
     this.statusReporter.close()
     this.bootstrapper.close()
     this.placement.close()
+    this.publisher.close()
     this.feed.close()
     this.peerFeed.close()
   }
 
   /** An initial member that has already been in the placement group must not bootstrap again. */
   private get mustBootstrap(): boolean {
-    const { placement, hasLeftPlacement } = this.dependencies.store
+    const { store } = this.dependencies
     const isInitial = this.initialMembers.includes(this.context.self)
-    return placement === undefined && isInitial && !hasLeftPlacement
+    return isInitial && store.placement === undefined && !store.hasLeftPlacement
   }
 
   /**
@@ -222,7 +228,12 @@ export class ClusterMembership {
     const { self, cluster } = this.context
     const { peers, store } = this.dependencies
     const sources = new PlacementSearch(
-      () => this.placementNodes.filter((node) => node !== self),
+      // Each node starts with another member, so that they share the watchers.
+      () => {
+        const members = this.placementNodes.filter((node) => node !== self)
+        const first = self % members.length
+        return [...members.slice(first), ...members.slice(0, first)]
+      },
       () => [...peers.nodes],
     )
     return new MapFeed({

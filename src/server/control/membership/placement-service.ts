@@ -20,7 +20,7 @@ import { waitingFor } from '../../../placement/scheduler/waiting.ts'
 import { encodeWork, placementWork } from '../../../placement/scheduler/placement-work.ts'
 import type { MapDelta } from '../../../placement/map/cluster-view.ts'
 import type { LeaderHint } from '../../common/cluster/leader-table.ts'
-import type { MapPublisher } from '../../common/cluster/map-feed.ts'
+import type { MapPublisher } from '../../common/cluster/map-publisher.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import { PlacementController, type PlacementVerdict } from '../controller.ts'
 import type { PlacementReplica, ProposalOutcome } from '../../store/placement/placement-replica.ts'
@@ -143,10 +143,10 @@ export class PlacementService {
   }
 
   watchMap(since: number, push: (update: MapUpdate) => void, cancelled: AbortSignal): void {
-    this.options.publisher.watch(since, (version) => this.deltaSince(version), push, cancelled)
+    this.options.publisher.watch(since, push, cancelled)
   }
 
-  private deltaSince(version: number): MapDelta {
+  deltaSince(version: number): MapDelta {
     const { store, cluster } = this.options
     const machine = store.placement?.machine
     // The map received from other nodes may be newer than the local replica.

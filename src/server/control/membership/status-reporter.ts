@@ -228,7 +228,8 @@ export class StatusReporter {
     const trusted = this.disproved === undefined ? known : undefined
     const target = trusted ?? this.placementLeader ?? nextCandidate() ?? self
     const overdue = this.sent - 1 - this.completed
-    const other = overdue > 0 && overdue % 2 === 0 && this.inFlight.has(target) && nextCandidate()
+    let other = overdue > 0 && overdue % 2 === 0 && this.inFlight.has(target) && nextCandidate()
+    if (other === target) other = nextCandidate()
     return other === false || other === undefined || other === target
       ? { target, trusted, isProbe: false }
       : { target: other, trusted: undefined, isProbe: true }

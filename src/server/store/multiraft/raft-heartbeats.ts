@@ -61,16 +61,14 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     const nodes = new Set<NodeId>()
     for (const group of this.hibernation.awake) {
       if (nodes.size > peerCount) break
-      if (this.isIdlePlacement(group)) continue
-      const { replica } = group
-      const { voters, votersOutgoing, learners } = replica.raft.confState
-      for (const ids of [voters, votersOutgoing, learners]) {
-        for (const id of ids) {
-          const node = replica.nodeOf(id)
-          if (node !== undefined) nodes.add(node)
-        }
-      }
+      if (!this.isIdlePlacement(group)) addMembers(group, nodes)
     }
+    return nodes
+  }
+
+  neighbors(): ReadonlySet<NodeId> {
+    const nodes = new Set<NodeId>()
+    for (const group of this.options.groups.values()) addMembers(group, nodes)
     return nodes
   }
 
@@ -224,6 +222,16 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     if (group?.replica.id === columns.to[at]) return group
     this.options.unknownReplica(from, { shard, message: messageOf(type, columns, at) })
     return undefined
+  }
+}
+
+function addMembers({ replica }: HibernatingGroup, nodes: Set<NodeId>): void {
+  const { voters, votersOutgoing, learners } = replica.raft.confState
+  for (const ids of [voters, votersOutgoing, learners]) {
+    for (const id of ids) {
+      const node = replica.nodeOf(id)
+      if (node !== undefined) nodes.add(node)
+    }
   }
 }
 

@@ -71,6 +71,17 @@ describe('the address book', () => {
     assert.deepEqual(kept[1], addressBook.contacts)
   })
 
+  it('is persisted once a second if it is large', async () => {
+    learn(...Array.from({ length: 300 }, (_, i) => at(10 + i, `a:${10 + i}`, 1)))
+    for (let boot = 2; boot < 10; boot++) {
+      learn(at(10, 'a:10', boot))
+      await new Promise((resolve) => setImmediate(resolve))
+    }
+    assert.equal(kept.length, 1)
+    addressBook.everySecond()
+    assert.deepEqual(kept.slice(1), [addressBook.contacts])
+  })
+
   it("accepts a peer's list of placement nodes only until there is a map", () => {
     addressBook.learn({ placement: [nodeId(5)], nodes: [] })
     assert.deepEqual(addressBook.contacts.placement, [5])

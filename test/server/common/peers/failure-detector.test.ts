@@ -74,6 +74,21 @@ describe('the failure detector', () => {
     assert.equal(detector.isReachable(PEER), false)
   })
 
+  it('reports an unreachable peer once, and keeps that verdict when monitoring ends', () => {
+    detector.recordHeartbeat(PEER, 'a')
+    detector.recordEcho(PEER, 1)
+    detector.setMonitored(PEER, true, 0)
+    ticks(1)
+    assert.deepEqual([detector.reachableCount, detector.takeUnreachable()], [1, []])
+    ticks(2 * TICKS)
+    assert.deepEqual([detector.reachableCount, detector.takeUnreachable()], [0, [PEER]])
+    detector.setMonitored(PEER, false, 100)
+    ticks(1)
+    assert.deepEqual([detector.isReachable(PEER), detector.takeUnreachable()], [false, []])
+    detector.recordEcho(PEER, 2)
+    assert.equal(detector.isReachable(PEER), true)
+  })
+
   it('reports a new boot id once, as a restart', () => {
     detector.recordHeartbeat(PEER, 'a')
     assert.equal(detector.recordHeartbeat(PEER, 'b'), true)

@@ -8,16 +8,18 @@ const STRANGER = nodeId(7)
 
 describe('peer heartbeats', () => {
   let near: HeartbeatSchedule
+  let sharing: ReadonlySet<NodeId>
 
   beforeEach(() => {
     near = new HeartbeatSchedule()
+    sharing = new Set()
   })
 
   /** The number of heartbeats that the peer gets in `intervals` intervals. */
   function heartbeatsTo(peer: NodeId, intervals: number, peers = MANY): number {
     let heartbeats = 0
     for (let i = 0; i < intervals; i++) {
-      near.beginInterval(peers, new Set([NEIGHBOUR]))
+      near.beginInterval(peers, new Set([NEIGHBOUR]), () => sharing)
       if (near.takeDue(peer)) heartbeats++
     }
     return heartbeats
@@ -33,17 +35,26 @@ describe('peer heartbeats', () => {
     assert.equal(heartbeatsTo(STRANGER, 99, 2), 33)
   })
 
+  it('go to an idle neighbor at every third interval, however many peers there are', () => {
+    sharing = new Set([STRANGER])
+    heartbeatsTo(STRANGER, 10)
+    assert.equal(heartbeatsTo(STRANGER, 99), 33)
+    sharing = new Set()
+    assert.equal(heartbeatsTo(STRANGER, 2), 1, 'the last one has promised this one')
+    assert.equal(heartbeatsTo(STRANGER, 320), 10)
+  })
+
   it('go to a peer that a request waits for at every interval, for a while', () => {
     heartbeatsTo(STRANGER, 1)
     near.monitor(STRANGER)
     assert.ok(!near.isMonitored(nodeId(8)) && near.isMonitored(STRANGER))
-    assert.equal(heartbeatsTo(STRANGER, 50), 50)
+    assert.equal(heartbeatsTo(STRANGER, 10), 10)
     assert.ok(heartbeatsTo(STRANGER, 320) < 20)
   })
 
   it('are needed only in some intervals while all peers are idle', () => {
     const isIdleAfter = (intervals: number): boolean => {
-      for (let i = 0; i < intervals; i++) near.beginInterval(2, new Set())
+      for (let i = 0; i < intervals; i++) near.beginInterval(2, new Set(), () => sharing)
       return near.isIdle
     }
     assert.ok(isIdleAfter(1))
@@ -52,7 +63,7 @@ describe('peer heartbeats', () => {
     assert.deepEqual([isIdleAfter(3), isIdleAfter(1)], [false, true])
     near.monitor(STRANGER)
     assert.ok(!near.isIdle)
-    near.beginInterval(2, new Set([NEIGHBOUR]))
+    near.beginInterval(2, new Set([NEIGHBOUR]), () => sharing)
     assert.ok(!near.isIdle)
   })
 

@@ -60,6 +60,7 @@ describe('the shard router', () => {
   let local: sinon.SinonStubbedInstance<LocalShards>
   let forwarded: Forwarded[]
   let router: ShardRouter
+  let monitored: Set<NodeId>
   let version: number
   let unreached: Set<NodeId>
   let leaderChanged: sinon.SinonSpy<[typeof SHARD]>
@@ -79,6 +80,7 @@ describe('the shard router', () => {
       suspectLeader: sinon.stub<[typeof SHARD]>(),
     }
     forwarded = []
+    monitored = new Set()
     leaderChanged = sinon.fake()
     router = new ShardRouter({
       clock: time,
@@ -90,6 +92,7 @@ describe('the shard router', () => {
       self: SELF,
       leaderChanged,
       isReachable: (node) => !unreached.has(node),
+      monitor: (node) => monitored.add(node),
     })
   })
 
@@ -176,6 +179,49 @@ describe('the shard router', () => {
   function reply(commandReply = WRITTEN, leaderTerm = 0): void {
     last().respond({ kind: 'reply', reply: encodeCommandReply(commandReply), leaderTerm })
   }
+
+  describe('monitoring', () => {
+    beforeEach(() => {
+      placeOn(1, 2, 3)
+      router.leaderFound(SHARD, nodeId(2), 1)
+    })
+
+    it('starts only when a response is overdue, and ends with the response', async () => {
+      send()
+      await time.pass(90)
+      assert.deepEqual([...monitored], [])
+      await time.pass(20)
+      assert.deepEqual([...monitored], [2])
+      reply()
+      monitored.clear()
+      await time.pass(500)
+      assert.deepEqual([...monitored], [])
+    })
+
+    it('spares a node that responds to other requests', async () => {
+      send()
+      for (let i = 0; i < 10; i++) {
+        send()
+        reply()
+        await time.pass(50)
+      }
+      assert.deepEqual([...monitored], [])
+      await time.pass(200)
+      assert.deepEqual([...monitored], [2])
+    })
+
+    it('starts at once for the leader of a local replica', () => {
+      local.leaderOf.returns(leader(2, 1))
+      send()
+      assert.deepEqual([...monitored], [2])
+    })
+
+    it('starts at once for an unreachable leader', () => {
+      unreached.add(nodeId(2))
+      send()
+      assert.deepEqual([...monitored], [2])
+    })
+  })
 
   describe('finding the leader', () => {
     it('hands requests to the local leader without encoding them', () => {
