@@ -4,6 +4,9 @@ import { Command } from 'commander'
 import { BENCHMARKS } from './lib/list.ts'
 import { shippedNode } from './lib/shipped-node.ts'
 
+/** For a thousand nodes in one process. */
+const LARGE_HEAP = ['--max-old-space-size=14000', '--max-semi-space-size=128']
+
 const program = new Command('npm run bench --')
   .description('Runs a benchmark. "NAME --help" shows its options.')
   .option('--node <executable>', 'the Node.js to run on (default: the one that the package ships)')
@@ -12,7 +15,8 @@ const program = new Command('npm run bench --')
 function run(name: string, args: readonly string[]): void {
   const isHelp = args.includes('--help') || args.includes('-h')
   const { node = isHelp ? process.execPath : shippedNode() } = program.opts<{ node?: string }>()
-  const child = spawn(node, ['scripts/run-compiled.mjs', `bench/${name}.ts`, ...args], {
+  const flags = name === 'scale' ? LARGE_HEAP : []
+  const child = spawn(node, [...flags, 'scripts/run-compiled.mjs', `bench/${name}.ts`, ...args], {
     stdio: 'inherit',
   })
   process.on('SIGTERM', () => child.kill())

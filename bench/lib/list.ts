@@ -30,7 +30,7 @@ export const BENCHMARKS = {
   rebalance: 'latency before, during and after a fourth node joins under half the peak load',
   retention: 'disk space while history accumulates and is collected',
   'round-trips': 'latency in network round trips beside etcd, over links with a long delay',
-  scale: 'CPU usage of an idle node among 1,000, extrapolated from unit costs',
+  scale: 'packets and outages of 1,000 real nodes that fail, return and grow, simulated',
   'scale-model': 'throughput per node as a cluster of equally throttled nodes grows',
   scans: 'engine rows and time of scans by prefix, and the cost of the key index',
   scrape: 'how long a scrape of the metrics blocks the event loop',

@@ -14,6 +14,7 @@ const PAGE_OF_BLOCK = {
   cost: 'docs/performance.md',
   disk: 'docs/performance.md',
   failover: 'docs/performance.md',
+  scale: 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK
 

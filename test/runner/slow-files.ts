@@ -82,6 +82,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/requests/reused-ids.test.ts',
   'test/cluster/admin/revert.test.ts',
   'test/cluster/requests/round-trips.test.ts',
+  'test/cluster/scale/scale.test.ts',
   'test/cluster/requests/scan-memory.test.ts',
   'test/cluster/recovery/self-healing.test.ts',
   'test/cluster/recovery/shard-recovery.test.ts',

@@ -15,8 +15,8 @@ import { ClientProcess, RecordingDispatcher } from './client-process.ts'
 import { SimSession, type SessionHost } from './session.ts'
 import type { Trace } from './trace.ts'
 
-/** The first node id for clients, which share the network with the nodes. */
-const FIRST_CLIENT = 1001
+/** Clients share the network with the nodes. Their ids start above a multiple of this. */
+const CLIENT_IDS_GAP = 1000
 
 export interface World {
   readonly cluster: RigCluster
@@ -48,11 +48,13 @@ export class ClientFactory {
   private readonly random: SeededRandom
   private readonly host: SessionHost
   private readonly instances = new Set<ClientProcess>()
+  private readonly firstId: number
   private count = 0
 
   constructor(cluster: RigCluster, random: SeededRandom) {
     this.cluster = cluster
     this.random = random
+    this.firstId = CLIENT_IDS_GAP * (1 + Math.round(cluster.all.length / CLIENT_IDS_GAP)) + 1
     this.host = {
       network: cluster.network,
       gatewayOf: (id, instance) => {
@@ -66,7 +68,7 @@ export class ClientFactory {
 
   async create(actor?: string): Promise<ClientProcess> {
     const number = this.count++
-    const id = nodeId(FIRST_CLIENT + number)
+    const id = nodeId(this.firstId + number)
     const time = new NodeTime(this.cluster.time)
     this.cluster.network.connectClient(id, time)
     const random = this.random.fork()

@@ -43,8 +43,8 @@ export interface RigOptions {
 }
 
 export class RigCluster {
-  readonly time = new RigTime()
-  readonly network = new RigNetwork(this.time)
+  readonly time: RigTime
+  readonly network: RigNetwork
   readonly random: SeededRandom
   private readonly nodes: RigNode[]
   private readonly settings: Settings
@@ -52,6 +52,8 @@ export class RigCluster {
 
   /** Creates a cluster without starting it. */
   constructor({ nodes, seed = 1, settings = {}, release = RELEASE, labels }: RigOptions) {
+    this.time = new RigTime(nodes)
+    this.network = new RigNetwork(this.time)
     this.random = new SeededRandom(seed)
     this.settings = settings
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)

@@ -88,7 +88,7 @@ export interface Endpoint {
 
 const CALL_TIMEOUT_MS = 5_000
 /** Upper bound on node and client ids. */
-const NODES_MAX = 2 ** 16
+export const NODES_MAX = 2 ** 16
 /** Time until a stream that lost a packet breaks. */
 const BREAK_MS = 1_000
 /**

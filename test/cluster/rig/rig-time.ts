@@ -16,8 +16,11 @@ import { Task, TaskQueue } from './task-queue.ts'
 
 /** Initial value of the simulated wall clocks, in microseconds since 1970. */
 const WALL_START_MICROS = 1_700_000_000_000_000
-/** Maximum number of tasks at one instant. More indicates a livelock. */
-const TASKS_OF_INSTANT_MAX = 100_000
+/**
+ * Maximum number of tasks at one instant. More indicates a livelock. A large cluster gets more,
+ * because every node may send to every other at once.
+ */
+const TASKS_OF_INSTANT_MAX = { base: 100_000, perPairOfNodes: 10 }
 /**
  * Minimum time step. A smaller one could vanish in floating-point addition, and code that waits for
  * the remainder of an interval would loop forever.
@@ -32,10 +35,15 @@ const { _tickCallback: drainMicrotasks } = process as unknown as { _tickCallback
 
 export class RigTime {
   private now = 1_000
-  private order = 0
   private readonly tasks = new TaskQueue()
   /** Tasks run so far. */
   taskCount = 0
+  private readonly tasksOfInstantMax: number
+
+  constructor(nodes = 0) {
+    const { base, perPairOfNodes } = TASKS_OF_INSTANT_MAX
+    this.tasksOfInstantMax = base + perPairOfNodes * nodes ** 2
+  }
 
   get nowMs(): number {
     return this.now
@@ -44,8 +52,8 @@ export class RigTime {
   /** @param boot the process run that owns the task, if any; the task is dropped when it dies */
   after(delayMs: number, run: () => void, boot?: NodeTime): Task {
     const waitMs = delayMs > 0 ? Math.max(STEP_MIN_MS, delayMs) : 0
-    const task = new Task(this.now + waitMs, this.order++, run, boot)
-    this.tasks.add(task, this.now)
+    const task = new Task(this.now + waitMs, run, boot)
+    this.tasks.add(task)
     return task
   }
 
@@ -100,7 +108,7 @@ export class RigTime {
       this.tasks.drop()
       if (task.cancelled) continue
       ofInstant = task.atMs > this.now ? 0 : ofInstant + 1
-      assert(ofInstant < TASKS_OF_INSTANT_MAX, `time stands still at ${this.now} ms`)
+      if (ofInstant >= this.tasksOfInstantMax) assert.fail(`time stands still at ${this.now} ms`)
       this.now = Math.max(this.now, task.atMs)
       this.taskCount++
       if (task.boot === undefined) task.run()

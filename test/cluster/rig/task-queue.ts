@@ -1,24 +1,22 @@
 /**
- * The priority queue of simulated tasks, ordered by due time and then by creation. Most tasks are
- * due at the current instant (end-of-turn callbacks) and go in a FIFO queue; the others go in a
- * binary heap.
+ * The priority queue of simulated tasks, ordered by due time and then by creation. The tasks of one
+ * instant form a FIFO list, and the instants are in a binary heap.
  */
 import type { Timer } from '../../../src/base/clock.ts'
 import type { NodeTime } from './rig-time.ts'
 
 export class Task implements Timer {
   readonly atMs: number
-  /** Creation sequence number. */
-  readonly order: number
   readonly run: () => void
   readonly boot: NodeTime | undefined
   cancelled = false
   /** Total time that the machine of `boot` had been suspended when the task was scheduled. */
   missedMs = 0
+  /** The next task of the same instant, while this one is queued. */
+  next: Task | undefined = undefined
 
-  constructor(atMs: number, order: number, run: () => void, boot: NodeTime | undefined) {
+  constructor(atMs: number, run: () => void, boot: NodeTime | undefined) {
     this.atMs = atMs
-    this.order = order
     this.run = run
     this.boot = boot
   }
@@ -28,73 +26,73 @@ export class Task implements Timer {
   }
 }
 
-export class TaskQueue {
-  private readonly heap: Task[] = []
-  /** Tasks of one instant, oldest first, from `head` on. */
-  private present: Task[] = []
-  private head = 0
+interface Instant {
+  readonly atMs: number
+  first: Task | undefined
+  last: Task
+}
 
-  /** @param nowMs the current time; no task is due earlier */
-  add(task: Task, nowMs: number): void {
-    if (task.atMs === nowMs) this.present.push(task)
-    else this.push(task)
+export class TaskQueue {
+  private readonly heap: Instant[] = []
+  private readonly instants = new Map<number, Instant>()
+
+  add(task: Task): void {
+    const { atMs } = task
+    // Most tasks are end-of-turn callbacks, which are due at the current instant.
+    const instant = this.heap[0]?.atMs === atMs ? this.heap[0] : this.instants.get(atMs)
+    if (instant === undefined) {
+      this.push({ atMs, first: task, last: task })
+      return
+    }
+    if (instant.first === undefined) instant.first = task
+    else instant.last.next = task
+    instant.last = task
   }
 
   /** The next task; undefined if there is none. */
   peek(): Task | undefined {
-    const present = this.present[this.head]
-    const later = this.heap[0]
-    if (present === undefined) return later
-    return later === undefined || isBefore(present, later) ? present : later
+    while (this.heap.length > 0 && this.heap[0]!.first === undefined) this.pop()
+    return this.heap[0]?.first
   }
 
   /** Removes what `peek` returned. */
   drop(): void {
-    const present = this.present[this.head]
-    const later = this.heap[0]
-    if (present === undefined || (later !== undefined && isBefore(later, present))) {
-      this.pop()
-      return
-    }
-    this.head++
-    if (this.head === this.present.length) {
-      this.present = []
-      this.head = 0
-    }
+    const instant = this.heap[0]!
+    const task = instant.first!
+    instant.first = task.next
+    task.next = undefined
   }
 
-  private push(task: Task): void {
+  private push(instant: Instant): void {
     const { heap } = this
+    this.instants.set(instant.atMs, instant)
     let at = heap.length
-    heap.push(task)
+    heap.push(instant)
     while (at > 0) {
       const parent = (at - 1) >>> 1
       const above = heap[parent]!
-      if (!isBefore(task, above)) break
+      if (above.atMs < instant.atMs) break
       heap[at] = above
       at = parent
     }
-    heap[at] = task
+    heap[at] = instant
   }
 
   private pop(): void {
     const { heap } = this
-    const last = heap.pop()
-    if (last === undefined || heap.length === 0) return
+    this.instants.delete(heap[0]!.atMs)
+    const last = heap.pop()!
     const size = heap.length
+    if (size === 0) return
     let at = 0
     for (;;) {
       let child = 2 * at + 1
       if (child >= size) break
-      if (child + 1 < size && isBefore(heap[child + 1]!, heap[child]!)) child++
-      if (!isBefore(heap[child]!, last)) break
+      if (child + 1 < size && heap[child + 1]!.atMs < heap[child]!.atMs) child++
+      if (last.atMs < heap[child]!.atMs) break
       heap[at] = heap[child]!
       at = child
     }
     heap[at] = last
   }
-}
-
-function isBefore(one: Task, other: Task): boolean {
-  return one.atMs < other.atMs || (one.atMs === other.atMs && one.order < other.order)
 }
