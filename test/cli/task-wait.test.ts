@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { EXIT_FAILED, exitCodeOf } from '../../src/base/exit.ts'
 import { timeLeftText, type Task } from '../../src/cli/kvctl/layouts/task.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
@@ -14,6 +15,21 @@ function waitFor(task: Task): Promise<Task> {
 describe('waiting for a task', () => {
   it('succeeds for a task that is done', async () => {
     assert.equal((await waitFor({ state: 'done', note: 'node 4 was gone' })).id, 1)
+  })
+
+  it('prints its progress to a log, unless the output is for a program', async () => {
+    const waiting = [{ shard: 2, code: 'NODE_DOWN', detail: '4' }]
+    const write = sinon.stub(process.stderr, 'write')
+    const waits = [false, true].map((structured) => {
+      const states = ['running', 'running', 'done']
+      const admin = fakeAdmin({
+        ListTasks: () => ({ tasks: [{ id: 1, state: states.shift()!, left: 3, waiting }] }),
+      })
+      const session = { admin: () => admin, output: { isTerminal: false, structured } }
+      return waitForTask(session as unknown as CliSession, 1)
+    })
+    await Promise.all(waits).finally(() => write.restore())
+    assert.deepEqual(write.args, [['task 1: 3 left, 0 B; shard 2: node 4 unavailable\n']])
   })
 
   for (const [what, task] of Object.entries({

@@ -19,12 +19,25 @@ import { fromWire, toWire } from './mirrored.ts'
 type WireRejection = Pick<wire.HeartbeatResponse, 'refusal' | 'refusalCode'>
 
 export function encodeStatusReport(statusReport: StatusReport): wire.HeartbeatRequest.$Properties {
-  const { healthFlags, speaks, cpuLoad = null, ...plain } = toWire(statusReport)
-  return { ...plain, cpuLoad, ...healthFlags, ...encodeRange(speaks) }
+  const { healthFlags, speaks, ...plain } = toWire(statusReport)
+  return { ...plain, ...encodeLoad(statusReport), ...healthFlags, ...encodeRange(speaks) }
+}
+
+type Load = Pick<StatusReport, 'cpuLoad' | 'snapshotRate'>
+type WireLoad = Pick<wire.NodeReport.$Properties, keyof Load>
+
+function encodeLoad({ cpuLoad, snapshotRate }: Load): Required<WireLoad> {
+  return { cpuLoad: cpuLoad ?? null, snapshotRate: snapshotRate ?? null }
+}
+
+function decodeLoad({ cpuLoad, snapshotRate }: WireLoad): Load {
+  return {
+    ...(cpuLoad && { cpuLoad: { busy: cpuLoad.busy ?? 0, spare: cpuLoad.spare ?? 0 } }),
+    ...(snapshotRate ? { snapshotRate } : {}),
+  }
 }
 
 export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport {
-  const { cpuLoad } = fromWire(request)
   return {
     node: nodeId(request.node),
     identity: request.identity,
@@ -48,7 +61,7 @@ export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport
     healthFlags: decodeHealthFlags(request),
     alarms: request.alarms.map(decodeAlarm),
     mapVersion: request.mapVersion,
-    ...(cpuLoad && { cpuLoad: { busy: cpuLoad.busy, spare: cpuLoad.spare } }),
+    ...decodeLoad(request),
   }
 }
 
@@ -92,6 +105,7 @@ export function encodeReports(reports: ClusterReports): wire.ReportsResponse.$Pr
     ...toWire(reports),
     nodes: toWire(reports.nodes).map(({ healthFlags, speaks, ...plain }) => ({
       ...plain,
+      ...encodeLoad(plain),
       ...healthFlags,
       ...encodeRange(speaks),
     })),
@@ -113,6 +127,7 @@ export function decodeReports(response: wire.ReportsResponse): ClusterReports {
       memoryLimitBytes: report.memoryLimitBytes ?? 0,
       healthFlags: decodeHealthFlags(report),
       alarms: (report.alarms ?? []).map(decodeAlarm),
+      ...decodeLoad(report),
     })),
   }
 }

@@ -284,6 +284,8 @@ export interface StatusReport {
   readonly mapVersion?: number
   /** Undefined = not measured yet, or the node runs an older release. */
   readonly cpuLoad?: CpuLoad | undefined
+  /** The expected limit of a snapshot, in bytes per second; missing = none, or an older release. */
+  readonly snapshotRate?: number | undefined
 }
 
 export interface StatusReportResponse {
@@ -376,6 +378,8 @@ export type NodeReport = Pick<
   | 'uptimeSeconds'
   | 'healthFlags'
   | 'alarms'
+  | 'cpuLoad'
+  | 'snapshotRate'
 >
 
 export interface RejectedNode {
@@ -513,6 +517,13 @@ export interface Transport {
   setPeer(node: NodeId, address: string): void
   /** The node was removed from the cluster: a transport that logs dial failures stops doing so. */
   peerRemoved?(node: NodeId): void
+  /**
+   * Names the peers that share a shard with this node. A transport that dials on demand stays
+   * connected to them, so that no request waits for a dial when one of them becomes a leader.
+   */
+  keepConnected?(nodes: ReadonlySet<NodeId>): void
+  /** The estimated memory of the connections to and from peers. */
+  readonly connectionBytes?: number
   /**
    * Queues the message for the peer's next frame, which is sent at the end of this event loop turn.
    * It is dropped if the peer is unreachable.

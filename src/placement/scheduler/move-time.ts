@@ -3,8 +3,20 @@ import type { NodeId, ShardId } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import { DEFAULT_OPERATOR_LIMITS } from './operator-limiter.ts'
 
-/** Seconds of overhead per move: each operator step is polled once a second. */
-const STEPS_S = 6
+/** The seconds that the steps of a move take, apart from copying its data. */
+const STEPS_S = 0.6
+/** The CPU seconds that copying takes on each side, for a byte and for a key. */
+const CPU_S = { byte: 15e-9, key: 10e-6 }
+/** A copy gets this share of a core even if none is spare. */
+const CPU_SHARE_MIN = 0.15
+
+/** How fast a node can copy replicas under its present load. */
+export interface NodePace {
+  /** Its limit for sending snapshots, in bytes per second; 0 = unlimited. */
+  readonly snapshotRate: number
+  /** The share of a core that it could use in addition. */
+  readonly spareCpu: number
+}
 
 interface Move {
   readonly shard: ShardId
@@ -15,36 +27,53 @@ interface Move {
   /** Destination; 0 = the scheduler chooses it later. */
   readonly to: NodeId | 0
   readonly bytes: number
+  readonly keys: number
 }
 
 /**
- * Estimated seconds, assuming no other moves and no overloaded nodes. It is the time of the
- * tightest bottleneck: a sender's rate limit, the snapshot slots of a node, the operator slots of
- * the cluster, or a shard, whose moves run one after another.
+ * Estimated seconds, assuming that the load stays and that there are no other moves. It is the time
+ * of the tightest bottleneck: a sender's rate limit, the CPU or the snapshot slots of a node, the
+ * operator slots of the cluster, or a shard, whose moves run one after another.
  * @param nodes number of nodes that share the moves without a sender or without a destination
- * @param bytesPerSecond a node's rate limit for sending snapshots; 0 = unlimited
+ * @param paceOf returns that of a typical node for 0
  */
-export function moveSeconds(moves: readonly Move[], nodes: number, bytesPerSecond: number): number {
+export function moveSeconds(
+  moves: readonly Move[],
+  nodes: number,
+  paceOf: (node: NodeId | 0) => NodePace,
+): number {
   const { snapshotsPerNode, operators } = DEFAULT_OPERATOR_LIMITS
   const shareOf = (node: number): number => (node === 0 ? Math.max(1, nodes) : 1)
-  /** The time of moves that share `slots`, and the rate limits of `senders` nodes. */
-  const secondsOf = (group: readonly Move[], slots: number, senders: number): number => {
-    const bytes = group.reduce((sum, move) => sum + move.bytes, 0)
-    const copying = bytesPerSecond === 0 ? 0 : bytes / senders / bytesPerSecond
-    return Math.ceil(group.length / slots) * STEPS_S + copying
+  const cpuSeconds = ({ bytes, keys }: Move, node: NodeId | 0): number =>
+    (bytes * CPU_S.byte + keys * CPU_S.key) / Math.max(CPU_SHARE_MIN, paceOf(node).spareCpu)
+  const receiving = (move: Move): number => cpuSeconds(move, move.to)
+  const sending = (move: Move): number => {
+    const { snapshotRate } = paceOf(move.sender)
+    const paced = snapshotRate === 0 ? 0 : move.bytes / snapshotRate
+    return Math.max(paced, cpuSeconds(move, move.sender))
+  }
+  const copying = (move: Move): number => Math.max(sending(move), receiving(move))
+  /** The time of moves that share `slots`, and of which `parallel` copy at full speed at once. */
+  const secondsOf = (group: readonly Move[], slots: number, parallel: number, of = copying) => {
+    const seconds = group.reduce((sum, move) => sum + of(move), 0)
+    return Math.ceil(group.length / slots) * STEPS_S + seconds / parallel
   }
   const times = [secondsOf(moves, operators, operators)]
   for (const ofShard of groupsOf(moves, 'shard').values()) {
     for (const group of groupsOf(ofShard, 'token').values()) times.push(secondsOf(group, 1, 1))
   }
   for (const [node, group] of groupsOf(moves, 'sender')) {
-    times.push(secondsOf(group, snapshotsPerNode * shareOf(node), shareOf(node)))
+    times.push(secondsOf(group, snapshotsPerNode * shareOf(node), shareOf(node), sending))
   }
   for (const [node, group] of groupsOf(moves, 'to')) {
     const slots = snapshotsPerNode * shareOf(node)
-    times.push(secondsOf(group, slots, slots))
+    times.push(secondsOf(group, slots, slots), secondsOf(group, slots, shareOf(node), receiving))
   }
-  return Math.ceil(times.reduce((longest, time) => Math.max(longest, time)))
+  // Each round of splits halves the parts, and takes about as long as the steps of a move.
+  const parts = [...groupsOf(moves, 'shard').values()].map((of) => groupsOf(of, 'token').size)
+  const isSplit = moves.some(({ token }) => token !== undefined)
+  const splitRounds = isSplit ? Math.ceil(Math.log2(parts.reduce((a, b) => Math.max(a, b)) + 1)) : 0
+  return Math.ceil(splitRounds * STEPS_S + times.reduce((longest, time) => Math.max(longest, time)))
 }
 
 function groupsOf(

@@ -47,8 +47,11 @@ export function refusedTargetOf(operator: Operator): NodeId | undefined {
 }
 
 /** What a running operator is waiting for. */
-export function waitingFor(operator: Operator): Waiting {
-  const { id, shard, reason, progress, note } = operator
+export function waitingFor(operator: Operator, isDown?: (node: NodeId) => boolean): Waiting {
+  const { id, shard, action, reason, progress, note } = operator
+  const target = action.kind === 'replace' && isCopying(operator) ? action.add : 0
+  if (target !== 0 && isDown?.(target) === true)
+    return { reason, shard, code: 'NODE_DOWN', detail: `${target}` }
   const { done, total } = progress
   const step = currentStep(operator)
   // The shard's leader reports a note without counts when the catch-up cannot proceed.

@@ -39,6 +39,8 @@ import { Reachability, type ReachabilityOptions } from './reachability.ts'
 import { RejectedNodes } from './rejected-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type SendSplit } from './split-operators.ts'
+import { StepPacing } from './step-pacing.ts'
+import type { Operator } from '../../placement/state/operator.ts'
 import { isRemovable } from '../../placement/state/protected-timestamps.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
@@ -104,7 +106,10 @@ export class PlacementController {
   private readonly versions: VersionReconciler
   private readonly idCutoff: IdCutoff
   private readonly access: AccessReconciler
-  private readonly splits: SplitOperators
+  private pacing: StepPacing
+  /** The running operators as of this log index. */
+  private running = { index: -1, operators: [] as readonly Operator[] }
+  private splits: SplitOperators
   private replacements: ReplaceOperators
   private scheduling: SchedulingLoop
   private readonly rejectedNodes = new RejectedNodes(({ node, address, reason }, isExpected) => {
@@ -121,7 +126,8 @@ export class PlacementController {
     this.versions = new VersionReconciler(options.release)
     this.idCutoff = new IdCutoff(options.clock)
     this.access = new AccessReconciler(options.clock, options.secrets)
-    this.splits = new SplitOperators(options.clock, options.sendSplit)
+    this.pacing = new StepPacing(options.clock, options.monotonic)
+    this.splits = new SplitOperators(options.clock, this.pacing, options.sendSplit)
     this.replacements = this.newReplacements()
     this.scheduling = this.newScheduling()
     this.bootstrap = this.newBootstrap()
@@ -139,7 +145,7 @@ export class PlacementController {
     const nodes = [...this.reports.values()].map((report) => {
       const { node, bootCounter, speaks, diskFreeBytes, diskTotalBytes } = report
       const { diskReserveBytes, memoryBytes, memoryLimitBytes } = report
-      const { uptimeSeconds, healthFlags } = report
+      const { uptimeSeconds, healthFlags, cpuLoad, snapshotRate } = report
       const alarms = [...report.alarms, ...this.reachability.alarmsOf(node)]
       return {
         node,
@@ -153,6 +159,8 @@ export class PlacementController {
         diskReserveBytes,
         memoryBytes,
         memoryLimitBytes,
+        cpuLoad,
+        snapshotRate,
       }
     })
     const shards = [...this.usage].map(([shard, { usage }]) => {
@@ -291,14 +299,37 @@ export class PlacementController {
     this.idCutoff.tick(replica, reports)
     this.groupReconciler.tick(replica)
     this.access.tick(replica)
-    this.splits.tick(replica)
-    this.replacements.tick(replica)
+    const running = this.runningOperators(replica)
+    this.splits.advanceAll(replica, running)
+    this.replacements.removeOrphanedLearners(view, running)
     this.scheduling.tick(replica)
     this.updateLiveness(replica, now)
     const at = this.options.clock.peek()
     if (view.protectedTimestamps.some((record) => isRemovable(record, at))) {
       void replica.propose({ kind: 'release-hold', at, hold: 0 })
     }
+  }
+
+  /** Call at every Raft tick, so that no step or move waits for the next second. */
+  advanceOperators(): void {
+    const replica = this.options.replica()
+    if (!replica.serving || replica.machine.cluster === undefined) return
+    this.resetOnNewTerm()
+    const running = this.runningOperators(replica)
+    // Until the halves of a split have reported their size and load, the next would be unfounded.
+    const prompt = running.filter(({ reason }) => reason !== 'size')
+    this.splits.advanceAll(replica, prompt)
+    this.replacements.advanceAll(replica, running)
+    this.scheduling.followUp(replica, prompt)
+  }
+
+  private runningOperators({ appliedIndex: index, machine }: PlacementReplica) {
+    if (index !== this.running.index) {
+      const operators = machine.operators().filter(({ state }) => state === 'running')
+      this.running = { index, operators }
+      this.pacing.retain(operators)
+    }
+    return this.running.operators
   }
 
   private recordAlive(report: StatusReport): void {
@@ -378,6 +409,9 @@ export class PlacementController {
     this.registering.clear()
     this.bootstrap = this.newBootstrap()
     this.isProposingQuota = false
+    const { clock, monotonic, sendSplit } = this.options
+    this.pacing = new StepPacing(clock, monotonic)
+    this.splits = new SplitOperators(clock, this.pacing, sendSplit)
     this.replacements = this.newReplacements()
     this.scheduling = this.newScheduling()
   }
@@ -395,6 +429,7 @@ export class PlacementController {
     const { clock, replica, sendMembershipStep } = this.options
     return new ReplaceOperators({
       clock,
+      pacing: this.pacing,
       leaderOf: (shard) =>
         shard === PLACEMENT_SHARD ? replica().leaderNode : this.leaders.get(shard)?.leader,
       sendStep: sendMembershipStep,

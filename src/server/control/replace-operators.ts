@@ -5,23 +5,19 @@
  * (`settle`).
  *
  * When the shard map shows that a step is complete, the transition to the next step is first
- * committed to the placement log. Only then is that step requested from the shard's leader, once a
- * second until it completes. A new placement leader therefore knows how far an operator may have
- * progressed.
+ * committed to the placement log. Only then is that step requested from the shard's leader, until
+ * it completes (step-pacing.ts). A new placement leader therefore knows how far an operator may
+ * have progressed.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import { mayHoldReplicas } from '../../placement/state/nodes.ts'
-import {
-  mayCancel,
-  currentStep,
-  type Operator,
-  type OperatorReport,
-} from '../../placement/state/operator.ts'
+import { mayCancel, currentStep, type Operator } from '../../placement/state/operator.ts'
 import type { ClusterView } from '../../placement/map/cluster-view.ts'
 import { isJointMembership, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
+import type { StepPacing } from './step-pacing.ts'
 import { TransferProgress } from './transfer-progress.ts'
 
 type ReplaceAction = Extract<Operator['action'], { kind: 'replace' }>
@@ -35,6 +31,7 @@ type NextAction =
 
 export interface ReplaceOperatorsOptions {
   readonly clock: HybridClock
+  readonly pacing: StepPacing
   readonly leaderOf: (shard: ShardId) => NodeId | undefined
   /** Sends a step to the shard's leader. Rejects if the node does not respond. */
   readonly sendStep: (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
@@ -50,22 +47,20 @@ export class ReplaceOperators {
     this.options = options
   }
 
-  /**
-   * Call once a second on the placement leader. Advances the running operators and removes orphaned
-   * learners.
-   */
-  tick(replica: PlacementReplica): void {
-    const { view } = replica.machine
-    const operators = replica.machine.operators()
-    const running = operators.filter(isRunning)
-    const shardsWithOperator = new Set(running.map(({ shard }) => shard))
+  /** Call at every Raft tick on the placement leader, with the running operators. */
+  advanceAll(replica: PlacementReplica, running: readonly Operator[]): void {
     this.progress.track(running, this.options.clock.peek())
-    for (const operator of operators) {
+    for (const operator of running) {
       const { action, shard } = operator
-      const descriptor = view.descriptorOf(shard)
-      if (!isRunning(operator) || action.kind !== 'replace' || descriptor === undefined) continue
-      this.advance(replica, operator, action, descriptor)
+      if (action.kind !== 'replace' || this.options.pacing.isEnding(operator)) continue
+      const descriptor = replica.machine.view.descriptorOf(shard)
+      if (descriptor !== undefined) this.advance(replica, operator, action, descriptor)
     }
+  }
+
+  /** Call once a second on the placement leader, with the running operators. */
+  removeOrphanedLearners(view: ClusterView, running: readonly Operator[]): void {
+    const shardsWithOperator = new Set(running.map(({ shard }) => shard))
     const { placement, shards } = view
     if (placement !== undefined && !shardsWithOperator.has(PLACEMENT_SHARD))
       this.removeOrphanedLearner(placement)
@@ -85,16 +80,23 @@ export class ReplaceOperators {
     const { note } = operator
     const isOverdue = this.progress.hasTimedOut(operator, this.options.clock.peek())
     if (isOverdue && next.kind !== 'done' && mayCancel(operator, descriptor)) {
-      this.report(replica, operator, { result: 'timed-out', note })
+      this.options.pacing.report(replica, operator, { result: 'timed-out', note })
     } else if (next.kind === 'done')
-      this.report(replica, operator, { result: 'finished', note: '' })
+      this.options.pacing.report(replica, operator, { result: 'finished', note: '' })
     else if (next.kind === 'failed') {
-      this.report(replica, operator, { result: 'failed', note: next.note })
-    } else if (next.kind === 'send') {
+      this.options.pacing.report(replica, operator, { result: 'failed', note: next.note })
+    } else if (next.kind === 'send' && this.isDue(operator, descriptor)) {
       void this.sendStep(descriptor, next.step).then((response) => {
         if (response !== undefined) this.onResponse(replica, operator, response)
       })
     }
+  }
+
+  private isDue(operator: Operator, { shard, epoch }: Descriptor): boolean {
+    const { leaderOf, pacing } = this.options
+    const request = [operator.step, epoch.config, epoch.range, leaderOf(shard)].join()
+    const isPoll = currentStep(operator) === 'catch-up'
+    return !this.inFlight.has(shard) && pacing.take(operator, request, isPoll)
   }
 
   /** Removes an orphaned learner: its operator has ended, or the shard inherited it in a split. */
@@ -112,9 +114,9 @@ export class ReplaceOperators {
     const { done, note, entries, entriesTotal } = response
     const progress = { done: entries, total: entriesTotal }
     this.progress.record(operator, response, this.options.clock.peek())
-    if (done) this.report(replica, operator, { result: 'finished', note: '' })
+    if (done) this.options.pacing.report(replica, operator, { result: 'finished', note: '' })
     else if (note !== operator.note || entries !== operator.progress.done) {
-      this.report(replica, operator, { result: 'working', note, progress })
+      this.options.pacing.report(replica, operator, { result: 'working', note, progress })
     }
   }
 
@@ -129,29 +131,12 @@ export class ReplaceOperators {
       const response = await this.options.sendStep(leader, { shard, epoch, step })
       return response.notLeader ? undefined : response
     } catch {
-      // The next tick retries, possibly with a new leader.
+      // The step is sent again, possibly to a new leader.
       return undefined
     } finally {
       this.inFlight.delete(shard)
     }
   }
-
-  private report(
-    replica: PlacementReplica,
-    { id, step }: Operator,
-    report: Omit<OperatorReport, 'progress' | 'step'> & Partial<Pick<OperatorReport, 'progress'>>,
-  ): void {
-    void replica.propose({
-      kind: 'operator-advance',
-      at: this.options.clock.now(),
-      operator: id,
-      report: { step, progress: { done: 0, total: 0 }, ...report },
-    })
-  }
-}
-
-function isRunning({ state }: Operator): boolean {
-  return state === 'running'
 }
 
 /** `add` is the node that gets the new replica, and `remove` the id of the old one; 0 = none. */

@@ -1,7 +1,7 @@
 /**
- * Runs the placement scheduler once a second on the placement leader. It assembles the scheduler's
- * observations from the status reports, and proposes the resulting commands, which the state
- * machine validates again when it applies them.
+ * Runs the placement scheduler on the placement leader: once a second, and when a task or an
+ * operator has advanced. It assembles the scheduler's observations from the status reports, and
+ * proposes the resulting commands, which the state machine validates again when it applies them.
  */
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
@@ -23,6 +23,7 @@ import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
+import { isCopying, type Operator } from '../../placement/state/operator.ts'
 import { snapshotBytes } from '../../shard/state/snapshot-size.ts'
 import type { LeaderHint } from '../common/cluster/leader-table.ts'
 import { isHealthy } from '../common/peers/peer-health.ts'
@@ -37,6 +38,11 @@ const PLANNING_MS = 10
  * rounds.
  */
 const IDLE_INTERVAL_MS = 10_000
+/**
+ * The least time between a round and its follow-up, in milliseconds. It grows with the cost of a
+ * round, so that a very large cluster has only the round of each second.
+ */
+const FOLLOW_UP_MS = { perNode: 1, perShard: 0.1 }
 
 /** The soft state that the placement leader has from status reports. */
 export interface Reports {
@@ -78,6 +84,8 @@ export class SchedulingLoop {
   private versionOfShards = -1
   /** Number of proposals whose outcome is not known yet. */
   private inFlight = 0
+  /** The log index and the state of the work that `followUp` saw last. */
+  private followed = { index: -1, work: '' }
 
   constructor(options: SchedulingLoopOptions) {
     this.options = options
@@ -129,6 +137,21 @@ export class SchedulingLoop {
     this.leaderBalancer.tick(machine, observations, nowMs)
     const untilMs = monotonic.monotonicMs() + PLANNING_MS
     while (scheduler.plan() && monotonic.monotonicMs() < untilMs);
+  }
+
+  /** Runs a round early if a task has begun, or an operator has left room for another. */
+  followUp(replica: PlacementReplica, running: readonly Operator[]): void {
+    const { appliedIndex: index, machine } = replica
+    if (index === this.followed.index || this.inFlight > 0) return
+    const { perNode, perShard } = FOLLOW_UP_MS
+    const pauseMs = perNode * this.options.reports.nodes.size + perShard * machine.view.shards.size
+    if (this.options.monotonic.monotonicMs() < this.lastMs + pauseMs) return
+    const tasks = machine.tasks().filter(({ state }) => state === 'running')
+    const operators = running.map((operator) => `${operator.id} ${isCopying(operator)}`)
+    const work = [...tasks.map(({ id }) => id), ...operators].join()
+    const hasChanged = work !== this.followed.work
+    this.followed = { index, work }
+    if (hasChanged) this.tick(replica)
   }
 
   /** A string that changes whenever the scheduler's inputs may have changed. */

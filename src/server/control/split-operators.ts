@@ -5,13 +5,10 @@
  * applies to.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import {
-  operatorSteps,
-  type Operator,
-  type OperatorReport,
-} from '../../placement/state/operator.ts'
+import { operatorSteps, type Operator } from '../../placement/state/operator.ts'
 import type { CommandOf } from '../../shard/messages/command.ts'
 import type { PlacementReplica } from '../store/placement/placement-replica.ts'
+import type { StepPacing } from './step-pacing.ts'
 
 type SplitCommand = CommandOf<'split'>
 
@@ -23,19 +20,21 @@ export type SendSplit = (command: SplitCommand, token: number) => Promise<string
 
 export class SplitOperators {
   private readonly clock: HybridClock
+  private readonly pacing: StepPacing
   private readonly sendSplit: SendSplit
   /** Operators with a command in flight. */
   private readonly inFlight = new Set<number>()
 
-  constructor(clock: HybridClock, sendSplit: SendSplit) {
+  constructor(clock: HybridClock, pacing: StepPacing, sendSplit: SendSplit) {
     this.clock = clock
+    this.pacing = pacing
     this.sendSplit = sendSplit
   }
 
-  /** Call once a second on the placement leader. */
-  tick(replica: PlacementReplica): void {
-    for (const operator of replica.machine.operators()) {
-      if (operator.state === 'running' && operator.action.kind === 'split') {
+  /** Call regularly on the placement leader, with running operators. */
+  advanceAll(replica: PlacementReplica, running: readonly Operator[]): void {
+    for (const operator of running) {
+      if (operator.action.kind === 'split' && !this.pacing.isEnding(operator)) {
         this.advance(replica, operator, operator.action)
       }
     }
@@ -51,37 +50,23 @@ export class SplitOperators {
     if (shards.byShard(child) !== undefined) {
       const last = operatorSteps(operator.action).length - 1
       for (let step = operator.step; step <= last; step++) {
-        this.report(replica, operator, { step, result: 'finished', note: '' })
+        this.pacing.report(replica, operator, { step, result: 'finished', note: '' })
       }
     } else if (operator.deadline !== 0 && this.clock.peek() >= operator.deadline) {
-      this.report(replica, operator, { result: 'timed-out', note: operator.note })
+      this.pacing.report(replica, operator, { result: 'timed-out', note: operator.note })
     } else if (parent === undefined || token <= parent.range.start || token >= parent.range.end) {
       const note = `shard ${operator.shard} no longer owns token ${token}`
-      this.report(replica, operator, { result: 'failed', note })
-    } else if (!this.inFlight.has(operator.id)) {
+      this.pacing.report(replica, operator, { result: 'failed', note })
+    } else if (!this.inFlight.has(operator.id) && this.pacing.take(operator, 'split')) {
       this.inFlight.add(operator.id)
       const { epoch, range } = parent
       const command: SplitCommand = { kind: 'split', child, token, epoch, shares: [] }
       void this.sendSplit(command, range.start).then((note) => {
         this.inFlight.delete(operator.id)
         if (note !== '' && note !== operator.note) {
-          this.report(replica, operator, { result: 'working', note })
+          this.pacing.report(replica, operator, { result: 'working', note })
         }
       })
     }
-  }
-
-  private report(
-    replica: PlacementReplica,
-    { id, step }: Operator,
-    report: Omit<OperatorReport, 'progress' | 'step'> & { readonly step?: number },
-  ): void {
-    const progress = { done: 0, total: 0 }
-    void replica.propose({
-      kind: 'operator-advance',
-      at: this.clock.now(),
-      operator: id,
-      report: { step, progress, ...report },
-    })
   }
 }

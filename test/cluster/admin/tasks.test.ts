@@ -178,7 +178,7 @@ describe('the tasks of a cluster', () => {
 
   it('leave the replica in place if they are canceled at any step', async () => {
     await unbalanced()
-    for (const afterMs of [0, 500, 1_100, 2_000, 3_000, 4_500]) {
+    for (const afterMs of [0, 50, 100, 150, 200, 300, 400, 500, 700, 1_100]) {
       const from = holders().find((id) => id !== cluster.leader(shard).node.id)!
       const to = free()
       const { task } = await move(from, to)

@@ -1,13 +1,16 @@
 /** `kvctl rebalance` executes exactly the plan that it showed, or nothing. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { nodeId } from '../../../src/base/ids.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { Rebalancing } from '../../../src/server/services/admin/rebalancing.ts'
 import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import { listTasks } from '../../../src/server/services/admin/tasks.ts'
 import { replicaOn } from '../../../src/shard/descriptor.ts'
-import { RigCluster } from '../rig/rig-cluster.ts'
+import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { callAdmin } from '../rig/rig-admin.ts'
+
+const LARGE = 'x'.repeat(900_000)
 
 describe('a rebalancing plan', () => {
   let cluster: RigCluster
@@ -71,6 +74,50 @@ describe('a rebalancing plan', () => {
     assert.match((await ask(at(2), plan!)).planned?.nothing ?? '', /has already been applied/)
     assert.match((await ask(at(2))).planned?.nothing ?? '', /already balanced/)
     assert.equal((await tasks()).length, 1)
+  })
+
+  /** Asserts that the task ends within a factor of two of its estimate. Returns its seconds. */
+  async function timed(begin: () => Promise<wire.PlannedTask.$Properties>): Promise<number> {
+    const startMs = cluster.time.nowMs
+    const estimate = (await begin()).seconds!
+    while ((await tasks()).some(({ state }) => state === 'running')) await cluster.time.pass(100)
+    const seconds = (cluster.time.nowMs - startMs) / 1000
+    assert.ok(seconds <= 2 * estimate && estimate <= 2 * seconds, `${seconds} s, not ${estimate}`)
+    return seconds
+  }
+
+  const applied = async () => (await ask(at(1), (await ask(at(1))).planned!.plan!)).planned!
+
+  it('takes seconds if it has no data to move, as it estimates', async () => {
+    assert.ok((await timed(applied)) < 4)
+    assert.equal(heldBy(4), 6)
+  })
+
+  it('estimates the time at the rate to which load has slowed the senders', async () => {
+    const client = cluster.client(1)
+    for (const key of keysOfShards(cluster).values()) {
+      for (let n = 0; n < 2; n++) await cluster.waitFor(client.put(`{${key}}${n}`, LARGE))
+    }
+    for (const { node } of cluster.running) {
+      sinon.stub(node.load, 'level').get(() => 'strained')
+    }
+    await cluster.time.pass(20_000)
+    assert.ok((await timed(applied)) > 4)
+  })
+
+  it('says that its target is unavailable while that is dead, and then continues', async () => {
+    cluster.network.tap = ({ to }) => (to === 4 ? 'drop' : 'pass')
+    await applied()
+    await cluster.time.pass(500)
+    cluster.crash(4)
+    cluster.network.tap = () => 'pass'
+    const waits = async () => (await tasks())[0]!.waiting!.map((it) => `${it.code} ${it.detail}`)
+    await cluster.time.pass(3_000)
+    assert.deepEqual(new Set(await waits()), new Set(['NODE_DOWN 4', 'THROTTLED ']))
+    await cluster.time.pass(10_000)
+    assert.deepEqual(new Set(await waits()), new Set(['NODE_DOWN 4']))
+    await cluster.start(4)
+    await cluster.time.until(() => heldBy(4) === 6, 'the moves are done', 30_000)
   })
 
   for (const silentMs of [2_500, 15_000]) {

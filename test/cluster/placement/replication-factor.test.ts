@@ -70,6 +70,7 @@ describe('the replication factor', () => {
 
     await finish(await set(3), 3)
     assert.equal(view().placementNodes.length, 3)
+    await cluster.time.pass(10_000)
     await load.finish()
     for (const { replicas } of view().shards.descriptors()) {
       assert.equal(new Set(replicas.map(({ node }) => node % 3)).size, 3, 'one replica per zone')

@@ -11,12 +11,16 @@ import {
   EXIT_UNAVAILABLE,
   exitCodeOf,
 } from '../../../base/exit.ts'
+import { printable } from '../../../base/printable.ts'
 import { timeLeftText, waitsText, type Task } from '../layouts/task.ts'
 import type { CliSession } from '../common/session.ts'
 import { formatBytes } from '../../../syntax/units.ts'
 
 const POLL_INTERVAL_MS = 500
 const CLEAR_LINE = '\r\x1b[K'
+/** The least time between two lines of progress in a log, and between two equal ones. */
+const LOG_INTERVAL_MS = 5_000
+const LOG_REPEAT_MS = 60_000
 
 /**
  * Resolves when the task is done. Throws if it failed or was cancelled, and on Ctrl-C. Keeps
@@ -36,7 +40,7 @@ export async function waitForTask(session: CliSession, id: number): Promise<Task
     // Stop polling, so that the process can exit.
     polling.abort()
     process.removeListener('SIGINT', interrupt)
-    showProgress(session, '')
+    if (isInteractive(session)) process.stderr.write(CLEAR_LINE)
   }
 }
 
@@ -48,6 +52,7 @@ export async function taskNamed(session: CliSession, id: number): Promise<Task> 
 }
 
 async function pollUntilDone(session: CliSession, id: number, signal: AbortSignal): Promise<Task> {
+  const showProgress = progressPrinter(session)
   for (;;) {
     try {
       const task = await taskNamed(session, id)
@@ -60,7 +65,7 @@ async function pollUntilDone(session: CliSession, id: number, signal: AbortSigna
           `task ${id} ${state === 'cancelled' ? 'was cancelled' : state}${why}`,
         )
       }
-      showProgress(session, progressText(task))
+      showProgress(printable(progressText(task)))
     } catch (error) {
       if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
     }
@@ -81,7 +86,23 @@ function progressText(task: Task): string {
   return `${left}${timeLeft === '' ? '' : `, about ${timeLeft}`}${waits === '' ? '' : `; ${waits}`}`
 }
 
-/** Draws on the terminal's last line through standard error, keeping standard output clean. */
-function showProgress({ output }: CliSession, text: string): void {
-  if (output.isTerminal && process.stderr.isTTY) process.stderr.write(`${CLEAR_LINE}${text}`)
+function isInteractive({ output }: CliSession): boolean {
+  return output.isTerminal && process.stderr.isTTY
+}
+
+/**
+ * Progress goes to standard error, which keeps standard output clean. A terminal has its last line
+ * redrawn, and a log gets a line now and then. The formats for programs print none to a log, since
+ * a program may read both streams as one.
+ */
+function progressPrinter(session: CliSession): (text: string) => void {
+  if (isInteractive(session)) return (text) => void process.stderr.write(`${CLEAR_LINE}${text}`)
+  if (session.output.structured || session.output.format === 'name') return () => undefined
+  let last = { text: '', atMs: -Infinity }
+  return (text) => {
+    const atMs = performance.now()
+    if (atMs - last.atMs < (text === last.text ? LOG_REPEAT_MS : LOG_INTERVAL_MS)) return
+    last = { text, atMs }
+    process.stderr.write(`${text}\n`)
+  }
 }

@@ -11,6 +11,8 @@ import type { NodeLoad } from './node-load.ts'
 /** Growth of the share per second. It doubles in about seven seconds. */
 const RECOVERY_FACTOR = 1.1
 const SHARE_MIN = 1 / 64
+/** The weight of the last second in `recentShare`. */
+const RECENT_WEIGHT = 1 / 3
 /** The least share of work that must keep up with the writes, or on which safety depends. */
 export const URGENT_SHARE = 1 / 4
 
@@ -34,6 +36,8 @@ export class Pacer {
   private readonly load: Pick<NodeLoad, 'level'>
   private readonly limits: Record<Job, RateLimit>
   private share = 1
+  /** The geometric moving average of `share`. */
+  private recentShare = 1
 
   constructor(
     { clock, scheduler }: { readonly clock: Clock; readonly scheduler: Scheduler },
@@ -47,11 +51,20 @@ export class Pacer {
     this.limits = Object.fromEntries(limits) as Pacer['limits']
   }
 
+  /**
+   * The share that a large job can expect. It is the square of the recent one, because the job
+   * itself adds to the strain that has lowered the share.
+   */
+  get expectedShare(): number {
+    return Math.max(SHARE_MIN, this.recentShare ** 2)
+  }
+
   everySecond(): void {
     const { level } = this.load
     if (level === 'idle') this.share = 1
     else if (level === 'serving') this.share = Math.min(1, this.share * RECOVERY_FACTOR)
     else this.share = Math.max(SHARE_MIN, this.share / 2)
+    this.recentShare *= (this.share / this.recentShare) ** (level === 'idle' ? 1 : RECENT_WEIGHT)
   }
 
   /** How much of `wanted` the job may do in one step that stands for `stepMs` of its rate. */

@@ -146,6 +146,7 @@ export class ClusterMembership {
   /** Call at every Raft tick, before the groups tick: the process may have been paused. */
   tick(): void {
     this.mapFreshness.tick()
+    this.placementService.advanceOperators()
   }
 
   /** Call with the map version in each peer heartbeat. */

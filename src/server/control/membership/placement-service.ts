@@ -33,7 +33,10 @@ import type { Store } from '../../store/lifecycle/store.ts'
 const SPLIT_TIMEOUT_MS = 4_000
 
 export interface PlacementServiceOptions extends NodeContext {
-  readonly peers: Pick<Peers, 'clock' | 'time' | 'suspends' | 'isLive' | 'isReachable'>
+  readonly peers: Pick<
+    Peers,
+    'clock' | 'time' | 'suspends' | 'isLive' | 'isReachable' | 'isUnresponsive'
+  >
   readonly store: Store
   readonly router: ShardRouter
   readonly publisher: MapPublisher
@@ -92,6 +95,11 @@ export class PlacementService {
     this.controller?.tick()
   }
 
+  /** Call at every Raft tick. */
+  advanceOperators(): void {
+    this.controller?.advanceOperators()
+  }
+
   leaderHints(): readonly LeaderHint[] {
     return this.controller?.leaderHints() ?? []
   }
@@ -110,6 +118,8 @@ export class PlacementService {
     const running = operators.filter(({ state }) => state === 'running')
     const isRunning = new Set(running.map(({ shard }) => shard))
     const queued = this.controller?.waiting.filter(({ shard }) => !isRunning.has(shard)) ?? []
+    const isDown = (node: NodeId): boolean =>
+      machine.view.node(node)?.liveness !== 'up' || (node !== self && peers.isUnresponsive(node))
     const now = peers.clock.peek()
     const work = placementWork({
       tasks: machine.tasks(),
@@ -117,7 +127,7 @@ export class PlacementService {
       shards: machine.view.shards,
       placement: machine.view.placement,
       bytes: new Map(this.reports().shards.map((size) => [size.shard, size.approximateBytes])),
-      waiting: [...running.map(waitingFor), ...queued],
+      waiting: [...running.map((operator) => waitingFor(operator, isDown)), ...queued],
       maintenance: machine.maintenance(now),
       now,
     })

@@ -47,6 +47,7 @@ export class Registration {
       ...resources(),
       diskReserveBytes: config.diskReserve,
       memoryLimitBytes: config.memory,
+      snapshotRate: Math.ceil(config.snapshotRate * this.options.pacer.expectedShare),
       healthFlags: peerHeartbeats.localHealth,
       alarms: alarms(),
       mapVersion: this.options.cluster.view.version,

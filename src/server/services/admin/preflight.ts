@@ -6,7 +6,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import type { NodeId, ShardId } from '../../../base/ids.ts'
 import type { ClusterReports } from '../../../net/peer/transport.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { moveSeconds } from '../../../placement/scheduler/move-time.ts'
+import { moveSeconds, type NodePace } from '../../../placement/scheduler/move-time.ts'
 import {
   brokenReplicas,
   copyBytesOf,
@@ -30,8 +30,9 @@ import { ReplicaHosts } from '../../../placement/scheduler/replica-hosts.ts'
 import { enforcedRule } from '../../../placement/state/enforced-rule.ts'
 
 export interface PlanningInput extends RemovalInput {
-  /** A node's snapshot rate limit in bytes per second, assumed to be the same on all nodes. */
-  readonly snapshotRate: number
+  readonly paceOf: (node: NodeId | 0) => NodePace
+  /** The number of keys of a shard; 0 = unknown. */
+  readonly keysOf: (shard: ShardId) => number
   /** Unlike `view`, this already counts a node as suspect if it is unresponsive from here. */
   readonly hosts: ReplicaHosts
   /** The node of the shard's leader; 0 = unknown. */
@@ -49,7 +50,6 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
   }
   const { view } = node.cluster
   const observations = observationsOf(reports, view)
-  const { snapshotRate } = node.config
   const replicas = reports.replicasWanted
   const records = view.nodes().map((record): NodeRecord => {
     const hasJustFailed = record.liveness === 'up' && node.peers.isUnresponsive(record.id)
@@ -57,7 +57,23 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
   })
   const hosts = new ReplicaHosts(records, observations, replicas, enforcedRule(view, replicas))
   const leaderOf = (shard: ShardId): NodeId | 0 => node.requests.router.leaderOf(shard)?.node ?? 0
-  return { view, replicas, observations, snapshotRate, hosts, leaderOf }
+  const usages = new Map(reports.shards.map(({ shard, usage }) => [shard, usage]))
+  const keysOf = (shard: ShardId): number =>
+    usages.get(shard)?.reduce((sum, { keys }) => sum + Math.max(0, keys), 0) ?? 0
+  const paceOf = pacesOf(reports, node.config.snapshotRate)
+  return { view, replicas, observations, paceOf, keysOf, hosts, leaderOf }
+}
+
+/** @param ownRate stands in for the rate of a node that reports none */
+function pacesOf({ nodes }: ClusterReports, ownRate: number): PlanningInput['paceOf'] {
+  const paces = new Map<number, NodePace>(
+    nodes.map(({ node, snapshotRate = ownRate, cpuLoad }) => {
+      return [node, { snapshotRate, spareCpu: cpuLoad?.spare ?? 1 }]
+    }),
+  )
+  const bySpareCpu = [...paces.values()].sort((a, b) => a.spareCpu - b.spareCpu)
+  const typical = bySpareCpu[paces.size >> 1] ?? { snapshotRate: ownRate, spareCpu: 1 }
+  return (node) => paces.get(node) ?? typical
 }
 
 /** @throws RingKvError NOT_FOUND */
@@ -87,7 +103,7 @@ export function estimateMoves(
   input: PlanningInput,
   warnings: readonly string[] = [],
 ): wire.PlannedTask.$Properties {
-  const { view, observations, snapshotRate, hosts } = input
+  const { view, observations, paceOf, hosts } = input
   const planned = moves.map(({ shard, from, to, token, fraction = 1 }) => {
     const bytes = Math.round(copyBytesOf(observations.shards.get(shard)) * fraction)
     return { shard, from, to, bytes, ...(token === undefined ? {} : { token }) }
@@ -99,10 +115,13 @@ export function estimateMoves(
   const failures = faultTolerance(changes, (id) => hosts.isLive(id))
   const receivers = hosts.list.filter(({ id }) => hosts.acceptsReplicas(id)).length
   const delays = [...delayWarnings(moves, input), ...spaceWarnings(planned, input)]
-  const sent = planned.map((move) => ({ ...move, sender: input.leaderOf(move.shard) }))
+  const sent = planned.map((move, at) => {
+    const keys = input.keysOf(move.shard) * (moves[at]!.fraction ?? 1)
+    return { ...move, keys, sender: input.leaderOf(move.shard) }
+  })
   return {
     moves: planned,
-    seconds: delays.length > 0 ? 0 : moveSeconds(sent, receivers, snapshotRate),
+    seconds: delays.length > 0 ? 0 : moveSeconds(sent, receivers, paceOf),
     warnings: [...delays, ...warnings],
     bytes: planned.reduce((sum, { bytes }) => sum + bytes, 0),
     failuresBefore: failures.before,
