@@ -5,7 +5,9 @@
  * everywhere: a response to a request's only send is treated as final, which would be wrong if gRPC
  * had resent the request by itself.
  */
+import { isIP } from 'node:net'
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js'
+import { hostOfAddress } from '../../base/address.ts'
 import { Connection } from './connection.ts'
 import { PING_INTERVAL_MS } from './keepalive.ts'
 import { nameOfServer } from './tls.ts'
@@ -49,7 +51,10 @@ export function dial(
   credentials: ChannelCredentials,
   windowBytes: number,
 ): Connection {
-  return new Connection(address, credentials, {
+  // Without a scheme, grpc-js creates a DNS resolver even for an IP address. Each takes memory, and
+  // on newer Node.js a file descriptor.
+  const family = isIP(hostOfAddress(address))
+  return new Connection(family === 0 ? address : `ipv${family}:${address}`, credentials, {
     ...COMMON_OPTIONS,
     'grpc.max_receive_message_length': RESPONSE_MESSAGE_BYTES_MAX,
     'grpc.max_send_message_length': REQUEST_BYTES_MAX,

@@ -204,6 +204,7 @@ interface ChannelInternals {
     readonly resolvingLoadBalancer?: {
       readonly innerResolver?: {
         readonly port: number
+        alternativeResolver?: unknown
         lookup?: (name: string) => Promise<{ host: string; port: number }[]>
       }
     }
@@ -238,6 +239,9 @@ export function interceptLookups(
   const { internalChannel } = client.getChannel() as ChannelInternals
   const resolver = internalChannel?.resolvingLoadBalancer?.innerResolver
   if (resolver?.lookup === undefined) return
+  // Unless this variable asks for it, the resolver of each channel only holds a file descriptor.
+  if (process.env['GRPC_NODE_USE_ALTERNATIVE_RESOLVER'] !== 'true')
+    resolver.alternativeResolver = undefined
   const lookup = resolver.lookup.bind(resolver)
   resolver.lookup = async (name) => {
     const find = async () => (await lookup(name)).map(({ host }) => host)

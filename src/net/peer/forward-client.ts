@@ -11,7 +11,7 @@ import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { decodeForwardResponse, encodeForwardRequest, localRejection } from './forward-codec.ts'
-import { ForwardQueue, type OutgoingRequest } from './forward-queue.ts'
+import { ForwardQueue, type ForwardStream, type OutgoingRequest } from './forward-queue.ts'
 import { FrameBuilder } from '../grpc/frame-builder.ts'
 import { FrameSender } from '../grpc/frame-sender.ts'
 import type { NetLog } from '../grpc/net-log.ts'
@@ -43,8 +43,11 @@ export class ForwardClient {
   private readonly options: ForwardClientOptions
   private readonly handlers: NodeHandlers
   private readonly frame = new FrameBuilder()
-  /** Undefined while the peer is not connected. */
+  /** Undefined while the peer is not connected, unless requests wait for the first dial. */
   private queue: ForwardQueue | undefined
+  private sender: FrameSender | undefined
+  /** Whether a request has arrived since the last call of `takeIdle`. */
+  private wasUsed = false
 
   constructor(
     peer: NodeId,
@@ -69,6 +72,12 @@ export class ForwardClient {
     })
   }
 
+  /** @param isPeerUp whether requests wait for this first dial, instead of failing at once */
+  start(isPeerUp: boolean): void {
+    if (isPeerUp) this.queue = this.newQueue()
+    this.redialer.start()
+  }
+
   /** Fails all open requests. No callback runs afterwards. */
   stop(): void {
     this.redialer.stop()
@@ -76,6 +85,7 @@ export class ForwardClient {
   }
 
   forward(request: ForwardRequest, done: (response: ForwardResponse) => void): void {
+    this.wasUsed = true
     if (this.queue !== undefined) this.queue.add(request, done)
     else {
       const rejection = localRejection('NO_QUORUM', `node ${this.peer} is not connected`, false)
@@ -87,6 +97,13 @@ export class ForwardClient {
   /** Whether any request is waiting for its response. */
   get hasOpen(): boolean {
     return this.queue !== undefined && this.queue.size > 0
+  }
+
+  /** Whether there has been no request since the last call. */
+  takeIdle(): boolean {
+    const isIdle = !this.wasUsed && !this.hasOpen
+    this.wasUsed = this.hasOpen
+    return isIdle
   }
 
   /** Fails every request whose deadline is not after `nowMs`. */
@@ -106,16 +123,17 @@ export class ForwardClient {
 
   private connected(call: Call): void {
     this.options.log({ kind: 'peer-connected', node: this.peer, stream: 'forward' })
-    const sender = new FrameSender(call, () => queue.flush())
-    const queue: ForwardQueue = new ForwardQueue(
-      this.peer,
-      {
-        hasCapacity: () => sender.hasCapacity,
-        send: (requests, nowMs) => sender.send(this.encodeFrame(requests, nowMs)),
-      },
-      this.options,
-    )
-    this.queue = queue
+    const queue = (this.queue ??= this.newQueue())
+    this.sender = new FrameSender(call, () => queue.flush())
+    queue.flush()
+  }
+
+  private newQueue(): ForwardQueue {
+    const stream: ForwardStream = {
+      hasCapacity: () => this.sender?.hasCapacity === true,
+      send: (requests, nowMs) => this.sender!.send(this.encodeFrame(requests, nowMs)),
+    }
+    return new ForwardQueue(this.peer, stream, this.options)
   }
 
   private encodeFrame(requests: readonly OutgoingRequest[], nowMs: number): Buffer {
@@ -137,7 +155,7 @@ export class ForwardClient {
 
   private disconnected(reason: string, wasUp: boolean): void {
     const { queue } = this
-    this.queue = undefined
+    this.queue = this.sender = undefined
     if (wasUp) {
       this.options.log({ kind: 'peer-disconnected', node: this.peer, stream: 'forward', reason })
     }

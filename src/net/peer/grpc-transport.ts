@@ -1,8 +1,9 @@
 /**
  * The gRPC implementation of the node-to-node transport. Per direction, each pair of nodes has one
- * stream for Raft messages (dialed by the receiver), one for forwarded requests (dialed by the
- * sender), and a temporary one for each snapshot transfer. They use separate connections, so that
- * bulk data cannot cause head-of-line blocking for heartbeats.
+ * permanent stream for Raft messages and heartbeats, dialed by the receiver. The sender dials a
+ * stream for forwarded requests and a connection for calls when it needs them, and closes them when
+ * they are idle. Each snapshot transfer has a temporary stream. All use separate connections, so
+ * that bulk data cannot cause head-of-line blocking for heartbeats.
  *
  * The caller injects the clock, timers and log. Nothing blocks, all queues are bounded, and this
  * layer never resends a request.
@@ -61,11 +62,14 @@ export interface TransportCounters {
 /** How often deadlines of forwarded requests are checked, milliseconds. */
 const SWEEP_MS = 20
 const SNAPSHOT_WINDOW_BYTES = 4 << 20
+/** A connection that is unused for a whole interval of this many milliseconds is closed. */
+const IDLE_INTERVAL_MS = 30_000
+/** The resident memory of an idle connection, in bytes. */
+const CONNECTION_BYTES = { plain: 40 << 10, secure: 80 << 10 }
 
 interface Peer {
   readonly addresses: PeerAddresses
   readonly listener: RaftListener
-  readonly forward: ForwardClient
   readonly calls: PeerRpcClient
 }
 
@@ -73,6 +77,10 @@ export class GrpcTransport implements Transport {
   private readonly options: GrpcTransportOptions
   private readonly handlers: NodeHandlers
   private readonly peers = new Map<NodeId, Peer>()
+  private readonly forwards = new Map<NodeId, ForwardClient>()
+  /** The peers whose connections stay open while they are idle. */
+  private kept: ReadonlySet<NodeId> = new Set()
+  private idleCheck: Timer | undefined
   private readonly senders = new Map<NodeId, RaftSender>()
   private readonly snapshotClients = new Set<Client>()
   /** Runs while a forwarded request is open. */
@@ -89,6 +97,12 @@ export class GrpcTransport implements Transport {
     return { raftDropped: this.raftDropped }
   }
 
+  /** Assumes that the peers have dialed as many connections as this node has. */
+  get connectionBytes(): number {
+    const each = CONNECTION_BYTES[this.options.secure ? 'secure' : 'plain']
+    return 2 * (this.peers.size + this.forwards.size) * each
+  }
+
   /** Adds the services that peers call to a server that has not been started yet. */
   register(server: Server): void {
     addNodeServices(server, this.options, this.handlers, (peer, call) => this.listening(peer, call))
@@ -101,19 +115,24 @@ export class GrpcTransport implements Transport {
     if (known !== undefined) {
       if (!known.addresses.learn(address)) return
       known.listener.redialer.redialNow()
-      known.forward.redialer.redialNow()
+      this.forwards.get(node)?.redialer.redialNow()
       return
     }
     const addresses = new PeerAddresses(address)
     const peer: Peer = {
       addresses,
       listener: new RaftListener(node, addresses, this.options, this.handlers),
-      forward: new ForwardClient(node, addresses, this.options, this.handlers),
       calls: new PeerRpcClient(node, addresses, this.options),
     }
     this.peers.set(node, peer)
     peer.listener.redialer.start()
-    peer.forward.redialer.start()
+    if (this.kept.has(node)) this.forwardClient(node)
+    this.idleCheck ??= this.options.scheduler.every(IDLE_INTERVAL_MS, () => this.closeIdle())
+  }
+
+  keepConnected(nodes: ReadonlySet<NodeId>): void {
+    this.kept = nodes
+    for (const node of nodes) this.forwardClient(node)
   }
 
   peerRemoved(node: NodeId): void {
@@ -135,12 +154,13 @@ export class GrpcTransport implements Transport {
   }
 
   forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void {
-    const peer = this.peers.get(to)
-    if (peer !== undefined) {
-      peer.forward.forward(request, done)
+    const client = this.forwardClient(to)
+    if (client !== undefined) {
+      client.forward(request, done)
       this.scheduleSweep()
     } else {
-      const response = localRejection('NO_QUORUM', `the address of node ${to} is not known`, false)
+      const why = this.closed ? 'this node is stopping' : `the address of node ${to} is not known`
+      const response = localRejection('NO_QUORUM', why, false)
       this.options.scheduler.endOfTurn(() => done(response))
     }
   }
@@ -187,11 +207,12 @@ export class GrpcTransport implements Transport {
     if (this.closed) return
     this.closed = true
     this.sweep?.cancel()
-    for (const { listener, forward, calls } of this.peers.values()) {
+    this.idleCheck?.cancel()
+    for (const { listener, calls } of this.peers.values()) {
       listener.redialer.stop()
-      forward.stop()
       calls.close()
     }
+    for (const client of this.forwards.values()) client.stop()
     for (const sender of this.senders.values()) sender.end()
     for (const client of this.snapshotClients) client.close()
     this.senders.clear()
@@ -201,6 +222,29 @@ export class GrpcTransport implements Transport {
     const peer = this.peers.get(node)
     if (peer === undefined) throw new Error(`the address of node ${node} is not known`)
     return peer
+  }
+
+  /** Dials the peer unless that has been done. Undefined if it cannot be dialed. */
+  private forwardClient(node: NodeId): ForwardClient | undefined {
+    let client = this.forwards.get(node)
+    if (client !== undefined || this.closed) return client
+    const peer = this.peers.get(node)
+    if (peer === undefined) return undefined
+    client = new ForwardClient(node, peer.addresses, this.options, this.handlers)
+    this.forwards.set(node, client)
+    client.start(peer.listener.isUp)
+    return client
+  }
+
+  private closeIdle(): void {
+    for (const [node, { calls }] of this.peers) {
+      if (this.kept.has(node)) continue
+      calls.closeIfIdle()
+      const client = this.forwards.get(node)
+      if (client?.takeIdle() !== true) continue
+      this.forwards.delete(node)
+      client.stop()
+    }
   }
 
   private listening(peer: NodeId, call: ListenCall): void {
@@ -227,8 +271,8 @@ export class GrpcTransport implements Transport {
       this.sweep = undefined
       // Expire slightly early rather than late: a caller must have its response by its deadline.
       const nowMs = this.options.clock.monotonicMs() + SWEEP_MS
-      for (const { forward } of this.peers.values()) forward.expire(nowMs)
-      for (const { forward } of this.peers.values()) if (forward.hasOpen) this.scheduleSweep()
+      for (const client of this.forwards.values()) client.expire(nowMs)
+      for (const client of this.forwards.values()) if (client.hasOpen) this.scheduleSweep()
     })
   }
 }

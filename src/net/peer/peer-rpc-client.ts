@@ -42,6 +42,9 @@ export class PeerRpcClient {
   private readonly options: PeerRpcClientOptions
   private client: Connection | undefined
   private dialedAddress = ''
+  /** The number of open calls, and whether one has ended since the last `closeIfIdle`. */
+  private openCalls = 0
+  private wasUsed = false
 
   constructor(peer: NodeId, addresses: PeerAddresses, options: PeerRpcClientOptions) {
     this.peer = peer
@@ -60,6 +63,7 @@ export class PeerRpcClient {
     const deadlineMs = clock.wallMicros() / 1000 + CALL_TIMEOUT_MS + (rpc.extraMs?.(request) ?? 0)
     return this.connection()
       .unary(rpc.method, message, deadlineMs)
+      .finally(this.callStarted())
       .then(rpc.response[1], (error: unknown) => {
         const failure = failureOf(error as ServiceError)
         // A connection keeps presenting the certificate that it was opened with, so redial.
@@ -79,7 +83,7 @@ export class PeerRpcClient {
     const { clusterId, node } = this.options
     const request = new wire.WatchMapRequest({ clusterId, node, since, to: this.peer })
     const call = this.connection().serverStream(INTERNAL_SERVICE.WatchMap, request)
-    return new Promise((resolve, reject) => {
+    return new Promise<void>((resolve, reject) => {
       const cancel = () => call.cancel()
       cancelled.addEventListener('abort', cancel)
       if (cancelled.aborted) cancel()
@@ -107,7 +111,22 @@ export class PeerRpcClient {
         cancelled.removeEventListener('abort', cancel)
         resolve()
       })
-    })
+    }).finally(this.callStarted())
+  }
+
+  /** Closes the connection if it has had no call since this was last called. */
+  closeIfIdle(): void {
+    if (this.openCalls === 0 && !this.wasUsed) this.close()
+    this.wasUsed = false
+  }
+
+  /** Returns the function to call when the call has ended. */
+  private callStarted(): () => void {
+    this.openCalls++
+    return () => {
+      this.openCalls--
+      this.wasUsed = true
+    }
   }
 
   private connection(): Connection {

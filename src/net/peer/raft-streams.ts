@@ -118,7 +118,7 @@ export class RaftListener {
   private readonly handlers: NodeHandlers
   /** The last known boot id of the peer; empty = none. */
   private bootId = ''
-  private up = false
+  private isConnected = false
 
   constructor(
     peer: NodeId,
@@ -141,7 +141,7 @@ export class RaftListener {
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
       open: (client) => client.serverStream(RAFT_SERVICE.Listen, hello),
       up: () => {
-        this.up = true
+        this.isConnected = true
         addresses.reached()
         this.failures.succeeded(addresses.current)
         options.log({ kind: 'peer-connected', node: peer, stream: 'raft' })
@@ -155,6 +155,10 @@ export class RaftListener {
         this.lost()
       },
     })
+  }
+
+  get isUp(): boolean {
+    return this.isConnected
   }
 
   /**
@@ -186,8 +190,8 @@ export class RaftListener {
   }
 
   private lost(): void {
-    if (!this.up) return
-    this.up = false
+    if (!this.isConnected) return
+    this.isConnected = false
     this.handlers.peerLost(this.peer)
   }
 }

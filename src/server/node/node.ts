@@ -21,6 +21,8 @@ export class Node extends ComposedNode {
   private shutdown: GracefulShutdown | undefined
   private isStopped = false
   private ticksToPoll = 0
+  /** The map version and the number of replicas at the last `connectToReplicaPeers`. */
+  private connectedFor = ''
 
   /** Restores the replicas from disk and starts all subsystems. */
   async start(): Promise<void> {
@@ -30,6 +32,7 @@ export class Node extends ComposedNode {
     this.membership.checkDowntime()
     await this.store.start()
     this.peers.start()
+    this.connectToReplicaPeers()
     await this.membership.start()
     this.ticker.start((count) => this.tick(count))
     this.timers = [
@@ -152,11 +155,25 @@ export class Node extends ComposedNode {
     this.pools.responses.evictStalled(STALLED_SECONDS)
     this.membership.everySecond()
     this.peers.everySecond()
+    this.connectToReplicaPeers()
     this.maintenance.everySecond()
     this.store.everySecond()
     this.requests.everySecond()
     this.stats.everySecond()
     this.diagnostics.everySecond()
+  }
+
+  private connectToReplicaPeers(): void {
+    const { cluster, store, transport } = this
+    const state = `${cluster.view.version} ${store.count}`
+    if (state === this.connectedFor) return
+    this.connectedFor = state
+    const descriptors = [...store.replicas()].map(({ shard, descriptor }) => {
+      // A replica that waits for its first snapshot does not know its peers yet.
+      return cluster.view.shards.byShard(shard) ?? descriptor
+    })
+    const nodes = descriptors.flatMap(({ replicas }) => replicas.map(({ node }) => node))
+    transport.keepConnected?.(new Set(nodes))
   }
 
   private async checkpoint(): Promise<void> {

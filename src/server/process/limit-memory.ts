@@ -32,6 +32,8 @@ export function limitMemory(node: Node, log: NodeLog): void {
   load.onTick((lateMs) => {
     const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
     load.recordBacklog(inTransit, lateMs)
+    const { connectionBytes = 0 } = node.transport
+    limiter.reserve(connectionBytes / Math.max(1, config.cacheHeads + config.logCache))
     const wasUnderPressure = limiter.isUnderPressure
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
     // All waiting reads start when the pools recover, so the limit lasts as long as the overload.

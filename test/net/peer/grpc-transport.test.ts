@@ -27,6 +27,7 @@ import {
 } from '../../../src/base/ids.ts'
 import { retryAfterMsOf } from '../../../src/net/wire/error-codec.ts'
 import { requestJoin } from '../../../src/net/peer/join-client.ts'
+import { http2ServersOf } from '../../../src/net/grpc/grpc-internals.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { GrpcTransport } from '../../../src/net/peer/grpc-transport.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -84,6 +85,8 @@ const REPORTS: ClusterReports = {
       uptimeSeconds: 8,
       diskReserveBytes: 2 ** 30,
       memoryLimitBytes: 9,
+      cpuLoad: { busy: 0, spare: 0.5 },
+      snapshotRate: 10,
       healthFlags: { stopping: false, diskFull: true, diskStalled: false, resting: false },
       alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
     },
@@ -114,6 +117,7 @@ const HEARTBEAT: StatusReport = {
   memoryLimitBytes: 6,
   mapVersion: 7,
   cpuLoad: { busy: 0.75, spare: 0 },
+  snapshotRate: 2 ** 33,
   healthFlags: { stopping: true, diskFull: false, diskStalled: true, resting: false },
   alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
   shards: [
@@ -128,6 +132,7 @@ const HEARTBEAT: StatusReport = {
       byteMiddle: 5,
       load: 6,
       loadMiddle: 7,
+      pinned: true,
       usage: [USE, { ...USE, keyspace: keyspaceId(4) }],
     },
   ],
@@ -369,6 +374,7 @@ describe('grpc transport', () => {
       address?: string
       port?: number
       scheduler?: Scheduler
+      sharesShards?: boolean
     } = {},
   ): Promise<RunningNode> {
     const handlers = new ScriptedNode()
@@ -389,6 +395,7 @@ describe('grpc transport', () => {
       },
       handlers,
     )
+    if (overrides.sharesShards ?? true) transport.keepConnected(new Set([1, 2, 3].map(nodeId)))
     const server = newServer()
     transport.register(server)
     const address = await listen(server, overrides.port ?? 0)
@@ -676,6 +683,67 @@ describe('grpc transport', () => {
       one.transport.setPeer(two.id, '127.0.0.1:1')
       assert.deepEqual(await one.transport.call(two.id, 'statusReport', HEARTBEAT), RESPONSE)
       assert.equal(three.handlers.heartbeats.length, 0)
+    })
+  })
+
+  describe('a peer that shares no shard', () => {
+    /** Node 1 knows node 2. `pass` ends an interval of its check for idle connections. */
+    async function distant() {
+      let pass = (): void => undefined
+      const every: Scheduler['every'] = (_ms, run) => ((pass = run), { cancel: () => undefined })
+      const scheduler = Object.assign(Object.create(systemScheduler) as Scheduler, { every })
+      const [one, two] = [await start(1, { scheduler, sharesShards: false }), await start(2)]
+      const sockets = new Set<Socket>()
+      http2ServersOf(two.server)[0]!.on('connection', (socket: Socket) => {
+        sockets.add(socket.once('close', () => sockets.delete(socket)))
+      })
+      one.transport.setPeer(two.id, two.address)
+      await until(() => streamsUp(one) === 1)
+      return { one, two, sockets, pass }
+    }
+
+    it('is dialed for requests and calls, and again after they were closed as idle', async () => {
+      const { one, two, sockets, pass } = await distant()
+      const idleBytes = one.transport.connectionBytes
+      for (let round = 0; round < 2; round++) {
+        assert.equal(sockets.size, 1)
+        assert.equal((await ask(one, two)).kind, 'reply')
+        await one.transport.call(two.id, 'reports')
+        pass()
+        assert.deepEqual([sockets.size, one.transport.connectionBytes], [3, 2 * idleBytes])
+        pass()
+        await until(() => sockets.size === 1)
+      }
+      assert.deepEqual(one.handlers.lost, [])
+    })
+
+    it('stays connected while a request or a stream is open, or once it shares one', async () => {
+      const { one, two, sockets, pass } = await distant()
+      let respond: Respond | undefined
+      two.handlers.onForward = (_request, late) => (respond = late)
+      const [response, watch] = [ask(one, two), new AbortController()]
+      const watching = one.transport.watchMap(two.id, 0, () => undefined, watch.signal)
+      await until(() => respond !== undefined && two.handlers.watchers.length === 1)
+      for (let interval = 0; interval < 3; interval++) pass()
+      respond!({ kind: 'reply', reply: Buffer.from('x'), leaderTerm: 3 })
+      assert.equal((await response).kind, 'reply')
+      watch.abort()
+      await watching
+      const before = [...sockets]
+      one.transport.keepConnected(new Set([two.id]))
+      for (let interval = 0; interval < 3; interval++) pass()
+      await one.transport.call(two.id, 'reports')
+      assert.deepEqual([before.length, streamsUp(one)], [3, 2])
+      assert.ok(before.every((socket) => sockets.has(socket)) && sockets.size === 3)
+    })
+
+    it('gets no request if the dial fails, and the sender learns that', async () => {
+      const { one, two } = await distant()
+      stop(two)
+      for (const response of [await ask(one, two), await ask(one, two)]) {
+        assert.ok(response.kind === 'error' && !response.maybeLogged)
+        assert.equal(response.code, ERROR_TABLE.NO_QUORUM.wire)
+      }
     })
   })
 

@@ -32,6 +32,7 @@ export class MemoryLimiter {
   private steps = 0
   private steppedMs = -Infinity
   private lowSinceMs = 0
+  private cacheShareMax = 1
 
   constructor(limitBytes: number, limitCaches: LimitTo, limitPools: LimitTo) {
     this.limitBytes = limitBytes
@@ -42,6 +43,18 @@ export class MemoryLimiter {
   /** Whether any limit is currently lowered. */
   get isUnderPressure(): boolean {
     return this.steps > 0
+  }
+
+  /** Takes `share` of the caches' budget for another use, as far as the caches can shrink. */
+  reserve(share: number): void {
+    const cacheShareMax = Math.max(2 ** -CACHE_STEPS, 1 - share)
+    if (cacheShareMax === this.cacheShareMax) return
+    this.cacheShareMax = cacheShareMax
+    this.limitCaches(this.cacheShare)
+  }
+
+  private get cacheShare(): number {
+    return Math.min(this.cacheShareMax, 2 ** -Math.min(this.steps, CACHE_STEPS))
   }
 
   update(residentBytes: number, bytesInTransit: number, nowMs: number): void {
@@ -60,8 +73,7 @@ export class MemoryLimiter {
     if (steps === this.steps) return
     this.steps = steps
     this.steppedMs = this.lowSinceMs = nowMs
-    const cacheSteps = Math.min(steps, CACHE_STEPS)
-    this.limitCaches(2 ** -cacheSteps)
-    this.limitPools(2 ** (cacheSteps - steps))
+    this.limitCaches(this.cacheShare)
+    this.limitPools(2 ** Math.min(0, CACHE_STEPS - steps))
   }
 }

@@ -26,6 +26,16 @@ describe('the memory limiter', () => {
     assert(!limiter.isUnderPressure)
   })
 
+  it('takes reserved memory from the caches, down to an eighth, without pressure', () => {
+    const { limiter, pass } = watched()
+    const reserving = (share: number) => (limiter.reserve(share), pass(10, LIMIT / 2))
+    assert.deepEqual([0.25, 3, 0].map(reserving).flat(), [0.75, 1, 1 / 8, 1, 1, 1])
+    limiter.reserve(0.25)
+    assert(!limiter.isUnderPressure)
+    assert.deepEqual(pass(0.1, LIMIT + 1), [0.5, 1])
+    assert.deepEqual(pass(10, LIMIT / 2), [0.75, 1])
+  })
+
   it('halves the caches and then the pools, once a second while a small excess lasts', () => {
     const { pass } = watched()
     assert.deepEqual(
