@@ -1,6 +1,9 @@
 /**
  * Measures a rebalance as an operator would, with kvbench and kvctl: a fourth node joins three that
  * serve half their peak rate of gets and puts. It requires that no request fails.
+ *
+ * Each node is limited to a share of a core, so that the fourth adds capacity as a machine would.
+ * That requires root and the `cpu` controller of cgroups v1 or v2.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +13,8 @@ import { lineOf } from '../src/cli/kvbench/summary-row.ts'
 import type { Summary } from '../src/cli/kvbench/report.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { kvbenchProgram } from '../test/e2e/harness/program.ts'
-import { kvctl, startCluster } from './lib/cluster.ts'
+import { Cgroup, nodeShare } from './lib/cgroup.ts'
+import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { shown } from './lib/report.ts'
 import { checkTargets } from './lib/targets.ts'
@@ -22,6 +26,8 @@ const { keys, seconds, out } = parseFlags('rebalance', {
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
 })
 
+const SHARE = nodeShare(4)
+const groups: Cgroup[] = []
 const cluster = await startCluster({ shards: 'default' })
 
 async function kvbench(line: string, ...more: string[]): Promise<Summary> {
@@ -34,17 +40,22 @@ async function kvbench(line: string, ...more: string[]): Promise<Summary> {
 
 async function addNode(): Promise<void> {
   await pause(seconds * 200)
-  await cluster.join()
+  const joined = await cluster.join()
+  groups.push(Cgroup.limitCpu(joined.process!.pid, SHARE))
   await kvctl(cluster, 'rebalance --now')
 }
 
 try {
   await kvctl(cluster, 'config set balance=0')
-  const rate = Math.round((await kvbench('--warm-up 5s')).operationsPerSecond / 2)
+  // Writes the keys, and lets V8 optimize the code of the nodes.
+  await kvbench('--duration 5s')
+  groups.push(...pidsOf(cluster).map((pid) => Cgroup.limitCpu(pid, SHARE)))
+  const rate = Math.round((await kvbench('--no-fill --warm-up 5s')).operationsPerSecond / 2)
   const path = out || join(cluster.directory, 'rebalance')
   const run = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
   const [summary] = await Promise.all([run, addNode()])
-  console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`))
+  const limit = `${shown(SHARE)} cores per node`
+  console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`, limit))
   console.log(eventRows(summary).map(lineOf).join('\n'))
   const plot = /<svg[^>]*"Latency".*?<\/svg>\n/s.exec(readFileSync(`${path}.html`, 'utf8'))!
   writeFileSync(`${path}.svg`, plot[0])
@@ -56,8 +67,12 @@ try {
       ['failed requests', Object.values(summary.errors).reduce((a, b) => a + b, 0), '≤', 0],
       ['rebalances that ended within the run', ended.length, '≥', 1],
     ],
-    aims: [['p99 during / before', p99('during') / p99('before'), '≤', 2]],
+    aims: [
+      ['p99 during / before', p99('during') / p99('before'), '≤', 2],
+      ['p99 after / before', p99('after') / p99('before'), '≤', 1],
+    ],
   })
 } finally {
+  for (const group of groups) group.remove()
   await cluster.destroy()
 }

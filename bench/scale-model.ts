@@ -1,22 +1,24 @@
 /**
  * Measures whether throughput grows with the number of nodes. On one machine, unconstrained nodes
- * would only compete for CPU, so each node is limited to the same share of a core and saturated.
- * Each larger cluster, new or grown from three nodes, takes turns with a cluster of three.
+ * would only compete for CPU, so every node is limited to the same share of a core and saturated.
+ * Each larger cluster, new or grown from three nodes, runs at the same time as a cluster of three,
+ * so that changes in the machine's speed affect both. Shards do not split for load meanwhile.
  *
  * Requires root and the `cpu` controller of cgroups v1 or v2.
  */
-import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
+import { SeededRandom } from '../src/base/random.ts'
+import { sdkOperation } from '../src/cli/kvbench/sdk-workloads.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
-import { inTurns } from './compare/measure.ts'
-import { Cgroup } from './lib/cgroup.ts'
-import { pidsOf, putsAndGets, startCluster } from './lib/cluster.ts'
+import { PLAN } from './compare/ringkv.ts'
+import { Cgroup, nodeShare } from './lib/cgroup.ts'
+import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
-import { runLoad, startLoad } from './lib/load.ts'
-import { cpuSeconds, settled } from './lib/process-usage.ts'
-import { machineText, shown, shownSpread, table } from './lib/report.ts'
-import { imbalance, median, ratios, sum } from './lib/statistics.ts'
+import { startLoad, type Load } from './lib/load.ts'
+import { cpuSeconds } from './lib/process-usage.ts'
+import { shown, shownSpread, table } from './lib/report.ts'
+import { mean, median, ratios, sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
 
 // Each node's cgroup is removed at exit.
@@ -27,9 +29,9 @@ const KINDS = ['new', 'grown']
 const flags = parseFlags('scale-model', {
   nodes: [[6, 12], 'sizes to compare with three nodes, ascending'],
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
-  rounds: [3, 'turns of each cluster'],
-  seconds: [5, 'measured duration of each turn'],
-  warmUp: [8, 'CPU seconds that each node spends under load before it is measured'],
+  rounds: [4, 'samples of each workload'],
+  seconds: [4, 'duration of each sample'],
+  warmUp: [2, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
 })
 const sizes = flags.nodes.filter((size) => size !== BASE_NODES)
 if (sizes.length === 0 || sizes.some((size, at) => size <= (sizes[at - 1] ?? BASE_NODES))) {
@@ -37,106 +39,143 @@ if (sizes.length === 0 || sizes.some((size, at) => size <= (sizes[at - 1] ?? BAS
 }
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
 
-/** The part of the machine that the nodes of a cluster share. The rest is for the client. */
-const NODES_SHARE = 0.75
-/** A node has one busy thread, and cannot use up a larger share. */
-const NODE_SHARE_MAX = 0.5
-/** Enough to saturate a node. */
-const IN_FLIGHT_PER_NODE = 128
-const KEYS = 10_000
+const SHARE = nodeShare(BASE_NODES + sizes.at(-1)!)
+/** Operations in flight per node: enough to saturate the leaders. */
+const IN_FLIGHT = { puts: 64, transfers: 16 }
+type Workload = keyof typeof IN_FLIGHT
+const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]
+/** The keys grow with the callers, so that transfers conflict equally often. */
+const KEYS_PER_NODE = 3_000
+const VALUE = 'x'.repeat(PLAN.valueBytes)
 /** Engine writes start two seconds after the load. */
-const UNCOUNTED_MS = 2_500
-const BALANCED_WITHIN_MS = 900_000
-const IMBALANCE_MAX = 1.5
+const UNCOUNTED_MS = 3_000
+/** Longer than the interval of leader balancing. */
+const STABLE_MS = 6_000
+const WITHIN_MS = 300_000
+/** The least ratio of two total rates that counts as a rise. */
+const RISE = 1.05
 
 interface Subject {
   readonly pids: readonly number[]
-  readonly operation: (index: number) => Promise<unknown>
   readonly shards: number
+  readonly start: (workload: Workload) => Load
 }
 
-interface Turn {
-  readonly ratePerNode: number
+interface Sample {
+  readonly rate: number
   readonly cpuMicros: number
-  /** The CPU time that the nodes used, as a fraction of their limit. */
-  readonly used: number
+  /** The CPU time of the busiest node, as a fraction of its limit. */
+  readonly busiest: number
 }
 
-async function isBalanced(cluster: Cluster): Promise<boolean> {
-  const { admin } = cluster.nodes[0]!
-  const nodes = await admin.list('nodes')
-  const { operators } = await admin.call('ListOperators')
-  return (
-    operators.length === 0 &&
-    imbalance(nodes.map(({ replicas }) => replicas ?? 0)) <= IMBALANCE_MAX &&
-    imbalance(nodes.map(({ leaders }) => leaders ?? 0)) <= IMBALANCE_MAX
-  )
+/** Resolves with the number of shards, once they and their leaders have stopped changing. */
+async function stableShards({ nodes: [first] }: Cluster): Promise<number> {
+  let last = { layout: '', sinceMs: 0 }
+  const isStable = async (): Promise<boolean> => {
+    const shards = await first!.admin.list('shards')
+    const layout = JSON.stringify(shards.map(({ leader, replicas }) => [leader, replicas?.length]))
+    if (layout !== last.layout) last = { layout, sinceMs: performance.now() }
+    return performance.now() - last.sinceMs >= STABLE_MS
+  }
+  await eventually('the layout is stable', isStable, WITHIN_MS, 500)
+  return (await first!.admin.call('Status')).shards
 }
 
-/** Waits for moves, and loads the cluster until V8 has optimized the code of every node. */
+/** Loads the cluster until V8 has optimized the code of its nodes. */
 async function prepare(cluster: Cluster): Promise<Subject> {
-  await eventually('the cluster is balanced', () => isBalanced(cluster), BALANCED_WITHIN_MS, 500)
+  const shards = await stableShards(cluster)
   const pids = pidsOf(cluster)
-  const operation = await putsAndGets(await cluster.connect({ timeoutMs: 20_000 }), KEYS)
-  const before = pids.map(cpuSeconds)
-  const isWarm = (): boolean =>
-    pids.every((pid, at) => cpuSeconds(pid) - before[at]! >= flags.warmUp)
-  const warm = eventually('every node is warm', isWarm, BALANCED_WITHIN_MS, 500)
-  await runLoad(operation, { inFlight: IN_FLIGHT_PER_NODE * pids.length }, warm)
-  await eventually('the cluster is balanced', () => isBalanced(cluster), BALANCED_WITHIN_MS, 500)
-  const { shards } = await cluster.nodes[0]!.admin.call('Status')
-  return { pids, operation, shards }
+  const kv = await cluster.connect({ timeoutMs: PLAN.timeoutMs })
+  const keys = KEYS_PER_NODE * pids.length
+  const transfer = await sdkOperation('transfer', kv, { ...PLAN, keys }, new SeededRandom(1))
+  const observer = { retried: () => undefined, missed: () => undefined }
+  const operations = {
+    puts: (index: number) => kv.put(`key${(index * 7919) % keys}`, VALUE),
+    transfers: () => transfer(observer),
+  }
+  const start = (workload: Workload): Load =>
+    startLoad(operations[workload], { inFlight: IN_FLIGHT[workload] * pids.length })
+  for (const workload of WORKLOADS) {
+    const until = mean(pids.map(cpuSeconds)) + flags.warmUp
+    const load = start(workload)
+    const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= until
+    await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => load.stop())
+    await load.finished()
+  }
+  return { pids, shards, start }
 }
 
-async function takeTurn({ pids, operation }: Subject, share: number): Promise<Turn> {
-  const groups = pids.map((pid) => Cgroup.limitCpu(pid, share))
-  const load = startLoad(operation, { inFlight: IN_FLIGHT_PER_NODE * pids.length })
+async function sample({ pids }: Subject, load: Load): Promise<Sample[]> {
+  const samples: Sample[] = []
   await pause(UNCOUNTED_MS)
-  load.take()
-  const before = sum(pids.map(cpuSeconds))
-  await pause(flags.seconds * 1000)
-  const { rate } = load.take()
-  const cores = (sum(pids.map(cpuSeconds)) - before) / flags.seconds
-  load.stop()
+  while (samples.length < flags.rounds) {
+    load.take()
+    const before = pids.map(cpuSeconds)
+    await pause(flags.seconds * 1000)
+    const { rate } = load.take()
+    const cores = pids.map((pid, at) => (cpuSeconds(pid) - before[at]!) / flags.seconds)
+    const busiest = Math.max(...cores) / SHARE
+    samples.push({ rate, cpuMicros: (sum(cores) * 1e6) / rate, busiest })
+  }
+  return samples
+}
+
+async function measure(subjects: readonly Subject[], workload: Workload): Promise<Sample[][]> {
+  const groups = subjects.flatMap(({ pids }) => pids).map((pid) => Cgroup.limitCpu(pid, SHARE))
+  const loads = subjects.map(({ start }) => start(workload))
+  const samples = await Promise.all(subjects.map((subject, at) => sample(subject, loads[at]!)))
+  for (const load of loads) load.stop()
   for (const group of groups) group.remove()
-  await load.finished()
-  await settled(pids)
-  const used = cores / pids.length / share
-  return { ratePerNode: rate / pids.length, cpuMicros: (cores * 1e6) / rate, used }
+  await Promise.all(loads.map((load) => load.finished()))
+  return samples
 }
 
 const rows: (string | number)[][] = []
+const requirements: Target[] = []
 const aims: Target[] = []
+/** By kind and workload: the last size, and its total rate relative to three nodes. */
+const previous = new Map<string, { readonly size: number; readonly total: number }>()
 
 async function compare(kind: string, base: Subject, large: Subject): Promise<void> {
   const size = large.pids.length
-  const share = Math.min(NODE_SHARE_MAX, (NODES_SHARE * availableParallelism()) / size)
-  const [few, many] = [[] as Turn[], [] as Turn[]]
-  for (let round = 0; round < flags.rounds; round++) {
-    for (const subject of inTurns([base, large], round)) {
-      const turn = await takeTurn(subject, share)
-      ;(subject === base ? few : many).push(turn)
-      console.error(`${subject.pids.length} nodes: ${shown(turn.ratePerNode)} requests/s per node`)
+  for (const workload of WORKLOADS) {
+    const [many, few] = (await measure([large, base], workload)) as [Sample[], Sample[]]
+    const meanOf = (samples: Sample[], figure: keyof Sample): number =>
+      mean(samples.map((each) => each[figure]))
+    const both = (figure: keyof Sample): string =>
+      [many, few].map((samples) => shown(meanOf(samples, figure))).join(' / ')
+    const totals = ratios(many, few, ({ rate }) => rate)
+    const total = median(totals)
+    const perNode = totals.map((each) => (each * BASE_NODES) / size)
+    const title = `${workload}, ${size} nodes, ${kind}`
+    const row = [both('rate'), total, shownSpread(perNode), both('cpuMicros'), both('busiest')]
+    rows.push([title, large.shards, ...row])
+    console.error(`${title}: ${both('rate')} a second`)
+    const before = previous.get(`${kind} ${workload}`) ?? { size: BASE_NODES, total: 1 }
+    previous.set(`${kind} ${workload}`, { size, total })
+    // Three nodes have one shard, so their transfers need no two-phase commit.
+    if (workload === 'puts' || before.size > BASE_NODES) {
+      requirements.push([`${title} / ${before.size} nodes`, total / before.total, '≥', RISE])
     }
+    if (workload === 'puts') aims.push([`${title}, per node / 3 nodes`, median(perNode), '≥', 0.9])
   }
-  const both = (figure: (turn: Turn) => number): string =>
-    [many, few].map((turns) => shown(median(turns.map(figure)))).join(' / ')
-  const ratio = ratios(many, few, ({ ratePerNode }) => ratePerNode)
-  rows.push([
-    `${size} nodes, ${kind}`,
-    large.shards,
-    share,
-    both(({ ratePerNode }) => Math.round(ratePerNode)),
-    shownSpread(ratio),
-    both(({ cpuMicros }) => Math.round(cpuMicros)),
-    both(({ used }) => used),
-  ])
-  aims.push([`rate per node, ${size} nodes (${kind}) / 3`, median(ratio), '≥', 0.85])
 }
 
 async function withCluster(nodes: number, use: (cluster: Cluster) => Promise<void>): Promise<void> {
-  const cluster = await startCluster({ nodes, metrics: false })
-  await use(cluster).finally(() => cluster.destroy())
+  const cluster = await startCluster({ nodes, shards: 'default', metrics: false })
+  try {
+    await kvctl(cluster, 'config set loadSplitReplicas=0')
+    await use(cluster)
+  } finally {
+    await cluster.destroy()
+  }
+}
+
+async function grow(cluster: Cluster, size: number): Promise<void> {
+  await kvctl(cluster, 'config set balance=0')
+  while (cluster.nodes.length < size) await cluster.join()
+  await kvctl(cluster, 'rebalance --now --wait')
+  await kvctl(cluster, 'config set balance=1')
 }
 
 await withCluster(BASE_NODES, async (small) => {
@@ -147,12 +186,12 @@ await withCluster(BASE_NODES, async (small) => {
   if (!flags.kinds.includes('grown')) return
   await withCluster(BASE_NODES, async (cluster) => {
     for (const size of sizes) {
-      while (cluster.nodes.length < size) await cluster.join()
+      await grow(cluster, size)
       await compare('grown', base, await prepare(cluster))
     }
   })
 })
-const titles = ['shards', 'cores per node', 'requests/s per node', 'ratio', 'CPU µs/request']
-console.log(`${machineText()}; ${flags.rounds} × ${flags.seconds} s\n`)
-console.log(table(['cluster / three nodes', ...titles, 'share used'], rows))
-checkTargets({ aims })
+const titles = ['shards', 'operations/s', 'total', 'per node', 'CPU µs/operation', 'limit used']
+console.log(`${shown(SHARE)} cores per node; ${flags.rounds} × ${flags.seconds} s\n`)
+console.log(table(['cluster / three nodes', ...titles], rows))
+checkTargets({ requirements, aims })

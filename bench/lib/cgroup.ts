@@ -1,5 +1,6 @@
 /** Limits the CPU time or the memory of processes, with cgroups v1 or v2. Needs root. */
 import { existsSync, mkdtempSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 
 const ROOT = '/sys/fs/cgroup'
@@ -8,6 +9,16 @@ const CPU_PERIOD_MICROS = 10_000
 const REMOVE_ATTEMPTS = 50
 const REMOVE_PAUSE_MS = 100
 const IS_FIRST_VERSION = existsSync(join(ROOT, 'cpu'))
+
+/** The part of the machine that limited nodes share. The rest is for the client. */
+const NODES_SHARE = 0.75
+/** A node has one busy thread, and cannot use up a much larger share. */
+const NODE_SHARE_MAX = 0.4
+
+/** The fraction of a core that each of so many nodes can have without competing for it. */
+export function nodeShare(nodes: number): number {
+  return Math.min(NODE_SHARE_MAX, (NODES_SHARE * availableParallelism()) / nodes)
+}
 
 type Controller = 'cpu' | 'memory'
 

@@ -31,7 +31,7 @@ export const BENCHMARKS = {
   retention: 'disk space while history accumulates and is collected',
   'round-trips': 'latency in network round trips beside etcd, over links with a long delay',
   scale: 'packets and outages of 1,000 real nodes that fail, return and grow, simulated',
-  'scale-model': 'throughput per node as a cluster of equally throttled nodes grows',
+  'scale-model': 'puts and transfers on 3, 6 and 12 equally throttled nodes, new and grown',
   scans: 'engine rows and time of scans by prefix, and the cost of the key index',
   scrape: 'how long a scrape of the metrics blocks the event loop',
   shards: 'idle cost, restart time and election time with thousands of shards',
