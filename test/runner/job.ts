@@ -7,6 +7,8 @@ export interface Job {
   readonly testTimeoutMs: number
   /** Whether the file needs a process in which no other file runs. */
   readonly isolated: boolean
+  /** Whether its processes need all cores, so that only files at low priority run beside it. */
+  readonly exclusive: boolean
   /** Whether the file waits only in simulated time, so that it passes however slowly it runs. */
   readonly simulated: boolean
 }

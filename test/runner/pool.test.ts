@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { getPriority, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { runJobs } from './pool.ts'
 import { Report } from './report.ts'
 import { jobOf } from './suites.ts'
@@ -29,5 +29,28 @@ describe('the pool of test workers', () => {
       rmSync(directory, { recursive: true })
     }
     assert.match(text, /\n3 passed, 0 failed/)
+  })
+
+  it('starts no other file while an exclusive one runs', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'ringkv-runner-'))
+    const events: string[] = []
+    const report = {
+      started: (file: string) => events.push(`${basename(file)} starts`),
+      finished: (file: string) => events.push(`${basename(file)} ends`),
+    }
+    try {
+      const jobs = ['shared.mjs', 'exclusive.mjs'].map((name) => {
+        const file = join(directory, name)
+        writeFileSync(file, `it('passes', () => {})`)
+        return { ...jobOf(file), exclusive: name === 'exclusive.mjs' }
+      })
+      await runJobs(jobs, 2, report as unknown as Report)
+    } finally {
+      rmSync(directory, { recursive: true })
+    }
+    assert.deepEqual(events, [
+      ...['exclusive.mjs starts', 'exclusive.mjs ends'],
+      ...['shared.mjs starts', 'shared.mjs ends'],
+    ])
   })
 })

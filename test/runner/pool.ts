@@ -67,21 +67,21 @@ class Worker {
 /**
  * Starts the jobs in their order, `workers` at a time. Tests of real processes often wait, but more
  * of them at once would overload the machine. While any are queued, a further worker uses the idle
- * time for simulated files, at low priority.
+ * time for simulated files, at low priority. Exclusive jobs run before the others, one at a time.
  */
 export async function runJobs(
   jobs: readonly Job[],
   workers: number,
   report: Report,
 ): Promise<void> {
-  const queue = [...jobs]
+  const exclusiveQueue = jobs.filter(({ exclusive }) => exclusive)
+  const queue = jobs.filter(({ exclusive }) => !exclusive)
   const takeSimulated = (): Job | undefined => {
     const index = queue.findIndex(({ simulated }) => simulated)
     if (index < 0 || !queue.some(({ isolated }) => isolated)) return undefined
     return queue.splice(index, 1)[0]
   }
-  const work = async (hasLowPriority: boolean) => {
-    const take = hasLowPriority ? takeSimulated : () => queue.shift()
+  const work = async (take: () => Job | undefined, hasLowPriority = false) => {
     const patience = hasLowPriority ? LOW_PRIORITY_PATIENCE : 1
     let worker: Worker | undefined
     for (let job = take(); job !== undefined;) {
@@ -101,5 +101,9 @@ export async function runJobs(
       job = next
     }
   }
-  await Promise.all([...Array.from({ length: workers }, () => work(false)), work(true)])
+  const atNormalPriority = async () => {
+    await work(() => exclusiveQueue.shift())
+    await Promise.all(Array.from({ length: workers }, () => work(() => queue.shift())))
+  }
+  await Promise.all([atNormalPriority(), work(takeSimulated, true)])
 }

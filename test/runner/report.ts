@@ -45,7 +45,8 @@ export class Report {
     this.cpuOfFiles.set(file, result.cpuSeconds)
     this.failures.push(...failures.map((text) => `${file}: ${text}`))
     const verdict = failures.length === 0 ? 'ok  ' : 'FAIL'
-    this.print(`[${++this.done}/${this.files}] ${verdict} ${this.withTime(file)}`)
+    const cpu = `${result.cpuSeconds.toFixed(1)} s of CPU`
+    this.print(`[${++this.done}/${this.files}] ${verdict} ${this.withTime(file)}, ${cpu}`)
     if (failures.length > 0) this.print([output, ...failures].join('\n'))
     this.startedMs.delete(file)
   }

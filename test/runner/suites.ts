@@ -23,9 +23,12 @@ export const OUTSIDE = [
   ...['hosts', 'console', 'monitoring', 'nginx', 's3-store'],
 ].map((name) => `test/operations/${name}.test.ts`)
 
+/** Linux gives each of its dozen services as much CPU as a whole other test with its cluster. */
+const EXCLUSIVE = 'test/operations/hosts.test.ts'
+
 /** These files and directories start first, so that the workers finish together. */
 const FIRST = [
-  'test/operations/hosts.test.ts',
+  EXCLUSIVE,
   'test/operations/installation.test.ts',
   'test/operations/',
   'test/e2e/',
@@ -75,5 +78,6 @@ export function selectFiles(selectors: readonly string[]): string[] {
 /** Timeouts only end a test that hangs, so they leave room for a busy machine. */
 export function jobOf(file: string): Job {
   const simulated = SLOW_FILES.includes(file) && SIMULATED.some((path) => file.startsWith(path))
-  return { file, testTimeoutMs: 180_000, isolated: kindOf(file) !== 'unit', simulated }
+  const isolated = kindOf(file) !== 'unit'
+  return { file, testTimeoutMs: 180_000, isolated, exclusive: file === EXCLUSIVE, simulated }
 }
