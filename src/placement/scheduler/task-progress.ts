@@ -89,7 +89,8 @@ export function endedTasks(
   // The cluster rejects a removed node's messages, so the node must leave the placement group
   // first. A drain waits for that only if another node can take over.
   const isNeeded = ({ request }: Task): boolean => {
-    if (request.kind === 'replicas') return isGroupBusy || hasOrphanedLearner(view.shards, operators)
+    if (request.kind === 'replicas')
+      return isGroupBusy || hasOrphanedLearner(view.shards, operators)
     const leaves = request.kind === 'remove' || (request.kind === 'drain' && isGroupBusy)
     return leaves && view.placement?.replicas.some(({ node }) => node === request.node) === true
   }
@@ -109,7 +110,9 @@ function hasOrphanedLearner(shards: ShardMap, operators: readonly Operator[]): b
     return state === 'running' && action.kind === 'replace' && action.add !== 0
   })
   const owned = new Set(adding.map(({ shard }) => shard))
-  return shards.slots().some((slot) => shards.hasLearnerAt(slot) && !owned.has(shards.shardAt(slot)))
+  return shards
+    .slots()
+    .some((slot) => shards.hasLearnerAt(slot) && !owned.has(shards.shardAt(slot)))
 }
 
 /** Undefined while the task has work left. */
