@@ -283,24 +283,25 @@ export class ClusterClock implements Clock {
       const measurement = this.freshMeasurement(node)
       if (measurement === undefined) continue
       samples.push(measurement)
-      if (this.confirmed) continue
       const { correction, confirmed } = this.peers.get(node)!
       if (confirmed && correction !== undefined) {
-        peerTimes.push({ ...measurement, base: measurement.base + correction })
+        peerTimes.push({
+          base: measurement.base + correction,
+          errorMicros: measurement.errorMicros,
+        })
       }
     }
     if (samples.length * 2 > nodes) this.uncheckedMicros = 0
     const maxOffset = this.options.maxOffsetMicros()
     // The same hysteresis as in `update`.
     const localOffset = this.isSkewed ? maxOffset / 2 : maxOffset
-    if (majorityAgrees(samples, nodes, local, localOffset)) {
-      this.adopt(local, 'agreed')
-      return
+    if (majorityAgrees(samples, nodes, local, localOffset)) this.adopt(local, 'agreed')
+    else {
+      const median = medianOf(samples).base
+      // Being close to the median is not enough: while samples are missing, it may be wrong.
+      if (majorityAgrees(samples, nodes, median, maxOffset)) this.adopt(median, 'agreed')
+      else if (!this.confirmed) this.guess(samples, peerTimes)
     }
-    const median = medianOf(samples).base
-    // Being close to the median is not enough: while samples are missing, it may be a wrong clock.
-    if (majorityAgrees(samples, nodes, median, maxOffset)) this.adopt(median, 'agreed')
-    else if (!this.confirmed) this.guess(samples, peerTimes)
     const own = this.base ?? Infinity
     this.peerLeadMicros = peerTimes.reduce((most, { base }) => Math.max(most, base - own), 0)
   }
