@@ -12,17 +12,18 @@ describe('the queue of simulated tasks', () => {
         const queue = new TaskQueue()
         const model: Task[] = []
         let nowMs = 0
-        steps.forEach((delayMs, order) => {
+        steps.forEach((delayMs) => {
           if (delayMs !== null) {
-            const task = new Task(nowMs + delayMs, order, nothing, undefined)
-            queue.add(task, nowMs)
+            const task = new Task(nowMs + delayMs, nothing, undefined)
+            queue.add(task)
             model.push(task)
             return
           }
-          model.sort((a, b) => a.atMs - b.atMs || a.order - b.order)
+          // The sort is stable.
+          model.sort((a, b) => a.atMs - b.atMs)
           const next = model.shift()
           assert.equal(queue.peek(), next)
-          queue.drop()
+          if (next !== undefined) queue.drop()
           nowMs = next?.atMs ?? nowMs
         })
       }),

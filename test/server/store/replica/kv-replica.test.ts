@@ -160,8 +160,10 @@ describe('a replica of a shard', () => {
     slow!.diskLatencyMs = (operation) => (operation === 'write' ? 300 : 0.2)
     const promised: string[] = []
     cluster.network.tap = ({ from, envelopes }) => {
-      for (const { message } of envelopes) {
-        if (from === slow!.id && message.type === 'MsgAppResp') promised.push(message.type)
+      for (const { shard, message } of envelopes) {
+        // The placement group may still acknowledge what it wrote before the disk became slow.
+        if (from !== slow!.id || shard !== leader.shard) continue
+        if (message.type === 'MsgAppResp') promised.push(message.type)
       }
       return 'pass'
     }
