@@ -13,6 +13,8 @@ import type { LeaderAnnouncements, PeerHeartbeat } from '../../../net/peer/trans
 
 /** Maximum number of shards per heartbeat. The rest follows once these are acknowledged. */
 const SHARDS_MAX = 4_096
+/** After this many sends without a heartbeat in return, repeats wait for the peer's next one. */
+const UNANSWERED_MAX = 2
 
 interface Announcement {
   readonly term: number
@@ -26,6 +28,8 @@ interface Peer {
   acknowledged: number
   /** Sequence number of the peer's announcement that this node has yet to acknowledge; 0 = none. */
   pendingAck: number
+  /** Sends of announcements since the peer's last heartbeat. */
+  unanswered: number
 }
 
 interface LeaderAnnouncerOptions {
@@ -55,7 +59,7 @@ export class LeaderAnnouncer {
     this.options = options
   }
 
-  /** The peers that may lack an announcement. */
+  /** The peers that may lack an announcement, except those that have stopped responding. */
   get lagging(): ReadonlySet<NodeId> {
     return this.laggingPeers
   }
@@ -89,7 +93,7 @@ export class LeaderAnnouncer {
     const shards: ShardId[] = []
     const terms: number[] = []
     const upTo = this.collect(peer, shards, terms)
-    if (upTo === 0) this.laggingPeers.delete(node)
+    if (upTo === 0 || ++peer.unanswered >= UNANSWERED_MAX) this.laggingPeers.delete(node)
     if (upTo === 0 && pendingAck === 0) return undefined
     peer.pendingAck = 0
     return { shards, terms, upTo, heard: pendingAck, heardOf: pendingAck === 0 ? '' : bootId }
@@ -102,10 +106,11 @@ export class LeaderAnnouncer {
   ): boolean {
     let peer = this.peers.get(from)
     if (peer?.bootId !== bootId) {
-      peer = { bootId, acknowledged: 0, pendingAck: 0 }
+      peer = { bootId, acknowledged: 0, pendingAck: 0, unanswered: 0 }
       this.peers.set(from, peer)
-      this.laggingPeers.add(from)
     }
+    peer.unanswered = 0
+    if (peer.acknowledged < this.lastSequence) this.laggingPeers.add(from)
     if (announcements === undefined) return false
     const { shards, terms, upTo, heard, heardOf } = announcements
     if (heardOf === this.options.bootId) peer.acknowledged = Math.max(peer.acknowledged, heard)

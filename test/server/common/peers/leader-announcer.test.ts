@@ -68,6 +68,19 @@ describe('leader announcements', () => {
     assert.equal(one.announcer.pendingFor(TWO), undefined)
   })
 
+  it('are not repeated to a silent node until its next heartbeat', () => {
+    one.serves(7, 3)
+    one.announcer.takeFresh()
+    one.announcer.pendingFor(TWO)
+    assert.deepEqual([...one.announcer.lagging], [TWO])
+    one.announcer.pendingFor(TWO)
+    assert.deepEqual([...one.announcer.lagging], [])
+    one.receive(TWO, two, undefined)
+    assert.deepEqual([...one.announcer.lagging], [TWO])
+    exchange()
+    assert.deepEqual(two.announced, ['7 by 1 in 3'])
+  })
+
   it('are repeated if the acknowledgment is lost', () => {
     one.serves(7, 3)
     two.receive(ONE, one, one.announcer.pendingFor(TWO))
