@@ -22,7 +22,6 @@ import { DeletedRuns } from './deleted-runs.ts'
 import { withDescriptorRetry } from './descriptor-retry.ts'
 import {
   BLOB_MIN_BYTES,
-  rowBytes,
   type Engine,
   type EngineSnapshot,
   type Row,
@@ -32,6 +31,7 @@ import { isDiskFull } from './file-system.ts'
 import { CallGate, messageOf } from './rocks-call-gate.ts'
 import { blobsOf, compactRange, type CompactionRange } from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
+import { collectRows } from './rocks-iterator.ts'
 import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
 import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
 import type { WriteBatch } from './write-batch.ts'
@@ -41,11 +41,6 @@ const BLOB_FILE_BYTES = 64 * MIB
 const WRITE_BUFFER_BYTES = 16 * MIB
 const BACKGROUND_JOBS_MAX = 2
 const OPEN_FILES_MAX = 512
-/**
- * Rows that a scan reads per round trip to the thread pool. With more, large values would be loaded
- * only to be dropped because of `maxBytes`.
- */
-const ROWS_PER_SCAN_BATCH = 32
 /**
  * Number of keys at which a read batch is submitted. Several threads utilize a disk better than
  * one.
@@ -207,37 +202,6 @@ class RocksReader {
       return withDescriptorRetry(() => collectRows(this.database, range), systemScheduler)
     })
   }
-}
-
-function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
-  const { limit = Number.POSITIVE_INFINITY, maxBytes = Number.POSITIVE_INFINITY } = range
-  return new Promise((resolve, reject) => {
-    const rows: Row[] = []
-    let bytes = 0
-    let failure: Error | undefined
-    const iterator = database.iterator({
-      gte: range.gte,
-      lt: range.lt,
-      reverse: range.reverse ?? false,
-      limit,
-      // One more than the limit, so that the round trip that reaches the limit also sees the end of
-      // the scan.
-      capacity: Math.min(limit + 1, range.rowsPerTrip ?? ROWS_PER_SCAN_BATCH),
-    })
-    iterator.on('data', (row) => {
-      if (rows.length > 0 && bytes >= maxBytes) return
-      rows.push(row)
-      bytes += rowBytes(row)
-      if (bytes >= maxBytes) iterator.destroy()
-    })
-    iterator.on('error', (error) => {
-      failure = error
-    })
-    iterator.on('close', () => {
-      if (failure === undefined) resolve(rows)
-      else reject(failure)
-    })
-  })
 }
 
 class RocksEngine extends RocksReader implements Engine {

@@ -12,7 +12,10 @@ declare module 'rocksdb-native' {
     flush(): Promise<void>
   }
 
-  interface NativeIterator {
+  /** A method by which a streamx stream does its work. */
+  type StreamStep = (done: (error: Error | null) => void) => unknown
+
+  interface NativeIterator extends Record<'_open' | '_read' | '_destroy', StreamStep> {
     on(event: 'data', listener: (row: { key: Buffer; value: Buffer }) => void): this
     on(event: 'error', listener: (error: Error) => void): this
     on(event: 'close', listener: () => void): this

@@ -49,6 +49,8 @@ export type ScanPlanResult =
 
 /** Engine rows that the first read of a page takes beyond the row limit. */
 const SLACK_ROWS = 32
+/** The same in one partition, where only deleted and expired keys are passed. */
+const PARTITION_SLACK_ROWS = 8
 /** Work budget of a page of one partition, in engine rows. */
 const PARTITION_ROWS = 10_000
 /** The same across partitions. It is lower because the gateway reads many shards for one page. */
@@ -158,11 +160,13 @@ class ScanPlan {
     const budget = read.token === undefined ? RING_ROWS : PARTITION_ROWS
     let rowsLeft = Math.max(read.limit, budget) + SLACK_ROWS
     const perTrip = headsPerTrip(read, this.source)
+    const slack = read.token === undefined ? SLACK_ROWS : PARTITION_SLACK_ROWS
+    const areSmall = this.source.bytes * CONCURRENT_GETS < this.source.keys * SLACK_BYTES
     let range = {
       ...boundsOf(this.source.segment, read, this.range),
       reverse: read.reverse,
-      limit: (perTrip > CONCURRENT_GETS ? 0 : read.limit) + SLACK_ROWS,
-      rowsPerTrip: SLACK_ROWS,
+      limit: perTrip > CONCURRENT_GETS ? SLACK_ROWS : read.limit + slack,
+      rowsPerTrip: areSmall ? CONCURRENT_GETS : SLACK_ROWS,
       maxBytes: read.maxBytes + SLACK_BYTES,
       // A scan across partitions also passes keys outside [start, end).
       needsValue: (key: Buffer) => covers(read, this.range, decodeHeadKey(key)),
