@@ -93,6 +93,15 @@ describe('a rebalancing plan', () => {
     assert.equal(heldBy(4), 6)
   })
 
+  it('leaves a node ready whose new replicas have not heard from their leaders yet', async () => {
+    cluster.network.tap = ({ to, envelopes }) =>
+      to === 4 && envelopes.length > 0 ? 'drop' : 'pass'
+    await applied()
+    const { node } = cluster.node(4)
+    await cluster.time.until(() => node.store.count > 0, 'a replica is created')
+    assert.equal(node.notReadyBecause, undefined)
+  })
+
   it('estimates the time at the rate to which load has slowed the senders', async () => {
     const client = cluster.client(1)
     for (const key of keysOfShards(cluster).values()) {

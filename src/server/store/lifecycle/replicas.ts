@@ -46,11 +46,12 @@ export class Replicas implements LocalShards {
     return this.shards.size
   }
 
-  /** Number of replicas that know no leader. */
+  /** Number of voters that know no leader. A replica that joins or leaves its shard is none. */
   get leaderlessCount(): number {
     let count = 0
     for (const { raft } of this.shards.values()) {
-      if (raft.leader === NONE && !raft.isRetired) count++
+      const isLeaderless = raft.leader === NONE && !raft.isRetired
+      if (isLeaderless && raft.confState.voters.includes(raft.id)) count++
     }
     return count
   }
