@@ -5,7 +5,7 @@ import protobuf from 'protobufjs'
 
 const SERVICES = ['Kv', 'Admin', 'Raft', 'Internal'].map((name) => `ringkv.v1.${name}`)
 /** The messages that are decoded from the frames of request streams. */
-const STREAMED = ['ringkv.v1.Request', 'ringkv.v1.ForwardFrame']
+const STREAMED = ['ringkv.v1.Request', 'ringkv.v1.ForwardFrame', 'ringkv.v1.RaftFrame']
 
 export const SCHEMA_TYPES = `/** Number, name in the proto file, name in the generated code, type (a scalar's, "enum X" or "message X"), and whether it is repeated. */
 export type SchemaField = readonly [number, string, string, string, true?]

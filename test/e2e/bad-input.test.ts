@@ -325,6 +325,7 @@ describe('bad input', () => {
       ['Forward', INTERNAL_SERVICE.Forward.path],
       ['WatchMap', INTERNAL_SERVICE.WatchMap.path],
       ['Listen', RAFT_SERVICE.Listen.path],
+      ['Exchange', RAFT_SERVICE.Exchange.path],
       ['FetchSnapshot', RAFT_SERVICE.FetchSnapshot.path],
     ] as const) {
       it(`survives malformed bytes on ${name}`, async () => {

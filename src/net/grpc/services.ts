@@ -91,7 +91,11 @@ export const ADMIN_SERVICE = serviceOf(Admin, checked)
 
 const raft = serviceOf(Raft, method)
 
-export const RAFT_SERVICE = { ...raft, Listen: framesOut(raft.Listen) }
+export const RAFT_SERVICE = {
+  ...raft,
+  Listen: framesOut(raft.Listen),
+  Exchange: framesBothWays(Raft.Exchange),
+}
 
 export const INTERNAL_SERVICE = {
   ...serviceOf(Internal, method),

@@ -1,9 +1,9 @@
 /**
- * The gRPC implementation of the node-to-node transport. Per direction, each pair of nodes has one
- * permanent stream for Raft messages and heartbeats, dialed by the receiver. The sender dials a
- * stream for forwarded requests and a connection for calls when it needs them, and closes them when
- * they are idle. Each snapshot transfer has a temporary stream. All use separate connections, so
- * that bulk data cannot cause head-of-line blocking for heartbeats.
+ * The gRPC implementation of the node-to-node transport. Each pair of nodes has permanent streams
+ * for Raft messages and heartbeats (raft-links.ts). The sender dials a stream for forwarded
+ * requests and a connection for calls when it needs them, and closes them when they are idle.
+ * Each snapshot transfer has a temporary stream. All use separate connections, so that bulk data
+ * cannot cause head-of-line blocking for heartbeats.
  *
  * The caller injects the clock, timers and log. Nothing blocks, all queues are bounded, and this
  * layer never resends a request.
@@ -21,7 +21,8 @@ import { addNodeServices } from './node-services.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 import type { PeerChecks } from './peer-identity.ts'
 import { PeerRpcClient } from './peer-rpc-client.ts'
-import { RaftListener, RaftSender, type ListenCall } from './raft-streams.ts'
+import { RaftLinks } from './raft-links.ts'
+import type { RaftListener } from './raft-streams.ts'
 import { RAFT_SERVICE } from '../grpc/services.ts'
 import { encodeSnapshotRequest, receiveSnapshot } from './snapshot-stream.ts'
 import { wire } from '../wire/protobuf.ts'
@@ -64,8 +65,8 @@ const SWEEP_MS = 20
 const SNAPSHOT_WINDOW_BYTES = 4 << 20
 /** A connection that is unused for a whole interval of this many milliseconds is closed. */
 const IDLE_INTERVAL_MS = 30_000
-/** The resident memory of an idle connection, in bytes. */
-const CONNECTION_BYTES = { plain: 40 << 10, secure: 80 << 10 }
+/** The resident memory of an idle connection, in bytes (`npm run bench -- peers`). */
+const CONNECTION_BYTES = { plain: 64 << 10, secure: 128 << 10 }
 
 interface Peer {
   readonly addresses: PeerAddresses
@@ -81,7 +82,7 @@ export class GrpcTransport implements Transport {
   /** The peers whose connections stay open while they are idle. */
   private kept: ReadonlySet<NodeId> = new Set()
   private idleCheck: Timer | undefined
-  private readonly senders = new Map<NodeId, RaftSender>()
+  private readonly links: RaftLinks
   private readonly snapshotClients = new Set<Client>()
   /** Runs while a forwarded request is open. */
   private sweep: Timer | undefined
@@ -91,21 +92,22 @@ export class GrpcTransport implements Transport {
   constructor(options: GrpcTransportOptions, handlers: NodeHandlers) {
     this.options = options
     this.handlers = handlers
+    this.links = new RaftLinks(options, handlers, (peer, address) => this.setPeer(peer, address))
   }
 
   get counters(): TransportCounters {
     return { raftDropped: this.raftDropped }
   }
 
-  /** Assumes that the peers have dialed as many connections as this node has. */
+  /** Assumes that the peers have dialed as many connections for requests as this node has. */
   get connectionBytes(): number {
     const each = CONNECTION_BYTES[this.options.secure ? 'secure' : 'plain']
-    return 2 * (this.peers.size + this.forwards.size) * each
+    return (this.links.connections + 2 * this.forwards.size) * each
   }
 
   /** Adds the services that peers call to a server that has not been started yet. */
   register(server: Server): void {
-    addNodeServices(server, this.options, this.handlers, (peer, call) => this.listening(peer, call))
+    addNodeServices(server, this.options, this.handlers, this.links)
   }
 
   setPeer(node: NodeId, address: string): void {
@@ -121,11 +123,10 @@ export class GrpcTransport implements Transport {
     const addresses = new PeerAddresses(address)
     const peer: Peer = {
       addresses,
-      listener: new RaftListener(node, addresses, this.options, this.handlers),
+      listener: this.links.add(node, addresses),
       calls: new PeerRpcClient(node, addresses, this.options),
     }
     this.peers.set(node, peer)
-    peer.listener.redialer.start()
     if (this.kept.has(node)) this.forwardClient(node)
     this.idleCheck ??= this.options.scheduler.every(IDLE_INTERVAL_MS, () => this.closeIdle())
   }
@@ -133,6 +134,7 @@ export class GrpcTransport implements Transport {
   keepConnected(nodes: ReadonlySet<NodeId>): void {
     this.kept = nodes
     for (const node of nodes) this.forwardClient(node)
+    this.links.setNeighbors(nodes)
   }
 
   peerRemoved(node: NodeId): void {
@@ -140,17 +142,17 @@ export class GrpcTransport implements Transport {
   }
 
   sendRaft(to: NodeId, envelope: RaftEnvelope): void {
-    const sender = this.senders.get(to)
+    const sender = this.links.senderTo(to)
     if (sender?.send(envelope) !== true) this.raftDropped++
   }
 
   sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void {
-    const sender = this.senders.get(to)
+    const sender = this.links.senderTo(to)
     if (sender?.sendPeerHeartbeat(heartbeat) !== true) this.raftDropped++
   }
 
   sendStoredHeads(to: NodeId, message: StoredHeadsMessage): void {
-    this.senders.get(to)?.sendStoredHeads(message)
+    this.links.senderTo(to)?.sendStoredHeads(message)
   }
 
   forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void {
@@ -208,14 +210,10 @@ export class GrpcTransport implements Transport {
     this.closed = true
     this.sweep?.cancel()
     this.idleCheck?.cancel()
-    for (const { listener, calls } of this.peers.values()) {
-      listener.redialer.stop()
-      calls.close()
-    }
+    this.links.close()
+    for (const { calls } of this.peers.values()) calls.close()
     for (const client of this.forwards.values()) client.stop()
-    for (const sender of this.senders.values()) sender.end()
     for (const client of this.snapshotClients) client.close()
-    this.senders.clear()
   }
 
   private peer(node: NodeId): Peer {
@@ -245,24 +243,6 @@ export class GrpcTransport implements Transport {
       this.forwards.delete(node)
       client.stop()
     }
-  }
-
-  private listening(peer: NodeId, call: ListenCall): void {
-    const { bootId, address } = call.request
-    this.peers.get(peer)?.listener.recordBootId(bootId)
-    // A node that restarts at a new address announces it directly: without its vote, placement may
-    // lack the quorum to record the address.
-    if (address !== '' && this.peers.has(peer)) this.setPeer(peer, address)
-    this.senders.get(peer)?.end()
-    const sender = new RaftSender(call, this.options)
-    this.senders.set(peer, sender)
-    const gone = () => {
-      if (this.senders.get(peer) !== sender) return
-      this.senders.delete(peer)
-      sender.end()
-    }
-    call.on('cancelled', gone)
-    call.on('error', gone)
   }
 
   private scheduleSweep(): void {

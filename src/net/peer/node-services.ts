@@ -10,14 +10,13 @@ import {
 } from '@grpc/grpc-js'
 import { messageOf } from '../../base/message-of.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { nodeId, type NodeId } from '../../base/ids.ts'
 import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
 import { decodeContacts, decodeJoin, encodeJoinResponse } from './join-codec.ts'
 import { addPeerService, type PeerChecks } from './peer-identity.ts'
 import { PEER_RPCS, type PeerRpc } from './peer-calls.ts'
 import type { wire } from '../wire/protobuf.ts'
-import type { ListenCall } from './raft-streams.ts'
+import type { ExchangeCall, ListenCall, RaftLinks } from './raft-links.ts'
 import { INTERNAL_SERVICE, RAFT_SERVICE, type Handlers } from '../grpc/services.ts'
 import { decodeSnapshotRequest, sendSnapshot, type SnapshotServerCall } from './snapshot-stream.ts'
 import type { NodeHandlers, PeerCall } from './transport.ts'
@@ -26,15 +25,12 @@ import { toWire } from './mirrored.ts'
 type WatchMapCall = ServerWritableStream<wire.WatchMapRequest, wire.MapUpdate.$Properties>
 type Respond<Request> = (request: Request) => object | Promise<object>
 
-/**
- * Adds `Raft` and `Internal` to `server`.
- * @param listening is called when a peer has opened a stream for this node's Raft messages
- */
+/** Adds `Raft` and `Internal` to `server`. */
 export function addNodeServices(
   server: Server,
   options: ForwardServerOptions & PeerChecks,
   handlers: NodeHandlers,
-  listening: (peer: NodeId, call: ListenCall) => void,
+  links: Pick<RaftLinks, 'listen' | 'exchange'>,
 ): void {
   const unary =
     <Request>(respond: Respond<Request>): handleUnaryCall<Request, object> =>
@@ -53,7 +49,8 @@ export function addNodeServices(
     return [basename(method.path), unary(respond)]
   })
   const raft: Handlers<typeof RAFT_SERVICE> = {
-    Listen: (call: ListenCall) => listening(nodeId(call.request.node), call),
+    Listen: (call: ListenCall) => links.listen(call),
+    Exchange: (call: ExchangeCall) => links.exchange(call),
     FetchSnapshot: (call: SnapshotServerCall) => {
       handlers
         .snapshot(decodeSnapshotRequest(call.request))

@@ -84,7 +84,7 @@ export function addPeerService<Service extends ServiceDefinition>(
 ): void {
   const guarded = Object.entries(handlers).map(([name, handler]) => {
     const guard: Handler = (call, callback) => {
-      // A joining node may not know the cluster id yet. `Forward` has it in its first frame.
+      // A joining node may not know the cluster id yet. A request stream has it in its first frame.
       const caller = name === 'Join' ? undefined : call.request
       const rejection = caller && rejectMisdirected(checks, caller, call.getPeer(), checks.log)
       if (rejection === undefined) (handler as Handler)(call, callback)

@@ -1,20 +1,18 @@
 /**
- * Raft traffic between two nodes, on one stream per direction. The receiver dials and messages flow
- * as responses, because in grpc-js only a client can give one stream a fixed, large window.
- *
- * A node can therefore send to a peer only after the peer's call has arrived. Until then, and
- * whenever the queue for a slow peer is full, messages are dropped and counted. Raft tolerates
- * message loss, and an unbounded queue would only deliver stale messages.
+ * The two ends of a stream of Raft frames (raft-links.ts). Whenever the queue for a slow peer is
+ * full, messages are dropped and counted. Raft tolerates message loss, and an unbounded queue would
+ * only deliver stale messages.
  */
-import { Metadata, type ClientReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
+import type { Writable } from 'node:stream'
+import { status, type ClientReadableStream, type ServiceError } from '@grpc/grpc-js'
 import { replicaId, shardId, timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
-import { useDirectServerFrames } from '../grpc/direct-frames.ts'
+import type { Connection } from '../grpc/connection.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import { DialFailures } from './dial-failures.ts'
 import type { ForwardClientOptions } from './forward-client.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
-import { wire } from '../wire/protobuf.ts'
+import { encodeMessage, wire } from '../wire/protobuf.ts'
 import { decodePeerHeartbeat, encodePeerHeartbeat } from './peer-heartbeat-codec.ts'
 import { decodeRaft, encodeRaft } from './raft-codec.ts'
 import { Redialer } from './redialer.ts'
@@ -33,7 +31,7 @@ const ENTRIES_UNSENT_BYTES_MAX = 24 << 20
 /** Queued bytes beyond which stored heads are dropped, to leave a slow link to the log. */
 const STORED_HEADS_UNSENT_BYTES_MAX = 1 << 20
 /** The HTTP/2 receive window, in bytes. */
-const WINDOW_BYTES = 4 << 20
+export const WINDOW_BYTES = 4 << 20
 
 const FRAME_MESSAGES = 1
 const FRAME_CLOCK = 2
@@ -47,16 +45,13 @@ export interface RaftStreamOptions extends ForwardClientOptions {
   readonly address: string
 }
 
-export type ListenCall = ServerWritableStream<wire.RaftHello, Buffer>
-
 /** Sends this node's Raft messages and peer heartbeats to one peer. */
 export class RaftSender {
-  private readonly call: ListenCall
+  private readonly call: Writable
   private readonly queue: FrameQueue
 
-  constructor(call: ListenCall, options: RaftStreamOptions) {
+  constructor(call: Writable, options: RaftStreamOptions) {
     this.call = call
-    useDirectServerFrames(call, WINDOW_BYTES)
     let first = true
     this.queue = new FrameQueue(call, {
       scheduler: options.scheduler,
@@ -68,7 +63,6 @@ export class RaftSender {
         first = false
       },
     })
-    call.sendMetadata(new Metadata())
     // The first frame carries the boot id, so send it even if there is no message yet.
     this.queue.addEmptyFrame()
   }
@@ -114,51 +108,80 @@ export class RaftSender {
 export class RaftListener {
   readonly failures: DialFailures
   readonly redialer: Redialer<ClientReadableStream<Buffer>>
+  /** Set while the stream is an exchange, and up. */
+  sender: RaftSender | undefined
   private readonly peer: NodeId
+  private readonly addresses: PeerAddresses
+  private readonly options: RaftStreamOptions
   private readonly handlers: NodeHandlers
   /** The last known boot id of the peer; empty = none. */
   private bootId = ''
-  private isConnected = false
+  /** While it is passive, the peer's frames arrive on the peer's exchange. */
+  private state: 'dialing' | 'connected' | 'passive' = 'dialing'
+  private mayBePassive = false
+  /** Whether the peer runs an older release. */
+  private lacksExchange = false
 
+  /** @param wantsExchange asked at each dial */
   constructor(
     peer: NodeId,
     addresses: PeerAddresses,
     options: RaftStreamOptions,
     handlers: NodeHandlers,
+    wantsExchange: () => boolean,
   ) {
     this.peer = peer
+    this.addresses = addresses
+    this.options = options
     this.handlers = handlers
     this.failures = new DialFailures(peer, options.clock, options.log)
-    const hello = new wire.RaftHello({
-      clusterId: options.clusterId,
-      node: options.node,
-      bootId: options.bootId,
-      to: peer,
-      address: options.address,
-    })
     this.redialer = new Redialer({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
-      open: (client) => client.serverStream(RAFT_SERVICE.Listen, hello),
-      up: () => {
-        this.isConnected = true
-        addresses.reached()
-        this.failures.succeeded(addresses.current)
-        options.log({ kind: 'peer-connected', node: peer, stream: 'raft' })
-      },
+      open: (client) => this.open(client, wantsExchange() && !this.lacksExchange),
+      up: (call) => this.connected(call),
       data: (_call, frame) => this.received(wire.RaftFrame.decode(frame)),
       down: (reason, wasUp) => {
-        if (!wasUp) this.failures.failed(addresses.current, reason)
-        addresses.lost()
-        if (!wasUp) return
-        options.log({ kind: 'peer-disconnected', node: peer, stream: 'raft', reason })
-        this.lost()
+        if (wasUp) this.lost(reason)
+        else {
+          this.failures.failed(addresses.current, reason)
+          addresses.lost()
+        }
       },
     })
   }
 
   get isUp(): boolean {
-    return this.isConnected
+    return this.state !== 'dialing'
+  }
+
+  get isPassive(): boolean {
+    return this.state === 'passive'
+  }
+
+  /** Says whether the peer's exchange makes the own stream unnecessary. */
+  allowPassive(isAllowed: boolean): void {
+    this.mayBePassive = isAllowed
+    if (isAllowed && this.state === 'connected') {
+      this.state = 'passive'
+      this.stop()
+    } else if (!isAllowed && this.state === 'passive') {
+      this.state = 'dialing'
+      this.redialer.start()
+    }
+  }
+
+  /** Call when a stream that the peer has dialed ends. */
+  exchangeEnded(): void {
+    this.mayBePassive = false
+    if (this.state !== 'passive') return
+    this.lost('the peer has closed its stream')
+    this.redialer.start()
+  }
+
+  stop(): void {
+    this.redialer.stop()
+    this.endSender()
   }
 
   /**
@@ -172,7 +195,7 @@ export class RaftListener {
     if (restarted) this.handlers.peerLost(this.peer)
   }
 
-  private received(frame: wire.RaftFrame): void {
+  received(frame: wire.RaftFrame): void {
     this.recordBootId(frame.bootId)
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     if (frame.messages.length > 0) this.handlers.raft(this.peer, frame.messages.map(decodeRaft))
@@ -189,9 +212,39 @@ export class RaftListener {
       this.handlers.peerHeartbeat(this.peer, decodePeerHeartbeat(heartbeat))
   }
 
-  private lost(): void {
-    if (!this.isConnected) return
-    this.isConnected = false
+  private open(client: Connection, isExchange: boolean): ClientReadableStream<Buffer> {
+    const { clusterId, node, bootId, address } = this.options
+    const hello = new wire.RaftHello({ clusterId, node, bootId, to: this.peer, address })
+    if (!isExchange) return client.serverStream(RAFT_SERVICE.Listen, hello)
+    const call = client.duplex(RAFT_SERVICE.Exchange)
+    call.on('error', ({ code }: ServiceError) => {
+      if (code === status.UNIMPLEMENTED) this.lacksExchange = true
+    })
+    call.write(encodeMessage(wire.RaftFrame, { hello }))
+    return call
+  }
+
+  private connected(call: ClientReadableStream<Buffer> | Writable): void {
+    this.state = 'connected'
+    if ('write' in call) this.sender = new RaftSender(call, this.options)
+    this.addresses.reached()
+    this.failures.succeeded(this.addresses.current)
+    this.options.log({ kind: 'peer-connected', node: this.peer, stream: 'raft' })
+    this.allowPassive(this.mayBePassive)
+  }
+
+  private lost(reason: string): void {
+    this.state = 'dialing'
+    // The peer may return with another release.
+    this.lacksExchange = false
+    this.endSender()
+    this.addresses.lost()
+    this.options.log({ kind: 'peer-disconnected', node: this.peer, stream: 'raft', reason })
     this.handlers.peerLost(this.peer)
+  }
+
+  private endSender(): void {
+    this.sender?.end()
+    this.sender = undefined
   }
 }

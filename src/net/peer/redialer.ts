@@ -45,6 +45,7 @@ export class Redialer<Call extends StreamCall> {
   }
 
   start(): void {
+    this.stopped = false
     const client = this.options.dial()
     const call = this.options.open(client)
     this.client = client
@@ -60,7 +61,7 @@ export class Redialer<Call extends StreamCall> {
     call.on('status', (result) => this.lost(call, result.details))
   }
 
-  /** Ends the stream permanently. No callback runs afterwards. */
+  /** Ends the stream. No callback runs until the next `start`. */
   stop(): void {
     this.stopped = true
     this.disconnect()

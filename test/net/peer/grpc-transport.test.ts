@@ -30,6 +30,7 @@ import { requestJoin } from '../../../src/net/peer/join-client.ts'
 import { http2ServersOf } from '../../../src/net/grpc/grpc-internals.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { GrpcTransport } from '../../../src/net/peer/grpc-transport.ts'
+import { EXCHANGE_PEERS_MIN } from '../../../src/net/peer/raft-links.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { INTERNAL_SERVICE, RAFT_SERVICE } from '../../../src/net/grpc/services.ts'
 import { SnapshotDamaged } from '../../../src/net/peer/snapshot-stream.ts'
@@ -710,7 +711,7 @@ describe('grpc transport', () => {
         assert.equal((await ask(one, two)).kind, 'reply')
         await one.transport.call(two.id, 'reports')
         pass()
-        assert.deepEqual([sockets.size, one.transport.connectionBytes], [3, 2 * idleBytes])
+        assert.deepEqual([sockets.size, one.transport.connectionBytes], [3, 3 * idleBytes])
         pass()
         await until(() => sockets.size === 1)
       }
@@ -744,6 +745,93 @@ describe('grpc transport', () => {
         assert.ok(response.kind === 'error' && !response.maybeLogged)
         assert.equal(response.code, ERROR_TABLE.NO_QUORUM.wire)
       }
+    })
+  })
+
+  describe('two peers of a larger cluster that share no shard', () => {
+    const LAST = EXCHANGE_PEERS_MIN + 1
+
+    function socketsOf({ server }: RunningNode): Set<Socket> {
+      const sockets = new Set<Socket>()
+      http2ServersOf(server)[0]!.on('connection', (socket: Socket) => {
+        sockets.add(socket.once('close', () => sockets.delete(socket)))
+      })
+      return sockets
+    }
+
+    /** Node 1 knows enough other nodes. It does not know the last one yet. */
+    async function first(bootId = 'first boot'): Promise<RunningNode> {
+      const one = await start(1, { sharesShards: false, bootId })
+      for (let id = 2; id < LAST; id++) one.transport.setPeer(nodeId(id), (await start(id)).address)
+      return one
+    }
+
+    async function meet(one: RunningNode, last: RunningNode): Promise<Set<Socket>> {
+      const [dialedByLast, before] = [socketsOf(one), streamsUp(last)]
+      one.transport.setPeer(last.id, last.address)
+      last.transport.setPeer(one.id, one.address)
+      await until(() => streamsUp(last) > before)
+      return dialedByLast
+    }
+
+    /** A message may be lost while the streams change, so it is repeated. */
+    async function reaches(from: RunningNode, to: RunningNode): Promise<void> {
+      const index = to.handlers.envelopes.length + 1000
+      await until(() => {
+        from.transport.sendRaft(to.id, envelope(index))
+        return to.handlers.envelopes.some((each) => each.envelope.message.index === index)
+      })
+      assert.equal(to.handlers.envelopes.at(-1)!.from, from.id)
+    }
+
+    it('have one connection, and two while they share a shard', async () => {
+      const [one, last] = [await first(), await start(LAST, { sharesShards: false })]
+      const dialedByLast = await meet(one, last)
+      for (let round = 0; round < 2; round++) {
+        await until(() => dialedByLast.size === round)
+        await Promise.all([reaches(one, last), reaches(last, one)])
+        assert.equal(dialedByLast.size, round)
+        const before = streamsUp(last)
+        last.transport.keepConnected(new Set([one.id]))
+        // The connection for requests stays until it has been idle for a while.
+        await until(() => streamsUp(last) > before && dialedByLast.size === 2)
+        await Promise.all([reaches(one, last), reaches(last, one)])
+        last.transport.keepConnected(new Set())
+      }
+      assert.deepEqual([one.handlers.lost, last.handlers.lost], [[], []])
+    })
+
+    it('notice the end of the dialing one, and find it at a new address', async () => {
+      const [one, last] = [await first(), await start(LAST, { sharesShards: false })]
+      const dialedByLast = await meet(one, last)
+      await until(() => dialedByLast.size === 0)
+      stop(one)
+      await until(() => last.handlers.lost.includes(one.id))
+      const again = await first('second boot')
+      const dialedAgain = await meet(again, last)
+      await until(() => dialedAgain.size === 0)
+      await Promise.all([reaches(again, last), reaches(last, again)])
+      assert.equal((await ask(last, again)).kind, 'reply')
+    })
+
+    it('keep two connections if one runs an older release', async () => {
+      const [one, last] = [await first(), await start(LAST, { sharesShards: false })]
+      assert.ok(last.server.unregister(RAFT_SERVICE.Exchange.path))
+      const dialedByLast = await meet(one, last)
+      await Promise.all([reaches(one, last), reaches(last, one)])
+      assert.equal(dialedByLast.size, 1)
+    })
+
+    it('exchange nothing if they belong to different clusters', async () => {
+      const [one, last] = [await first(), await start(LAST, { clusterId: 'cluster-b' })]
+      one.transport.setPeer(last.id, last.address)
+      await until(() => last.log.has('foreign-cluster'))
+      one.transport.sendRaft(last.id, envelope(1))
+      last.transport.sendRaft(one.id, envelope(1))
+      assert.deepEqual(
+        [one, last].map(({ transport }) => transport.counters.raftDropped),
+        [1, 1],
+      )
     })
   })
 

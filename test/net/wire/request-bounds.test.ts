@@ -25,7 +25,7 @@ function countOf(
 describe('the bounds on the elements of a request', () => {
   it('cover every repeated field of every request', () => {
     let fields = 0
-    for (const type of new Set([...Object.values(REQUESTS), 'ForwardFrame'])) {
+    for (const type of new Set([...Object.values(REQUESTS), 'ForwardFrame', 'RaftFrame'])) {
       for (const [path, bytes] of withManyElements(
         type,
         type === 'BatchPutRequest' ? 2e6 : 140_000,
