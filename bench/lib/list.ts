@@ -23,6 +23,7 @@ export const BENCHMARKS = {
   participants:
     'memory and elections during a transaction on 1,024 shards, also if its gateway dies',
   'partition-queries': 'packets and rows of a query of one partition on 3 and 192 nodes, simulated',
+  peers: 'sockets and memory of a node for each of 999 idle peers, on the real transport',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
   publish: 'the tables and plots of the performance page and the README',
   'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',

@@ -128,10 +128,8 @@ export class Scenario {
     const added = cluster.addNodes(Math.ceil(rig.all.length * GROWTH))
     await this.phase(`${added.length} nodes join`, async () => {
       await cluster.start(added)
-      await cluster.until(
-        () => cluster.isWhole && this.voters(added) >= added.length * VOTING,
-        'the growth',
-      )
+      await cluster.until(() => added.every(({ node }) => node.ready), 'the joins')
+      await cluster.until(() => this.voters(added) >= added.length * VOTING, 'the growth')
     })
     await cluster.wait(stopLoad())
     const wrongKeys = await cluster.wait(ledger.wrongKeys())
