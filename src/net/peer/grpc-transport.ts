@@ -102,7 +102,11 @@ export class GrpcTransport implements Transport {
   /** Assumes that the peers have dialed as many connections for requests as this node has. */
   get connectionBytes(): number {
     const each = CONNECTION_BYTES[this.options.secure ? 'secure' : 'plain']
-    return (this.links.connections + 2 * this.forwards.size) * each
+    return (this.dialedCount + this.links.acceptedCount + this.forwards.size) * each
+  }
+
+  get dialedCount(): number {
+    return this.links.dialedCount + this.forwards.size
   }
 
   /** Adds the services that peers call to a server that has not been started yet. */

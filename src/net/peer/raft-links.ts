@@ -39,6 +39,8 @@ export class RaftLinks {
   private readonly onAddress: (peer: NodeId, address: string) => void
   private readonly listeners = new Map<NodeId, RaftListener>()
   private readonly accepted = new Map<NodeId, Accepted>()
+  /** The peers whose exchange makes the own stream unnecessary. */
+  private readonly passive = new Set<NodeId>()
   private neighbors: ReadonlySet<NodeId> = new Set()
 
   /** @param onAddress is called when a known peer has stated its address */
@@ -52,11 +54,12 @@ export class RaftLinks {
     this.onAddress = onAddress
   }
 
-  /** The number of connections in both directions. */
-  get connections(): number {
-    let count = this.accepted.size
-    for (const { isPassive } of this.listeners.values()) if (!isPassive) count++
-    return count
+  get acceptedCount(): number {
+    return this.accepted.size
+  }
+
+  get dialedCount(): number {
+    return this.listeners.size - this.passive.size
   }
 
   /** Dials a new peer. */
@@ -123,6 +126,7 @@ export class RaftLinks {
     for (const { sender } of this.accepted.values()) sender.end()
     this.listeners.clear()
     this.accepted.clear()
+    this.passive.clear()
   }
 
   private accept(
@@ -132,6 +136,7 @@ export class RaftLinks {
   ): NodeId {
     const peer = nodeId(hello.node)
     this.end(peer)
+    if (isExchange) this.listeners.get(peer)?.exchangeOpened(hello.bootId)
     this.listeners.get(peer)?.recordBootId(hello.bootId)
     // A node that restarts at a new address announces it directly: without its vote, placement may
     // lack the quorum to record the address.
@@ -150,11 +155,16 @@ export class RaftLinks {
 
   private end(peer: NodeId): void {
     this.accepted.get(peer)?.sender.end()
+    this.passive.delete(peer)
     if (this.accepted.delete(peer)) this.listeners.get(peer)?.exchangeEnded()
   }
 
   private update(peer: NodeId): void {
-    const hasExchange = this.accepted.get(peer)?.isExchange === true
-    this.listeners.get(peer)?.allowPassive(hasExchange && !this.neighbors.has(peer))
+    const listener = this.listeners.get(peer)
+    if (listener === undefined) return
+    const isPassive = this.accepted.get(peer)?.isExchange === true && !this.neighbors.has(peer)
+    if (isPassive) this.passive.add(peer)
+    else this.passive.delete(peer)
+    listener.allowPassive(isPassive)
   }
 }

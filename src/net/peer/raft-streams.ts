@@ -121,6 +121,7 @@ export class RaftListener {
   private mayBePassive = false
   /** Whether the peer runs an older release. */
   private lacksExchange = false
+  private hasDialedExchange = false
 
   /** @param wantsExchange asked at each dial */
   constructor(
@@ -143,7 +144,8 @@ export class RaftListener {
       data: (_call, frame) => this.received(wire.RaftFrame.decode(frame)),
       down: (reason, wasUp) => {
         if (wasUp) this.lost(reason)
-        else {
+        // A node that refuses an exchange is at this address.
+        else if (!(this.hasDialedExchange && this.lacksExchange)) {
           this.failures.failed(addresses.current, reason)
           addresses.lost()
         }
@@ -153,10 +155,6 @@ export class RaftListener {
 
   get isUp(): boolean {
     return this.state !== 'dialing'
-  }
-
-  get isPassive(): boolean {
-    return this.state === 'passive'
   }
 
   /** Says whether the peer's exchange makes the own stream unnecessary. */
@@ -169,6 +167,17 @@ export class RaftListener {
       this.state = 'dialing'
       this.redialer.start()
     }
+  }
+
+  /**
+   * Call when the peer has dialed an exchange. An own stream to its previous process may still seem
+   * open, and must not confirm that address.
+   */
+  exchangeOpened(bootId: string): void {
+    if (this.state !== 'connected' || this.bootId === '' || bootId === this.bootId) return
+    this.redialer.stop()
+    this.lost('the peer has restarted')
+    this.redialer.start()
   }
 
   /** Call when a stream that the peer has dialed ends. */
@@ -215,6 +224,7 @@ export class RaftListener {
   private open(client: Connection, isExchange: boolean): ClientReadableStream<Buffer> {
     const { clusterId, node, bootId, address } = this.options
     const hello = new wire.RaftHello({ clusterId, node, bootId, to: this.peer, address })
+    this.hasDialedExchange = isExchange
     if (!isExchange) return client.serverStream(RAFT_SERVICE.Listen, hello)
     const call = client.duplex(RAFT_SERVICE.Exchange)
     call.on('error', ({ code }: ServiceError) => {

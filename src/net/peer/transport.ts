@@ -524,6 +524,8 @@ export interface Transport {
   keepConnected?(nodes: ReadonlySet<NodeId>): void
   /** The estimated memory of the connections to and from peers. */
   readonly connectionBytes?: number
+  /** The connections that this node has dialed for Raft messages and for requests. */
+  readonly dialedCount?: number
   /**
    * Queues the message for the peer's next frame, which is sent at the end of this event loop turn.
    * It is dropped if the peer is unreachable.

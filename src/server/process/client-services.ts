@@ -51,7 +51,7 @@ export class ClientServices {
     this.options = options
     this.intake = new Intake({ ...TIME, pools, load, meters, log })
     this.connections = new Connections({
-      slots: plan,
+      slots: { ...plan, dialedToPeers: () => node.transport.dialedCount ?? 0 },
       perAddress: config.connectionsPerAddress,
       secure: security.secure,
       revocations: security.revocations,

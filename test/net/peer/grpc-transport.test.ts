@@ -814,6 +814,19 @@ describe('grpc transport', () => {
       assert.equal((await ask(last, again)).kind, 'reply')
     })
 
+    it('do not keep an address whose stream has outlived the process', async () => {
+      const [old, last] = [await start(1), await start(LAST, { sharesShards: false })]
+      await meet(old, last)
+      await reaches(old, last)
+      const again = await first('second boot')
+      last.transport.setPeer(again.id, again.address)
+      again.transport.setPeer(last.id, last.address)
+      await until(() => last.handlers.lost.length > 0)
+      stop(old)
+      await until(() => streamsUp(last) > 1)
+      assert.equal((await ask(last, again)).kind, 'reply')
+    })
+
     it('keep two connections if one runs an older release', async () => {
       const [one, last] = [await first(), await start(LAST, { sharesShards: false })]
       assert.ok(last.server.unregister(RAFT_SERVICE.Exchange.path))

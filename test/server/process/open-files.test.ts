@@ -92,6 +92,13 @@ describe('connection slots', () => {
     slots.admitPeer(2)
     assert.equal(slots.admitClient(3), false)
   })
+
+  it('count the connections that the node has dialed, although no peer has dialed it', () => {
+    const limits = { clientConnections: 2, peerConnections: 2, pendingConnections: 2 }
+    slots = new ConnectionSlots({ ...limits, dialedToPeers: () => 4 }, () => undefined)
+    slots.accept(1)
+    assert.equal(slots.admitClient(1), false)
+  })
 })
 
 describe('a shortage of file descriptors', () => {

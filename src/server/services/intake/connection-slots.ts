@@ -14,10 +14,9 @@ export interface SlotLimits {
   readonly peerConnections: number
   /** Reserved for pending connections when clients use their whole share. */
   readonly pendingConnections: number
+  /** The connections that this node has dialed. Default: as many as it has accepted from peers. */
+  readonly dialedToPeers?: () => number
 }
-
-/** For each connection from a peer, this node has about one to that peer. */
-const DESCRIPTORS_PER_PEER_CONNECTION = 2
 
 export class ConnectionSlots<Connection> {
   private readonly limits: SlotLimits
@@ -62,8 +61,8 @@ export class ConnectionSlots<Connection> {
   }
 
   private get freeClientSlots(): number {
-    const { clientConnections, peerConnections } = this.limits
-    const ofPeers = DESCRIPTORS_PER_PEER_CONNECTION * this.peers.size
+    const { clientConnections, peerConnections, dialedToPeers } = this.limits
+    const ofPeers = this.peers.size + (dialedToPeers?.() ?? this.peers.size)
     return clientConnections - this.clients.size - Math.max(0, ofPeers - peerConnections)
   }
 }
