@@ -134,6 +134,8 @@ export class SessionPool {
   private readonly silent = new Set<Slot>()
   /** The sessions that have asked for routes, except those of a redial that is not open yet. */
   private readonly routeSources = new Set<Slot>()
+  /** The session that is being closed so that it can ask for routes. */
+  private nextRouteSource: Slot | undefined
   private lastTickMs = 0
   /** Total time between ticks, excluding pauses of this process. */
   private ranMs = 0
@@ -380,7 +382,9 @@ export class SessionPool {
     this.limitOpening(slot, 0)
     const wantRoutes = this.routeSources.size < ROUTE_SOURCES
     // The redials of a node that is down must not keep other sessions from asking.
-    if (wantRoutes && slot.failures === 0) this.routeSources.add(slot)
+    const isChosen = slot === this.nextRouteSource
+    if (wantRoutes && (slot.failures === 0 || isChosen)) this.routeSources.add(slot)
+    if (isChosen) this.nextRouteSource = undefined
     const events: SessionEvents = {
       opened: () => {
         if (slot.session !== session) return
@@ -446,6 +450,7 @@ export class SessionPool {
     else this.open.push(slot)
     for (const leavingSlot of [...this.deprioritized]) this.closeIfDrained(leavingSlot)
     this.events.opened()
+    this.keepRouteSource()
   }
 
   private markResponsive(slot: Slot): void {
@@ -537,20 +542,27 @@ export class SessionPool {
     slot.timer = scheduler.after(delayMs, () => {
       slot.timer = undefined
       if (this.events.isWanted(slot.address)) this.dial(slot)
-      else this.slots.delete(slot.address)
+      else {
+        this.slots.delete(slot.address)
+        if (slot === this.nextRouteSource) this.nextRouteSource = undefined
+        this.keepRouteSource()
+      }
     })
     // The nodes that were dialed first may be permanently gone.
     if (this.open.length === 0) this.dialOthers(wasOpen ? REPLACEMENTS_AT_ONCE : 1)
     if (isForeign) this.events.foreign()
-    if (this.routeSources.delete(slot) && this.routeSources.size === 0) this.reopenForRoutes()
+    this.routeSources.delete(slot)
+    this.keepRouteSource()
   }
 
   /** A session asks for routes only in its hello, so the least busy one is drained and redialed. */
-  private reopenForRoutes(): void {
+  private keepRouteSource(): void {
+    if (this.routeSources.size > 0 || this.nextRouteSource !== undefined) return
     const [slot] = this.open.toSorted(
       (a, b) => a.longPolls - b.longPolls || a.outstanding - b.outstanding,
     )
     if (slot === undefined) return
+    this.nextRouteSource = slot
     slot.leaving = true
     this.deprioritize(slot)
     this.closeIfDrained(slot)

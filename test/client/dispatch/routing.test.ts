@@ -54,6 +54,13 @@ describe('client: routes', () => {
     for (const node of sources()) node.crash()
     await cluster.time.pass(200)
     assert.equal(sources().length, 1)
+    // The session that is chosen next may be to a node that accepts no new one.
+    const others = all.filter(({ sessions }) => sessions.some((each) => each.isOpen))
+    const survivor = others.at(-1)!
+    sources()[0]!.crash()
+    for (const node of others) if (node !== survivor && node !== others.at(-2)) node.crash()
+    await cluster.time.pass(5_000)
+    assert.ok(sources().length > 0)
     await kv.close()
   })
 
