@@ -41,6 +41,8 @@ export interface SchedulerInput {
   readonly observations: Observations
   readonly tasks: readonly Task[]
   readonly now: Timestamp
+  /** An early round. A shard that has just split may not have reported its new size yet. */
+  readonly isFollowUp?: boolean
 }
 
 export interface ScheduleResult {
@@ -139,7 +141,7 @@ export class PlacementScheduler {
       }
       this.balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
     }
-    this.splitChecker.propose(round, view, observations)
+    if (input.isFollowUp !== true) this.splitChecker.propose(round, view, observations)
     return {
       commands: round.commands,
       waiting: round.waiting,

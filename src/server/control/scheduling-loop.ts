@@ -98,7 +98,7 @@ export class SchedulingLoop {
   }
 
   /** Call once a second on the placement leader. */
-  tick(replica: PlacementReplica): void {
+  tick(replica: PlacementReplica, isFollowUp = false): void {
     const { machine } = replica
     const { cluster } = machine
     // Scheduling again before the last round's proposals are applied would propose everything
@@ -110,7 +110,10 @@ export class SchedulingLoop {
     const observations = this.observations(machine)
     const nowMs = monotonic.monotonicMs()
     if (this.canSkip(this.fingerprintOf(replica, observations), nowMs)) return
+    // A follow-up does not do all that a round does, so the next one must not be skipped.
+    if (isFollowUp) this.lastFingerprint = ''
     this.last = scheduler.schedule({
+      isFollowUp,
       view: machine.view,
       replicas: cluster.replicas,
       operators: machine.operators(),
@@ -142,7 +145,8 @@ export class SchedulingLoop {
   /** Runs a round early if a task has begun, or an operator has left room for another. */
   followUp(replica: PlacementReplica, running: readonly Operator[]): void {
     const { appliedIndex: index, machine } = replica
-    if (index === this.followed.index || this.inFlight > 0) return
+    // A new placement leader has no status reports before its first regular round.
+    if (this.last === undefined || index === this.followed.index || this.inFlight > 0) return
     const { perNode, perShard } = FOLLOW_UP_MS
     const pauseMs = perNode * this.options.reports.nodes.size + perShard * machine.view.shards.size
     if (this.options.monotonic.monotonicMs() < this.lastMs + pauseMs) return
@@ -151,7 +155,7 @@ export class SchedulingLoop {
     const work = [...tasks.map(({ id }) => id), ...operators].join()
     const hasChanged = work !== this.followed.work
     this.followed = { index, work }
-    if (hasChanged) this.tick(replica)
+    if (hasChanged) this.tick(replica, true)
   }
 
   /** A string that changes whenever the scheduler's inputs may have changed. */

@@ -86,7 +86,7 @@ export const MEMBERS: MutantGroup = {
       name: 'bootstraps-again',
       rule: 'an initial member that has left the placement group never bootstraps it again',
       where: 'src/server/control/membership/cluster-membership.ts',
-      find: ' && !hasLeftPlacement',
+      find: ' && !store.hasLeftPlacement',
       put: '',
       caughtBy: { tests: [GROUP] },
     },
