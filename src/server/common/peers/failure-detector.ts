@@ -26,6 +26,9 @@ interface Peer {
   isReachable: boolean
   /** Whether the peer has been asked for a heartbeat at every interval. */
   isMonitored: boolean
+  /** Whether the start of monitoring has restarted the timeouts since the last message, or echo. */
+  isSilenceExcused: boolean
+  isEchoExcused: boolean
   /**
    * Additional ticks allowed while the peer is not monitored: for its heartbeat period, and for
    * ours.
@@ -79,6 +82,8 @@ export class FailureDetector {
         echoTick: 0,
         isReachable: false,
         isMonitored: false,
+        isSilenceExcused: false,
+        isEchoExcused: false,
         extraTicks: 0,
         extraEchoTicks: 0,
       })
@@ -115,8 +120,10 @@ export class FailureDetector {
     const known = this.peers.get(peer)
     if (known === undefined) return
     if (isMonitored && !known.isMonitored && known.extraTicks + known.extraEchoTicks > 0) {
-      if (known.alive) known.messageTick = this.ticks
-      known.echoTick = this.ticks
+      // Only once, or a series of short requests would keep a silent peer alive.
+      if (known.alive && !known.isSilenceExcused) known.messageTick = this.ticks
+      if (!known.isEchoExcused) known.echoTick = this.ticks
+      known.isSilenceExcused = known.isEchoExcused = true
     }
     known.isMonitored = isMonitored
     known.extraEchoTicks = extraTicks
@@ -128,6 +135,7 @@ export class FailureDetector {
     const known = this.peers.get(peer)
     if (known === undefined || known.echo === echo) return
     known.echo = echo
+    known.isEchoExcused = false
     known.echoTick = this.ticks
     if (!known.isReachable) this.reachableCount++
     known.isReachable = true
@@ -193,6 +201,7 @@ export class FailureDetector {
 
   private heardFrom(peer: Peer): void {
     peer.messageTick = this.ticks
+    peer.isSilenceExcused = false
     if (peer.alive) return
     peer.alive = true
     this.noteTimeouts(peer)

@@ -42,6 +42,18 @@ describe('the failure detector', () => {
     }
   })
 
+  it('reports a silent peer although it is monitored only briefly, again and again', () => {
+    detector.recordHeartbeat(PEER, 'a')
+    detector.recordEcho(PEER, 1)
+    detector.allowSilence(PEER, 2 * TICKS)
+    const failed = Array.from({ length: 10 }, (_, round) => {
+      detector.setMonitored(PEER, round % 2 === 0, 2 * TICKS)
+      return ticks(TICKS - 2)
+    })
+    assert.deepEqual(failed.flat(), [PEER])
+    assert.equal(detector.isReachable(PEER), false)
+  })
+
   it('considers a peer reachable while its echo advances', () => {
     detector.recordHeartbeat(PEER, 'a')
     detector.recordEcho(PEER, 0)
