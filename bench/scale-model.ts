@@ -31,7 +31,7 @@ const flags = parseFlags('scale-model', {
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
   rounds: [4, 'samples of each workload'],
   seconds: [4, 'duration of each sample'],
-  warmUp: [2, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
+  warmUp: [4, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
 })
 const sizes = flags.nodes.filter((size) => size !== BASE_NODES)
 if (sizes.length === 0 || sizes.some((size, at) => size <= (sizes[at - 1] ?? BASE_NODES))) {
@@ -40,6 +40,11 @@ if (sizes.length === 0 || sizes.some((size, at) => size <= (sizes[at - 1] ?? BAS
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
 
 const SHARE = nodeShare(BASE_NODES + sizes.at(-1)!)
+/**
+ * A node with a tenth of a core is ten times slower. With the default timers, heartbeats would take
+ * much of its share, and a garbage collection would cause an election.
+ */
+const SLOW_TIMERS = '--raft-tick 250ms --raft-heartbeat 500ms --raft-election 2500ms'.split(' ')
 /** Operations in flight per node: enough to saturate the leaders. */
 const IN_FLIGHT = { puts: 64, transfers: 16 }
 type Workload = keyof typeof IN_FLIGHT
@@ -150,7 +155,7 @@ async function compare(kind: string, base: Subject, large: Subject): Promise<voi
     const title = `${workload}, ${size} nodes, ${kind}`
     const row = [both('rate'), total, shownSpread(perNode), both('cpuMicros'), both('busiest')]
     rows.push([title, large.shards, ...row])
-    console.error(`${title}: ${both('rate')} a second`)
+    console.error(`${title}, ${large.shards} shards: ${row.join('; ')}`)
     const before = previous.get(`${kind} ${workload}`) ?? { size: BASE_NODES, total: 1 }
     previous.set(`${kind} ${workload}`, { size, total })
     // Three nodes have one shard, so their transfers need no two-phase commit.
@@ -162,7 +167,12 @@ async function compare(kind: string, base: Subject, large: Subject): Promise<voi
 }
 
 async function withCluster(nodes: number, use: (cluster: Cluster) => Promise<void>): Promise<void> {
-  const cluster = await startCluster({ nodes, shards: 'default', metrics: false })
+  const cluster = await startCluster({
+    nodes,
+    shards: 'default',
+    metrics: false,
+    flags: SLOW_TIMERS,
+  })
   try {
     await kvctl(cluster, 'config set loadSplitReplicas=0')
     await use(cluster)
