@@ -16,7 +16,7 @@ import { Cgroup, nodeShare } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { startLoad, type Load } from './lib/load.ts'
-import { cpuSeconds } from './lib/process-usage.ts'
+import { cpuSeconds, settled } from './lib/process-usage.ts'
 import { shown, shownSpread, table } from './lib/report.ts'
 import { mean, median, ratios, sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
@@ -29,8 +29,8 @@ const KINDS = ['new', 'grown']
 const flags = parseFlags('scale-model', {
   nodes: [[6, 12], 'sizes to compare with three nodes, ascending'],
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
-  rounds: [4, 'samples of each workload'],
-  seconds: [4, 'duration of each sample'],
+  rounds: [3, 'samples of each workload'],
+  seconds: [6, 'duration of each sample'],
   warmUp: [4, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
 })
 const sizes = flags.nodes.filter((size) => size !== BASE_NODES)
@@ -45,12 +45,14 @@ const SHARE = nodeShare(BASE_NODES + sizes.at(-1)!)
  * much of its share, and a garbage collection would cause an election.
  */
 const SLOW_TIMERS = '--raft-tick 250ms --raft-heartbeat 500ms --raft-election 2500ms'.split(' ')
+/** In a shorter period, a node would spend its slices of time on refilling the CPU's caches. */
+const PERIOD_MS = 100
 /** Operations in flight per node: enough to saturate the leaders. */
-const IN_FLIGHT = { puts: 64, transfers: 16 }
+const IN_FLIGHT = { puts: 128, transfers: 48 }
 type Workload = keyof typeof IN_FLIGHT
 const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]
 /** The keys grow with the callers, so that transfers conflict equally often. */
-const KEYS_PER_NODE = 3_000
+const KEYS_PER_NODE = 10_000
 const VALUE = 'x'.repeat(PLAN.valueBytes)
 /** Engine writes start two seconds after the load. */
 const UNCOUNTED_MS = 3_000
@@ -107,6 +109,7 @@ async function prepare(cluster: Cluster): Promise<Subject> {
     await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => load.stop())
     await load.finished()
   }
+  await settled(pids)
   return { pids, shards, start }
 }
 
@@ -126,7 +129,9 @@ async function sample({ pids }: Subject, load: Load): Promise<Sample[]> {
 }
 
 async function measure(subjects: readonly Subject[], workload: Workload): Promise<Sample[][]> {
-  const groups = subjects.flatMap(({ pids }) => pids).map((pid) => Cgroup.limitCpu(pid, SHARE))
+  const groups = subjects
+    .flatMap(({ pids }) => pids)
+    .map((pid) => Cgroup.limitCpu(pid, SHARE, PERIOD_MS))
   const loads = subjects.map(({ start }) => start(workload))
   const samples = await Promise.all(subjects.map((subject, at) => sample(subject, loads[at]!)))
   for (const load of loads) load.stop()
@@ -153,7 +158,13 @@ async function compare(kind: string, base: Subject, large: Subject): Promise<voi
     const total = median(totals)
     const perNode = totals.map((each) => (each * BASE_NODES) / size)
     const title = `${workload}, ${size} nodes, ${kind}`
-    const row = [both('rate'), total, shownSpread(perNode), both('cpuMicros'), both('busiest')]
+    const row = [
+      both('rate'),
+      shown(total),
+      shownSpread(perNode),
+      both('cpuMicros'),
+      both('busiest'),
+    ]
     rows.push([title, large.shards, ...row])
     console.error(`${title}, ${large.shards} shards: ${row.join('; ')}`)
     const before = previous.get(`${kind} ${workload}`) ?? { size: BASE_NODES, total: 1 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 const ROOT = '/sys/fs/cgroup'
 /** Short, so that a throttled process never pauses for long. */
-const CPU_PERIOD_MICROS = 10_000
+const CPU_PERIOD_MS = 10
 const REMOVE_ATTEMPTS = 50
 const REMOVE_PAUSE_MS = 100
 const IS_FIRST_VERSION = existsSync(join(ROOT, 'cpu'))
@@ -41,12 +41,13 @@ export class Cgroup {
     }
   }
 
-  /** @param share a fraction of one core */
-  static limitCpu(pid: number, share: number): Cgroup {
-    const quota = Math.round(share * CPU_PERIOD_MICROS)
+  /** @param share a fraction of one core, in each period */
+  static limitCpu(pid: number, share: number, periodMs = CPU_PERIOD_MS): Cgroup {
+    const period = periodMs * 1000
+    const quota = Math.round(share * period)
     const files: Record<string, string> = IS_FIRST_VERSION
-      ? { 'cpu.cfs_period_us': `${CPU_PERIOD_MICROS}`, 'cpu.cfs_quota_us': `${quota}` }
-      : { 'cpu.max': `${quota} ${CPU_PERIOD_MICROS}` }
+      ? { 'cpu.cfs_period_us': `${period}`, 'cpu.cfs_quota_us': `${quota}` }
+      : { 'cpu.max': `${quota} ${period}` }
     return new Cgroup('cpu', pid, files)
   }
 
