@@ -16,6 +16,9 @@ import { checkTargets } from './lib/targets.ts'
 import { Pages } from './publish/pages.ts'
 import { conditions } from './publish/settings.ts'
 
+/** The phases that only count the cost of an operation are shorter than this. */
+const BRIEF_SECONDS = 0.25
+
 function cpuMinutes(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 60e6
@@ -41,13 +44,13 @@ costs.push(await scenario.costs())
 const outcome = await scenario.faults()
 const [minutes, gibibytes] = [cpuMinutes(), process.resourceUsage().maxRSS / 2 ** 20]
 
-const paragraphs = [costTable(costs), phaseTable(scenario.phases)]
-if (pages === undefined) console.log(paragraphs.join('\n\n'))
-else {
+console.log(`${costTable(costs)}\n\n${phaseTable(scenario.phases)}\n`)
+if (pages !== undefined) {
   const used = `${Math.ceil(minutes)} CPU minutes and ${gibibytes.toFixed(1)} GiB`
   const checked = `${shown(outcome.acknowledged)} checked puts and transfers`
   const plot = pages.plot('scale', chartOf(costs))
-  await pages.write('scale', conditions(checked, used), paragraphs[0]!, plot, paragraphs[1]!)
+  const faults = phaseTable(scenario.phases.filter(({ seconds }) => seconds > BRIEF_SECONDS))
+  await pages.write('scale', conditions(checked, used), costTable(costs), plot, faults)
 }
 checkTargets({
   requirements: [
