@@ -18,7 +18,7 @@ import { parseFlags, refuse } from './lib/flags.ts'
 import { startLoad, type Load } from './lib/load.ts'
 import { cpuSeconds, settled } from './lib/process-usage.ts'
 import { shown, shownSpread, table } from './lib/report.ts'
-import { mean, median, ratios, sum } from './lib/statistics.ts'
+import { mean, ratios, sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
 
 // Each node's cgroup is removed at exit.
@@ -30,7 +30,7 @@ const flags = parseFlags('scale-model', {
   nodes: [[6, 12], 'sizes to compare with three nodes, ascending'],
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
   rounds: [3, 'samples of each workload'],
-  seconds: [6, 'duration of each sample'],
+  seconds: [8, 'duration of each sample'],
   warmUp: [4, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
 })
 const sizes = flags.nodes.filter((size) => size !== BASE_NODES)
@@ -48,7 +48,7 @@ const SLOW_TIMERS = '--raft-tick 250ms --raft-heartbeat 500ms --raft-election 25
 /** In a shorter period, a node would spend its slices of time on refilling the CPU's caches. */
 const PERIOD_MS = 100
 /** Operations in flight per node: enough to saturate the leaders. */
-const IN_FLIGHT = { puts: 128, transfers: 48 }
+const IN_FLIGHT = { puts: 128, transfers: 24 }
 type Workload = keyof typeof IN_FLIGHT
 const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]
 /** The keys grow with the callers, so that transfers conflict equally often. */
@@ -88,7 +88,6 @@ async function stableShards({ nodes: [first] }: Cluster): Promise<number> {
   return (await first!.admin.call('Status')).shards
 }
 
-/** Loads the cluster until V8 has optimized the code of its nodes. */
 async function prepare(cluster: Cluster): Promise<Subject> {
   const shards = await stableShards(cluster)
   const pids = pidsOf(cluster)
@@ -102,15 +101,17 @@ async function prepare(cluster: Cluster): Promise<Subject> {
   }
   const start = (workload: Workload): Load =>
     startLoad(operations[workload], { inFlight: IN_FLIGHT[workload] * pids.length })
-  for (const workload of WORKLOADS) {
-    const until = mean(pids.map(cpuSeconds)) + flags.warmUp
-    const load = start(workload)
-    const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= until
-    await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => load.stop())
-    await load.finished()
-  }
-  await settled(pids)
   return { pids, shards, start }
+}
+
+/** Runs the workload until V8 has optimized its code, which would take a limited node minutes. */
+async function warmUp({ pids, start }: Subject, workload: Workload): Promise<void> {
+  const until = mean(pids.map(cpuSeconds)) + flags.warmUp
+  const load = start(workload)
+  const isWarm = (): boolean => mean(pids.map(cpuSeconds)) >= until
+  await eventually('the nodes are warm', isWarm, WITHIN_MS, 200).finally(() => load.stop())
+  await load.finished()
+  await settled(pids)
 }
 
 async function sample({ pids }: Subject, load: Load): Promise<Sample[]> {
@@ -129,6 +130,7 @@ async function sample({ pids }: Subject, load: Load): Promise<Sample[]> {
 }
 
 async function measure(subjects: readonly Subject[], workload: Workload): Promise<Sample[][]> {
+  await Promise.all(subjects.map((subject) => warmUp(subject, workload)))
   const groups = subjects
     .flatMap(({ pids }) => pids)
     .map((pid) => Cgroup.limitCpu(pid, SHARE, PERIOD_MS))
@@ -155,7 +157,8 @@ async function compare(kind: string, base: Subject, large: Subject): Promise<voi
     const both = (figure: keyof Sample): string =>
       [many, few].map((samples) => shown(meanOf(samples, figure))).join(' / ')
     const totals = ratios(many, few, ({ rate }) => rate)
-    const total = median(totals)
+    // A pause for garbage collection takes seconds here, so a single sample says little.
+    const total = meanOf(many, 'rate') / meanOf(few, 'rate')
     const perNode = totals.map((each) => (each * BASE_NODES) / size)
     const title = `${workload}, ${size} nodes, ${kind}`
     const row = [
@@ -173,7 +176,8 @@ async function compare(kind: string, base: Subject, large: Subject): Promise<voi
     if (workload === 'puts' || before.size > BASE_NODES) {
       requirements.push([`${title} / ${before.size} nodes`, total / before.total, '≥', RISE])
     }
-    if (workload === 'puts') aims.push([`${title}, per node / 3 nodes`, median(perNode), '≥', 0.9])
+    if (workload === 'puts')
+      aims.push([`${title}, per node / 3 nodes`, (total * BASE_NODES) / size, '≥', 0.9])
   }
 }
 
