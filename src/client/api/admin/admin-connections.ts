@@ -124,7 +124,10 @@ export class AdminConnections {
       connectTimeoutMs,
     ).catch((error: unknown) => {
       if (error instanceof NoResponse) throw new Unreachable(error.message)
-      throw hasCode(error, 'OVERLOADED') ? new Unreachable(error.message, { cause: error }) : error
+      // A node that has run out of time responds with NO_QUORUM.
+      throw hasCode(error, 'OVERLOADED', 'NO_QUORUM')
+        ? new Unreachable(error.message, { cause: error })
+        : error
     })
     this.token = response.token
     this.reloginAtMs = realClock.monotonicMs() + response.lifeMs / 2

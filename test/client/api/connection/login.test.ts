@@ -1,7 +1,7 @@
 /** Login failover when some nodes are too busy to accept a login. */
 import assert from 'node:assert/strict'
 import { Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js'
-import { RingKvError } from '../../../../src/base/errors.ts'
+import { RingKvError, type ErrorCode } from '../../../../src/base/errors.ts'
 import { AdminClient } from '../../../../src/client/api/admin/admin-client.ts'
 import { SessionToken } from '../../../../src/client/api/connection/session-token.ts'
 import { ADMIN_SERVICE } from '../../../../src/net/grpc/services.ts'
@@ -20,10 +20,14 @@ describe('a login', () => {
   })
 
   /** Starts a node that accepts logins, or rejects them as overloaded. Returns its address. */
-  async function node(name: string, isBusy: boolean): Promise<string> {
+  async function node(
+    name: string,
+    isBusy: boolean,
+    code: ErrorCode = 'OVERLOADED',
+  ): Promise<string> {
     const server = new Server()
     servers.push(server)
-    const problem = new RingKvError('OVERLOADED', 'too many log in', { retryAfterMs: 1000 })
+    const problem = new RingKvError(code, 'too many log in', { retryAfterMs: 1000 })
     server.addService(ADMIN_SERVICE, {
       Login: (_call: unknown, response: sendUnaryData<object>) => {
         asked.push(name)
@@ -50,6 +54,13 @@ describe('a login', () => {
     assert.equal((await admin.call('WhoAmI')).user, 'ada')
     admin.close()
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])
+  })
+
+  it('fails over when a node has not hashed the password in its share of the time', async () => {
+    const addresses = [await node('a', true, 'NO_QUORUM'), await node('b', false)]
+    const session = await SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS)
+    assert.equal(session!.token, 'token of b')
+    session!.close()
   })
 
   it('fails with OVERLOADED and a retry delay when all nodes are overloaded', async () => {
