@@ -3,7 +3,7 @@
  * of becoming a task that never finishes.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import { isVoting, type Descriptor } from '../../shard/descriptor.ts'
+import { isVoting, type Descriptor, type ReplicaPlace } from '../../shard/descriptor.ts'
 import { clusterRule } from '../state/enforced-rule.ts'
 import type { NodeRecord } from '../state/nodes.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
@@ -45,15 +45,14 @@ export function removalProblems(
   for (const descriptor of affected(nodes, input)) {
     const { shard } = descriptor
     const unfit = unfitReplicas(observations, shard)
-    const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
-    const left = voters.filter(({ node, replica, role }) => {
-      // A joint configuration needs a quorum of both voter sets, so count only voters that are in
-      // both.
-      return (
-        role === 'voter' && !nodes.includes(node) && hosts.isLive(node) && !unfit.includes(replica)
-      )
+    const remains = ({ node, replica }: ReplicaPlace): boolean =>
+      !nodes.includes(node) && hosts.isLive(node) && !unfit.includes(replica)
+    // A joint configuration needs a quorum of both voter sets.
+    const keepsQuorum = (['incoming', 'outgoing'] as const).every((side) => {
+      const voters = descriptor.replicas.filter(({ role }) => role === 'voter' || role === side)
+      return voters.filter(remains).length * 2 > voters.length
     })
-    if (left.length * 2 > voters.length) continue
+    if (keepsQuorum) continue
     problems.push({ code: 'NO_QUORUM', shard, domain: '' })
   }
   return problems

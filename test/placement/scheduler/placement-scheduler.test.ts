@@ -389,6 +389,20 @@ describe('removal preflight', () => {
     assert.equal(removalProblems([nodeId(1)], input(machine)).length, 9)
   })
 
+  it('needs a quorum of each voter set while a replica is being replaced', () => {
+    const machine = cluster(4)
+    const [first] = machine.view.shards.descriptors()
+    const replicas = (['voter', 'voter', 'outgoing', 'incoming'] as const).map((role, at) => {
+      return { replica: replicaId(at + 1), node: nodeId(at + 1), role }
+    })
+    const epoch = { ...first!.epoch, config: first!.epoch.config + 1 }
+    assert.ok(machine.view.shards.upsert({ ...first!, replicas, epoch }))
+    const stops = (...nodes: number[]): boolean =>
+      removalProblems(nodes.map(nodeId), input(machine)).some(({ shard }) => shard === first!.shard)
+    assert.deepEqual([stops(1), stops(3), stops(4), stops(3, 4)], [false, false, false, false])
+    assert.deepEqual([stops(1, 2), stops(1, 3), stops(1, 4)], [true, true, true])
+  })
+
   it('lists the shards whose replicas have no destination', () => {
     assert.deepEqual(drainProblems([nodeId(4)], input(cluster(4))), [])
     const [problem] = drainProblems([nodeId(3)], input(cluster(3)))
