@@ -197,11 +197,12 @@ export class Scenario {
     let isRunning = true
     const repeat = async (perSecond: number, operation: () => Promise<void>): Promise<void> => {
       const intervalMs = 1000 / perSecond / cluster.rig.all.length
-      for (; isRunning; await cluster.pause(intervalMs)) {
+      while (isRunning) {
         const result = operation()
         // A failure is reported when the load ends.
         result.catch(() => undefined)
         started.push(result)
+        await cluster.pause(intervalMs)
       }
     }
     void repeat(PUTS_PER_SECOND, () => ledger.put())
