@@ -2,10 +2,9 @@
  * The rates of saturated nodes. Each node is limited to a share of a core, so that its own CPU is
  * its limit, as if it had a machine of its own.
  */
-import { availableParallelism } from 'node:os'
 import { runBlock, type Measure } from '../compare/measure.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
-import { Cgroup } from '../lib/cgroup.ts'
+import { Cgroup, nodeShare } from '../lib/cgroup.ts'
 import { Load } from '../lib/load.ts'
 import { cpuShares } from '../lib/process-usage.ts'
 import { shown } from '../lib/report.ts'
@@ -20,9 +19,6 @@ export const THROTTLED: Readonly<Record<string, Measure>> = {
   transfer: { ...TRANSFERS, inFlight: 128 },
   get: GETS,
 }
-/** The part of the machine that the nodes of a cluster share. The rest is for the client. */
-const NODES_SHARE = 0.75
-const NODE_SHARE_MAX = 0.4
 const SAMPLE_SECONDS = 5
 /** If every node uses this much of its limit, none could take over more work. */
 const BUSY_SHARE = 0.8
@@ -37,7 +33,7 @@ export async function measureThrottled(
   nodes: number,
   settings: ThrottledSettings,
 ): Promise<Target[]> {
-  const share = Math.min(NODE_SHARE_MAX, (NODES_SHARE * availableParallelism()) / nodes)
+  const share = nodeShare(nodes)
   const measures = settings.workloads.map((name) => THROTTLED[name]!)
   const builds = new Builds(settings)
   const groups: Cgroup[] = []
