@@ -4,7 +4,6 @@
  * caller does not read its responses. Large replies to reads wait long before that.
  */
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
-import { messageOf } from '../../base/message-of.ts'
 import type { Scheduler } from '../../base/clock.ts'
 import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
@@ -13,9 +12,9 @@ import { decodeForwardRequest, encodeForwardResponse, localRejection } from './f
 import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
 import type { NetLog } from '../grpc/net-log.ts'
+import { readFrame } from './peer-frames.ts'
 import { rejectMisdirected, type Identity } from './peer-identity.ts'
 import { wire } from '../wire/protobuf.ts'
-import { boundsProblem } from '../wire/request-bounds.ts'
 import type { ForwardResponse, NodeHandlers } from './transport.ts'
 
 const FRAME_BYTES = 1 << 18
@@ -38,6 +37,8 @@ export interface ForwardServerOptions extends Identity {
 }
 
 type Call = ServerDuplexStream<Buffer, Buffer>
+
+const decodeFrame = (bytes: Buffer): wire.ForwardFrame => wire.ForwardFrame.decode(bytes)
 
 export class ForwardServer {
   private readonly call: Call
@@ -70,17 +71,8 @@ export class ForwardServer {
 
   private received(bytes: Buffer): void {
     if (this.ended) return
-    let frame: wire.ForwardFrame
-    try {
-      const problem = boundsProblem('ForwardFrame', bytes)
-      if (problem !== undefined) throw problem
-      frame = wire.ForwardFrame.decode(bytes)
-    } catch (error) {
-      const reason = messageOf(error)
-      this.options.log({ kind: 'malformed-frame', peer: this.call.getPeer(), reason })
-      this.call.emit('error', new Error(reason))
-      return
-    }
+    const frame = readFrame(this.call, this.options.log, 'ForwardFrame', bytes, decodeFrame)
+    if (frame === undefined) return
     const from = this.from ?? this.acceptHello(frame)
     if (from === undefined) return
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))

@@ -10,13 +10,11 @@
  * share no shard.
  */
 import { Metadata, type ServerDuplexStream, type ServerWritableStream } from '@grpc/grpc-js'
-import { AssertionError } from '../../base/assert.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
-import { messageOf } from '../../base/message-of.ts'
 import { useDirectServerFrames } from '../grpc/direct-frames.ts'
 import { wire } from '../wire/protobuf.ts'
-import { boundsProblem } from '../wire/request-bounds.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
+import { readFrame } from './peer-frames.ts'
 import { rejectMisdirected } from './peer-identity.ts'
 import { RaftListener, RaftSender, WINDOW_BYTES, type RaftStreamOptions } from './raft-streams.ts'
 import type { NodeHandlers } from './transport.ts'
@@ -65,8 +63,10 @@ export class RaftLinks {
   /** Dials a new peer. */
   add(peer: NodeId, addresses: PeerAddresses): RaftListener {
     const { options, listeners } = this
-    const wantsExchange = (): boolean => options.node < peer && listeners.size >= EXCHANGE_PEERS_MIN
-    const listener = new RaftListener(peer, addresses, options, this.handlers, wantsExchange)
+    const listener = new RaftListener(peer, addresses, options, this.handlers, {
+      wantsExchange: () => options.node < peer && listeners.size >= EXCHANGE_PEERS_MIN,
+      mayBePassive: () => this.passive.has(peer),
+    })
     listeners.set(peer, listener)
     listener.redialer.start()
     this.update(peer)
@@ -94,8 +94,6 @@ export class RaftLinks {
     const { options } = this
     let peer: NodeId | undefined
     const receive = (bytes: Buffer): void => {
-      const problem = boundsProblem('RaftFrame', bytes)
-      if (problem !== undefined) throw problem
       const frame = wire.RaftFrame.decode(bytes)
       if (peer !== undefined) {
         this.listeners.get(peer)?.received(frame)
@@ -108,14 +106,7 @@ export class RaftLinks {
     }
     useDirectServerFrames(call, WINDOW_BYTES)
     call.on('data', (bytes: Buffer) => {
-      try {
-        if (!call.writableEnded) receive(bytes)
-      } catch (error) {
-        if (error instanceof AssertionError) throw error
-        const reason = messageOf(error)
-        options.log({ kind: 'malformed-frame', peer: call.getPeer(), reason })
-        call.emit('error', new Error(reason))
-      }
+      if (!call.writableEnded) readFrame(call, options.log, 'RaftFrame', bytes, receive)
     })
     // A caller that sends no more would be taken for dead, but still be listened to here.
     call.on('end', () => call.emit('error', new Error('the caller has ended its frames')))
@@ -165,6 +156,6 @@ export class RaftLinks {
     const isPassive = this.accepted.get(peer)?.isExchange === true && !this.neighbors.has(peer)
     if (isPassive) this.passive.add(peer)
     else this.passive.delete(peer)
-    listener.allowPassive(isPassive)
+    listener.updatePassive()
   }
 }

@@ -45,6 +45,13 @@ export interface RaftStreamOptions extends ForwardClientOptions {
   readonly address: string
 }
 
+interface ListenerPolicy {
+  /** Asked at each dial. */
+  readonly wantsExchange: () => boolean
+  /** Whether the peer's exchange makes the own stream unnecessary. */
+  readonly mayBePassive: () => boolean
+}
+
 /** Sends this node's Raft messages and peer heartbeats to one peer. */
 export class RaftSender {
   private readonly call: Writable
@@ -114,32 +121,32 @@ export class RaftListener {
   private readonly addresses: PeerAddresses
   private readonly options: RaftStreamOptions
   private readonly handlers: NodeHandlers
+  private readonly policy: ListenerPolicy
   /** The last known boot id of the peer; empty = none. */
   private bootId = ''
   /** While it is passive, the peer's frames arrive on the peer's exchange. */
   private state: 'dialing' | 'connected' | 'passive' = 'dialing'
-  private mayBePassive = false
   /** Whether the peer runs an older release. */
   private lacksExchange = false
   private hasDialedExchange = false
 
-  /** @param wantsExchange asked at each dial */
   constructor(
     peer: NodeId,
     addresses: PeerAddresses,
     options: RaftStreamOptions,
     handlers: NodeHandlers,
-    wantsExchange: () => boolean,
+    policy: ListenerPolicy,
   ) {
     this.peer = peer
     this.addresses = addresses
     this.options = options
     this.handlers = handlers
+    this.policy = policy
     this.failures = new DialFailures(peer, options.clock, options.log)
     this.redialer = new Redialer({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
-      open: (client) => this.open(client, wantsExchange() && !this.lacksExchange),
+      open: (client) => this.open(client, policy.wantsExchange() && !this.lacksExchange),
       up: (call) => this.connected(call),
       data: (_call, frame) => this.received(wire.RaftFrame.decode(frame)),
       down: (reason, wasUp) => {
@@ -157,9 +164,9 @@ export class RaftListener {
     return this.state !== 'dialing'
   }
 
-  /** Says whether the peer's exchange makes the own stream unnecessary. */
-  allowPassive(isAllowed: boolean): void {
-    this.mayBePassive = isAllowed
+  /** Call when the policy's `mayBePassive` may have changed. */
+  updatePassive(): void {
+    const isAllowed = this.policy.mayBePassive()
     if (isAllowed && this.state === 'connected') {
       this.state = 'passive'
       this.stop()
@@ -182,7 +189,6 @@ export class RaftListener {
 
   /** Call when a stream that the peer has dialed ends. */
   exchangeEnded(): void {
-    this.mayBePassive = false
     if (this.state !== 'passive') return
     this.lost('the peer has closed its stream')
     this.redialer.start()
@@ -240,7 +246,7 @@ export class RaftListener {
     this.addresses.reached()
     this.failures.succeeded(this.addresses.current)
     this.options.log({ kind: 'peer-connected', node: this.peer, stream: 'raft' })
-    this.allowPassive(this.mayBePassive)
+    this.updatePassive()
   }
 
   private lost(reason: string): void {

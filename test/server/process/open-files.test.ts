@@ -61,12 +61,15 @@ describe('the plan of open files', () => {
 
 describe('connection slots', () => {
   let evicted: number[]
+  let dialed: number
   let slots: ConnectionSlots<number>
 
   beforeEach(() => {
     evicted = []
+    dialed = 0
     const limits = { clientConnections: 2, peerConnections: 2, pendingConnections: 2 }
-    slots = new ConnectionSlots(limits, (connection) => evicted.push(connection))
+    const evict = (connection: number) => evicted.push(connection)
+    slots = new ConnectionSlots({ ...limits, dialedToPeers: () => dialed }, evict)
     for (const connection of [1, 2, 3, 4]) slots.accept(connection)
   })
 
@@ -88,15 +91,14 @@ describe('connection slots', () => {
   })
 
   it('reduce the share of clients when peers exceed their reserve', () => {
+    dialed = 2
     slots.admitPeer(1)
     slots.admitPeer(2)
     assert.equal(slots.admitClient(3), false)
   })
 
   it('count the connections that the node has dialed, although no peer has dialed it', () => {
-    const limits = { clientConnections: 2, peerConnections: 2, pendingConnections: 2 }
-    slots = new ConnectionSlots({ ...limits, dialedToPeers: () => 4 }, () => undefined)
-    slots.accept(1)
+    dialed = 4
     assert.equal(slots.admitClient(1), false)
   })
 })

@@ -14,8 +14,8 @@ export interface SlotLimits {
   readonly peerConnections: number
   /** Reserved for pending connections when clients use their whole share. */
   readonly pendingConnections: number
-  /** The connections that this node has dialed. Default: as many as it has accepted from peers. */
-  readonly dialedToPeers?: () => number
+  /** The connections that this node has dialed. */
+  readonly dialedToPeers: () => number
 }
 
 export class ConnectionSlots<Connection> {
@@ -62,7 +62,7 @@ export class ConnectionSlots<Connection> {
 
   private get freeClientSlots(): number {
     const { clientConnections, peerConnections, dialedToPeers } = this.limits
-    const ofPeers = this.peers.size + (dialedToPeers?.() ?? this.peers.size)
+    const ofPeers = this.peers.size + dialedToPeers()
     return clientConnections - this.clients.size - Math.max(0, ofPeers - peerConnections)
   }
 }

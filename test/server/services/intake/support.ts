@@ -1,4 +1,5 @@
 /** The parts of the intake with default settings, for tests without a node. */
+import type { SlotLimits } from '../../../../src/server/services/intake/connection-slots.ts'
 import { systemClock, systemScheduler } from '../../../../src/base/clock.ts'
 import { partsOf } from '../../../../src/config/memory.ts'
 import { Meters } from '../../../../src/metrics/meters.ts'
@@ -44,9 +45,12 @@ export function testIntake(overrides: Partial<IntakeOptions> = {}): Intake {
   })
 }
 
-export function testConnections(overrides: Partial<ConnectionOptions> = {}): Connections {
+type Overrides = Partial<Omit<ConnectionOptions, 'slots'> & { slots: Partial<SlotLimits> }>
+
+export function testConnections({ slots, ...overrides }: Overrides = {}): Connections {
+  const limits = { clientConnections: 1000, peerConnections: 100, pendingConnections: 100 }
   return new Connections({
-    slots: { clientConnections: 1000, peerConnections: 100, pendingConnections: 100 },
+    slots: { ...limits, dialedToPeers: () => 0, ...slots },
     perAddress: 1000,
     secure: false,
     revocations: new Revocations(systemScheduler),
