@@ -152,6 +152,7 @@ export class Cluster {
   private readonly clients: RingKvClient[] = []
   private readonly network: Namespaces | undefined
   private readonly tls: CredentialFiles | undefined
+  private readonly flags: readonly string[]
   /** The expected number of shards; 0 = any. A test that splits a shard must update it. */
   shards: number
 
@@ -170,6 +171,7 @@ export class Cluster {
     this.apiPorts = apiPorts
     this.shards = options.shards === 'default' ? 0 : (options.shards ?? 8)
     this.tls = options.tls?.client
+    this.flags = options.flags ?? []
     this.network = options.namespaces === true ? new Namespaces(ports.length) : undefined
     const addresses = ports.map((port, index) => {
       return `${this.network?.addressOf(index + 1) ?? '127.0.0.1'}:${port}`
@@ -181,7 +183,7 @@ export class Cluster {
       ...(this.shards === 0 ? [] : ['--initial-shards', String(this.shards)]),
       ...['--replicas', String(Math.min(3, ports.length))],
       ...(options.tls === undefined ? ['--insecure'] : tlsFlags(options.tls.node)),
-      ...(options.flags ?? []),
+      ...this.flags,
     ]
     this.nodes = addresses.map((address, index) => {
       const http = metricsPorts[index]
@@ -228,7 +230,7 @@ export class Cluster {
     const [port] = await freePorts(1)
     // The placement group assigns ids sequentially.
     const id = this.nodes.length + 1
-    const flags = ['--join', this.endpoints.join(','), '--insecure']
+    const flags = ['--join', this.endpoints.join(','), '--insecure', ...this.flags]
     const node = new ClusterNode(id, `127.0.0.1:${port}`, this.directory, flags)
     node.start()
     this.nodes.push(node)
