@@ -1,6 +1,6 @@
 /**
  * Decides which batches of the engine's write-ahead log may be replayed after a crash. That log is
- * never synced, so a power failure can lose any part of it and keep a later one. Each operation has
+ * seldom synced, so a power failure can lose a part of it and keep a later one. Each operation has
  * a sequence number, and replay must stop at the first missing number.
  */
 export class BatchSequence {

@@ -7,13 +7,13 @@
  * - Keys sort bytewise. Buffers that a caller passes in must stay unchanged until the call settles.
  *   Returned buffers belong to the caller and outlive the engine.
  * - A batch is atomic. Once a write has resolved, every later read in this process sees it, but it
- *   is *not* durable; only the Raft log is. `flush` makes durable every write that resolved before
- *   the call. After any crash a prefix of the batches survives, at least up to the last `flush`
- *   that resolved.
+ *   is *not* durable; only the Raft log is. `flush` and `sync` make durable every write that
+ *   resolved before the call. After any crash a prefix of the batches survives, at least up to the
+ *   last of these calls that resolved.
  * - All calls may overlap. Two overlapping writes are applied in either order, so a caller that
  *   needs an order must wait for one write before issuing the next.
- * - On a full disk, `write` and `flush` wait until there is space, `compact` gives up, and reads
- *   continue.
+ * - On a full disk, `write`, `flush` and `sync` wait until there is space, `compact` gives up, and
+ *   reads continue.
  * - Any other I/O failure rejects with `FatalError('engine-failed')`, and so does every later call.
  *   A call after `close` rejects with `RingKvError('SHUTTING_DOWN')`.
  */
@@ -85,8 +85,10 @@ export interface Engine extends EngineReader {
   write(batch: WriteBatch): Promise<void>
   /** Takes a snapshot synchronously. It contains every write that has resolved. */
   snapshot(): EngineSnapshot
-  /** Makes all writes durable that resolved before this call. */
+  /** Makes all writes durable that resolved before this call, and empties the write buffers. */
   flush(): Promise<void>
+  /** As durable as `flush`, but it writes no table, and so is much faster on a busy engine. */
+  sync(): Promise<void>
   /**
    * Estimates the bytes on disk and in memory of the rows in [gte, lt), for balancing and split
    * points. Values in blob files are not included.

@@ -32,7 +32,7 @@ import { CallGate, messageOf } from './rocks-call-gate.ts'
 import { blobsOf, compactRange, type CompactionRange } from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
 import { collectRows } from './rocks-iterator.ts'
-import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
+import { repairWriteAheadFiles, syncWriteAheadFiles } from './rocks-wal.ts'
 import { awaitRoom, NATIVE_MEMTABLES_MAX, probeWrite } from './rocks-write-stall.ts'
 import type { WriteBatch } from './write-batch.ts'
 
@@ -78,7 +78,7 @@ export async function openRocksEngine(options: RocksEngineOptions): Promise<Engi
     const database = await openDatabase(options)
     const infoLog = new InfoLog(path)
     await infoLog.trim()
-    return new RocksEngine(database, infoLog)
+    return new RocksEngine(database, path, infoLog)
   } catch (error) {
     throw openError(path, error)
   }
@@ -205,13 +205,16 @@ class RocksReader {
 }
 
 class RocksEngine extends RocksReader implements Engine {
+  private readonly path: string
   private readonly infoLog: InfoLog
   private readonly deletedRuns: DeletedRuns
   private freeing: Promise<void> | undefined
+  private lastSync: Promise<unknown> = Promise.resolve()
   private closed: Promise<void> | undefined
 
-  constructor(database: RocksDB, infoLog: InfoLog) {
+  constructor(database: RocksDB, path: string, infoLog: InfoLog) {
     super(database, new CallGate())
+    this.path = path
     this.infoLog = infoLog
     this.deletedRuns = new DeletedRuns({
       clock: systemClock,
@@ -253,6 +256,19 @@ class RocksEngine extends RocksReader implements Engine {
       await this.database.flush()
     })
     void this.freeSpace()
+  }
+
+  /**
+   * The kernel reports a lost page to one `fsync` only. A flush therefore replaces a sync that
+   * fails, and the next sync waits for it.
+   */
+  sync(): Promise<void> {
+    const sync = this.lastSync.then(() => {
+      this.gate.check()
+      return syncWriteAheadFiles(this.path).catch(() => this.flush())
+    })
+    this.lastSync = sync.catch(() => undefined)
+    return sync
   }
 
   approximateSize(gte: Buffer, lt: Buffer): Promise<number> {

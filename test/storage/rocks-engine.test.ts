@@ -73,6 +73,25 @@ describe('rocks engine', () => {
     assert(perGet < 32_768, `a get read ${perGet} bytes`)
   })
 
+  it('syncs its write-ahead files without a flush, and flushes if that fails', async () => {
+    const path = directories.make()
+    const engine = await openRocksEngine({ path, createIfMissing: true })
+    await engine.write(new WriteBatch().put(bytes('k'), bytes('the value')))
+    const file = await nodeFileSystem.open(join(path, 'CURRENT'))
+    await file.close()
+    const sync = sinon.stub(Object.getPrototypeOf(file), 'sync').callThrough()
+    const syncDirectory = sinon.spy(nodeFileSystem, 'syncDirectory')
+    await engine.sync()
+    assert(sync.thisValues.some((synced) => readFileSync(synced.path).includes('the value')))
+    sinon.assert.calledOnceWithExactly(syncDirectory, path)
+    assert.equal(tableBytes(path), 0)
+    sync.rejects(new Error('EIO'))
+    await engine.sync()
+    assert(tableBytes(path) > 0)
+    await engine.close()
+    await assert.rejects(engine.sync(), { code: 'SHUTTING_DOWN' })
+  })
+
   it('holds writes back itself, since a write that RocksDB stalls blocks recovery from a full disk', async () => {
     const options = { path: directories.make(), createIfMissing: true, writeBufferBytes: 1 << 20 }
     const engine = await openRocksEngine(options)

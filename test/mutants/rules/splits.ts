@@ -166,7 +166,7 @@ export const SPLITS: MutantGroup = {
       name: 'child-log-before-its-rows',
       rule: "the right-hand shard's initial state is durable before its log, or a snapshot of the parent could leave a log without state",
       where: 'src/server/store/lifecycle/replica-lifecycle.ts',
-      find: '    await driver.pump.caughtUp()\n    await engine.flush()\n',
+      find: '    await engine.sync()\n',
       put: '',
       caughtBy: { tests: [HOST] },
     },

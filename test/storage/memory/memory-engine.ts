@@ -22,7 +22,8 @@ import type {
 import { SortedRows } from './sorted-rows.ts'
 import type { WriteBatch } from '../../../src/storage/write-batch.ts'
 
-type EngineOperation = 'get' | 'iterate' | 'write' | 'flush' | 'size' | 'compact' | 'property'
+type EngineOperation =
+  'get' | 'iterate' | 'write' | 'flush' | 'sync' | 'size' | 'compact' | 'property'
 
 /** Hooks by which a simulator delays or fails the engine's calls. All are optional. */
 export interface MemoryEngineHooks {
@@ -284,7 +285,15 @@ class MemoryEngine extends MemoryReader implements Engine {
   }
 
   flush(): Promise<void> {
-    return this.gate.run('flush', () => {
+    return this.makeDurable('flush')
+  }
+
+  sync(): Promise<void> {
+    return this.makeDurable('sync')
+  }
+
+  private makeDurable(operation: 'flush' | 'sync'): Promise<void> {
+    return this.gate.run(operation, () => {
       const count = this.store.writtenCount
       const rows = this.rows.freeze()
       return () => this.store.flushed(count, rows)

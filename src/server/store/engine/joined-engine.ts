@@ -41,6 +41,7 @@ export function joinedEngine(engine: Engine): Engine {
     snapshot,
     write: (batch) => engine.write(batch),
     flush: () => engine.flush(),
+    sync: () => engine.sync(),
     approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
     compact: (gte, lt, liveShare) => engine.compact(gte, lt, liveShare),
     property: (name) => engine.property(name),

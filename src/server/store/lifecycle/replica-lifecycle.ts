@@ -283,7 +283,8 @@ export class ReplicaLifecycle {
     // Let the parent finish applying the split entry.
     await nextTurn(scheduler)
     await driver.pump.caughtUp()
-    await engine.flush()
+    // The shard's requests wait meanwhile, and a flush can take seconds.
+    await engine.sync()
     // The shutdown may have started meanwhile, and the log then accepts no writes.
     if (this.closed) return
     await this.startLog(machine, id)

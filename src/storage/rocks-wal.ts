@@ -1,5 +1,6 @@
 /**
- * Truncates RocksDB's write-ahead log files at their first gap before RocksDB replays them.
+ * Syncs RocksDB's write-ahead log files, and truncates them at their first gap before RocksDB
+ * replays them.
  *
  * The binding can neither sync these files nor disable them. RocksDB's recovery stops at a corrupt
  * record, but it skips zeroed blocks, and continues with the next file when one is short or
@@ -60,13 +61,28 @@ export async function repairWriteAheadFiles(
   }
 }
 
+/**
+ * Makes every batch durable that RocksDB has written. It passes each to the operating system before
+ * the write resolves, and deletes a file only once a table has its rows.
+ */
+export async function syncWriteAheadFiles(directory: string): Promise<void> {
+  const names = await writeAheadNames(directory, 0)
+  const files = names.map((name) => withFile(join(directory, name), (file) => file.sync()))
+  await Promise.all([...files, nodeFileSystem.syncDirectory(directory)])
+}
+
+/** The files from this number on, oldest first. */
+async function writeAheadNames(directory: string, firstNumber: number): Promise<string[]> {
+  return (await nodeFileSystem.list(directory))
+    .filter((name) => /^\d+\.log$/.test(name) && Number.parseInt(name) >= firstNumber)
+    .sort((a, b) => Number.parseInt(a) - Number.parseInt(b))
+}
+
 async function findTruncations(directory: string): Promise<Truncation[]> {
   const flushed = await readFlushed(directory)
   // The database is new, or RocksDB will report what is wrong with it.
   if (flushed === undefined) return []
-  const names = (await nodeFileSystem.list(directory))
-    .filter((name) => /^\d+\.log$/.test(name) && Number.parseInt(name) >= flushed.logNumber)
-    .sort((a, b) => Number.parseInt(a) - Number.parseInt(b))
+  const names = await writeAheadNames(directory, flushed.logNumber)
   const sequence = new BatchSequence(flushed.lastSequence)
   const follows = (head: Buffer): boolean =>
     head.length >= BATCH_HEADER_BYTES &&
