@@ -74,9 +74,7 @@ export interface GarbageList {
 
 /** @throws MalformedBytes if the bytes are not a garbage list */
 export function decodeGarbageList(bytes: Buffer): ListedRow[] {
-  const reader = new ByteReader(bytes)
-  const format = reader.u8()
-  if (format !== LIST_FORMAT) throw new MalformedBytes(`unknown garbage list format ${format}`)
+  const reader = readerOfRows(bytes)
   const rows: ListedRow[] = []
   while (!reader.done) {
     rows.push({
@@ -89,6 +87,13 @@ export function decodeGarbageList(bytes: Buffer): ListedRow[] {
   return rows
 }
 
+function readerOfRows(bytes: Buffer): ByteReader {
+  const reader = new ByteReader(bytes)
+  const format = reader.u8()
+  if (format !== LIST_FORMAT) throw new MalformedBytes(`unknown garbage list format ${format}`)
+  return reader
+}
+
 /** Whether the list schedules checks of heads. Such a list has no other kind of entry. */
 export function listsHeads(bytes: Buffer): boolean {
   return bytes[0] === LIST_FORMAT && bytes[1] === KINDS.indexOf('head')
@@ -99,11 +104,17 @@ export function listsHeads(bytes: Buffer): boolean {
  * @throws MalformedBytes if the bytes are not a garbage list
  */
 export function partOfGarbageList(bytes: Buffer, range: TokenRange): Buffer | undefined {
-  const rows = decodeGarbageList(bytes).filter((row) => rangeContains(range, row.token))
-  if (rows.length === 0) return undefined
+  const reader = readerOfRows(bytes)
   const writer = new ByteWriter(bytes.length).u8(LIST_FORMAT)
-  for (const row of rows) writeRow(writer, row.kind, row.token, row.key, row.timestamp)
-  return writer.finish()
+  // A split copies the lists of all retained history, so the rows are not decoded.
+  while (!reader.done) {
+    const start = reader.skip(1)
+    const rowToken = token(reader.u32be())
+    reader.skip(reader.varint())
+    reader.varint()
+    if (rangeContains(range, rowToken)) writer.raw(bytes.subarray(start, reader.offset))
+  }
+  return writer.size > 1 ? writer.finish() : undefined
 }
 
 /**

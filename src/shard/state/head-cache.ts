@@ -44,6 +44,9 @@ const LIST_VERSION_BYTES = 600
 /** Bytes of a long list per byte of its array of chunks. */
 const CHUNK_INDEX_RATIO = CHUNK_BYTES / 16
 
+/** The clean entries that a split examines. It stops the event loop of every replica meanwhile. */
+export const SPLIT_VISITS_MAX = 100_000
+
 const NONE: readonly DirtyHistory[] = []
 
 export class HeadCache {
@@ -114,6 +117,13 @@ export class HeadCache {
     if (this.recent?.keyspace === keyspace) return this.recent.entries
     const entries = this.keyspaces.get(keyspace)
     if (entries !== undefined) this.recent = { keyspace, entries }
+    return entries
+  }
+
+  /** As `entriesOf`, but creates the map if there is none. */
+  private entriesFor(keyspace: KeyspaceId): Map<Key, HeadEntry> {
+    let entries = this.entriesOf(keyspace)
+    if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))
     return entries
   }
 
@@ -243,10 +253,8 @@ export class HeadCache {
 
   private insert(place: HeadPosition): HeadEntry {
     const { keyspace, key } = place
-    let entries = this.entriesOf(keyspace)
-    if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))
     const entry = new HeadEntry(place, this.incarnation)
-    entries.set(key, entry)
+    this.entriesFor(keyspace).set(key, entry)
     this.grow(entry, ENTRY_BYTES + key.length)
     return entry
   }
@@ -354,8 +362,9 @@ export class HeadCache {
   }
 
   /**
-   * Moves all entries with tokens at or above `from` to a new cache, for a split. Both caches agree
-   * on which batches the engine has written.
+   * Moves the entries with tokens at or above `from` to a new cache, for a split. Both caches agree
+   * on which batches the engine has written. A large cache keeps most of the clean ones, which
+   * nothing reads here any more, until it evicts them.
    */
   splitOff(from: number): HeadCache {
     const other = new HeadCache(this.budget, this.incarnation)
@@ -366,18 +375,22 @@ export class HeadCache {
     other.evictedChange = this.evictedChange
     other.cleaned = this.cleaned
     const leaves = ({ token }: HeadEntry): boolean => token >= from
-    for (const [keyspace, entries] of this.keyspaces) {
-      const moved = new Map<Key, HeadEntry>()
-      for (const entry of entries.values()) {
-        if (!leaves(entry)) continue
-        entries.delete(entry.key)
-        moved.set(entry.key, entry)
-        entry.pinned = false
-        this.account(-entry.bytes)
-        other.account(entry.bytes)
-      }
-      other.keyspaces.set(keyspace, moved)
+    const move = (entry: HeadEntry): void => {
+      if (!leaves(entry) || this.entriesOf(entry.keyspace)?.delete(entry.key) !== true) return
+      other.entriesFor(entry.keyspace).set(entry.key, entry)
+      entry.pinned = false
+      this.account(-entry.bytes)
+      other.account(entry.bytes)
     }
+    let visits = 0
+    for (const entries of this.keyspaces.values()) {
+      for (const entry of entries.values()) {
+        if (++visits > SPLIT_VISITS_MAX) break
+        move(entry)
+      }
+    }
+    this.dirtyEntries.forEach(move)
+    this.pinnedEntries.forEach(move)
     this.pinnedEntries = this.pinnedEntries.filter((entry) => !leaves(entry))
     other.pendingHeads = this.pendingHeads.filter(leaves)
     this.pendingHeads = this.pendingHeads.filter((entry) => !leaves(entry))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, token, type Key } from '../../../src/base/ids.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
-import { HeadCache } from '../../../src/shard/state/head-cache.ts'
+import { HeadCache, SPLIT_VISITS_MAX } from '../../../src/shard/state/head-cache.ts'
 import type { HeadEntry } from '../../../src/shard/state/head-entry.ts'
 import { timestampOf } from '../../../src/versions/packed-version.ts'
 import { KEYSPACE, version } from '../replica.ts'
@@ -215,6 +215,24 @@ describe('head cache', () => {
       budget.enforce()
     }
     assert(lost < 5, `the hot key was evicted ${lost} times`)
+  })
+
+  it('moves all dirty entries in a split, but only so many clean ones', () => {
+    const budget = new HeadCacheBudget(Infinity)
+    const cache = new HeadCache(budget, 'x')
+    for (let i = 0; i <= SPLIT_VISITS_MAX; i++) {
+      cache.fill({ keyspace: KEYSPACE, key: key(i), token: TOKEN }, undefined, 0, false)
+    }
+    const [dirty, pinned] = [filled(cache, 'dirty'), filled(cache, 'pinned', 1, true)]
+    cache.write(dirty, version(2), true)
+    const before = budget.usedBytes
+    const child = cache.splitOff(TOKEN)
+    assert.equal(cached(child, SPLIT_VISITS_MAX + 1), SPLIT_VISITS_MAX)
+    assert.equal(child.peek(KEYSPACE, key('dirty')), dirty)
+    assert.deepEqual([staged(cache, 1).heads, staged(child, 1).heads], [[], [2]])
+    assert.deepEqual([pinned.pinned, budget.usedBytes], [false, before])
+    cache.evict(Infinity)
+    assert.equal(cache.usedBytes, 0)
   })
 
   it('accounts for exactly the bytes that it holds', () => {

@@ -154,6 +154,7 @@ export class GcWorker {
         for (const { key, value } of lists) {
           const part = partOfGarbageList(value, descriptor.range)
           if (part !== undefined) batch.put(underShard(key, shard), part)
+          await nextTurn(this.options.scheduler)
         }
         if (batch.size > 0) await engine.write(batch)
         await this.options.pacer.pace('garbageCollection', batch.byteSize)
