@@ -6,11 +6,12 @@
  */
 import { maxSkewMicros } from '../../base/clock-skew.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
-import { keyBytes, type ShardId } from '../../base/ids.ts'
+import { keyBytes, token, type NodeId, type ShardId } from '../../base/ids.ts'
 import { collectionDigest } from '../../net/wire/collection-digest.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { SessionRequester } from '../../net/session/request-handler.ts'
+import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { ClusterState } from '../common/cluster/cluster-state.ts'
 import type { ShardRouter } from '../common/routing/shard-router.ts'
 
@@ -135,17 +136,30 @@ export class RouteFeed {
   }
 
   private route(slot: number): wire.RouteShard.$Properties {
-    const { shard, range, replicas } = this.cluster.view.shards.descriptorAt(slot)
+    const descriptor = this.cluster.view.shards.descriptorAt(slot)
+    const { shard, range, replicas } = descriptor
     const leader = this.router.leaderOf(shard)
     const { start, end } = range
     return {
       shard,
       start,
       end,
-      leader: leader?.node ?? 0,
+      leader: leader?.node ?? this.likelyLeader(descriptor),
       leaderTerm: leader?.term ?? 0,
       replicas: replicas.map(({ node }) => node),
     }
+  }
+
+  /**
+   * The parent's leader campaigns first in the right-hand shard of a split. Without this hint,
+   * clients would scatter their requests over all nodes, which would all forward them to it.
+   */
+  private likelyLeader(descriptor: Descriptor): NodeId | 0 {
+    const { shards } = this.cluster.view
+    const { start } = descriptor.range
+    const slot = start === 0 ? -1 : shards.slotOf(token(start - 1))
+    const node = slot < 0 ? undefined : this.router.leaderOf(shards.shardAt(slot))?.node
+    return node !== undefined && replicaOn(descriptor, node) !== undefined ? node : 0
   }
 }
 

@@ -3,6 +3,7 @@
  * early messages are ignored.
  */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, replicaId, shardId, type ShardId } from '../../../src/base/ids.ts'
 import type { RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
@@ -123,6 +124,32 @@ describe('garbage lists', () => {
 })
 
 describe('a node', () => {
+  it("directs clients to the parent's leader until the right-hand shard has one", async () => {
+    const cluster = await filled(3, 152)
+    const { id } = cluster.leader(cluster.shards[0]!).node
+    for (const node of cluster.running) {
+      node.engineLatencyMs = (operation) => (operation === 'sync' ? 60_000 : 0.3)
+    }
+    await splitShard(cluster, cluster.shards[0]!)
+    for (const node of cluster.running) {
+      const pushRoutes = sinon.spy()
+      const client = Object.assign(cluster.client(node.id), { wantsRoutes: true, pushRoutes })
+      node.node.requests.gateway.opened(client)
+      const { leader, leaderTerm } = pushRoutes.firstCall.args[0].shards[1]
+      assert.deepEqual([leader, leaderTerm], [id, 0])
+    }
+  })
+
+  it('serves the right-hand shard without waiting for a flush', async () => {
+    const cluster = await filled(3, 151)
+    for (const node of cluster.running) {
+      node.engineLatencyMs = (operation) => (operation === 'flush' ? 60_000 : 0.3)
+    }
+    const child = await beginSplit(cluster, cluster.shards[0]!)
+    const isServed = () => cluster.running.some(({ node }) => node.store.replica(child)?.serving)
+    await cluster.time.until(isServed, 'the child has a leader', 500)
+  })
+
   it('that has only the log of the child gets a new replica, and serves its other shards', async () => {
     const cluster = await filled(3, 165)
     const [shard] = cluster.shards
@@ -207,7 +234,7 @@ describe('a node', () => {
     const grandchild = await splitShard(cluster, child)
     await cluster.ready()
     // The child waits for the engine, while the grandchild already has a leader elsewhere.
-    node.engineLatencyMs = (operation) => (operation === 'flush' ? 5_000 : 0.3)
+    node.engineLatencyMs = (operation) => (operation === 'sync' ? 5_000 : 0.3)
     await cluster.start(node.id)
     const shards = [shard!, child, grandchild]
     for (const one of shards) await cluster.assertEqualReplicas(one)

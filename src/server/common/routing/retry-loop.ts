@@ -10,8 +10,8 @@
  * from this node, another replica relays the request.
  *
  * Between rounds the request backs off exponentially with jitter, and for longer if many requests
- * are searching for the same leader. A shard map update or a leader announcement ends the backoff,
- * and the first request that succeeds wakes the others.
+ * are searching for the same leader; a new one then starts with a backoff. A shard map update or a
+ * leader announcement ends the backoff, and the first request that succeeds wakes the others.
  *
  * The reply to a read is charged to the ticket of its request. If it does not fit, it is dropped,
  * and the read is repeated once that much memory is reserved.
@@ -205,6 +205,18 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     return command === undefined ? 'read' : isCommitStep ? 'step' : 'write'
   }
 
+  /** The timestamp of a read that a follower may serve; 0 = the request needs the leader. */
+  private get followerReadAt(): number {
+    const { read } = this.request
+    return read !== undefined && allowsFollowerRead(read) ? read.at : 0
+  }
+
+  /** The factor by which the backoff grows, because of the other requests that are searching. */
+  private get contention(): number {
+    const searchers = this.routing.waiting.searchersOf(this.shard, this.requestClass)
+    return Math.max(1, searchers / SEARCHERS_AT_FULL_RATE)
+  }
+
   dispatch(): void {
     if (this.request.read !== undefined && this.isAbandoned) {
       this.finish(rejectionError('DEADLINE', abandoned().message))
@@ -298,9 +310,10 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   /** Whether the request is a read that the local replica can serve at its closed timestamp. */
   private canReadLocally(shard: ShardId): boolean {
-    const { read } = this.request
-    if (read === undefined || !allowsFollowerRead(read)) return false
-    return read.at !== 0 && read.at <= this.routing.options.local.closedUpTo(shard)
+    return (
+      this.followerReadAt !== 0 &&
+      this.followerReadAt <= this.routing.options.local.closedUpTo(shard)
+    )
   }
 
   /** The next node to try in this round; undefined = none is left. */
@@ -314,6 +327,9 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     // The local replica was elected and is about to serve. Other nodes are tried only if that takes
     // too long.
     if (leader === self && this.rounds === 0) return undefined
+    // Enough others are asking the replicas already.
+    const isCrowded = leader === undefined && this.rounds === 0 && this.contention > 1
+    if (isCrowded && this.followerReadAt === 0) return undefined
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
     for (let tries = 0; tries < count; tries++) {
@@ -553,10 +569,11 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.lastFailure = reason
     this.register()
     this.setSearching(atLeastMs === 0)
-    const searchers = this.routing.waiting.searchersOf(this.shard, this.requestClass)
-    const contention = searchers / SEARCHERS_AT_FULL_RATE
-    const longestMs = Math.min(BACKOFF_MAX_MS * Math.max(1, contention), CONTENDED_BACKOFF_MAX_MS)
-    const pauseMs = backoffMs(++this.rounds, BACKOFF_MIN_MS, longestMs, random)
+    const { contention } = this
+    const longestMs = Math.min(BACKOFF_MAX_MS * contention, CONTENDED_BACKOFF_MAX_MS)
+    // Nothing ends the pause of a request that is not searching.
+    const firstMs = BACKOFF_MIN_MS * (this.searching ? contention : 1)
+    const pauseMs = backoffMs(++this.rounds, firstMs, longestMs, random)
     this.timer = scheduler.after(Math.max(pauseMs, atLeastMs), () => this.resume(true))
   }
 

@@ -343,6 +343,32 @@ describe('the shard router', () => {
         assert(perSecond < 500, `asked ${perSecond} times a second`)
       })
 
+      it('bounds that rate while new requests keep arriving', async () => {
+        const all = []
+        for (let ms = 0; ms < 1_000; ms++) {
+          all.push(send({}, 60_000))
+          await leaderlessFor(1)
+        }
+        // If each began with rounds of its own, they would have asked about 10,000 times.
+        assert(forwarded.length < 1_000, `asked ${forwarded.length} times`)
+        const before = forwarded.length
+        router.leaderFound(SHARD, nodeId(2), 1)
+        await time.pass(1)
+        assert(forwarded.length - before > 0.99 * all.length)
+      })
+
+      it('does not hold back a read that a follower can serve', async () => {
+        const keys = [keyOfText('key')]
+        const read = { kind: 'get', keyspace: DEFAULT_KEYSPACE, keys, at: timestamp(5) } as const
+        crowd({ read })
+        await leaderlessFor(100)
+        const before = forwarded.length
+        send({ read })
+        assert.equal(forwarded.length, before)
+        send({ read: { ...read, anyReplica: true } })
+        assert.equal(forwarded.length, before + 1)
+      })
+
       it('wakes all requests when the first one succeeds', async () => {
         const all = crowd()
         await leaderlessFor(3_000)
