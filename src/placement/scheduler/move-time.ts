@@ -6,7 +6,7 @@ import { DEFAULT_OPERATOR_LIMITS } from './operator-limiter.ts'
 /** The seconds that the steps of a move take, apart from copying its data. */
 const STEPS_S = 0.6
 /** The CPU seconds that copying takes on each side, for a byte and for a key. */
-const CPU_S = { byte: 15e-9, key: 10e-6 }
+const CPU_S = { byte: 15e-9, key: 20e-6 }
 /** A copy gets this share of a core even if none is spare. */
 const CPU_SHARE_MIN = 0.15
 

@@ -10,7 +10,8 @@ import type { NodeLoad } from './node-load.ts'
 
 /** Growth of the share per second. It doubles in about seven seconds. */
 const RECOVERY_FACTOR = 1.1
-const SHARE_MIN = 1 / 64
+/** A node that is short of CPU stays strained, and the moves that would relieve it must still end. */
+const SHARE_MIN = 1 / 16
 /** The weight of the last second in `recentShare`. */
 const RECENT_WEIGHT = 1 / 3
 /** The least share of work that must keep up with the writes, or on which safety depends. */

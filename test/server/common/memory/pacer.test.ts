@@ -35,7 +35,7 @@ describe('the pacer', () => {
 
   it('never reaches zero, and leaves a quarter of the rate for urgent work', () => {
     const { share, urgentShare } = after(...times(100, 'strained'))
-    assert.deepEqual([share, urgentShare], [1 / 64, 1 / 4])
+    assert.deepEqual([share, urgentShare], [1 / 16, 1 / 4])
   })
 
   it('restores the rate gradually', () => {
