@@ -273,6 +273,15 @@ describe('shard machine', () => {
       assert.equal(kindOf(shard.one(write(operationId(1), longest))), 'written')
     })
 
+    it('a key above a lowered `keyBytes` is refused, whether or not it is cached', () => {
+      const shard = new TestShard()
+      shard.one(write(operationId(1), put('long', 'x')))
+      shard.batchFields = { limits: { ...LIMITS, keyBytes: 3 } }
+      assert.equal(kindOf(shard.one(write(operationId(2), put('long', 'y')))), 'KEY_INVALID')
+      shard.restart()
+      assert.equal(kindOf(shard.one(write(operationId(3), put('long', 'y')))), 'KEY_INVALID')
+    })
+
     it('a value must not exceed `valueBytes`, including one that grows', () => {
       assert.equal(rejected(put('a', 'x'.repeat(LIMITS.valueBytes))), 'VALUE_TOO_LARGE')
       const elements = [{ type: 'string', value: 'x'.repeat(LIMITS.valueBytes) }] as const
