@@ -39,6 +39,11 @@ import type { ShardRouter } from '../../common/routing/shard-router.ts'
  * failure.
  */
 const STEP_TIMEOUT_MS = 2_000
+/**
+ * That of a commit or an abort, which is not sent again meanwhile: the router already follows
+ * leader changes. Decisions have no backpressure, so copies would keep a slow leader overloaded.
+ */
+const DECISION_TIMEOUT_MS = 10_000
 const TICK_MS = 20
 /** Delay between a stale route and the next lookup in the shard map, in milliseconds. */
 const REROUTE_PAUSE_MS = 50
@@ -344,6 +349,8 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   private isAbandoned = false
   private inEvent = false
   private readonly queued: (() => void)[] = []
+  /** The tickets of the commits and aborts that await their response. */
+  private readonly openDecisions = new Set<number>()
 
   constructor(
     runner: TransactionRunner,
@@ -412,7 +419,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   }
 
   commit(ticket: number, participant: Participant, at: Timestamp): void {
-    this.send(ticket, participant, { kind: 'commit', id: this.id, at })
+    this.deliver(ticket, participant, { kind: 'commit', id: this.id, at })
   }
 
   abort(
@@ -421,7 +428,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     participants: readonly Participant[],
     rejection: AbortRecord,
   ): void {
-    this.send(ticket, participant, {
+    this.deliver(ticket, participant, {
       kind: 'abort',
       id: this.id,
       participants,
@@ -453,10 +460,23 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     return this.runner.options.clock.monotonicMs()
   }
 
-  private send(ticket: number, participant: Participant, command: Command): void {
-    const deadlineMs = this.now + this.stepTimeoutMs
-    const done = (result: CommandReply | RingKvError): void =>
+  private deliver(ticket: number, participant: Participant, decision: Command): void {
+    if (this.openDecisions.has(ticket)) return
+    this.openDecisions.add(ticket)
+    this.send(ticket, participant, decision, true)
+  }
+
+  private send(
+    ticket: number,
+    participant: Participant,
+    command: Command,
+    isDecision = false,
+  ): void {
+    const deadlineMs = this.now + (isDecision ? DECISION_TIMEOUT_MS : this.stepTimeoutMs)
+    const done = (result: CommandReply | RingKvError): void => {
+      if (isDecision) this.openDecisions.delete(ticket)
       this.event(() => this.onResult(ticket, result))
+    }
     const { mapVersion } = this
     this.runner.options.router.proposeStep(participant.token, command, deadlineMs, done, {
       mapVersion,
