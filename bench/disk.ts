@@ -23,14 +23,14 @@ const flags = parseFlags('disk', {
   keys: [700_000, 'keys to load'],
   valueBytes: [3_000, 'size of each value'],
   mib: [512, 'memory and page cache per server'],
-  rounds: [3, 'runs per store and workload'],
+  rounds: [4, 'runs per store and workload'],
   seconds: [5, 'measured duration of each run'],
-  against: ['', 'another built checkout to compare with, instead of etcd'],
+  against: ['', 'another built checkout to compare with; without --publish, instead of etcd'],
   publish: [false, 'write the table into docs/performance.md'],
 })
 if (flags.valueBytes > VALUE_BYTES_MAX) refuse(`--value-bytes must be at most ${VALUE_BYTES_MAX}`)
-if (flags.publish && flags.against !== '') refuse('--publish compares with etcd: omit --against')
-if (flags.against === '' && installedEtcd() === undefined) refuse(ETCD_NEEDED)
+const needsEtcd = flags.publish || flags.against === ''
+if (needsEtcd && installedEtcd() === undefined) refuse(ETCD_NEEDED)
 
 const MIB = 2 ** 20
 const WARM_UP_MS = 10_000
@@ -75,26 +75,30 @@ async function takeTurn(system: LoadableSystem, measure: Measure): Promise<Turn>
   const before = readBytes()
   const block = await runBlock(system, measure, flags.seconds * 1000)
   console.error(`${titleOf(measure)}, ${system.name}: ${shown(block.rate)}/s`)
-  return { ...block, diskKib: (readBytes() - before) / block.operations / 1024 }
+  const diskKib = (readBytes() - before) / block.operations / 1024
+  // Its compactions would take the disk from the next turn.
+  await settled(system.pids)
+  return { ...block, diskKib }
 }
 
-const requirements: Target[] = []
-
-async function compare(systems: readonly LoadableSystem[], measure: Measure): Promise<string[]> {
+/** Resolves with the turns of each system. */
+async function measureAll(systems: readonly LoadableSystem[], measure: Measure): Promise<Turn[][]> {
   const turns = systems.map((): Turn[] => [])
   for (let round = 0; round < flags.rounds; round++) {
     for (const system of inTurns(systems, round)) {
       turns[systems.indexOf(system)]!.push(await takeTurn(system, measure))
     }
   }
+  return turns
+}
+
+function rowOf({ workload }: Measure, turns: readonly [Turn[], Turn[]]): string[] {
   const both = (figure: (turn: Turn) => number): string =>
     turns.map((each) => shown(Math.round(median(each.map(figure))))).join(' / ')
-  const ratio = ratios(turns[0]!, turns[1]!, ({ rate }) => rate)
-  requirements.push([`${measure.workload}: rate / the other build's`, median(ratio), '≥', NO_WORSE])
   return [
-    measure.workload,
+    workload,
     both(({ rate }) => rate),
-    shownSpread(ratio),
+    shownSpread(ratios(...turns, ({ rate }) => rate)),
     turns.map((each) => shown(percentileMs(latenciesOf(each), 99))).join(' / '),
     both(({ serverMicros }) => serverMicros),
     both(({ diskKib }) => diskKib),
@@ -102,22 +106,32 @@ async function compare(systems: readonly LoadableSystem[], measure: Measure): Pr
 }
 
 const options = { shards: 'default', flags: ['--memory', `${flags.mib}MiB`] } as const
-const startPeer =
-  flags.against === '' ? startEtcd : () => startOtherBuild(flags.against, false, options)
+const starts = [
+  () => startRingKv(options),
+  ...(needsEtcd ? [startEtcd] : []),
+  ...(flags.against === '' ? [] : [() => startOtherBuild(flags.against, false, options)]),
+]
 const systems: LoadableSystem[] = []
 try {
-  for (const start of [() => startRingKv(options), startPeer]) {
+  for (const start of starts) {
     systems.push((await start())!)
     await prepare(systems.at(-1)!)
   }
-  const rows = [await compare(systems, PUTS), await compare(systems, GETS)]
+  const measured = new Map<Measure, Turn[][]>()
+  for (const measure of [PUTS, GETS]) measured.set(measure, await measureAll(systems, measure))
   const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB`
-  const { name, version } = systems[1]!
-  const about = conditions(`${name} ${version}`, size, `${flags.rounds} × ${flags.seconds} s`)
   const titles = ['ops/s', 'ratio', 'p99 ms', 'server CPU µs/op', 'KiB read from disk per op']
-  const results = table([`RingKV / ${name}`, ...titles], rows)
-  if (flags.publish) await new Pages('.', '.').write('disk', about, results)
-  else console.log(`${about}\n\n${results}`)
+  for (const [at, { name, version }] of [...systems.entries()].slice(1)) {
+    const about = conditions(`${name} ${version}`, size, `${flags.rounds} × ${flags.seconds} s`)
+    const rows = [...measured].map(([measure, turns]) => rowOf(measure, [turns[0]!, turns[at]!]))
+    const results = table([`RingKV / ${name}`, ...titles], rows)
+    if (flags.publish && at === 1) await new Pages('.', '.').write('disk', about, results)
+    else console.log(`${about}\n\n${results}\n`)
+  }
+  const requirements = [...measured].map(([{ workload }, turns]): Target => {
+    const ratio = median(ratios(turns[0]!, turns.at(-1)!, ({ rate }) => rate))
+    return [`${workload}: rate / the other build's`, ratio, '≥', NO_WORSE]
+  })
   if (flags.against !== '') checkTargets({ requirements })
 } finally {
   for (const system of systems) await system.stop()

@@ -1,6 +1,6 @@
 /**
  * Measures a rebalance as an operator would, with kvbench and kvctl: a fourth node joins three that
- * serve half their peak rate of gets and puts. It requires that no request fails.
+ * serve a part of their peak rate of gets and puts. It requires that no request fails.
  *
  * Each node is limited to a share of a core, so that the fourth adds capacity as a machine would.
  * That requires root and the `cpu` controller of cgroups v1 or v2.
@@ -12,23 +12,33 @@ import { eventRows } from '../src/cli/kvbench/periods.ts'
 import { lineOf } from '../src/cli/kvbench/summary-row.ts'
 import type { Summary } from '../src/cli/kvbench/report.ts'
 import { Child } from '../test/e2e/harness/child.ts'
+import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvbenchProgram } from '../test/e2e/harness/program.ts'
-import { Cgroup, nodeShare } from './lib/cgroup.ts'
+import { Cgroup, nodeShare, slowerTimers } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { shown } from './lib/report.ts'
-import { checkTargets } from './lib/targets.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 import { conditions } from './publish/settings.ts'
 
-const { keys, seconds, out } = parseFlags('rebalance', {
+const { keys, load, seconds, unlimited, out } = parseFlags('rebalance', {
   keys: [100_000, 'distinct keys'],
-  seconds: [150, 'duration of the run; the node joins after a fifth of it'],
+  load: [0.25, 'the rate, as a fraction of the peak of three nodes'],
+  seconds: [180, 'duration of the run; the node joins after a third of it'],
+  unlimited: [false, "leave the nodes unlimited, and require that the plan's estimate holds"],
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
 })
 
 const SHARE = nodeShare(4)
 const groups: Cgroup[] = []
-const cluster = await startCluster({ shards: 'default' })
+const cluster = await startCluster({
+  shards: 'default',
+  flags: unlimited ? [] : slowerTimers(Math.round(1 / SHARE)),
+})
+
+function limit(pids: readonly number[]): void {
+  if (!unlimited) groups.push(...pids.map((pid) => Cgroup.limitCpu(pid, SHARE)))
+}
 
 async function kvbench(line: string, ...more: string[]): Promise<Summary> {
   const words = `mixed --keys ${keys} -o json --endpoints ${cluster.endpoints.join()} ${line}`
@@ -38,38 +48,52 @@ async function kvbench(line: string, ...more: string[]): Promise<Summary> {
   return JSON.parse(child.stdout) as Summary
 }
 
-async function addNode(): Promise<void> {
-  await pause(seconds * 200)
-  const joined = await cluster.join()
-  groups.push(Cgroup.limitCpu(joined.process!.pid, SHARE))
-  await kvctl(cluster, 'rebalance --now')
+async function peakRate(): Promise<number> {
+  return (await kvbench('--no-fill --warm-up 3s')).operationsPerSecond
+}
+
+/** Resolves with the seconds that the rebalance took, and those that its plan had estimated. */
+async function addNode(): Promise<{ taken: number; estimated: number }> {
+  await pause((seconds * 1000) / 3)
+  const { admin, process: joined } = await cluster.join()
+  limit([joined!.pid])
+  const { planned } = await eventually('a plan', () => admin.call('Rebalance', {}))
+  const startMs = performance.now()
+  await kvctl(cluster, 'rebalance --now --wait')
+  return { taken: (performance.now() - startMs) / 1000, estimated: planned!.seconds! }
 }
 
 try {
-  await kvctl(cluster, 'config set balance=0')
+  await kvctl(cluster, 'config set balance=0 loadSplitReplicas=0')
   // Writes the keys, and lets V8 optimize the code of the nodes.
   await kvbench('--duration 5s')
-  groups.push(...pidsOf(cluster).map((pid) => Cgroup.limitCpu(pid, SHARE)))
-  const rate = Math.round((await kvbench('--no-fill --warm-up 5s')).operationsPerSecond / 2)
+  limit(pidsOf(cluster))
+  const peakBefore = await peakRate()
+  const rate = Math.round(peakBefore * load)
   const path = out || join(cluster.directory, 'rebalance')
   const run = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
-  const [summary] = await Promise.all([run, addNode()])
-  const limit = `${shown(SHARE)} cores per node`
-  console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`, limit))
+  const [summary, { taken, estimated }] = await Promise.all([run, addNode()])
+  const cores = unlimited ? 'unlimited nodes' : `${shown(SHARE)} cores per node`
+  console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`, cores))
+  console.log(`  the rebalance took ${shown(taken)} s, and its plan said ${estimated} s`)
   console.log(eventRows(summary).map(lineOf).join('\n'))
   const plot = /<svg[^>]*"Latency".*?<\/svg>\n/s.exec(readFileSync(`${path}.html`, 'utf8'))!
   writeFileSync(`${path}.svg`, plot[0])
   const p99 = (name: string): number =>
     summary.periods?.find(({ period }) => period === name)?.latencyMs['p99'] ?? NaN
   const ended = summary.events?.filter(({ kind, end }) => kind === 'rebalance' && end) ?? []
+  const miss = Math.max(taken / estimated, estimated / taken)
+  const estimate: Target[] = [['the factor by which the estimate missed', miss, '≤', 2]]
   checkTargets({
     requirements: [
       ['failed requests', Object.values(summary.errors).reduce((a, b) => a + b, 0), '≤', 0],
       ['rebalances that ended within the run', ended.length, '≥', 1],
+      ...(unlimited ? estimate : []),
     ],
     aims: [
       ['p99 during / before', p99('during') / p99('before'), '≤', 2],
       ['p99 after / before', p99('after') / p99('before'), '≤', 1],
+      ['peak rate after / before', (await peakRate()) / peakBefore, '≥', 1],
     ],
   })
 } finally {

@@ -1,8 +1,8 @@
 /**
  * Measures whether throughput grows with the number of nodes. On one machine, unconstrained nodes
  * would only compete for CPU, so every node is limited to the same share of a core and saturated.
- * Each larger cluster, new or grown from three nodes, runs at the same time as a cluster of three,
- * so that changes in the machine's speed affect both. Shards do not split for load meanwhile.
+ * Clusters of all sizes, new or grown from three nodes, run at the same time, so that changes in
+ * the machine's speed affect them alike. Shards do not split for load meanwhile.
  *
  * Requires root and the `cpu` controller of cgroups v1 or v2.
  */
@@ -12,14 +12,16 @@ import { sdkOperation } from '../src/cli/kvbench/sdk-workloads.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { PLAN } from './compare/ringkv.ts'
-import { Cgroup, nodeShare } from './lib/cgroup.ts'
+import { Cgroup, nodeShare, slowerTimers } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { startLoad, type Load } from './lib/load.ts'
 import { cpuSeconds, settled } from './lib/process-usage.ts'
 import { shown, shownSpread, table } from './lib/report.ts'
-import { mean, ratios, sum } from './lib/statistics.ts'
+import { mean, sum } from './lib/statistics.ts'
 import { checkTargets, type Target } from './lib/targets.ts'
+import { Pages } from './publish/pages.ts'
+import { conditions } from './publish/settings.ts'
 
 // Each node's cgroup is removed at exit.
 process.setMaxListeners(0)
@@ -29,33 +31,32 @@ const KINDS = ['new', 'grown']
 const flags = parseFlags('scale-model', {
   nodes: [[6, 12], 'sizes to compare with three nodes, ascending'],
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
-  rounds: [3, 'samples of each workload'],
-  seconds: [8, 'duration of each sample'],
-  warmUp: [4, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
+  rounds: [5, 'samples of each workload'],
+  seconds: [10, 'duration of each sample'],
+  warmUp: [6, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
+  publish: [false, 'write the table into docs/performance.md'],
 })
-const sizes = flags.nodes.filter((size) => size !== BASE_NODES)
-if (sizes.length === 0 || sizes.some((size, at) => size <= (sizes[at - 1] ?? BASE_NODES))) {
+const sizes = [BASE_NODES, ...flags.nodes.filter((size) => size !== BASE_NODES)]
+if (sizes.length === 1 || sizes.some((size, at) => size <= (sizes[at - 1] ?? 0))) {
   refuse('--nodes must be ascending, and have a size above 3')
 }
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
 
-const SHARE = nodeShare(BASE_NODES + sizes.at(-1)!)
-/**
- * A node with a tenth of a core is ten times slower. With the default timers, heartbeats would take
- * much of its share, and a garbage collection would cause an election.
- */
-const SLOW_TIMERS = '--raft-tick 250ms --raft-heartbeat 500ms --raft-election 2500ms'.split(' ')
-/** In a shorter period, a node would spend its slices of time on refilling the CPU's caches. */
-const PERIOD_MS = 100
-/** Operations in flight per node: enough to saturate the leaders. */
-const IN_FLIGHT = { puts: 128, transfers: 24 }
+/** Two of three nodes are followers, which use about half of their share. */
+const SHARE = nodeShare(0.75 * sum(sizes))
+const SLOWNESS = Math.round(1 / SHARE)
+const NODE_FLAGS = [...slowerTimers(SLOWNESS), '--slow-request', `${500 * SLOWNESS}ms`]
+/** A longer period delays every message. In a shorter one, a node would only refill its caches. */
+const PERIOD_MS = 20
+/** Per node: enough to saturate the leaders, with latencies below the commit protocol's timeouts. */
+const IN_FLIGHT = { puts: 64, transfers: 12 }
 type Workload = keyof typeof IN_FLIGHT
 const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]
 /** The keys grow with the callers, so that transfers conflict equally often. */
 const KEYS_PER_NODE = 10_000
 const VALUE = 'x'.repeat(PLAN.valueBytes)
-/** Engine writes start two seconds after the load. */
-const UNCOUNTED_MS = 3_000
+/** A limited node takes other paths through the code, which V8 first has to optimize. */
+const UNCOUNTED_MS = 15_000
 /** Longer than the interval of leader balancing. */
 const STABLE_MS = 6_000
 const WITHIN_MS = 300_000
@@ -64,7 +65,6 @@ const RISE = 1.05
 
 interface Subject {
   readonly pids: readonly number[]
-  readonly shards: number
   readonly start: (workload: Workload) => Load
 }
 
@@ -75,8 +75,8 @@ interface Sample {
   readonly busiest: number
 }
 
-/** Resolves with the number of shards, once they and their leaders have stopped changing. */
-async function stableShards({ nodes: [first] }: Cluster): Promise<number> {
+/** Resolves once the shards and their leaders have stopped changing. */
+async function stableLayout({ nodes: [first] }: Cluster): Promise<void> {
   let last = { layout: '', sinceMs: 0 }
   const isStable = async (): Promise<boolean> => {
     const shards = await first!.admin.list('shards')
@@ -85,11 +85,10 @@ async function stableShards({ nodes: [first] }: Cluster): Promise<number> {
     return performance.now() - last.sinceMs >= STABLE_MS
   }
   await eventually('the layout is stable', isStable, WITHIN_MS, 500)
-  return (await first!.admin.call('Status')).shards
 }
 
 async function prepare(cluster: Cluster): Promise<Subject> {
-  const shards = await stableShards(cluster)
+  await stableLayout(cluster)
   const pids = pidsOf(cluster)
   const kv = await cluster.connect({ timeoutMs: PLAN.timeoutMs })
   const keys = KEYS_PER_NODE * pids.length
@@ -101,7 +100,7 @@ async function prepare(cluster: Cluster): Promise<Subject> {
   }
   const start = (workload: Workload): Load =>
     startLoad(operations[workload], { inFlight: IN_FLIGHT[workload] * pids.length })
-  return { pids, shards, start }
+  return { pids, start }
 }
 
 /** Runs the workload until V8 has optimized its code, which would take a limited node minutes. */
@@ -145,55 +144,28 @@ async function measure(subjects: readonly Subject[], workload: Workload): Promis
 const rows: (string | number)[][] = []
 const requirements: Target[] = []
 const aims: Target[] = []
-/** By kind and workload: the last size, and its total rate relative to three nodes. */
-const previous = new Map<string, { readonly size: number; readonly total: number }>()
 
-async function compare(kind: string, base: Subject, large: Subject): Promise<void> {
-  const size = large.pids.length
-  for (const workload of WORKLOADS) {
-    const [many, few] = (await measure([large, base], workload)) as [Sample[], Sample[]]
-    const meanOf = (samples: Sample[], figure: keyof Sample): number =>
-      mean(samples.map((each) => each[figure]))
-    const both = (figure: keyof Sample): string =>
-      [many, few].map((samples) => shown(meanOf(samples, figure))).join(' / ')
-    const totals = ratios(many, few, ({ rate }) => rate)
-    // A pause for garbage collection takes seconds here, so a single sample says little.
-    const total = meanOf(many, 'rate') / meanOf(few, 'rate')
-    const perNode = totals.map((each) => (each * BASE_NODES) / size)
+/** @param samples those of each size */
+function report(kind: string, workload: Workload, samples: readonly Sample[][]): void {
+  const meanOf = (at: number, figure: keyof Sample): number =>
+    mean(samples[at]!.map((each) => each[figure]))
+  // A pause for garbage collection takes seconds here, so a single sample says little.
+  const gain = (at: number, over: number): number => meanOf(at, 'rate') / meanOf(over, 'rate')
+  const cells = sizes.map((size, at) => {
     const title = `${workload}, ${size} nodes, ${kind}`
-    const row = [
-      both('rate'),
-      shown(total),
-      shownSpread(perNode),
-      both('cpuMicros'),
-      both('busiest'),
-    ]
-    rows.push([title, large.shards, ...row])
-    console.error(`${title}, ${large.shards} shards: ${row.join('; ')}`)
-    const before = previous.get(`${kind} ${workload}`) ?? { size: BASE_NODES, total: 1 }
-    previous.set(`${kind} ${workload}`, { size, total })
+    const rates = shownSpread(samples[at]!.map(({ rate }) => rate))
+    const cost = `${shown(meanOf(at, 'cpuMicros'))} CPU µs each`
+    console.error(`${title}: ${rates}/s, ${cost}, ${shown(meanOf(at, 'busiest'))} of the limit`)
+    if (at === 0) return shown(meanOf(at, 'rate'))
     // Three nodes have one shard, so their transfers need no two-phase commit.
-    if (workload === 'puts' || before.size > BASE_NODES) {
-      requirements.push([`${title} / ${before.size} nodes`, total / before.total, '≥', RISE])
+    if (workload === 'puts' || at > 1) {
+      requirements.push([`${title} / ${sizes[at - 1]!} nodes`, gain(at, at - 1), '≥', RISE])
     }
-    if (workload === 'puts')
-      aims.push([`${title}, per node / 3 nodes`, (total * BASE_NODES) / size, '≥', 0.9])
-  }
-}
-
-async function withCluster(nodes: number, use: (cluster: Cluster) => Promise<void>): Promise<void> {
-  const cluster = await startCluster({
-    nodes,
-    shards: 'default',
-    metrics: false,
-    flags: SLOW_TIMERS,
+    const perNode = (gain(at, 0) * BASE_NODES) / size
+    if (workload === 'puts') aims.push([`${title}, per node / 3 nodes`, perNode, '≥', 0.9])
+    return `${shown(meanOf(at, 'rate'))} (× ${shown(gain(at, 0))})`
   })
-  try {
-    await kvctl(cluster, 'config set loadSplitReplicas=0')
-    await use(cluster)
-  } finally {
-    await cluster.destroy()
-  }
+  rows.push([`${workload}, ${kind}`, ...cells])
 }
 
 async function grow(cluster: Cluster, size: number): Promise<void> {
@@ -203,20 +175,31 @@ async function grow(cluster: Cluster, size: number): Promise<void> {
   await kvctl(cluster, 'config set balance=1')
 }
 
-await withCluster(BASE_NODES, async (small) => {
-  const base = await prepare(small)
-  for (const size of flags.kinds.includes('new') ? sizes : []) {
-    await withCluster(size, async (cluster) => compare('new', base, await prepare(cluster)))
-  }
-  if (!flags.kinds.includes('grown')) return
-  await withCluster(BASE_NODES, async (cluster) => {
+async function compare(kind: string): Promise<void> {
+  const clusters: Cluster[] = []
+  try {
     for (const size of sizes) {
-      await grow(cluster, size)
-      await compare('grown', base, await prepare(cluster))
+      const nodes = kind === 'new' ? size : BASE_NODES
+      const cluster = await startCluster({
+        nodes,
+        shards: 'default',
+        metrics: false,
+        flags: NODE_FLAGS,
+      })
+      clusters.push(cluster)
+      await kvctl(cluster, 'config set loadSplitReplicas=0')
+      for (const step of sizes) if (step > nodes && step <= size) await grow(cluster, step)
     }
-  })
-})
-const titles = ['shards', 'operations/s', 'total', 'per node', 'CPU µs/operation', 'limit used']
-console.log(`${shown(SHARE)} cores per node; ${flags.rounds} × ${flags.seconds} s\n`)
-console.log(table(['cluster / three nodes', ...titles], rows))
+    const subjects = await Promise.all(clusters.map(prepare))
+    for (const workload of WORKLOADS) report(kind, workload, await measure(subjects, workload))
+  } finally {
+    for (const cluster of clusters) await cluster.destroy()
+  }
+}
+
+for (const kind of flags.kinds) await compare(kind)
+const about = conditions(`${shown(SHARE)} cores per node`, `${flags.rounds} × ${flags.seconds} s`)
+const results = table(['per second', ...sizes.map((size) => `${size} nodes`)], rows)
+console.log(`${about}\n\n${results}`)
+if (flags.publish) await new Pages('.', '.').write('scale-model', about, results)
 checkTargets({ requirements, aims })

@@ -20,6 +20,15 @@ export function nodeShare(nodes: number): number {
   return Math.min(NODE_SHARE_MAX, (NODES_SHARE * availableParallelism()) / nodes)
 }
 
+/**
+ * The flags for Raft timers that are slower by this factor. A limited node needs them, as any slow
+ * machine does: a garbage collection would otherwise cause an election.
+ */
+export function slowerTimers(factor: number): string[] {
+  const times = { tick: 50, heartbeat: 100, election: 500 }
+  return Object.entries(times).flatMap(([name, ms]) => [`--raft-${name}`, `${ms * factor}ms`])
+}
+
 type Controller = 'cpu' | 'memory'
 
 /** Version 2 allows no children with controllers in a group that has processes. */

@@ -28,7 +28,7 @@ export const BENCHMARKS = {
   publish: 'the tables and plots of the performance page and the README',
   'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',
   queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',
-  rebalance: 'latency before, during and after a fourth node joins under half the peak load',
+  rebalance: 'latency before, during and after a fourth node joins under load',
   retention: 'disk space while history accumulates and is collected',
   'round-trips': 'latency in network round trips beside etcd, over links with a long delay',
   scale: 'packets and outages of 1,000 real nodes that fail, return and grow, simulated',

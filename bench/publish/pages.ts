@@ -15,6 +15,7 @@ const PAGE_OF_BLOCK = {
   disk: 'docs/performance.md',
   failover: 'docs/performance.md',
   scale: 'docs/performance.md',
+  'scale-model': 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK
 
