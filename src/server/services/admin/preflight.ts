@@ -35,8 +35,8 @@ export interface PlanningInput extends RemovalInput {
   readonly keysOf: (shard: ShardId) => number
   /** Unlike `view`, this already counts a node as suspect if it is unresponsive from here. */
   readonly hosts: ReplicaHosts
-  /** The node of the shard's leader; 0 = unknown. */
-  readonly leaderOf: (shard: ShardId) => NodeId | 0
+  /** The node of the shard's leader or, if that is unknown, of any replica. */
+  readonly senderOf: (shard: ShardId) => NodeId | 0
 }
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
@@ -56,12 +56,13 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
     return hasJustFailed ? { ...record, liveness: 'suspect' } : record
   })
   const hosts = new ReplicaHosts(records, observations, replicas, enforcedRule(view, replicas))
-  const leaderOf = (shard: ShardId): NodeId | 0 => node.requests.router.leaderOf(shard)?.node ?? 0
+  const senderOf = (shard: ShardId): NodeId | 0 =>
+    (node.requests.router.leaderOf(shard) ?? view.descriptorOf(shard)?.replicas[0])?.node ?? 0
   const usages = new Map(reports.shards.map(({ shard, usage }) => [shard, usage]))
   const keysOf = (shard: ShardId): number =>
     usages.get(shard)?.reduce((sum, { keys }) => sum + Math.max(0, keys), 0) ?? 0
   const paceOf = pacesOf(reports, node.config.snapshotRate)
-  return { view, replicas, observations, paceOf, keysOf, hosts, leaderOf }
+  return { view, replicas, observations, paceOf, keysOf, hosts, senderOf }
 }
 
 /** @param ownRate stands in for the rate of a node that reports none */
@@ -117,7 +118,7 @@ export function estimateMoves(
   const delays = [...delayWarnings(moves, input), ...spaceWarnings(planned, input)]
   const sent = planned.map((move, at) => {
     const keys = input.keysOf(move.shard) * (moves[at]!.fraction ?? 1)
-    return { ...move, keys, sender: input.leaderOf(move.shard) }
+    return { ...move, keys, sender: input.senderOf(move.shard) }
   })
   return {
     moves: planned,
