@@ -33,7 +33,7 @@ const SHARE = nodeShare(4)
 const groups: Cgroup[] = []
 const cluster = await startCluster({
   shards: 'default',
-  flags: unlimited ? [] : slowerTimers(Math.round(1 / SHARE)),
+  flags: unlimited ? [] : slowerTimers(SHARE),
 })
 
 function limit(pids: readonly number[]): void {

@@ -44,8 +44,7 @@ if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be o
 
 /** Two of three nodes are followers, which use about half of their share. */
 const SHARE = nodeShare(0.75 * sum(sizes))
-const SLOWNESS = Math.round(1 / SHARE)
-const NODE_FLAGS = [...slowerTimers(SLOWNESS), '--slow-request', `${500 * SLOWNESS}ms`]
+const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', `${Math.round(500 / SHARE)}ms`]
 /** A longer period delays every message. In a shorter one, a node would only refill its caches. */
 const PERIOD_MS = 20
 /** Per node: enough to saturate the leaders, with latencies below the commit protocol's timeouts. */

@@ -4,7 +4,7 @@
  */
 import { runBlock, type Measure } from '../compare/measure.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
-import { Cgroup, nodeShare } from '../lib/cgroup.ts'
+import { Cgroup, nodeShare, slowerTimers } from '../lib/cgroup.ts'
 import { Load } from '../lib/load.ts'
 import { cpuShares } from '../lib/process-usage.ts'
 import { shown } from '../lib/report.ts'
@@ -41,7 +41,8 @@ export async function measureThrottled(
   // Each node's cgroup is removed at exit.
   process.setMaxListeners(0)
   try {
-    const [own, other] = [await builds.own({ nodes }), await builds.other({ nodes })]
+    const options = { nodes, flags: slowerTimers(share) }
+    const [own, other] = [await builds.own(options), await builds.other(options)]
     for (const system of [own, other]) {
       // The puts also write the keys that the gets read.
       for (const measure of new Set([THROTTLED['put']!, ...measures])) {

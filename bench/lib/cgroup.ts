@@ -21,10 +21,11 @@ export function nodeShare(nodes: number): number {
 }
 
 /**
- * The flags for Raft timers that are slower by this factor. A limited node needs them, as any slow
- * machine does: a garbage collection would otherwise cause an election.
+ * The flags that slow the timers of a node with this share of a core in proportion. As on any slow
+ * machine, a garbage collection would otherwise cause an election.
  */
-export function slowerTimers(factor: number): string[] {
+export function slowerTimers(share: number): string[] {
+  const factor = Math.round(1 / share)
   const times = { tick: 50, heartbeat: 100, election: 500 }
   return Object.entries(times).flatMap(([name, ms]) => [`--raft-${name}`, `${ms * factor}ms`])
 }
