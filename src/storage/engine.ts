@@ -25,6 +25,12 @@ import type { WriteBatch } from './write-batch.ts'
  */
 export const BLOB_MIN_BYTES = 4096
 
+/**
+ * Concurrent gets share a thread until they have this many keys. Several threads utilize a disk
+ * better than one.
+ */
+export const KEYS_PER_READ_BATCH = 32
+
 export interface Row {
   readonly key: Buffer
   readonly value: Buffer

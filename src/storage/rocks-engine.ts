@@ -22,6 +22,7 @@ import { DeletedRuns } from './deleted-runs.ts'
 import { withDescriptorRetry } from './descriptor-retry.ts'
 import {
   BLOB_MIN_BYTES,
+  KEYS_PER_READ_BATCH,
   type Engine,
   type EngineSnapshot,
   type Row,
@@ -41,11 +42,6 @@ const BLOB_FILE_BYTES = 64 * MIB
 const WRITE_BUFFER_BYTES = 16 * MIB
 const BACKGROUND_JOBS_MAX = 2
 const OPEN_FILES_MAX = 512
-/**
- * Number of keys at which a read batch is submitted. Several threads utilize a disk better than
- * one.
- */
-const KEYS_PER_READ_BATCH = 64
 /**
  * A write batch with more rows than this yields to the event loop before it is passed to the
  * binding.

@@ -1,9 +1,10 @@
 /**
  * Batches the engine reads that apply needs, across all shards. Requests that arrive while a read
  * is in flight go into the next one. A batched get is one thread pool job, however many keys it
- * has; a hundred small gets would queue ahead of the Raft log's writes.
+ * has, and a hundred small gets would queue ahead of the Raft log's writes.
  */
-import type { Engine, Row } from '../../../storage/engine.ts'
+import { slicesOf } from '../../../base/iterators.ts'
+import { KEYS_PER_READ_BATCH, type Engine, type Row } from '../../../storage/engine.ts'
 import type { PendingRows } from './replicated-state.ts'
 
 /**
@@ -11,6 +12,11 @@ import type { PendingRows } from './replicated-state.ts'
  * long.
  */
 const KEYS_MAX = 2048
+/**
+ * A job waits for the disk for one key at a time, so a large batch is divided among this many
+ * threads. The others stay free for the log.
+ */
+const JOBS_MAX = 4
 
 interface ReadRequest {
   readonly rows: PendingRows
@@ -60,9 +66,11 @@ export class RowReader {
       for (const key of rows.keys) keys.push(key)
       for (const range of rows.ranges) ranges.push(this.engine.iterate(range))
     }
-    const read = keys.length === 0 ? [] : this.engine.multiGet(keys)
+    const keysPerJob = Math.max(KEYS_PER_READ_BATCH, Math.ceil(keys.length / JOBS_MAX))
+    const jobs = slicesOf(keys, keysPerJob).map((some) => this.engine.multiGet(some))
     // Awaited together, so that the first failure is reported and no rejection goes unhandled.
-    const [values, ...found] = await Promise.all([read, ...ranges])
+    const [parts, found] = await Promise.all([Promise.all(jobs), Promise.all(ranges)])
+    const values = parts.flat()
     let key = 0
     let range = 0
     for (const { rows } of requests) {

@@ -38,6 +38,23 @@ describe('the row reader', () => {
     reader = new RowReader(engine, fatal)
   })
 
+  it('divides the keys of one large request among four jobs', async () => {
+    const request = wanted([...Array(125).fill('none'), 'a', 'b', 'c'])
+    reader.request(request, () => undefined)
+    reader.start()
+    await promisesSettle()
+    assert.deepEqual(
+      multiGet.args.map(([keys]) => keys.length),
+      [32, 32, 32, 32],
+    )
+    assert.deepEqual(request.fill.firstCall.args[0].slice(124).map(String), [
+      'undefined',
+      'A',
+      'B',
+      'C',
+    ])
+  })
+
   it('reports an engine failure at once, whichever of its reads fails', async () => {
     multiGet.restore()
     sinon.replace(engine, 'multiGet', () => new Promise(() => undefined))
@@ -99,7 +116,7 @@ describe('the row reader', () => {
     await promisesSettle()
     assert.deepEqual(
       multiGet.getCalls().map(({ args }) => (args[0] as Buffer[]).length),
-      [3000, 1500],
+      [...Array(4).fill(750), ...Array(4).fill(375)],
     )
   })
 
