@@ -10,7 +10,7 @@
  * from this node, another replica relays the request.
  *
  * Between rounds the request backs off exponentially with jitter, and for longer if many requests
- * are searching for the same leader; a new one then starts with a backoff. A shard map update or a
+ * are searching for the same leader; most new ones then start with a backoff. A shard map update or a
  * leader announcement ends the backoff, and the first request that succeeds wakes the others.
  *
  * The reply to a read is charged to the ticket of its request. If it does not fit, it is dropped,
@@ -327,9 +327,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     // The local replica was elected and is about to serve. Other nodes are tried only if that takes
     // too long.
     if (leader === self && this.rounds === 0) return undefined
-    // Enough others are asking the replicas already.
-    const isCrowded = leader === undefined && this.rounds === 0 && this.contention > 1
-    if (isCrowded && this.followerReadAt === 0) return undefined
+    if (leader === undefined && this.leavesSearchToOthers()) return undefined
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
     for (let tries = 0; tries < count; tries++) {
@@ -337,6 +335,13 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       if (node !== leader && this.canTry(node)) return node
     }
     return canTryLeader ? leader : undefined
+  }
+
+  /** In a crowd, most new requests start with a backoff. Some must ask: the others may expire first. */
+  private leavesSearchToOthers(): boolean {
+    if (this.rounds > 0 || this.triedNodes.length > 0 || this.followerReadAt !== 0) return false
+    const { contention } = this
+    return contention > 1 && this.routing.options.random.float() * contention > 1
   }
 
   private canTry(node: NodeId): boolean {

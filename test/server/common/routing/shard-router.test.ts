@@ -319,6 +319,8 @@ describe('the shard router', () => {
         responded = 0
       })
 
+      afterEach(() => sinon.restore())
+
       function crowd(fields: Fields = {}) {
         return Array.from({ length: CROWD }, () => send(fields, 60_000))
       }
@@ -355,6 +357,16 @@ describe('the shard router', () => {
         router.leaderFound(SHARD, nodeId(2), 1)
         await time.pass(1)
         assert(forwarded.length - before > 0.99 * all.length)
+      })
+
+      it('keeps asking if the requests expire before their backoff ends', async () => {
+        let before = 0
+        for (let ms = 0; ms < 900; ms++) {
+          if (ms === 600) before = forwarded.length
+          for (let i = 0; i < 4; i++) send({}, 200)
+          await leaderlessFor(1)
+        }
+        assert(forwarded.length > before)
       })
 
       it('does not hold back a read that a follower can serve', async () => {
