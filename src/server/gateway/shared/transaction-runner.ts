@@ -34,16 +34,13 @@ import type {
 import { Deadlines, type Expiring } from '../../common/calls/deadlines.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 
-/**
- * Timeout of one protocol message, in milliseconds. After it the state machine is notified of a
- * failure.
- */
+/** Timeout of a prepare or a `forget`, in milliseconds. The state machine then sees a failure. */
 const STEP_TIMEOUT_MS = 2_000
 /**
- * That of a commit or an abort, which is not sent again meanwhile: the router already follows
- * leader changes. Decisions have no backpressure, so copies would keep a slow leader overloaded.
+ * That of a resolve, a commit or an abort, which is not sent again meanwhile: the router already
+ * follows leader changes. These have no backpressure, so copies would keep a slow leader overloaded.
  */
-const DECISION_TIMEOUT_MS = 10_000
+const COMPLETION_TIMEOUT_MS = 10_000
 const TICK_MS = 20
 /** Delay between a stale route and the next lookup in the shard map, in milliseconds. */
 const REROUTE_PAUSE_MS = 50
@@ -349,8 +346,8 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   private isAbandoned = false
   private inEvent = false
   private readonly queued: (() => void)[] = []
-  /** The tickets of the commits and aborts that await their response. */
-  private readonly openDecisions = new Set<number>()
+  /** The kinds and tickets of the messages, other than prepares, that await their response. */
+  private readonly open = new Set<string>()
 
   constructor(
     runner: TransactionRunner,
@@ -419,7 +416,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   }
 
   commit(ticket: number, participant: Participant, at: Timestamp): void {
-    this.deliver(ticket, participant, { kind: 'commit', id: this.id, at })
+    this.send(ticket, participant, { kind: 'commit', id: this.id, at })
   }
 
   abort(
@@ -428,7 +425,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     participants: readonly Participant[],
     rejection: AbortRecord,
   ): void {
-    this.deliver(ticket, participant, {
+    this.send(ticket, participant, {
       kind: 'abort',
       id: this.id,
       participants,
@@ -460,21 +457,16 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     return this.runner.options.clock.monotonicMs()
   }
 
-  private deliver(ticket: number, participant: Participant, decision: Command): void {
-    if (this.openDecisions.has(ticket)) return
-    this.openDecisions.add(ticket)
-    this.send(ticket, participant, decision, true)
-  }
-
-  private send(
-    ticket: number,
-    participant: Participant,
-    command: Command,
-    isDecision = false,
-  ): void {
-    const deadlineMs = this.now + (isDecision ? DECISION_TIMEOUT_MS : this.stepTimeoutMs)
+  private send(ticket: number, participant: Participant, command: Command): void {
+    const isPrepare = command.kind === 'prepare'
+    const name = isPrepare ? undefined : `${command.kind} ${ticket}`
+    if (name !== undefined) {
+      if (this.open.has(name)) return
+      this.open.add(name)
+    }
+    const deadlineMs = this.now + (isPrepare ? this.stepTimeoutMs : COMPLETION_TIMEOUT_MS)
     const done = (result: CommandReply | RingKvError): void => {
-      if (isDecision) this.openDecisions.delete(ticket)
+      if (name !== undefined) this.open.delete(name)
       this.event(() => this.onResult(ticket, result))
     }
     const { mapVersion } = this
