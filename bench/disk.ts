@@ -1,5 +1,5 @@
 /**
- * Compares RingKV with etcd when the data is several times larger than the memory. The three
+ * Compares RingKV with etcd when the data is larger than the memory. The three
  * servers of each store start in one cgroup, which limits their memory and page cache together.
  *
  * Requires root, the `memory` controller of cgroups v1 or v2, and etcd 3.5 or newer on the PATH.
@@ -20,7 +20,7 @@ import { Pages } from './publish/pages.ts'
 import { conditions } from './publish/settings.ts'
 
 const flags = parseFlags('disk', {
-  keys: [700_000, 'keys to load'],
+  keys: [340_000, 'keys to load'],
   valueBytes: [3_000, 'size of each value'],
   mib: [512, 'memory and page cache per server'],
   rounds: [4, 'runs per store and workload'],

@@ -13,7 +13,7 @@ import { lineOf } from '../src/cli/kvbench/summary-row.ts'
 import type { Summary } from '../src/cli/kvbench/report.ts'
 import { Child } from '../test/e2e/harness/child.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
-import { kvbenchProgram } from '../test/e2e/harness/program.ts'
+import { kvbenchProgram, kvctlProgram } from '../test/e2e/harness/program.ts'
 import { Cgroup, nodeShare, slowerTimers } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
@@ -24,7 +24,7 @@ import { conditions } from './publish/settings.ts'
 const { keys, load, seconds, unlimited, out } = parseFlags('rebalance', {
   keys: [100_000, 'distinct keys'],
   load: [0.25, 'the rate, as a fraction of the peak of three nodes'],
-  seconds: [180, 'duration of the run; the node joins after a third of it'],
+  seconds: [165, 'duration of the run; the node joins after a third of it'],
   unlimited: [false, "leave the nodes unlimited, and require that the plan's estimate holds"],
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
 })
@@ -40,12 +40,18 @@ function limit(pids: readonly number[]): void {
   if (!unlimited) groups.push(...pids.map((pid) => Cgroup.limitCpu(pid, SHARE)))
 }
 
-async function kvbench(line: string, ...more: string[]): Promise<Summary> {
-  const words = `mixed --keys ${keys} -o json --endpoints ${cluster.endpoints.join()} ${line}`
-  const child = new Child(kvbenchProgram(), [...words.split(' '), ...more])
+/** Resolves with the program's output, also if it reports failures there. */
+async function run(program: string, line: string, ...more: string[]): Promise<string> {
+  const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join() }
+  const child = new Child(program, [...line.split(' '), ...more], { environment })
   await child.exit((seconds + 600) * 1000)
   if (child.stdout === '') throw new Error(child.stderr)
-  return JSON.parse(child.stdout) as Summary
+  return child.stdout
+}
+
+async function kvbench(line: string, ...more: string[]): Promise<Summary> {
+  const output = await run(kvbenchProgram(), `mixed --keys ${keys} -o json ${line}`, ...more)
+  return JSON.parse(output) as Summary
 }
 
 async function peakRate(): Promise<number> {
@@ -57,10 +63,12 @@ async function addNode(): Promise<{ taken: number; estimated: number }> {
   await pause((seconds * 1000) / 3)
   const { admin, process: joined } = await cluster.join()
   limit([joined!.pid])
-  const { planned } = await eventually('a plan', () => admin.call('Rebalance', {}))
+  const estimated = await eventually('a plan has an estimate', async () => {
+    return (await admin.call('Rebalance', {})).planned?.seconds || undefined
+  })
   const startMs = performance.now()
-  await kvctl(cluster, 'rebalance --now --wait')
-  return { taken: (performance.now() - startMs) / 1000, estimated: planned!.seconds! }
+  await run(kvctlProgram(), 'rebalance --now --wait')
+  return { taken: (performance.now() - startMs) / 1000, estimated }
 }
 
 try {
@@ -71,8 +79,8 @@ try {
   const peakBefore = await peakRate()
   const rate = Math.round(peakBefore * load)
   const path = out || join(cluster.directory, 'rebalance')
-  const run = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
-  const [summary, { taken, estimated }] = await Promise.all([run, addNode()])
+  const measured = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
+  const [summary, { taken, estimated }] = await Promise.all([measured, addNode()])
   const cores = unlimited ? 'unlimited nodes' : `${shown(SHARE)} cores per node`
   console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`, cores))
   console.log(`  the rebalance took ${shown(taken)} s, and its plan said ${estimated} s`)

@@ -44,6 +44,8 @@ if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be o
 
 /** Two of three nodes are followers, which use about half of their share. */
 const SHARE = nodeShare(0.75 * sum(sizes))
+// The kernel's least quota is a millisecond in each period.
+if (SHARE < 0.05) refuse('this machine has too few cores for so many nodes')
 const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', `${Math.round(500 / SHARE)}ms`]
 /** A longer period delays every message. In a shorter one, a node would only refill its caches. */
 const PERIOD_MS = 20
@@ -75,15 +77,18 @@ interface Sample {
 }
 
 /** Resolves once the shards and their leaders have stopped changing. */
-async function stableLayout({ nodes: [first] }: Cluster): Promise<void> {
+async function stableLayout({ nodes }: Cluster): Promise<void> {
   let last = { layout: '', sinceMs: 0 }
   const isStable = async (): Promise<boolean> => {
-    const shards = await first!.admin.list('shards')
+    const shards = await nodes[0]!.admin.list('shards')
     const layout = JSON.stringify(shards.map(({ leader, replicas }) => [leader, replicas?.length]))
     if (layout !== last.layout) last = { layout, sinceMs: performance.now() }
     return performance.now() - last.sinceMs >= STABLE_MS
   }
   await eventually('the layout is stable', isStable, WITHIN_MS, 500)
+  console.error(
+    `${nodes.length} nodes have ${(await nodes[0]!.admin.call('Status')).shards} shards`,
+  )
 }
 
 async function prepare(cluster: Cluster): Promise<Subject> {
