@@ -105,7 +105,7 @@ describe('a rebalancing plan', () => {
   it('estimates the time at the rate to which load has slowed the senders', async () => {
     const client = cluster.client(1)
     for (const key of keysOfShards(cluster).values()) {
-      for (let n = 0; n < 2; n++) await cluster.waitFor(client.put(`{${key}}${n}`, LARGE))
+      for (let n = 0; n < 8; n++) await cluster.waitFor(client.put(`{${key}}${n}`, LARGE))
     }
     for (const { node } of cluster.running) {
       sinon.stub(node.load, 'level').get(() => 'strained')
