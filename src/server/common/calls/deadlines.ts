@@ -80,12 +80,18 @@ export class Deadlines<Item extends Expiring> {
     return Math.ceil(deadlineMs / BUCKET_MS)
   }
 
-  /** Most deadlines use the same timeout, so the search starts from the end. */
+  /** A binary search: a short timeout among long ones is thousands of buckets from the end. */
   private insert(bucket: number): void {
     const { order } = this
-    let at = order.length
-    while (at > 0 && order[at - 1]! > bucket) at--
-    order.splice(at, 0, bucket)
+    let high = order.length
+    // Most deadlines use the same timeout, and so belong at the end.
+    let low = bucket > (order[high - 1] ?? 0) ? high : 0
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (order[middle]! > bucket) high = middle
+      else low = middle + 1
+    }
+    order.splice(low, 0, bucket)
   }
 
   private setTimer(bucket: number): void {
