@@ -49,7 +49,7 @@ if (SHARE < 0.05) refuse('this machine has too few cores for so many nodes')
 const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', `${Math.round(500 / SHARE)}ms`]
 /** A longer period delays every message. In a shorter one, a node would only refill its caches. */
 const PERIOD_MS = 20
-/** Per node: enough to saturate the leaders, with latencies below the commit protocol's timeouts. */
+/** Per node: enough to saturate the leaders, at latencies below the commit protocol's timeouts. */
 const IN_FLIGHT = { puts: 64, transfers: 12 }
 type Workload = keyof typeof IN_FLIGHT
 const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]

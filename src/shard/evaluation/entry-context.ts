@@ -119,13 +119,14 @@ export class EntryContext {
   locate(keyspace: KeyspaceId, key: Key): HeadEntry | KeyUnavailable {
     const rules = this.rules(keyspace)
     if (rules === undefined) return unknownKeyspace(keyspace)
-    // A key from before the limit was lowered may be cached on some replicas only.
-    const problem = keyProblem(key, this.batch.limits.keyBytes)
-    if (problem !== undefined) return problem
     const { state } = this
-    const entry = state.heads.get(keyspace, key)
+    const { keyBytes } = this.batch.limits
+    // A key from before the limit was lowered may be cached on some replicas only.
+    const entry = key.length <= keyBytes ? state.heads.get(keyspace, key) : undefined
     const { range } = state.descriptor
     if (entry !== undefined) return rangeContains(range, entry.token) ? entry : 'elsewhere'
+    const problem = keyProblem(key, keyBytes)
+    if (problem !== undefined) return problem
     const token = tokenOf(keyspace, key, rules.partition)
     assert(!rangeContains(range, token), () => `head of ${keyText(key)} was not fetched`)
     return 'elsewhere'

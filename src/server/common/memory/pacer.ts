@@ -10,7 +10,7 @@ import type { NodeLoad } from './node-load.ts'
 
 /** Growth of the share per second. It doubles in about seven seconds. */
 const RECOVERY_FACTOR = 1.1
-/** A node that is short of CPU stays strained, and the moves that would relieve it must still end. */
+/** A node that is short of CPU stays strained, but the moves that relieve it must end. */
 const SHARE_MIN = 1 / 16
 /** The weight of the last second in `recentShare`. */
 const RECENT_WEIGHT = 1 / 3

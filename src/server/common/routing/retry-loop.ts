@@ -10,8 +10,8 @@
  * from this node, another replica relays the request.
  *
  * Between rounds the request backs off exponentially with jitter, and for longer if many requests
- * are searching for the same leader; most new ones then start with a backoff. A shard map update or a
- * leader announcement ends the backoff, and the first request that succeeds wakes the others.
+ * are searching for the same leader; most new ones then start with a backoff. A shard map update or
+ * a leader announcement ends the backoff, and the first request that succeeds wakes the others.
  *
  * The reply to a read is charged to the ticket of its request. If it does not fit, it is dropped,
  * and the read is repeated once that much memory is reserved.
@@ -337,7 +337,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     return canTryLeader ? leader : undefined
   }
 
-  /** In a crowd, most new requests start with a backoff. Some must ask: the others may expire first. */
+  /** In a crowd, most new requests first back off. Some must ask: the others may expire first. */
   private leavesSearchToOthers(): boolean {
     if (this.rounds > 0 || this.triedNodes.length > 0 || this.followerReadAt !== 0) return false
     const { contention } = this

@@ -38,7 +38,7 @@ import type { ShardRouter } from '../../common/routing/shard-router.ts'
 const STEP_TIMEOUT_MS = 2_000
 /**
  * That of a resolve, a commit or an abort, which is not sent again meanwhile: the router already
- * follows leader changes. These have no backpressure, so copies would keep a slow leader overloaded.
+ * follows leader changes. These have no backpressure, so copies would keep a leader overloaded.
  */
 const COMPLETION_TIMEOUT_MS = 10_000
 const TICK_MS = 20
