@@ -272,7 +272,8 @@ class Run {
     let started = 0
     const begin = (): void => {
       const nowMs = performance.now()
-      const due = Math.floor((Math.min(nowMs, this.endMs) - startMs) / intervalMs)
+      // The first operation is due at the start.
+      const due = Math.floor((Math.min(nowMs + intervalMs, this.endMs) - startMs) / intervalMs)
       for (let budget = STARTS_PER_TURN; started < due && budget > 0; started++) {
         const dueMs = startMs + started * intervalMs
         if (this.inFlight + due - started <= OPEN_LOOP_MAX) {
