@@ -34,6 +34,9 @@ export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]>
     iterator.on('error', (error) => {
       failure = error
     })
+    // Closing takes another trip, and reports nothing about the rows. The binding keeps the
+    // snapshot and the database open for it.
+    iterator.on('end', () => resolve(rows))
     iterator.on('close', () => {
       if (failure === undefined) resolve(rows)
       else reject(failure)

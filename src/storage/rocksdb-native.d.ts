@@ -18,7 +18,7 @@ declare module 'rocksdb-native' {
   interface NativeIterator extends Record<'_open' | '_read' | '_destroy', StreamStep> {
     on(event: 'data', listener: (row: { key: Buffer; value: Buffer }) => void): this
     on(event: 'error', listener: (error: Error) => void): this
-    on(event: 'close', listener: () => void): this
+    on(event: 'end' | 'close', listener: () => void): this
     destroy(): void
   }
 

@@ -50,7 +50,7 @@ export type ScanPlanResult =
 /** Engine rows that the first read of a page takes beyond the row limit. */
 const SLACK_ROWS = 32
 /** The same in one partition, where only deleted and expired keys are passed. */
-const PARTITION_SLACK_ROWS = 8
+const PARTITION_SLACK_ROWS = 2
 /** Work budget of a page of one partition, in engine rows. */
 const PARTITION_ROWS = 10_000
 /** The same across partitions. It is lower because the gateway reads many shards for one page. */

@@ -417,7 +417,7 @@ function ownReader(bytes: Buffer, table: number): ByteReader {
 function expectTable(bytes: Buffer, table: number): ByteReader {
   const reader = new ByteReader(bytes)
   if (reader.u8() !== table) throw new MalformedBytes(`not a key of table ${table}`)
-  reader.raw(SEGMENT_BYTES)
+  reader.skip(SEGMENT_BYTES)
   return reader
 }
 

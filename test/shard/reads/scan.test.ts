@@ -278,8 +278,8 @@ describe('the work of a scan page', () => {
       return iterate.returnValues.map((rows) => rows.length)
     }
     for (const reverse of [false, true]) {
-      assert.deepEqual(rowsRead(shard.now, reverse), [10])
-      assert.deepEqual(rowsRead(before, reverse), [10, 1, 1])
+      assert.deepEqual(rowsRead(shard.now, reverse), [4])
+      assert.deepEqual(rowsRead(before, reverse), [4, 1, 1])
     }
   })
 })
