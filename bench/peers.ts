@@ -12,6 +12,7 @@ import { readdirSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { nodeId } from '../src/base/ids.ts'
 import type { CredentialFiles } from '../src/security/credentials.ts'
+import { PEER_CONNECTION_BYTES } from '../src/server/services/intake/connections.ts'
 import { CertificateSandbox, DAY_MS } from '../test/security/support.ts'
 import { parseFlags } from './lib/flags.ts'
 import { table } from './lib/report.ts'
@@ -62,7 +63,7 @@ const before = await connect(0, first)
 const after = await connect(first, plan.count)
 const sockets = (after.files - before.files) / (plan.count - first)
 const kibibytes = (after.bytes - before.bytes) / 1024 / (plan.count - first)
-const counted = hub.transport.connectionBytes / 1024 / plan.count
+const counted = (sockets * PEER_CONNECTION_BYTES[tls ? 'secure' : 'plain']) / 1024
 console.log(
   table(
     ['an idle peer', 'sockets', 'KiB', 'KiB counted in `memory`'],

@@ -65,13 +65,10 @@ const SWEEP_MS = 20
 const SNAPSHOT_WINDOW_BYTES = 4 << 20
 /** A connection that is unused for a whole interval of this many milliseconds is closed. */
 const IDLE_INTERVAL_MS = 30_000
-/** The resident memory of an idle connection, in bytes (`npm run bench -- peers`). */
-const CONNECTION_BYTES = { plain: 64 << 10, secure: 128 << 10 }
 
 interface Peer {
   readonly addresses: PeerAddresses
   readonly listener: RaftListener
-  readonly calls: PeerRpcClient
 }
 
 export class GrpcTransport implements Transport {
@@ -79,6 +76,7 @@ export class GrpcTransport implements Transport {
   private readonly handlers: NodeHandlers
   private readonly peers = new Map<NodeId, Peer>()
   private readonly forwards = new Map<NodeId, ForwardClient>()
+  private readonly calls = new Map<NodeId, PeerRpcClient>()
   /** The peers whose connections stay open while they are idle. */
   private kept: ReadonlySet<NodeId> = new Set()
   private idleCheck: Timer | undefined
@@ -99,14 +97,8 @@ export class GrpcTransport implements Transport {
     return { raftDropped: this.raftDropped }
   }
 
-  /** Assumes that the peers have dialed as many connections for requests as this node has. */
-  get connectionBytes(): number {
-    const each = CONNECTION_BYTES[this.options.secure ? 'secure' : 'plain']
-    return (this.dialedCount + this.links.acceptedCount + this.forwards.size) * each
-  }
-
   get dialedCount(): number {
-    return this.links.dialedCount + this.forwards.size
+    return this.links.dialedCount + this.forwards.size + this.calls.size
   }
 
   /** Adds the services that peers call to a server that has not been started yet. */
@@ -125,12 +117,7 @@ export class GrpcTransport implements Transport {
       return
     }
     const addresses = new PeerAddresses(address)
-    const peer: Peer = {
-      addresses,
-      listener: this.links.add(node, addresses),
-      calls: new PeerRpcClient(node, addresses, this.options),
-    }
-    this.peers.set(node, peer)
+    this.peers.set(node, { addresses, listener: this.links.add(node, addresses) })
     if (this.kept.has(node)) this.forwardClient(node)
     this.idleCheck ??= this.options.scheduler.every(IDLE_INTERVAL_MS, () => this.closeIdle())
   }
@@ -189,7 +176,7 @@ export class GrpcTransport implements Transport {
     name: Name,
     ...[request]: Parameters<PeerCalls[Name]>
   ): Promise<ResponseOf<Name>> {
-    return this.peer(to).calls.call(name, request)
+    return this.rpcClient(to).call(name, request)
   }
 
   watchMap(
@@ -198,7 +185,7 @@ export class GrpcTransport implements Transport {
     onUpdate: (update: MapUpdate) => void,
     cancelled: AbortSignal,
   ): Promise<void> {
-    return this.peer(from).calls.watchMap(since, onUpdate, cancelled)
+    return this.rpcClient(from).watchMap(since, onUpdate, cancelled)
   }
 
   exchangeContacts(address: string, contacts: Contacts): Promise<Contacts> {
@@ -215,7 +202,7 @@ export class GrpcTransport implements Transport {
     this.sweep?.cancel()
     this.idleCheck?.cancel()
     this.links.close()
-    for (const { calls } of this.peers.values()) calls.close()
+    for (const client of this.calls.values()) client.close()
     for (const client of this.forwards.values()) client.stop()
     for (const client of this.snapshotClients) client.close()
   }
@@ -238,12 +225,21 @@ export class GrpcTransport implements Transport {
     return client
   }
 
+  private rpcClient(node: NodeId): PeerRpcClient {
+    const client =
+      this.calls.get(node) ?? new PeerRpcClient(node, this.peer(node).addresses, this.options)
+    this.calls.set(node, client)
+    return client
+  }
+
   private closeIdle(): void {
-    for (const [node, { calls }] of this.peers) {
-      if (this.kept.has(node)) continue
-      calls.closeIfIdle()
-      const client = this.forwards.get(node)
-      if (client?.takeIdle() !== true) continue
+    for (const [node, client] of this.calls) {
+      if (this.kept.has(node) || !client.takeIdle()) continue
+      this.calls.delete(node)
+      client.close()
+    }
+    for (const [node, client] of this.forwards) {
+      if (this.kept.has(node) || !client.takeIdle()) continue
       this.forwards.delete(node)
       client.stop()
     }

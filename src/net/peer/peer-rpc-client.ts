@@ -42,7 +42,7 @@ export class PeerRpcClient {
   private readonly options: PeerRpcClientOptions
   private client: Connection | undefined
   private dialedAddress = ''
-  /** The number of open calls, and whether one has ended since the last `closeIfIdle`. */
+  /** The number of open calls, and whether one has ended since the last `takeIdle`. */
   private openCalls = 0
   private wasUsed = false
 
@@ -114,10 +114,11 @@ export class PeerRpcClient {
     }).finally(this.callStarted())
   }
 
-  /** Closes the connection if it has had no call since this was last called. */
-  closeIfIdle(): void {
-    if (this.openCalls === 0 && !this.wasUsed) this.close()
+  /** Whether it has had no call since this was last called. */
+  takeIdle(): boolean {
+    const isIdle = this.openCalls === 0 && !this.wasUsed
     this.wasUsed = false
+    return isIdle
   }
 
   /** Returns the function to call when the call has ended. */

@@ -52,10 +52,6 @@ export class RaftLinks {
     this.onAddress = onAddress
   }
 
-  get acceptedCount(): number {
-    return this.accepted.size
-  }
-
   get dialedCount(): number {
     return this.listeners.size - this.passive.size
   }

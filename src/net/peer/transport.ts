@@ -522,9 +522,7 @@ export interface Transport {
    * connected to them, so that no request waits for a dial when one of them becomes a leader.
    */
   keepConnected?(nodes: ReadonlySet<NodeId>): void
-  /** The estimated memory of the connections to and from peers. */
-  readonly connectionBytes?: number
-  /** The connections that this node has dialed for Raft messages and for requests. */
+  /** The connections that this node has dialed for Raft messages, requests and calls. */
   readonly dialedCount?: number
   /**
    * Queues the message for the peer's next frame, which is sent at the end of this event loop turn.

@@ -32,10 +32,10 @@ const TIME = { clock: systemClock, scheduler: systemScheduler }
 
 export class ClientServices {
   readonly intake: Intake
+  readonly connections: Connections
   private readonly node: Node
   private readonly server: Server
   private readonly options: ClientServicesOptions
-  private readonly connections: Connections
   private readonly admin: LocalAdmin
   private streams: GrpcStreams | undefined
   private api: ApiServer | undefined

@@ -3,6 +3,7 @@ import { systemClock } from '../../base/clock.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import { bytesInTransit, limitPools } from '../common/memory/pools.ts'
 import type { Node } from '../node/node.ts'
+import type { Connections } from '../services/intake/connections.ts'
 import { limitGarbage } from './heap-tuning.ts'
 import { MemoryLimiter } from '../common/memory/memory-limiter.ts'
 import { residentBytes } from './resource-monitor.ts'
@@ -11,7 +12,7 @@ import { residentBytes } from './resource-monitor.ts'
 const WRITE_BUFFER_SHARE = 1 / 4
 
 /** Checks at every tick, because large messages can add 100 MiB in a second. */
-export function limitMemory(node: Node, log: NodeLog): void {
+export function limitMemory(node: Node, connections: Connections, log: NodeLog): void {
   const { pools, config, load } = node
   const { engine } = node.environment
   let poolShare = 1
@@ -32,8 +33,7 @@ export function limitMemory(node: Node, log: NodeLog): void {
   load.onTick((lateMs) => {
     const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
     load.recordBacklog(inTransit, lateMs)
-    const { connectionBytes = 0 } = node.transport
-    limiter.reserve(connectionBytes / Math.max(1, config.cacheHeads + config.logCache))
+    limiter.reserve(connections.peerBytes / Math.max(1, config.cacheHeads + config.logCache))
     const wasUnderPressure = limiter.isUnderPressure
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
     // All waiting reads start when the pools recover, so the limit lasts as long as the overload.

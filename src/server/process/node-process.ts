@@ -296,7 +296,7 @@ async function createAndStartNode(
     audit: auditLog?.audit,
     log: netLog,
   })
-  limitMemory(node, log)
+  limitMemory(node, clients.connections, log)
   const health = addHealthAndReflection(server)
   await bind(server, config.listen, security.serverCredentials)
   clients.applyLimits()

@@ -32,6 +32,11 @@ export class ConnectionSlots<Connection> {
     this.evict = evict
   }
 
+  /** The number of connections to and from peers. */
+  get peerCount(): number {
+    return this.peers.size + this.limits.dialedToPeers()
+  }
+
   accept(connection: Connection): void {
     const capacity = this.freeClientSlots + this.limits.pendingConnections
     // Never less than half, so that peers which have outgrown their reserve can still reconnect.
@@ -61,8 +66,7 @@ export class ConnectionSlots<Connection> {
   }
 
   private get freeClientSlots(): number {
-    const { clientConnections, peerConnections, dialedToPeers } = this.limits
-    const ofPeers = this.peers.size + dialedToPeers()
-    return clientConnections - this.clients.size - Math.max(0, ofPeers - peerConnections)
+    const { clientConnections, peerConnections } = this.limits
+    return clientConnections - this.clients.size - Math.max(0, this.peerCount - peerConnections)
   }
 }

@@ -34,6 +34,8 @@ const HANDSHAKE_MS = 5_000
 /** A connection without a slot after this many milliseconds is closed once its calls have ended. */
 const PENDING_MS = 10_000
 const LOG_EVERY_MS = 60_000
+/** The resident memory of an idle connection with a peer, in bytes (`npm run bench -- peers`). */
+export const PEER_CONNECTION_BYTES = { plain: 64 << 10, secure: 128 << 10 }
 
 export class Connection {
   readonly socket: Socket
@@ -86,6 +88,11 @@ export class Connections {
 
   get size(): number {
     return this.byName.size
+  }
+
+  /** The estimated memory of the connections to and from peers. */
+  get peerBytes(): number {
+    return this.slots.peerCount * PEER_CONNECTION_BYTES[this.options.secure ? 'secure' : 'plain']
   }
 
   watch(server: Server): void {

@@ -31,6 +31,7 @@ describe('connection slots with TLS', () => {
   let directory: CertificateSandbox
   const servers: IsolatingServer[] = []
   let served = 0
+  let connections: ReturnType<typeof testConnections>
   const of = (name: string) => readCredentials(directory.files(name), Date.now())
 
   before(async () => {
@@ -50,7 +51,7 @@ describe('connection slots with TLS', () => {
   async function start(): Promise<number> {
     const intake = testIntake()
     const slots = { clientConnections: 1, peerConnections: 128, pendingConnections: 64 }
-    const connections = testConnections({ secure: true, slots })
+    connections = testConnections({ secure: true, slots })
     const interceptors = [clusterIdInterceptor('test')]
     const own = new IsolatingServer({ ...SERVER_OPTIONS, interceptors }, ignore)
     servers.push(own)
@@ -103,5 +104,6 @@ describe('connection slots with TLS', () => {
     }
     assert.deepEqual(statuses, [status.OK, status.RESOURCE_EXHAUSTED, status.OK])
     assert.equal(served, 5)
+    assert.equal(connections.peerBytes, 128 * 1024, "only the peer's call counts in the memory")
   })
 })
