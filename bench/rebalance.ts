@@ -1,6 +1,7 @@
 /**
  * Measures a rebalance as an operator would, with kvbench and kvctl: a fourth node joins three that
- * serve a part of their peak rate of gets and puts. It requires that no request fails.
+ * serve a part of their peak rate of gets and puts. It requires that no request fails, and that the
+ * plan's estimate holds.
  *
  * Each node is limited to a share of a core, so that the fourth adds capacity as a machine would.
  * That requires root and the `cpu` controller of cgroups v1 or v2.
@@ -18,14 +19,14 @@ import { Cgroup, nodeShare, slowerTimers } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { shown } from './lib/report.ts'
-import { checkTargets, type Target } from './lib/targets.ts'
+import { checkTargets } from './lib/targets.ts'
 import { conditions } from './publish/settings.ts'
 
 const { keys, load, seconds, unlimited, out } = parseFlags('rebalance', {
   keys: [100_000, 'distinct keys'],
   load: [0.25, 'the rate, as a fraction of the peak of three nodes'],
   seconds: [165, 'duration of the run; the node joins after a third of it'],
-  unlimited: [false, "leave the nodes unlimited, and require that the plan's estimate holds"],
+  unlimited: [false, 'leave the nodes unlimited'],
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
 })
 
@@ -40,12 +41,13 @@ function limit(pids: readonly number[]): void {
   if (!unlimited) groups.push(...pids.map((pid) => Cgroup.limitCpu(pid, SHARE)))
 }
 
-/** Resolves with the program's output, also if it reports failures there. */
 async function run(program: string, line: string, ...more: string[]): Promise<string> {
   const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join() }
   const child = new Child(program, [...line.split(' '), ...more], { environment })
-  await child.exit((seconds + 600) * 1000)
-  if (child.stdout === '') throw new Error(child.stderr)
+  const { code } = await child.exit((seconds + 600) * 1000)
+  // kvbench also fails for failed requests, which its summary counts.
+  const hasSummary = program === kvbenchProgram() && child.stdout !== ''
+  if (code !== 0 && !hasSummary) throw new Error(child.stderr)
   return child.stdout
 }
 
@@ -91,12 +93,11 @@ try {
     summary.periods?.find(({ period }) => period === name)?.latencyMs['p99'] ?? NaN
   const ended = summary.events?.filter(({ kind, end }) => kind === 'rebalance' && end) ?? []
   const miss = Math.max(taken / estimated, estimated / taken)
-  const estimate: Target[] = [['the factor by which the estimate missed', miss, '≤', 2]]
   checkTargets({
     requirements: [
       ['failed requests', Object.values(summary.errors).reduce((a, b) => a + b, 0), '≤', 0],
       ['rebalances that ended within the run', ended.length, '≥', 1],
-      ...(unlimited ? estimate : []),
+      ['the factor by which the estimate missed', miss, '≤', 2],
     ],
     aims: [
       ['p99 during / before', p99('during') / p99('before'), '≤', 2],

@@ -208,15 +208,40 @@ describe('a cluster under load', () => {
     }
   })
 
-  it('does not split for bursts of less than a minute', () => {
+  it('splits under a used-up quota only if the event loop is saturated too', () => {
+    const shards = [0.7, 0.95].map((eventLoop) => {
+      const load = { busy: 1, spare: 0, quota: 0.4, eventLoop }
+      const cluster = loaded(3, (node) => (node === cluster.leaderOf(1) ? load : IDLE))
+      cluster.run(70)
+      return cluster.measure().shards
+    })
+    assert.deepEqual(shards, [1, 2])
+  })
+
+  function shardsAfterBursts(bursts: number, seconds: number, gapSeconds: number): number {
     const cluster = loaded(3, () => IDLE)
-    for (let burst = 0; burst < 5; burst++) {
+    for (let burst = 0; burst < bursts; burst++) {
       cluster.cpuOf = (node) => (node === cluster.leaderOf(1) ? SHORT : IDLE)
-      cluster.run(50)
+      cluster.run(seconds)
       cluster.cpuOf = () => IDLE
-      cluster.run(30)
+      cluster.run(gapSeconds)
     }
-    assert.equal(cluster.measure().shards, 1)
+    return cluster.measure().shards
+  }
+
+  for (const [seconds, gapSeconds] of [
+    [50, 30],
+    [5, 10],
+    [5, 5],
+    [20, 10],
+  ]) {
+    it(`does not split for bursts of ${seconds} s that are ${gapSeconds} s apart`, () => {
+      assert.equal(shardsAfterBursts(20, seconds, gapSeconds), 1)
+    })
+  }
+
+  it('splits although the shortage has a brief gap', () => {
+    assert.equal(shardsAfterBursts(2, 45, 5), 2)
   })
 
   it('cuts an evenly loaded shard so that three nodes can lead a third each', () => {

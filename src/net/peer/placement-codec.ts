@@ -30,9 +30,19 @@ function encodeLoad({ cpuLoad, snapshotRate }: Load): Required<WireLoad> {
   return { cpuLoad: cpuLoad ?? null, snapshotRate: snapshotRate ?? null }
 }
 
+function decodeCpuLoad(load: wire.CpuLoad.$Properties): Load['cpuLoad'] {
+  const { busy, spare, quota, eventLoop } = load
+  return {
+    busy: busy ?? 0,
+    spare: spare ?? 0,
+    ...(quota ? { quota } : {}),
+    ...(eventLoop ? { eventLoop } : {}),
+  }
+}
+
 function decodeLoad({ cpuLoad, snapshotRate }: WireLoad): Load {
   return {
-    ...(cpuLoad && { cpuLoad: { busy: cpuLoad.busy ?? 0, spare: cpuLoad.spare ?? 0 } }),
+    ...(cpuLoad && { cpuLoad: decodeCpuLoad(cpuLoad) }),
     ...(snapshotRate ? { snapshotRate } : {}),
   }
 }

@@ -3,12 +3,16 @@
  * a node that is short of CPU to one that has room. A node without a measurement is neither.
  */
 
-/** A node's use of its CPU in the last few seconds. Both figures are shares, from 0 to 1. */
+/** A node's use of its CPU in the last few seconds. All figures are shares, from 0 to 1. */
 export interface CpuLoad {
   /** The utilization of the event loop, or of the cgroup's CPU quota if that is higher. */
   readonly busy: number
   /** How much more it could do: at most `1 - busy`, and less if others keep its cores busy. */
   readonly spare: number
+  /** The CPU quota, if it is less than a core. `spare` is then a share of it. */
+  readonly quota?: number
+  /** The utilization of the event loop alone, if the node has a quota. */
+  readonly eventLoop?: number
 }
 
 /** A saturated event loop still waits for the disk and for its peers now and then. */
@@ -16,9 +20,18 @@ const BUSY_MAX = 0.85
 /** A follower of a leader that is saturated with writes is about half as busy as that leader. */
 const SPARE_MIN = 0.3
 
-/** Whether the node's event loop limits its throughput. */
+/** Whether the node's event loop or its quota is nearly used up. */
 export function isShortOfCpu(load: CpuLoad | undefined): boolean {
   return load !== undefined && load.busy >= BUSY_MAX
+}
+
+/**
+ * Whether work queues for the node's event loop. Small batches use up a quota at an eighth of the
+ * peak rate already, but the loop then still waits for events, and a higher load would only enlarge
+ * the batches. A split cannot be undone, so it needs this stronger sign.
+ */
+export function isSaturated(load: CpuLoad | undefined): boolean {
+  return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
 }
 
 /** Whether the node could take over work from one that is short of CPU. */

@@ -6,7 +6,7 @@
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { ShardMap } from '../map/shard-map.ts'
-import { hasCpuRoom, isShortOfCpu } from './cpu-load.ts'
+import { hasCpuRoom, isSaturated } from './cpu-load.ts'
 import { SPLIT_LOAD_MIN } from './load-middle.ts'
 import type { Observations } from './observations.ts'
 import { splitPoint } from './split-point.ts'
@@ -17,8 +17,13 @@ import { splitPoint } from './split-point.ts'
  */
 const SHORT_FOR_US = 60_000_000
 const RECENT_US = 3_600_000_000
-/** A gap of up to this many microseconds, such as a leader transfer, does not end a shortage. */
-const GAP_US = 15_000_000
+/**
+ * Time without a shortage is subtracted this many times. A brief gap, such as a leader transfer,
+ * thus only delays a split, whereas bursts that take two thirds of the time or less never add up.
+ */
+const RELIEF_WEIGHT = 2
+/** Nothing is known about a longer time between two rounds, so it counts as relief. */
+const ROUND_INTERVAL_US_MAX = 15_000_000
 /** A shard with less than this fraction of its leader's requests is small enough to move whole. */
 const LEADER_SHARE_MIN = 0.3
 
@@ -29,23 +34,25 @@ export interface LoadSplit {
 }
 
 export class LoadSplits {
-  /** The first and the latest time at which each node needed a split. */
-  private readonly shortages = new Map<NodeId, { since: Timestamp; latest: Timestamp }>()
+  /** How long each node has needed a split, and whether it did in the last round. */
+  private readonly shortages = new Map<NodeId, { lastedUs: number; isOngoing: boolean }>()
+  private lastRoundAt = 0
   private recent: Timestamp[] = []
 
   /** The shards that should split now: at most one for each leader. */
   due(shards: ShardMap, observations: Observations, now: Timestamp): LoadSplit[] {
     const { shortages } = this
-    for (const [node, { latest }] of shortages) if (now - latest > GAP_US) shortages.delete(node)
     this.recent = this.recent.filter((at) => now - at < RECENT_US)
     const doublings = Math.floor(this.recent.length / Math.max(1, observations.nodes.size))
+    const requiredUs = SHORT_FOR_US * 2 ** doublings
+    this.advanceTo(now, requiredUs)
     const due: LoadSplit[] = []
-    for (const [leader, led] of ledByShortNodes(observations)) {
+    for (const [leader, led] of ledBySaturatedNodes(observations)) {
       const split = usefulSplit(leader, led, shards, observations)
       if (split === undefined) continue
-      const since = shortages.get(leader)?.since ?? now
-      shortages.set(leader, { since, latest: now })
-      if (now - since >= SHORT_FOR_US * 2 ** doublings) due.push(split)
+      const lastedUs = shortages.get(leader)?.lastedUs ?? 0
+      shortages.set(leader, { lastedUs, isOngoing: true })
+      if (lastedUs >= requiredUs) due.push(split)
     }
     return due
   }
@@ -55,13 +62,25 @@ export class LoadSplits {
     if (leader !== 0) this.shortages.delete(leader)
     this.recent.push(now)
   }
+
+  /** The cap makes a long shortage, whose split was blocked, fade as fast as any other. */
+  private advanceTo(now: Timestamp, capUs: number): void {
+    const elapsedUs = now - this.lastRoundAt
+    this.lastRoundAt = now
+    for (const [node, shortage] of this.shortages) {
+      const lasts = shortage.isOngoing && elapsedUs <= ROUND_INTERVAL_US_MAX
+      const lastedUs = shortage.lastedUs + (lasts ? elapsedUs : -RELIEF_WEIGHT * elapsedUs)
+      if (lastedUs <= 0) this.shortages.delete(node)
+      else this.shortages.set(node, { lastedUs: Math.min(capUs, lastedUs), isOngoing: false })
+    }
+  }
 }
 
-function ledByShortNodes({ shards, nodes }: Observations): Map<NodeId, ShardId[]> {
+function ledBySaturatedNodes({ shards, nodes }: Observations): Map<NodeId, ShardId[]> {
   const led = new Map<NodeId, ShardId[]>()
   shards.forEach(({ leader, load }, shard) => {
     if (leader === 0 || load === 0) return
-    if (isShortOfCpu(nodes.get(leader)?.cpuLoad)) addTo(led, leader, shard)
+    if (isSaturated(nodes.get(leader)?.cpuLoad)) addTo(led, leader, shard)
   })
   return led
 }

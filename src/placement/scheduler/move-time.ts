@@ -1,21 +1,27 @@
 /** Estimates how long replica moves take, for the plans shown to administrators. */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
+import type { CpuLoad } from './cpu-load.ts'
 import { DEFAULT_OPERATOR_LIMITS } from './operator-limiter.ts'
 
 /** The seconds that the steps of a move take, apart from copying its data. */
 const STEPS_S = 0.6
 /** The CPU seconds that copying takes on each side, for a byte and for a key. */
 const CPU_S = { byte: 15e-9, key: 20e-6 }
-/** A copy gets this share of a core even if none is spare. */
+/** A copy gets this share of the node's CPU even if none is spare. */
 const CPU_SHARE_MIN = 0.15
 
 /** How fast a node can copy replicas under its present load. */
 export interface NodePace {
   /** Its limit for sending snapshots, in bytes per second; 0 = unlimited. */
   readonly snapshotRate: number
-  /** The share of a core that it could use in addition. */
-  readonly spareCpu: number
+  /** The cores that a copy can expect; see `coresForCopy`. */
+  readonly cores: number
+}
+
+/** A node without a measurement is taken to be idle. */
+export function coresForCopy(load: CpuLoad | undefined): number {
+  return Math.max(CPU_SHARE_MIN, load?.spare ?? 1) * (load?.quota ?? 1)
 }
 
 interface Move {
@@ -45,7 +51,7 @@ export function moveSeconds(
   const { snapshotsPerNode, operators } = DEFAULT_OPERATOR_LIMITS
   const shareOf = (node: number): number => (node === 0 ? Math.max(1, nodes) : 1)
   const cpuSeconds = ({ bytes, keys }: Move, node: NodeId | 0): number =>
-    (bytes * CPU_S.byte + keys * CPU_S.key) / Math.max(CPU_SHARE_MIN, paceOf(node).spareCpu)
+    (bytes * CPU_S.byte + keys * CPU_S.key) / paceOf(node).cores
   const receiving = (move: Move): number => cpuSeconds(move, move.to)
   const sending = (move: Move): number => {
     const { snapshotRate } = paceOf(move.sender)

@@ -19,7 +19,7 @@ import {
   type Observations,
   type ShardReport,
 } from '../../placement/scheduler/observations.ts'
-import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
+import { isSaturated, isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
@@ -165,7 +165,7 @@ export class SchedulingLoop {
   ): string {
     const reported = [...nodes].map(
       ([node, { disk, shouldNotLead, cpuLoad }]) =>
-        `${node} ${disk} ${shouldNotLead} ${isShortOfCpu(cpuLoad)}`,
+        `${node} ${disk} ${shouldNotLead} ${isShortOfCpu(cpuLoad)} ${isSaturated(cpuLoad)}`,
     )
     return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }

@@ -59,7 +59,8 @@ export function cpuLoadBetween(from: CpuSample, to: CpuSample): CpuLoad {
   const groupMs = from.quota?.group === quota.group ? quota.usedMs - from.quota.usedMs : NaN
   const usedMs = Number.isNaN(groupMs) ? to.processMs - from.processMs : groupMs
   const busy = clamp(Math.max(loopBusy, shareOf(usedMs) / quota.cores))
-  return { busy, spare: 1 - busy }
+  const load = { busy, spare: 1 - busy, eventLoop: clamp(loopBusy) }
+  return quota.cores < 1 ? { ...load, quota: quota.cores } : load
 }
 
 function clamp(share: number): number {

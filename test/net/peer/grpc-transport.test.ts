@@ -117,7 +117,7 @@ const HEARTBEAT: StatusReport = {
   diskReserveBytes: 5,
   memoryLimitBytes: 6,
   mapVersion: 7,
-  cpuLoad: { busy: 0.75, spare: 0 },
+  cpuLoad: { busy: 0.75, spare: 0, quota: 0.5, eventLoop: 0.25 },
   snapshotRate: 2 ** 33,
   healthFlags: { stopping: true, diskFull: false, diskStalled: true, resting: false },
   alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
@@ -705,13 +705,12 @@ describe('grpc transport', () => {
 
     it('is dialed for requests and calls, and again after they were closed as idle', async () => {
       const { one, two, sockets, pass } = await distant()
-      const idleBytes = one.transport.connectionBytes
       for (let round = 0; round < 2; round++) {
-        assert.equal(sockets.size, 1)
+        assert.deepEqual([sockets.size, one.transport.dialedCount], [1, 1])
         assert.equal((await ask(one, two)).kind, 'reply')
         await one.transport.call(two.id, 'reports')
         pass()
-        assert.deepEqual([sockets.size, one.transport.connectionBytes], [3, 3 * idleBytes])
+        assert.deepEqual([sockets.size, one.transport.dialedCount], [3, 3])
         pass()
         await until(() => sockets.size === 1)
       }

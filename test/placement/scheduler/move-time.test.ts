@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict'
-import { moveSeconds, type NodePace } from '../../../src/placement/scheduler/move-time.ts'
+import {
+  coresForCopy,
+  moveSeconds,
+  type NodePace,
+} from '../../../src/placement/scheduler/move-time.ts'
 
 const MIB = 2 ** 20
 
@@ -7,7 +11,7 @@ describe('the estimated duration of moves', () => {
   let shard = 0
   const moves = (count: number, sender: number, to: number, bytes: number, keys = 0) =>
     Array.from({ length: count }, () => ({ shard: ++shard, sender, to, bytes, keys }))
-  const slow = (): NodePace => ({ snapshotRate: MIB, spareCpu: 1 })
+  const slow = (): NodePace => ({ snapshotRate: MIB, cores: 1 })
 
   it('grows with the number and size of the moves per sending node', () => {
     assert.equal(moveSeconds([], 3, slow), 0)
@@ -40,11 +44,19 @@ describe('the estimated duration of moves', () => {
   it('follows the spare CPU of the busier side, where that is the limit', () => {
     const withBusy = (busy: number) =>
       moveSeconds(moves(1, 1, 4, 0, 1e7), 3, (node) => {
-        return { snapshotRate: 0, spareCpu: node === busy ? 0.25 : 1 }
+        return { snapshotRate: 0, cores: node === busy ? 0.25 : 1 }
       })
     const idle = withBusy(2)
     assert.ok(idle > 10)
     for (const busy of [1, 4]) assert.equal(Math.round(withBusy(busy) / idle), 4)
+  })
+
+  it('expects a share of the CPU quota, on an idle node and on a busy one', () => {
+    assert.equal(coresForCopy(undefined), 1)
+    for (const spare of [1, 0]) {
+      const load = { busy: 1 - spare, spare }
+      assert.equal(coresForCopy(load) / coresForCopy({ ...load, quota: 0.25 }), 4)
+    }
   })
 
   it('adds the rounds of splits', () => {

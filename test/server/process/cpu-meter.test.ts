@@ -4,13 +4,17 @@ import { cpuLoadBetween, sampleCpu } from '../../../src/server/process/cpu-meter
 
 type Files = Record<string, string>
 
-/** Classifies a second with this event loop utilization and process CPU time, in cores. */
-function verdict(loopBusy: number, cores: number, before: Files, after = before): string {
+/** The load of a second with this event loop utilization and process CPU time, in cores. */
+function loadOf(loopBusy: number, cores: number, before: Files, after = before) {
   const sample = (files: Files) => sampleCpu((path) => files[path] ?? '')
-  const load = cpuLoadBetween(
+  return cpuLoadBetween(
     { ...sample(before), atMs: 0, loopIdleMs: 0, processMs: 0 },
     { ...sample(after), atMs: 1000, loopIdleMs: 1000 * (1 - loopBusy), processMs: 1000 * cores },
   )
+}
+
+function verdict(...second: Parameters<typeof loadOf>): string {
+  const load = loadOf(...second)
   if (isShortOfCpu(load)) return 'short'
   return hasCpuRoom(load) ? 'room' : 'neither'
 }
@@ -49,6 +53,12 @@ describe('CPU meter', () => {
     }
     assert.equal(verdict(0.6, 0.39, files), 'short')
     assert.equal(verdict(0.3, 0.2, files), 'room')
+    assert.deepEqual(loadOf(0.25, 0.2, files), {
+      busy: 0.5,
+      spare: 0.5,
+      eventLoop: 0.25,
+      quota: 0.4,
+    })
   })
 
   it('counts all processes under the lowest cgroup v2 quota of its ancestors', () => {
@@ -61,6 +71,7 @@ describe('CPU meter', () => {
     })
     assert.equal(verdict(0.3, 0.3, used(5e6), used(6.9e6)), 'short')
     assert.equal(verdict(0.3, 0.3, used(5e6), used(6e6)), 'room')
+    assert.equal(loadOf(0.3, 0.3, used(5e6), used(6e6)).quota, undefined)
     // The process has just been moved into the cgroup.
     assert.equal(verdict(0.3, 0.3, {}, used(6.9e6)), 'room')
   })

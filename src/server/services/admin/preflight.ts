@@ -6,7 +6,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import type { NodeId, ShardId } from '../../../base/ids.ts'
 import type { ClusterReports } from '../../../net/peer/transport.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { moveSeconds, type NodePace } from '../../../placement/scheduler/move-time.ts'
+import { coresForCopy, moveSeconds, type NodePace } from '../../../placement/scheduler/move-time.ts'
 import {
   brokenReplicas,
   copyBytesOf,
@@ -69,11 +69,11 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
 function pacesOf({ nodes }: ClusterReports, ownRate: number): PlanningInput['paceOf'] {
   const paces = new Map<number, NodePace>(
     nodes.map(({ node, snapshotRate = ownRate, cpuLoad }) => {
-      return [node, { snapshotRate, spareCpu: cpuLoad?.spare ?? 1 }]
+      return [node, { snapshotRate, cores: coresForCopy(cpuLoad) }]
     }),
   )
-  const bySpareCpu = [...paces.values()].sort((a, b) => a.spareCpu - b.spareCpu)
-  const typical = bySpareCpu[paces.size >> 1] ?? { snapshotRate: ownRate, spareCpu: 1 }
+  const byCores = [...paces.values()].sort((a, b) => a.cores - b.cores)
+  const typical = byCores[paces.size >> 1] ?? { snapshotRate: ownRate, cores: 1 }
   return (node) => paces.get(node) ?? typical
 }
 
