@@ -8,6 +8,7 @@ import type { CommandVisitor } from '../../../shard/commands/definition.ts'
 import { definitionOf } from '../../../shard/commands/index.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { Read } from '../../../shard/messages/request.ts'
+import { tokenCount } from '../../../shard/token-ranges.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import type { HotKeys } from './hot-keys.ts'
 
@@ -77,6 +78,8 @@ export class LoadMeter {
   read(read: Read): void {
     if (++this.count < this.nextSampleAt) return
     this.sample(firstKeysOf(read))
+    const partition = partitionTokenOf(read)
+    if (partition !== undefined) this.sampleToken(partition)
   }
 
   lockWait(ref: KeyRef): void {
@@ -95,15 +98,26 @@ export class LoadMeter {
     for (const ref of refs) hotKeys.countsOf(this.shard, ref).requests += count - this.sampledAt
     this.sampledAt = count
     this.nextSampleAt = count + hotKeys.nextInterval()
-    if (refs.length > 0) this.sampleToken(refs[0]!)
+    if (refs.length > 0) this.sampleKey(refs[0]!)
   }
 
-  private sampleToken({ keyspace, key }: KeyRef): void {
+  private sampleKey({ keyspace, key }: KeyRef): void {
     const rules = this.settings().keyspaces.get(keyspace)
-    if (rules === undefined) return
-    this.samples.push(tokenOf(keyspace, key, rules.partition))
+    if (rules !== undefined) this.sampleToken(tokenOf(keyspace, key, rules.partition))
+  }
+
+  private sampleToken(token: number): void {
+    this.samples.push(token)
     if (this.samples.length > SAMPLES_MAX) this.samples.shift()
   }
+}
+
+/** The token of a scan or query of one partition. A split would not divide any other. */
+function partitionTokenOf(read: Read): number | undefined {
+  if (read.kind === 'scan') return read.token
+  return read.kind === 'ordered' && tokenCount(read.ranges) === 1
+    ? read.ranges[0]!.start
+    : undefined
 }
 
 function firstKeysOf(read: Read): KeyRef[] {

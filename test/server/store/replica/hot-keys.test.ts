@@ -42,3 +42,14 @@ describe('hot key sampling', () => {
     }
   })
 })
+
+describe('the sampled tokens of a shard', () => {
+  it('include scans and queries of one partition, so that their load can be split', () => {
+    const meter = new LoadMeter(shardId(1), () => SETTINGS, new HotKeys())
+    meter.read({ kind: 'scan', token: 0 })
+    meter.read({ kind: 'scan', token: undefined })
+    meter.read({ kind: 'ordered', ranges: [{ start: 7, end: 8 }] })
+    meter.read({ kind: 'ordered', ranges: [{ start: 9, end: 900 }] })
+    assert.deepEqual(meter.samples, [0, 7])
+  })
+})
