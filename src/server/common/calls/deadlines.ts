@@ -4,6 +4,7 @@
  * An item that completes before its deadline is removed. A deadline fires up to one bucket late,
  * which the safety margin of response deadlines allows for. No timer runs while the queue is empty.
  */
+import { partitionPoint } from '../../../base/binary-search.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
 
 const BUCKET_MS = 4
@@ -83,15 +84,10 @@ export class Deadlines<Item extends Expiring> {
   /** A binary search: a short timeout among long ones is thousands of buckets from the end. */
   private insert(bucket: number): void {
     const { order } = this
-    let high = order.length
     // Most deadlines use the same timeout, and so belong at the end.
-    let low = bucket > (order[high - 1] ?? 0) ? high : 0
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (order[middle]! > bucket) high = middle
-      else low = middle + 1
-    }
-    order.splice(low, 0, bucket)
+    const isLast = bucket > (order.at(-1) ?? 0)
+    const index = isLast ? order.length : partitionPoint(order.length, (at) => order[at]! <= bucket)
+    order.splice(index, 0, bucket)
   }
 
   private setTimer(bucket: number): void {
