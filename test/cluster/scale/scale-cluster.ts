@@ -4,6 +4,7 @@ import type { NodeId, ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { severalShardsEach } from '../../../src/config/initial-shards.ts'
 import type { ClusterView } from '../../../src/placement/map/cluster-view.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 import { Traffic, type Rates } from './traffic.ts'
@@ -76,6 +77,14 @@ export class ScaleCluster {
       await node.start()
     })
     await time.waitFor(Promise.all(starts), 'the start', SETTLES_WITHIN_MS)
+  }
+
+  /** Makes the node lead one of its shards, as an administrator would. */
+  async giveShardTo({ id, node }: RigNode): Promise<void> {
+    const [replica] = node.store.replicas()
+    await this.wait(
+      new RigAdmin(this.rig).call('TransferLeader', { shard: replica!.shard, to: id }),
+    )
   }
 
   /** A power failure. No connection is reset, so only timeouts reveal it. */

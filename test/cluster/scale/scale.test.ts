@@ -18,7 +18,9 @@ describe(`a cluster of ${NODES} nodes`, () => {
       [],
     )
     assert(outcome.acknowledged > 50 * NODES, `only ${outcome.acknowledged} writes`)
-    assert(outcome.outageMs.node > 500, 'the lost node led no shard')
+    for (const [lost, ms] of Object.entries(outcome.outageMs)) {
+      assert(ms > 500, `the lost ${lost} led no shard`)
+    }
     assert(costs.idle.mean < 350, `an idle node sends ${costs.idle.mean} packets a second`)
   }).timeout(900_000)
 })

@@ -101,8 +101,9 @@ export class Scenario {
     const { cluster, ledger } = this
     const { rig } = cluster
     const stopLoad = this.openLoop()
-    await rig.time.pass(QUIET_MS)
     const leader = cluster.placementLeader!
+    await cluster.giveShardTo(leader)
+    await rig.time.pass(QUIET_MS)
     const zone = rig.all.filter((node) => cluster.zoneOf(node) === cluster.zoneOf(leader))
     const { placementNodes } = cluster.view
     const ledBy = ({ node }: RigNode): number =>

@@ -28,3 +28,14 @@ describe('the peers per node in the output of kvctl rebalance', () => {
     }
   })
 })
+
+describe('the splits in the output of kvctl rebalance', () => {
+  it('are grouped by the number of parts', () => {
+    const splits = [10, 1, 1, 1, 9].map((shard, token) => ({ shard, token }))
+    const lines = printed({ splits, moves: [{ shard: 1, from: 1, to: 4 }] })
+    assert.deepEqual(
+      lines.filter((line) => String(line).startsWith('split')),
+      ['split each of the shards 9, 10 into 2 parts', 'split shard 1 into 4 parts'],
+    )
+  })
+})
