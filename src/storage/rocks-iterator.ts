@@ -35,8 +35,11 @@ export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]>
       failure = error
     })
     // Closing takes another trip, and reports nothing about the rows. The binding keeps the
-    // snapshot and the database open for it.
-    iterator.on('end', () => resolve(rows))
+    // snapshot and the database open for it. Meanwhile the listeners must not keep the rows alive.
+    iterator.on('end', () => {
+      iterator.removeAllListeners()
+      resolve(rows)
+    })
     iterator.on('close', () => {
       if (failure === undefined) resolve(rows)
       else reject(failure)

@@ -19,6 +19,7 @@ declare module 'rocksdb-native' {
     on(event: 'data', listener: (row: { key: Buffer; value: Buffer }) => void): this
     on(event: 'error', listener: (error: Error) => void): this
     on(event: 'end' | 'close', listener: () => void): this
+    removeAllListeners(): this
     destroy(): void
   }
 

@@ -3,7 +3,7 @@
  * for a few seconds has almost no headroom, and the next burst of load causes several full
  * collections per second.
  *
- * V8 reads the growth flag on each use, so it can be set at run time.
+ * V8 reads these flags on each use, so they can be set at run time.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import type { Scheduler } from '../../base/clock.ts'
@@ -36,6 +36,9 @@ export function fitToHeap(config: Config, log: NodeLog): Config {
 
 /** Periodically adjusts the heap growth factor, until the process exits. */
 export function startHeapTuning(scheduler: Scheduler, memoryBytes: number): void {
+  // While requests queue, V8 concludes that their objects live long, and from then on allocates
+  // them in the old generation. There they keep rows and buffers alive until a full collection.
+  setFlagsFromString('--no-allocation-site-pretenuring')
   updateHeapGrowth(memoryBytes)
   scheduler.every(CHECK_INTERVAL_MS, () => updateHeapGrowth(memoryBytes))
 }

@@ -16,6 +16,9 @@
  * A shard may split while it is being read. Ranges only shrink, so a reply covers at least the
  * range that the _current_ map assigns to the shard at the sub-scan's first token. Rows beyond that
  * range are discarded, and a new sub-scan reads the remainder.
+ *
+ * References to rows are dropped as soon as possible. A request that has queued is in V8's old
+ * generation, and would keep its rows alive until a full collection, long after its response.
  */
 import { partitionPoint } from '../../../base/binary-search.ts'
 import { RingKvError } from '../../../base/errors.ts'
@@ -173,6 +176,7 @@ export class ScanCoordinator {
       this.subScans.shift()
       if (subScan.result instanceof RingKvError) this.reads.fail(subScan.result)
       else this.mergePage(subScan, subScan.result)
+      subScan.result = undefined
       if (this.reads.isFinished as boolean) return
       if (this.window < WINDOW_MAX) this.window++
     }
@@ -273,6 +277,7 @@ export class ScanCoordinator {
       reverse,
       keyOrder: cursorScope !== undefined,
     }
+    this.rows.length = 0
     this.reads.respond({ scan })
   }
 
