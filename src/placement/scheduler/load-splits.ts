@@ -29,7 +29,7 @@ const LEADER_SHARE_MIN = 0.3
 
 export interface LoadSplit {
   readonly shard: ShardId
-  /** Undefined if a single token has nearly all requests. */
+  /** Undefined if a split would not help; see `loadMiddle`. */
   readonly token: number | undefined
 }
 

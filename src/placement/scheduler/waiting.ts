@@ -25,7 +25,7 @@ export type WaitingCode =
   | 'PAUSED'
   /** The last attempt failed and the shard is backing off. Detail: the error. */
   | 'FAILED'
-  /** A single token has all the load, so a split would not help. */
+  /** A split would not help: one token has all the load, or transactions span both halves. */
   | 'HOT_TOKEN'
 
 export interface Waiting {

@@ -317,7 +317,7 @@ describe('the placement scheduler', () => {
 
   it('splits shards that are too large or whose leader has been short of CPU for a minute', () => {
     const machine = cluster(3)
-    const middle = loadMiddle([10, 20, 30, 40])
+    const middle = loadMiddle([[10], [20], [30], [40]])
     const shards = new Map([
       [shardId(1), reportOf({ bytes: 2 ** 30, byteMiddle: middle })],
       [shardId(2), reportOf({ load: 1e6 })],
@@ -423,9 +423,9 @@ describe('a plan id', () => {
 
 describe('the load-based split point', () => {
   it('divides the requests evenly, and is undefined if one token has them all', () => {
-    assert.equal(loadMiddle([5, 1, 9, 7]), 7)
+    assert.equal(loadMiddle([[5], [1], [9], [7]]), 7)
     assert.equal(loadMiddle([]), undefined)
-    assert.equal(loadMiddle([4, 4, 4, 4]), undefined)
-    assert.equal(loadMiddle([1, 4, 4, 4, 4, 4, 4, 4, 4]), undefined)
+    assert.equal(loadMiddle([[4], [4], [4], [4]]), undefined)
+    assert.equal(loadMiddle([[1], [4], [4], [4], [4], [4], [4], [4], [4]]), undefined)
   })
 })

@@ -14,9 +14,7 @@ const STEP = 1.25
 export interface ShardLoad {
   /** Requests per second, rounded. */
   readonly load: number
-  /**
-   * The token below which half of the requests fall; 0 = unknown, or nearly all go to one token.
-   */
+  /** The token below which half of the requests fall; 0 = unknown, or a split would not help. */
   readonly loadMiddle: number
 }
 

@@ -4,6 +4,7 @@
  */
 import type { KeyRef, ShardId } from '../../../base/ids.ts'
 import { tokenOf } from '../../../base/token.ts'
+import type { LoadSample } from '../../../placement/scheduler/load-middle.ts'
 import type { CommandVisitor } from '../../../shard/commands/definition.ts'
 import { definitionOf } from '../../../shard/commands/index.ts'
 import type { Command } from '../../../shard/messages/command.ts'
@@ -54,7 +55,7 @@ export class LoadMeter {
   lockWaits = 0
   conflicts = 0
   /** Tokens of the sampled requests, oldest first. */
-  readonly samples: number[] = []
+  readonly samples: LoadSample[] = []
   private readonly shard: ShardId
   private readonly settings: () => ShardSettings
   private readonly hotKeys: HotKeys
@@ -72,14 +73,15 @@ export class LoadMeter {
     if (++this.count < this.nextSampleAt) return
     const visitor = new FirstKeys()
     definitionOf(command).visit(command, visitor)
-    this.sample(visitor.found)
+    const { found } = visitor
+    this.sample(found, this.tokensOf(command.kind === 'transact' ? found : found.slice(0, 1)))
   }
 
   read(read: Read): void {
     if (++this.count < this.nextSampleAt) return
-    this.sample(firstKeysOf(read))
+    const refs = firstKeysOf(read)
     const partition = partitionTokenOf(read)
-    if (partition !== undefined) this.sampleToken(partition)
+    this.sample(refs, partition === undefined ? this.tokensOf(refs.slice(0, 1)) : [partition])
   }
 
   lockWait(ref: KeyRef): void {
@@ -93,22 +95,21 @@ export class LoadMeter {
   }
 
   /** The sample stands for all requests since the previous one. */
-  private sample(refs: readonly KeyRef[]): void {
+  private sample(refs: readonly KeyRef[], tokens: LoadSample): void {
     const { count, hotKeys } = this
     for (const ref of refs) hotKeys.countsOf(this.shard, ref).requests += count - this.sampledAt
     this.sampledAt = count
     this.nextSampleAt = count + hotKeys.nextInterval()
-    if (refs.length > 0) this.sampleKey(refs[0]!)
-  }
-
-  private sampleKey({ keyspace, key }: KeyRef): void {
-    const rules = this.settings().keyspaces.get(keyspace)
-    if (rules !== undefined) this.sampleToken(tokenOf(keyspace, key, rules.partition))
-  }
-
-  private sampleToken(token: number): void {
-    this.samples.push(token)
+    if (tokens.length === 0) return
+    this.samples.push(tokens)
     if (this.samples.length > SAMPLES_MAX) this.samples.shift()
+  }
+
+  private tokensOf(refs: readonly KeyRef[]): number[] {
+    return refs.flatMap(({ keyspace, key }) => {
+      const rules = this.settings().keyspaces.get(keyspace)
+      return rules === undefined ? [] : tokenOf(keyspace, key, rules.partition)
+    })
   }
 }
 

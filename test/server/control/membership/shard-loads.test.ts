@@ -7,7 +7,7 @@ import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 describe('the load of a shard', () => {
   let nowMs: number
   let loads: ShardLoads
-  let meter: { count: number; samples: number[] }
+  let meter: { count: number; samples: number[][] }
 
   beforeEach(() => {
     nowMs = 0
@@ -42,9 +42,9 @@ describe('the load of a shard', () => {
 
   it('includes a split token when it is high enough', () => {
     measure(0)
-    meter.samples = [1, 2, 3, 4]
+    meter.samples = [[1], [2], [3], [4]]
     assert.equal(measure(2000).loadMiddle, 3)
-    meter.samples = [7, 7, 7, 7]
+    meter.samples = [[7], [7], [7], [7]]
     assert.equal(measure(2000).loadMiddle, 0)
   })
 
@@ -55,7 +55,7 @@ describe('the load of a shard', () => {
     for (let i = 0; i < 100; i++) await cluster.waitFor(client.get(`key${i}`))
     const { replica } = cluster.leader(cluster.shards[0]!)
     assert.ok(replica.load.count >= 200)
-    assert.ok(new Set(replica.load.samples).size > 3)
+    assert.ok(new Set(replica.load.samples.flat()).size > 3)
     cluster.assertHealthy()
   })
 })
