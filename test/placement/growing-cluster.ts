@@ -56,6 +56,7 @@ export class GrowingCluster {
   copied = 0
   /** Requests per second of a shard. */
   loadOf: (shard: ShardId) => number = () => 0
+  hasLoadMiddle = true
   cpuOf: (node: NodeId) => CpuLoad | undefined = () => undefined
   diskOf: (node: NodeId) => 'good' | 'full' = () => 'good'
   private readonly labels: NonNullable<GrowingOptions['labels']>
@@ -257,7 +258,8 @@ export class GrowingCluster {
       const leader = this.leaders.get(shard) ?? shards.nodeAt(slot, 0)
       this.leaders.set(shard, leader)
       const [bytes, load] = [(this.bytes * width) / TOKEN_END, this.loadOf(shard)]
-      reports.set(shard, { leader, bytes, load, byteMiddle: middle, loadMiddle: middle })
+      const loadMiddle = this.hasLoadMiddle ? middle : undefined
+      reports.set(shard, { leader, bytes, load, byteMiddle: middle, loadMiddle })
     }
     const nodes = new Map(
       this.nodes.map(({ id }) => {

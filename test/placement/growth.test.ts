@@ -240,6 +240,17 @@ describe('a cluster under load', () => {
     })
   }
 
+  it('counts only the time in which a split would have helped', () => {
+    const cluster = loaded(3, (node) => (node === cluster.leaderOf(1) ? SHORT : IDLE))
+    cluster.hasLoadMiddle = false
+    cluster.run(120)
+    cluster.hasLoadMiddle = true
+    cluster.run(50)
+    assert.equal(cluster.measure().shards, 1)
+    cluster.run(20)
+    assert.equal(cluster.measure().shards, 2)
+  })
+
   it('splits although the shortage has a brief gap', () => {
     assert.equal(shardsAfterBursts(2, 45, 5), 2)
   })

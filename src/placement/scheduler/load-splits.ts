@@ -33,9 +33,16 @@ export interface LoadSplit {
   readonly token: number | undefined
 }
 
+interface Shortage {
+  lastedUs: number
+  /** Whether the last round saw it. */
+  isOngoing: boolean
+  /** Whether a split would help. A change starts a new shortage, so no single sample decides. */
+  readonly hasToken: boolean
+}
+
 export class LoadSplits {
-  /** How long each node has needed a split, and whether it did in the last round. */
-  private readonly shortages = new Map<NodeId, { lastedUs: number; isOngoing: boolean }>()
+  private readonly shortages = new Map<NodeId, Shortage>()
   private lastRoundAt = 0
   private recent: Timestamp[] = []
 
@@ -50,8 +57,9 @@ export class LoadSplits {
     for (const [leader, led] of ledBySaturatedNodes(observations)) {
       const split = usefulSplit(leader, led, shards, observations)
       if (split === undefined) continue
-      const lastedUs = shortages.get(leader)?.lastedUs ?? 0
-      shortages.set(leader, { lastedUs, isOngoing: true })
+      const [known, hasToken] = [shortages.get(leader), split.token !== undefined]
+      const lastedUs = known?.hasToken === hasToken ? known.lastedUs : 0
+      shortages.set(leader, { lastedUs, isOngoing: true, hasToken })
       if (lastedUs >= requiredUs) due.push(split)
     }
     return due
@@ -69,9 +77,10 @@ export class LoadSplits {
     this.lastRoundAt = now
     for (const [node, shortage] of this.shortages) {
       const lasts = shortage.isOngoing && elapsedUs <= ROUND_INTERVAL_US_MAX
-      const lastedUs = shortage.lastedUs + (lasts ? elapsedUs : -RELIEF_WEIGHT * elapsedUs)
-      if (lastedUs <= 0) this.shortages.delete(node)
-      else this.shortages.set(node, { lastedUs: Math.min(capUs, lastedUs), isOngoing: false })
+      const changeUs = lasts ? elapsedUs : -RELIEF_WEIGHT * elapsedUs
+      shortage.lastedUs = Math.min(capUs, shortage.lastedUs + changeUs)
+      shortage.isOngoing = false
+      if (shortage.lastedUs <= 0) this.shortages.delete(node)
     }
   }
 }
