@@ -9,6 +9,8 @@ import { rowBytes, type Row, type ScanRange } from './engine.ts'
  */
 const ROWS_PER_SCAN_BATCH = 32
 
+const ignore = (): void => undefined
+
 export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
   const { limit = Number.POSITIVE_INFINITY, maxBytes = Number.POSITIVE_INFINITY } = range
   return new Promise((resolve, reject) => {
@@ -37,7 +39,7 @@ export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]>
     // Closing takes another trip, and reports nothing about the rows. The binding keeps the
     // snapshot and the database open for it. Meanwhile the listeners must not keep the rows alive.
     iterator.on('end', () => {
-      iterator.removeAllListeners()
+      iterator.removeAllListeners().on('error', ignore)
       resolve(rows)
     })
     iterator.on('close', () => {
