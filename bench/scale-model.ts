@@ -31,7 +31,7 @@ const KINDS = ['new', 'grown']
 const flags = parseFlags('scale-model', {
   nodes: [[6, 12], 'sizes to compare with three nodes, ascending'],
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
-  rounds: [5, 'samples of each workload'],
+  rounds: [10, 'samples of each workload'],
   seconds: [10, 'duration of each sample'],
   warmUp: [6, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
   publish: [false, 'write the table into docs/performance.md'],

@@ -13,7 +13,7 @@ export function growthTargets(): Target[] {
       [`${what}: replicas per node, max`, measured.replicas, '≤', replicas],
       [`${what}: bytes per node, max / mean`, measured.bytesOverMean, '≤', 1.15],
       [`${what}: peers per node`, measured.peers, '≤', peers],
-      [`${what}: shards led per node, min`, cluster.fewestLed(), '≥', 1],
+      [`${what}: shards led per node with spreadLeaders, min`, cluster.fewestLed(), '≥', 1],
     )
   }
   const fresh = new GrowingCluster({ nodes: 48, labels: threeHosts })
