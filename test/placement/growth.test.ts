@@ -208,14 +208,19 @@ describe('a cluster under load', () => {
     }
   })
 
-  it('splits under a used-up quota only if the event loop is saturated too', () => {
-    const shards = [0.7, 0.95].map((eventLoop) => {
+  it('splits under a used-up quota only for reads, or if the event loop is saturated too', () => {
+    const shards = [
+      [0.7, 0.35],
+      [0.95, 0.35],
+      [0.7, 0.05],
+    ].map(([eventLoop, busy]) => {
+      const follower = { busy, spare: 1 - busy }
       const load = { busy: 1, spare: 0, quota: 0.4, eventLoop }
-      const cluster = loaded(3, (node) => (node === cluster.leaderOf(1) ? load : IDLE))
+      const cluster = loaded(3, (node) => (node === cluster.leaderOf(1) ? load : follower))
       cluster.run(70)
       return cluster.measure().shards
     })
-    assert.deepEqual(shards, [1, 2])
+    assert.deepEqual(shards, [1, 2, 2])
   })
 
   function shardsAfterBursts(bursts: number, seconds: number, gapSeconds: number): number {

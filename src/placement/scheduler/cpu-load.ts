@@ -19,6 +19,8 @@ export interface CpuLoad {
 const BUSY_MAX = 0.85
 /** A follower of a leader that is saturated with writes is about half as busy as that leader. */
 const SPARE_MIN = 0.3
+/** A follower is below this only if its busy leader serves nearly nothing but reads. */
+const IDLE_MAX = 0.2
 
 /** Whether the node's event loop or its quota is nearly used up. */
 export function isShortOfCpu(load: CpuLoad | undefined): boolean {
@@ -26,12 +28,16 @@ export function isShortOfCpu(load: CpuLoad | undefined): boolean {
 }
 
 /**
- * Whether work queues for the node's event loop. Small batches use up a quota at an eighth of the
- * peak rate already, but the loop then still waits for events, and a higher load would only enlarge
- * the batches. A split cannot be undone, so it needs this stronger sign.
+ * Whether work queues for the node's event loop. Writes in small batches use up a quota at an
+ * eighth of their peak rate already, but the loop then still waits for events, and a higher load
+ * would only enlarge the batches.
  */
 export function isSaturated(load: CpuLoad | undefined): boolean {
   return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
+}
+
+export function isNearlyIdle(load: CpuLoad | undefined): boolean {
+  return load !== undefined && load.busy <= IDLE_MAX
 }
 
 /** Whether the node could take over work from one that is short of CPU. */

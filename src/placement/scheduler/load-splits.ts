@@ -6,7 +6,7 @@
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
 import type { ShardMap } from '../map/shard-map.ts'
-import { hasCpuRoom, isSaturated } from './cpu-load.ts'
+import { hasCpuRoom, isNearlyIdle, isSaturated, isShortOfCpu } from './cpu-load.ts'
 import { SPLIT_LOAD_MIN } from './load-middle.ts'
 import type { Observations } from './observations.ts'
 import { splitPoint } from './split-point.ts'
@@ -54,7 +54,7 @@ export class LoadSplits {
     const requiredUs = SHORT_FOR_US * 2 ** doublings
     this.advanceTo(now, requiredUs)
     const due: LoadSplit[] = []
-    for (const [leader, led] of ledBySaturatedNodes(observations)) {
+    for (const [leader, led] of ledByShortNodes(observations)) {
       const split = usefulSplit(leader, led, shards, observations)
       if (split === undefined) continue
       const [known, hasToken] = [shortages.get(leader), split.token !== undefined]
@@ -85,11 +85,11 @@ export class LoadSplits {
   }
 }
 
-function ledBySaturatedNodes({ shards, nodes }: Observations): Map<NodeId, ShardId[]> {
+function ledByShortNodes({ shards, nodes }: Observations): Map<NodeId, ShardId[]> {
   const led = new Map<NodeId, ShardId[]>()
   shards.forEach(({ leader, load }, shard) => {
     if (leader === 0 || load === 0) return
-    if (isSaturated(nodes.get(leader)?.cpuLoad)) addTo(led, leader, shard)
+    if (isShortOfCpu(nodes.get(leader)?.cpuLoad)) addTo(led, leader, shard)
   })
   return led
 }
@@ -113,6 +113,9 @@ function usefulSplit(
     return !report.shouldNotLead && hasCpuRoom(report.cpuLoad)
   })
   if (takers.length === 0) return undefined
+  // Reads gain in full from another leader. Writes gain little, and a split cannot be undone.
+  const isMostlyReads = takers.some(({ node }) => isNearlyIdle(nodes.get(node)?.cpuLoad))
+  if (!isMostlyReads && !isSaturated(nodes.get(leader)?.cpuLoad)) return undefined
   const { loadMiddle } = reports.get(shard)!
   const token = loadMiddle && splitPoint(descriptor.range, loadMiddle, takers.length + 1)
   return { shard, token }
