@@ -117,9 +117,12 @@ export class GrowingCluster {
 
   /** Replaces every tenth node, `step` at a time: they fail, are repaired, and new ones join. */
   replaceTenth(step: number): void {
-    const chosen = this.nodes.filter((_, index) => index % 10 === 3)
-    for (let from = 0; from < chosen.length; from += step) {
-      const lost = chosen.slice(from, from + step)
+    let chosen = this.nodes.filter((_, index) => index % 10 === 3)
+    while (chosen.length > 0) {
+      // Nodes of different zones could be a shard's majority.
+      const { zone } = chosen[0]!.labels
+      const lost = chosen.filter(({ labels }) => labels['zone'] === zone).slice(0, step)
+      chosen = chosen.filter((node) => !lost.includes(node))
       this.change({ nodes: lost.map((node) => ({ ...node, liveness: 'down' })) })
       this.settle()
       const first = this.view.nodes().length
