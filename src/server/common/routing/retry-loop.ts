@@ -59,6 +59,7 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { withCurrentRules } from '../cluster/stored-rules.ts'
 import { acquire } from '../memory/acquire.ts'
+import { GUESS_TIMEOUT_MS, type GuessCount, type Guesses } from './guesses.ts'
 import type { LocalShards } from './local-shards.ts'
 import type { OverduePeers } from './overdue-peers.ts'
 import type { RoutedRequest } from './routed-request.ts'
@@ -73,15 +74,10 @@ const BACKOFF_MIN_MS = 25
 const BACKOFF_MAX_MS = 200
 /**
  * If more requests of one class search for the same leader, their backoff grows so that together
- * they retry at the rate of this many.
+ * they retry at the rate of this many. It also limits the unanswered guesses for one shard.
  */
 const SEARCHERS_AT_FULL_RATE = 8
 const CONTENDED_BACKOFF_MAX_MS = 2_000
-/**
- * Timeout for a node that is not known to be the leader, in milliseconds. Its process may be
- * paused, and no event would report that.
- */
-const GUESS_TIMEOUT_MS = 250
 
 export interface RoutingOptions {
   readonly clock: Clock
@@ -102,6 +98,7 @@ export interface Routing {
   readonly options: RoutingOptions
   readonly waiting: WaitingRequests
   readonly overdue: OverduePeers
+  readonly guesses: Guesses
   /** The leader with the highest term known to this node; undefined = none. */
   leaderOf(shard: ShardId): KnownLeader | undefined
   /** Records that a response named `node` as the leader. */
@@ -327,19 +324,32 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     // The local replica was elected and is about to serve. Other nodes are tried only if that takes
     // too long.
     if (leader === self && this.rounds === 0) return undefined
-    if (leader === undefined && this.leavesSearchToOthers()) return undefined
+    const guesses = this.guessesFor(leader)
+    if (guesses !== undefined && this.leavesSearchToOthers(guesses)) return undefined
+    // Concurrent guesses go to different replicas, or a dead one could get them all.
+    const offset = guesses?.unanswered ?? 0
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
     for (let tries = 0; tries < count; tries++) {
-      const node = shards.nodeAt(slot, this.nextReplica++ % count)
+      const node = shards.nodeAt(slot, (offset + this.nextReplica++) % count)
       if (node !== leader && this.canTry(node)) return node
     }
     return canTryLeader ? leader : undefined
   }
 
+  /**
+   * The count to which a forward belongs if it is a guess. It is one also while this node is the
+   * elected leader but does not serve yet: the other node would only relay the request back.
+   */
+  private guessesFor(leader: NodeId | undefined): GuessCount | undefined {
+    const isKnown = leader !== undefined && leader !== this.routing.options.self
+    return isKnown || this.followerReadAt !== 0 ? undefined : this.routing.guesses.of(this.shard)
+  }
+
   /** In a crowd, most new requests first back off. Some must ask: the others may expire first. */
-  private leavesSearchToOthers(): boolean {
-    if (this.rounds > 0 || this.triedNodes.length > 0 || this.followerReadAt !== 0) return false
+  private leavesSearchToOthers({ unanswered }: GuessCount): boolean {
+    if (unanswered >= SEARCHERS_AT_FULL_RATE) return true
+    if (this.rounds > 0 || this.triedNodes.length > 0) return false
     const { contention } = this
     return contention > 1 && this.routing.options.random.float() * contention > 1
   }
@@ -361,6 +371,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     // A local replica takes part in the election if the node has failed, so it must not wait.
     if (local.leaderOf(this.shard) !== undefined) monitor(node)
     this.routing.overdue.forwarded()
+    const guesses = this.guessesFor(leader)
+    if (guesses !== undefined) guesses.unanswered++
     const { command, read } = this.request
     this.request.options?.onForward?.()
     transport.forward(
@@ -379,6 +391,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       },
       (response) =>
         runInScope(this.scope, () => {
+          if (guesses !== undefined) guesses.unanswered--
           attempt.endMs = clock.monotonicMs()
           attempt.remote = response.times
           if (response.kind !== 'error') this.routing.overdue.responded(node)

@@ -15,6 +15,7 @@ import { scopedScheduler } from '../../../base/request-scope.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read } from '../../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
+import { Guesses } from './guesses.ts'
 import { OverduePeers } from './overdue-peers.ts'
 import { RetryLoop, type Routing, type RoutingOptions } from './retry-loop.ts'
 import { COMMAND_REPLIES, READ_REPLIES, type ResultOf, type RoutingError } from './replies.ts'
@@ -30,6 +31,7 @@ export class ShardRouter implements Routing {
   readonly options: ShardRouterOptions
   readonly waiting: WaitingRequests
   readonly overdue: OverduePeers
+  readonly guesses: Guesses
   /** The leader cache, fed by other nodes and by local replicas. */
   private readonly leaders = new LeaderTable()
   private readonly stopListening: () => void
@@ -39,6 +41,7 @@ export class ShardRouter implements Routing {
     this.options = { ...options, scheduler: scopedScheduler(options.scheduler) }
     this.waiting = new WaitingRequests(options.clock, options.scheduler)
     this.overdue = new OverduePeers(options, this.waiting)
+    this.guesses = new Guesses(options.clock)
     this.stopListening = options.cluster.onChange(({ descriptors }) => {
       if (descriptors.length > 0) this.waiting.mapChanged()
     })

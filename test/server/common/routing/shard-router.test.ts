@@ -176,8 +176,8 @@ describe('the shard router', () => {
     })
   }
 
-  function reply(commandReply = WRITTEN, leaderTerm = 0): void {
-    last().respond({ kind: 'reply', reply: encodeCommandReply(commandReply), leaderTerm })
+  function reply(commandReply = WRITTEN, leaderTerm = 0, { respond } = last()): void {
+    respond({ kind: 'reply', reply: encodeCommandReply(commandReply), leaderTerm })
   }
 
   describe('monitoring', () => {
@@ -357,6 +357,45 @@ describe('the shard router', () => {
         router.leaderFound(SHARD, nodeId(2), 1)
         await time.pass(1)
         assert(forwarded.length - before > 0.99 * all.length)
+      })
+
+      it('asks slow replicas only a few at a time, also after a change of the map', async () => {
+        const all = []
+        for (let ms = 0; ms < 2_000; ms++) {
+          all.push(send({}, 60_000))
+          if (ms % 500 === 0) placeOn(1, 2)
+          await (ms % 400 === 399 ? leaderlessFor(1) : time.pass(1))
+        }
+        assert(forwarded.length > 50, `asked ${forwarded.length} times: it must keep asking`)
+        assert(forwarded.length < 150, `asked ${forwarded.length} times`)
+        const before = forwarded.length
+        router.leaderFound(SHARD, nodeId(3), 2)
+        await time.pass(1)
+        assert.deepEqual(asked().slice(before), Array(all.length).fill(3))
+      })
+
+      it('keeps the requests while the local replica is elected but does not serve yet', async () => {
+        placeOn(9, 1, 2)
+        local.leaderOf.returns({ node: SELF, term: 1 })
+        crowd()
+        await time.pass(200)
+        assert.equal(forwarded.length, 8)
+        local.leads.returns(true)
+        router.leaderFound(SHARD, SELF, 1)
+        await time.pass(1)
+        assert.equal(local.submit.callCount, CROWD)
+      })
+
+      it('finds the leader at once although a replica never responds', async () => {
+        const all = crowd()
+        for (let ms = 0; ms < 3; ms++) {
+          for (; responded < forwarded.length; responded++) {
+            const each = forwarded[responded]!
+            if (each.to === 2) reply(WRITTEN, 1, each)
+          }
+          await time.pass(1)
+        }
+        assert(all.every(({ code }) => code === 'ok'))
       })
 
       it('keeps asking if the requests expire before their backoff ends', async () => {
