@@ -1,7 +1,7 @@
 /**
  * Counts a gateway's guesses: the requests that it has sent to a replica of a shard whose leader it
- * does not know. One response tells all waiting requests the leader, so a few guesses suffice, and
- * more would only delay the election on nodes that are busy.
+ * does not know. One response tells the waiting requests of all classes the leader, so a few
+ * guesses suffice, and more would only delay the election on nodes that are busy.
  */
 import type { Clock } from '../../../base/clock.ts'
 import type { ShardId } from '../../../base/ids.ts'

@@ -74,7 +74,7 @@ const BACKOFF_MIN_MS = 25
 const BACKOFF_MAX_MS = 200
 /**
  * If more requests of one class search for the same leader, their backoff grows so that together
- * they retry at the rate of this many. It also limits the unanswered guesses for one shard.
+ * they retry at the rate of this many. It is also the limit of a shard's `GuessCount`.
  */
 const SEARCHERS_AT_FULL_RATE = 8
 const CONTENDED_BACKOFF_MAX_MS = 2_000
@@ -244,7 +244,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     this.register()
     const node = this.remoteTarget(slot)
     if (node === undefined) {
-      const noneTried = this.triedNodes.length === 0
+      const noneTried = this.attempt === undefined
       this.endRound(noneTried ? `shard ${shard} has no known leader` : this.lastFailure)
     } else this.forward(node)
   }
@@ -326,7 +326,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     if (leader === self && this.rounds === 0) return undefined
     const guesses = this.guessesFor(leader)
     if (guesses !== undefined && this.leavesSearchToOthers(guesses)) return undefined
-    // Concurrent guesses go to different replicas, or a dead one could get them all.
+    // A burst of guesses goes to different replicas, since one of them may be dead.
     const offset = guesses?.unanswered ?? 0
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
@@ -338,8 +338,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   /**
-   * The count to which a forward belongs if it is a guess. It is one also while this node is the
-   * elected leader but does not serve yet: the other node would only relay the request back.
+   * The count to which a forward belongs if it is a guess. It is one also if the last known leader
+   * is this node, which either does not serve yet or has a successor that it has not heard of.
    */
   private guessesFor(leader: NodeId | undefined): GuessCount | undefined {
     const isKnown = leader !== undefined && leader !== this.routing.options.self
@@ -359,13 +359,13 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   private forward(node: NodeId): void {
-    const { clock, transport, local, isReachable, monitor } = this.routing.options
+    const { self, clock, transport, local, isReachable, monitor } = this.routing.options
     const timeoutMs = Math.ceil(this.deadlineMs - clock.monotonicMs())
     if (timeoutMs <= 0) return
     const attempt = this.beginAttempt(node, undefined)
     const leader = this.routing.leaderOf(this.shard)?.node
-    const relayedTo =
-      leader === undefined || leader === node || isReachable(leader) ? undefined : leader
+    const isThirdNode = leader !== undefined && leader !== node && leader !== self
+    const relayedTo = isThirdNode && !isReachable(leader) ? leader : undefined
     this.relayedTo = relayedTo
     if ((relayedTo ?? node) !== leader || !isReachable(node)) this.startGuessTimeout(node)
     // A local replica takes part in the election if the node has failed, so it must not wait.

@@ -386,6 +386,27 @@ describe('the shard router', () => {
         assert.equal(local.submit.callCount, CROWD)
       })
 
+      it('learns of its own successor from a follower, and then holds no request back', async () => {
+        placeOn(9, 1, 2)
+        unreached.add(SELF).add(nodeId(1))
+        router.leaderFound(SHARD, SELF, 1)
+        crowd()
+        await time.pass(100)
+        assert(forwarded.every(({ request }) => !request.relay))
+        const before = forwarded.length
+        reject(
+          'NOT_LEADER',
+          { leader: 1, term: 2 },
+          forwarded.find(({ to }) => to === 2),
+        )
+        // The requests that ask node 1 itself time out meanwhile.
+        await time.pass(400)
+        const relayed = forwarded
+          .slice(before)
+          .filter(({ to, request }) => to === 2 && request.relay)
+        assert.equal(relayed.length, CROWD)
+      })
+
       it('finds the leader at once although a replica never responds', async () => {
         const all = crowd()
         for (let ms = 0; ms < 3; ms++) {
