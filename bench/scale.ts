@@ -24,20 +24,22 @@ function cpuMinutes(): number {
   return (user + system) / 60e6
 }
 
-const { nodes, smaller, publish } = parseFlags('scale', {
+const { nodes, smaller, defaultShards, publish } = parseFlags('scale', {
   nodes: [1000, 'nodes of the cluster'],
   smaller: [[48, 192], `sizes besides ${BASE_NODES} nodes whose costs are counted`],
+  defaultShards: [false, 'start with the default number of shards instead of four per node'],
   publish: [false, 'write the results into docs/performance.md'],
 })
 if (![nodes, ...smaller].every((size) => Number.isInteger(size) && size >= BASE_NODES))
   refuse(`a cluster must have a whole number of nodes, and at least ${BASE_NODES}`)
+const shards = defaultShards ? 'default' : 'four per node'
 const pages = publish ? new Pages(process.cwd(), process.cwd()) : undefined
 
 const costs: Costs[] = []
 for (const size of [...new Set([BASE_NODES, ...smaller])].sort((a, b) => a - b)) {
-  if (size < nodes) costs.push(await new Scenario(size).costs())
+  if (size < nodes) costs.push(await new Scenario(size, shards).costs())
 }
-const scenario = new Scenario(nodes, ({ name }) => {
+const scenario = new Scenario(nodes, shards, ({ name }) => {
   console.error(`${name}: done after ${shown(cpuMinutes())} CPU minutes`)
 })
 costs.push(await scenario.costs())

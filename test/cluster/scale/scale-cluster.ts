@@ -19,12 +19,16 @@ const SETTLES_WITHIN_MS = 120_000
  */
 const START_DELAYS_MS = [0, 23, 61, 87]
 
+/** `default` leaves the number to the cluster, which chooses the fewest that spread evenly. */
+export type Shards = 'default' | 'four per node'
+
 export class ScaleCluster {
   readonly rig: RigCluster
   readonly random = new SeededRandom(1)
 
-  constructor(nodes: number) {
-    const settings = { initialShards: severalShardsEach(nodes), logMax: 2 ** 26 }
+  constructor(nodes: number, shards: Shards) {
+    const initialShards = shards === 'default' ? shards : severalShardsEach(nodes)
+    const settings = { initialShards, logMax: 2 ** 26 }
     this.rig = new RigCluster({ nodes, settings, labels: labelsOf })
     this.rig.network.latencyMs = () => 1 + this.random.integer(0, 2) / 2
   }

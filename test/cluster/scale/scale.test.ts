@@ -8,8 +8,8 @@ const NODES = 120
 
 describe(`a cluster of ${NODES} nodes`, () => {
   it('has the costs of a small one, and serves all keys through losses and growth', async () => {
-    const base = await new Scenario(BASE_NODES).costs()
-    const scenario = new Scenario(NODES)
+    const base = await new Scenario(BASE_NODES, 'four per node').costs()
+    const scenario = new Scenario(NODES, 'four per node')
     const costs = await scenario.costs()
     const outcome = await scenario.faults()
     const requirements = [...costRequirements(base, costs), ...faultRequirements(outcome)]
