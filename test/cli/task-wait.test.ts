@@ -29,7 +29,7 @@ describe('waiting for a task', () => {
       return waitForTask(session as unknown as CliSession, 1)
     })
     await Promise.all(waits).finally(() => write.restore())
-    assert.deepEqual(write.args, [['task 1: 3 left, 0 B; shard 2: node 4 unavailable\n']])
+    assert.deepEqual(write.args, [['task 1: 3 left; shard 2: node 4 unavailable\n']])
   })
 
   for (const [what, task] of Object.entries({

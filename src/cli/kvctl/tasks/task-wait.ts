@@ -82,7 +82,9 @@ function stateOf({ state, note }: Task): string {
 function progressText(task: Task): string {
   const timeLeft = timeLeftText(task)
   const waits = waitsText(task)
-  const left = `task ${task.id ?? 0}: ${task.left ?? 0} left, ${formatBytes(task.bytesLeft ?? 0)}`
+  // The size is 0 while it is unknown, as during the splits of a plan.
+  const size = task.bytesLeft ? `, ${formatBytes(task.bytesLeft)}` : ''
+  const left = `task ${task.id ?? 0}: ${task.left ?? 0} left${size}`
   return `${left}${timeLeft === '' ? '' : `, about ${timeLeft}`}${waits === '' ? '' : `; ${waits}`}`
 }
 
