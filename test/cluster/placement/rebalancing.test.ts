@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { nodeId } from '../../../src/base/ids.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import { moveReplica } from '../../../src/server/services/admin/moves.ts'
 import { Rebalancing } from '../../../src/server/services/admin/rebalancing.ts'
 import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import { listTasks } from '../../../src/server/services/admin/tasks.ts'
@@ -127,6 +128,28 @@ describe('a rebalancing plan', () => {
     assert.deepEqual(new Set(await waits()), new Set(['NODE_DOWN 4']))
     await cluster.start(4)
     await cluster.time.until(() => heldBy(4) === 6, 'the moves are done', 30_000)
+  })
+
+  it('warns while an earlier plan is running', async () => {
+    const { task, warnings } = await applied()
+    assert.deepEqual(warnings, [])
+    const [warning] = (await ask(at(2))).planned!.warnings!
+    assert.match(warning!, new RegExp(`^task ${task!.id} is still applying an earlier plan`))
+  })
+
+  it('can be a single move, which a repeat finds although its target has died', async () => {
+    const [first, second] = cluster.shards
+    const move = (shard: number) =>
+      cluster.waitFor(
+        moveReplica(cluster.node(1).node, new wire.MoveReplicaRequest({ shard, from: 2, to: 4 })),
+      )
+    cluster.network.tap = ({ to }) => (to === 4 ? 'drop' : 'pass')
+    const begun = await move(first!)
+    cluster.crash(4)
+    await cluster.time.pass(10_000)
+    const again = await move(first!)
+    assert.deepEqual([again.task!.id, again.existed], [begun.task!.id, true])
+    await assert.rejects(move(second!), { code: 'CONFLICT', message: /it is not responding$/ })
   })
 
   for (const silentMs of [2_500, 15_000]) {

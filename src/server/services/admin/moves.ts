@@ -9,7 +9,7 @@ import type { RemovalInput } from '../../../placement/scheduler/removal.ts'
 import { scanShards } from '../../../placement/scheduler/scan-shards.ts'
 import { TargetSelector } from '../../../placement/scheduler/target-selector.ts'
 import { enforcedRule } from '../../../placement/state/enforced-rule.ts'
-import { moveProblem, moveState, type TaskMove } from '../../../placement/state/task.ts'
+import { moveProblem, moveState, type Task, type TaskMove } from '../../../placement/state/task.ts'
 import { replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
 import {
@@ -51,7 +51,11 @@ export async function moveReplica(
   const input = await loadPlanningInput(node)
   const estimate = estimateMoves([move], input)
   const obstacle = destinationProblem(move, descriptor, input)
-  if (obstacle !== undefined) throw new RingKvError('CONFLICT', obstacle)
+  if (obstacle !== undefined) {
+    const running = plan ? undefined : await runningTaskOf(node, move)
+    if (running === undefined) throw new RingKvError('CONFLICT', obstacle)
+    return { task: taskInfo(running), existed: true }
+  }
   if (plan) {
     const problem = moveProblem(move, descriptor)
     if (problem !== undefined) throw new RingKvError('CONFLICT', problem)
@@ -62,6 +66,17 @@ export async function moveReplica(
   const request = { kind: 'move', plan: '', moves: [move] } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request })
   return { ...estimate, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+/** The task for just this move. It waits if an obstacle has appeared since it started. */
+async function runningTaskOf(node: Node, move: TaskMove): Promise<Task | undefined> {
+  const { tasks } = await node.membership.placement.work()
+  return tasks.find(({ task: { state, request } }) => {
+    if (state !== 'running' || request.kind !== 'move' || request.plan !== '') return false
+    return request.moves.some(
+      ({ shard, from, to }) => shard === move.shard && from === move.from && to === move.to,
+    )
+  })?.task
 }
 
 /** Why the destination cannot accept the replica, so that the task would never finish. */
@@ -90,9 +105,11 @@ function destinationProblem(
     const label = obstacle.detail
     return `shard ${shard} has another replica in the same failure domain: choose a node in another ${label}`
   }
-  return obstacle.code === 'NO_TARGET'
-    ? `shard ${shard} has another replica in the same failure domain: choose a node in ${obstacle.detail}`
-    : `node ${to} is not accepting replicas`
+  if (obstacle.code === 'NO_TARGET') {
+    return `shard ${shard} has another replica in the same failure domain: choose a node in ${obstacle.detail}`
+  }
+  const isSilent = !hosts.isLive(to) && !hosts.isRemoved(to)
+  return `node ${to} is not accepting replicas${isSilent ? ': it is not responding' : ''}`
 }
 
 /**

@@ -61,7 +61,7 @@ export class Rebalancing {
     const plan = moves.length === 0 ? '' : planId(moves, splits)
     const outages = outageWarnings(input)
     const planned = {
-      ...estimateMoves(moves, input, [...outages, ...warnings]),
+      ...estimateMoves(moves, input, [...outages, ...warnings, ...runningPlanWarnings(work)]),
       ...peers,
       plan,
       splits: splitsLeft(current, input.view.shards),
@@ -152,6 +152,15 @@ function layoutOf({ view, hosts }: PlanningInput, { operators }: PlacementWork):
   const running = operators.filter(({ state }) => state === 'running').map(({ id }) => id)
   const labels = JSON.stringify(hosts.list.map((host) => host.labels))
   return [epochs, settings.scatterWidth, hosts.fingerprint(), labels, ...running].join(' ')
+}
+
+function runningPlanWarnings({ tasks }: PlacementWork): string[] {
+  return tasks
+    .map(({ task }) => task)
+    .filter(({ state, request }) => state === 'running' && request.kind === 'move' && request.plan)
+    .map(
+      ({ id }) => `task ${id} is still applying an earlier plan, whose moves this one may repeat`,
+    )
 }
 
 function outageWarnings({ view, hosts }: PlanningInput): string[] {
