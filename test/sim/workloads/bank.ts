@@ -10,6 +10,7 @@ import type { World } from '../world.ts'
 import { retryUntilOk, startWorkers, type Worker, type Ended, type Workload } from './workload.ts'
 
 const ACCOUNTS = 8
+const SCAN_PAGE_ROWS = 3
 const START = 100n
 const WORKERS = 4
 const PAUSE_MS = 200
@@ -105,8 +106,10 @@ export class Bank implements Workload {
   private async scan(worker: Worker, timeoutMs: number): Promise<void> {
     const newestBefore = worker.client.dispatcher.newestTimestamp
     // A scan's timeout applies to each of its pages.
-    const ended = await worker.ask('sum by scan', timeoutMs * (2 + ACCOUNTS), () =>
-      this.readByScan(worker.client, timeoutMs),
+    const ended = await worker.ask(
+      'sum by scan',
+      worker.scanLimitMs(timeoutMs, Math.ceil(ACCOUNTS / SCAN_PAGE_ROWS)),
+      () => this.readByScan(worker.client, timeoutMs),
     )
     this.checkEnded('by scan', ended)
     const at = worker.client.dispatcher.newestTimestamp
@@ -151,7 +154,11 @@ export class Bank implements Workload {
 
   private async readByScan(client: Client, timeoutMs: number): Promise<Balances> {
     const found = new Map<string, bigint>()
-    for await (const { key, value } of client.scan({ prefix: 'bank:', timeoutMs, pageRows: 3 })) {
+    for await (const { key, value } of client.scan({
+      prefix: 'bank:',
+      timeoutMs,
+      pageRows: SCAN_PAGE_ROWS,
+    })) {
       assert(!found.has(key), `a scan found ${key} twice`)
       found.set(key, value as bigint)
     }

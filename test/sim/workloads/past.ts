@@ -55,7 +55,7 @@ export class Past implements Workload {
     const newestBefore = worker.client.dispatcher.newestTimestamp
     const timeoutMs = worker.timeoutMs()
     // A scan's timeout applies to each of its pages.
-    const scanned = await worker.ask('scan', timeoutMs * (2 + KEYS.length), () =>
+    const scanned = await worker.ask('scan', worker.scanLimitMs(timeoutMs), () =>
       scan(worker, timeoutMs),
     )
     const at = worker.client.dispatcher.newestTimestamp

@@ -83,7 +83,7 @@ export class Stale implements Workload {
     })
     const ended = await worker.ask(
       `${consistency} read of pair ${pair}, ${staleness} ms, floor ${minTimestamp}`,
-      timeoutMs * 3,
+      worker.scanLimitMs(timeoutMs),
       () => this.scan(worker, pair, options),
     )
     sampling.cancel()

@@ -86,6 +86,16 @@ export class Worker {
     return choose(this.random, [200, 1_000, 5_000, 10_000])
   }
 
+  /**
+   * The time limit of a whole scan in ring order. Each page has `timeoutMs`, and one that has used
+   * half of that ends with its shard, so every shard can add a page to those that the rows fill.
+   */
+  scanLimitMs(timeoutMs: number, fullPages = 0): number {
+    const { all, running } = this.world.cluster
+    const counts = running.map(({ node }) => node.cluster.view.shards.size)
+    return timeoutMs * (fullPages + Math.max(all[0]!.config.initialShards ?? 1, ...counts))
+  }
+
   /** Makes a request and classifies its outcome. Any error other than a `RingKvError` is a bug. */
   async ask<Response>(
     what: string,
