@@ -12,7 +12,7 @@ import {
 import { Scenario, type Costs, type Phase } from '../test/cluster/scale/scenario.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { shown, table } from './lib/report.ts'
-import { checkTargets } from './lib/targets.ts'
+import { checkTargets, type Target } from './lib/targets.ts'
 import { Pages } from './publish/pages.ts'
 import { conditions } from './publish/settings.ts'
 
@@ -32,6 +32,7 @@ const { nodes, smaller, defaultShards, publish } = parseFlags('scale', {
 })
 if (![nodes, ...smaller].every((size) => Number.isInteger(size) && size >= BASE_NODES))
   refuse(`a cluster must have a whole number of nodes, and at least ${BASE_NODES}`)
+if (publish && defaultShards) refuse('--publish needs four shards per node')
 const shards = defaultShards ? 'default' : 'four per node'
 const pages = publish ? new Pages(process.cwd(), process.cwd()) : undefined
 
@@ -54,14 +55,17 @@ if (pages !== undefined) {
   const faults = phaseTable(scenario.phases.filter(({ seconds }) => seconds > BRIEF_SECONDS))
   await pages.write('scale', conditions(checked, used), costTable(costs), plot, faults)
 }
-checkTargets({
-  requirements: [
-    ...costRequirements(costs[0]!, costs.at(-1)!),
-    ...faultRequirements(outcome),
-    ['CPU minutes', minutes, '≤', 30],
-    ['memory, GiB', gibibytes, '≤', 16],
-  ],
-})
+const always: Target[] = [...faultRequirements(outcome), ['memory, GiB', gibibytes, '≤', 16]]
+// The default layouts of two sizes batch differently, and must be split before the cluster grows.
+const ofLayout: Target[] = [
+  ...costRequirements(costs[0]!, costs.at(-1)!),
+  ['CPU minutes', minutes, '≤', 30],
+]
+checkTargets(
+  defaultShards
+    ? { requirements: always, aims: ofLayout }
+    : { requirements: [...ofLayout, ...always] },
+)
 process.exit()
 
 function costTable(all: readonly Costs[]): string {
