@@ -12,7 +12,7 @@ import {
 import { Scenario, type Costs, type Phase } from '../test/cluster/scale/scenario.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { shown, table } from './lib/report.ts'
-import { checkTargets, type Target } from './lib/targets.ts'
+import { checkTargets } from './lib/targets.ts'
 import { Pages } from './publish/pages.ts'
 import { conditions } from './publish/settings.ts'
 
@@ -55,17 +55,14 @@ if (pages !== undefined) {
   const faults = phaseTable(scenario.phases.filter(({ seconds }) => seconds > BRIEF_SECONDS))
   await pages.write('scale', conditions(checked, used), costTable(costs), plot, faults)
 }
-const always: Target[] = [...faultRequirements(outcome), ['memory, GiB', gibibytes, '≤', 16]]
-// The default layouts of two sizes batch differently, and must be split before the cluster grows.
-const ofLayout: Target[] = [
-  ...costRequirements(costs[0]!, costs.at(-1)!),
-  ['CPU minutes', minutes, '≤', 30],
-]
-checkTargets(
-  defaultShards
-    ? { requirements: always, aims: ofLayout }
-    : { requirements: [...ofLayout, ...always] },
-)
+checkTargets({
+  requirements: [
+    ...costRequirements(costs[0]!, costs.at(-1)!),
+    ...faultRequirements(outcome),
+    ['CPU minutes', minutes, '≤', 30],
+    ['memory, GiB', gibibytes, '≤', 16],
+  ],
+})
 process.exit()
 
 function costTable(all: readonly Costs[]): string {
