@@ -85,6 +85,9 @@ export const FEATURES = {
   partitionQueries: gated(12, 'queries of one partition, and queries in transactions'),
   emptyRanges: applied(12, 'validating an empty scan within its own partition'),
   gatheredLeaders: gated(12, 'one leader for the shards of a replica set'),
+  actualDeletions: applied(13, 'conflicts with exactly the deletions and expiries that took place'),
+  rangeReservations: gated(13, 'reservations of ranges'),
+  rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),
 }
 
 export type Feature = keyof typeof FEATURES

@@ -313,4 +313,4 @@ export interface Batch {
  * must check `Batch.evaluationVersion`. An entry with a newer version stops the node with upgrade
  * instructions.
  */
-export const EVALUATION_VERSION = 8
+export const EVALUATION_VERSION = 9
