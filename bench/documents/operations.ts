@@ -5,6 +5,7 @@ import { mergeDocuments } from '../../src/versions/json/merge.ts'
 import { applyPatch } from '../../src/versions/json/patch.ts'
 import { parsePatch, type PatchStep } from '../../src/versions/json/patch-steps.ts'
 import type { JsonValue } from '../../src/versions/value.ts'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 
 export const SMALL_BYTES = 100 << 10
 /** The largest document under the default limit, which includes its tag and length. */
@@ -13,7 +14,12 @@ export const OPERATIONS = ['merge', 'patch', 'validation'] as const
 
 export type Operation = (typeof OPERATIONS)[number]
 
-const RULES = { text: false, mineIsHigher: true, checksMoves: true, valueByteLimit: Infinity }
+const RULES = {
+  text: false,
+  mineIsHigher: true,
+  evaluation: NEWEST_RULES,
+  valueByteLimit: Infinity,
+}
 
 export function incrementOf(item: number): PatchStep[] {
   return parsePatch(`[{"op":"increment","path":"/items/${item}/qty","value":1}]`)

@@ -15,7 +15,7 @@ interface FeatureRow {
 
 /** A feature that changes what a shard computes when it applies an entry. */
 interface AppliedFeatureRow extends FeatureRow {
-  /** Apply knows no cluster version. It compares the entry's evaluation version with this one. */
+  /** Apply knows only the entry's evaluation version (versions/evaluation-rules.ts). */
   readonly evaluation: number
 }
 

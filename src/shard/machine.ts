@@ -19,7 +19,6 @@
  * delegate to a subdirectory.
  */
 import { assert } from '../base/assert.ts'
-import { FEATURES } from '../base/features.ts'
 import {
   NEVER,
   timestamp,
@@ -476,7 +475,7 @@ export class ShardMachine {
     this.checkBatch(batch)
     const context = new EntryContext(state, batch, index, this.fetch)
     context.needsReplies = needsReplies
-    state.storesDeltas = batch.evaluationVersion >= FEATURES.listDeltas.evaluation
+    state.storesDeltas = context.evaluation.storesDeltas
     const replies: CommandReply[] = []
     for (let i = 0; i < batch.commands.length; i++) {
       const writeTimestamp = timestamp(batch.writeTimestamp + i)

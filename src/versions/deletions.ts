@@ -39,6 +39,6 @@ export function undoesDeletion(input: WriteInput, { head, recreatedAt }: Missed)
   return head.value === undefined && input.incoming.value !== undefined
 }
 
-function respectsDeletions({ policy, legacyDeletions }: WriteInput): boolean {
-  return policy !== 'lww' && legacyDeletions !== true
+function respectsDeletions({ policy, evaluation }: WriteInput): boolean {
+  return policy !== 'lww' && evaluation.respectsDeletions
 }

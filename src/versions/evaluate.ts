@@ -192,12 +192,10 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
   const mergesCreations = seen.context.isAbsent === true || incoming.value?.type === 'json'
   const resolution = resolveConflict(policy, base, head, mine, {
     valueByteLimit: input.valueByteLimit,
-    checksMoves: input.legacyMerge !== true,
+    evaluation: input.evaluation,
     mergesCreations,
     paths: incoming.mergeRules,
     fieldOrder: fieldOrderOf(input, missed),
-    legacyDocuments: input.legacyDocuments,
-    legacyMax: input.legacyDeletions,
   })
   switch (resolution.kind) {
     case 'rejected':
@@ -293,7 +291,10 @@ function expiryOf(input: WriteInput, mergeBase: Version | undefined): Timestamp 
   const { expiry, ownDots } = incoming
   // SDKs before 0.8.0 lack `keepExpiry`, and only repeat the expiry that they read.
   const repeatsBase =
-    input.legacyMerge !== true && ownDots.length > 0 && expiry !== 0 && expiry === mergeBase?.expiry
+    input.evaluation.keepsUnchangedExpiry &&
+    ownDots.length > 0 &&
+    expiry !== 0 &&
+    expiry === mergeBase?.expiry
   const keeps = incoming.keepExpiry === true || repeatsBase
   return keeps && current?.value !== undefined ? current.expiry : expiry
 }
@@ -342,7 +343,7 @@ function withOwnEdit(
   editedSince: number | undefined,
 ): Version {
   const dot = ownDotOf(input.incoming)
-  const isPruned = input.legacyDeletions !== true && dot && dot.counter <= version.clock.dropped
+  const isPruned = input.evaluation.keepsPrunedDots && dot && dot.counter <= version.clock.dropped
   return withOptionalFields(version, { editedSince, prunedDot: isPruned ? dot : undefined })
 }
 

@@ -10,6 +10,7 @@ import { assert } from '../base/assert.ts'
 import { NEVER, type Timestamp } from '../base/ids.ts'
 import { INITIAL_VALUES, type EditResult } from './edit.ts'
 import type { EncodedEdit } from './encoded-edit.ts'
+import { NEWEST_RULES, type EvaluationRules } from './evaluation-rules.ts'
 import { storeVersion } from './store-version.ts'
 import { typeOf } from './types/index.ts'
 import type { Value } from './value.ts'
@@ -19,13 +20,12 @@ import type { Version } from './version.ts'
  * Applies `edit` to `before`.
  * @param before `undefined` = absent or deleted
  * @param valueByteLimit maximum encoded size of the result of an edit that adds elements
- * @param isLegacy patch a document as evaluation version 5 does
  */
 export function editValue(
   before: Value | undefined,
   edit: EncodedEdit,
   valueByteLimit: number,
-  isLegacy = false,
+  evaluation: EvaluationRules = NEWEST_RULES,
 ): EditResult {
   if (before === undefined && 'ifExists' in edit) {
     return { kind: 'rejected', code: 'NOT_FOUND', message: 'there is no document to patch' }
@@ -33,7 +33,7 @@ export function editValue(
   const initial = INITIAL_VALUES[edit.op]
   const value = before ?? initial
   const type = typeOf(value)
-  const result = type.edit(value, edit, valueByteLimit, isLegacy)
+  const result = type.edit(value, edit, valueByteLimit, evaluation)
   if (result !== undefined) return result
   const message = `${edit.op} needs ${typeOf(initial).noun}, but the key holds ${type.noun}`
   return { kind: 'rejected', code: 'TYPE_MISMATCH', message }

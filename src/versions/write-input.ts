@@ -1,5 +1,6 @@
 /** The input to the evaluation of a write (evaluate.ts). */
 import type { Timestamp } from '../base/ids.ts'
+import type { EvaluationRules } from './evaluation-rules.ts'
 import type { EditTimes } from './json/field-order.ts'
 import type { PathRule } from './json/rules.ts'
 import type { Value } from './value.ts'
@@ -38,18 +39,7 @@ export interface WriteInput {
   readonly current: Version | undefined
   readonly incoming: IncomingWrite
   readonly policy: Policy
-  /**
-   * Set for log entries below evaluation version 4. Their merges ignore moves, and take the
-   * incoming expiry even if the writer did not change it.
-   */
-  readonly legacyMerge?: boolean
-  /** Set below evaluation version 6. See `MergeRules.legacyDocuments`. */
-  readonly legacyDocuments?: boolean
-  /**
-   * Set below evaluation version 8. An expiry, and a deletion that a new value has followed, are
-   * then no conflict, and the rule `max` compares times as text.
-   */
-  readonly legacyDeletions?: boolean
+  readonly evaluation: EvaluationRules
   /**
    * The entries that were pruned from the key's clock since the context was read, newest first.
    * Undefined = they are not known.

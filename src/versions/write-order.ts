@@ -8,7 +8,7 @@ import type { WriteInput } from './write-input.ts'
 export function fieldOrderOf(input: WriteInput, { head, base }: Missed): FieldOrder | undefined {
   const { ownDots, editTimes, mergeRules } = input.incoming
   const dot = ownDots.at(-1)
-  if (dot === undefined || mergeRules === undefined || input.legacyDocuments === true) {
+  if (dot === undefined || mergeRules === undefined || !input.evaluation.datesFields) {
     return undefined
   }
   if (editTimes !== undefined) return givenOrder(editTimes.fields)

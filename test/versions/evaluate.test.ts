@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 import { redateVersion } from '../../src/versions/store-version.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import {
@@ -620,6 +621,7 @@ describe('evaluation', () => {
     const { life: model, context } = readOnce(int(1))
     model.written({ value: int(5) })
     const input = {
+      evaluation: NEWEST_RULES,
       current: model.head,
       incoming: {
         value: int(2),

@@ -13,6 +13,7 @@ import { diffChunks } from '../../src/versions/types/list-diff.ts'
 import { LIST, listLength, sliceList } from '../../src/versions/types/list.ts'
 import { readValue, valueBytes, valuesEqual, writeValue } from '../../src/versions/value-codec.ts'
 import type { ListValue, Scalar } from '../../src/versions/value.ts'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 
 /** Few distinct values, so that lists repeat themselves. Some are larger than a chunk. */
 const anElement: fc.Arbitrary<Scalar> = fc.nat(40).map((n) => {
@@ -31,7 +32,12 @@ const aHistory = fc.tuple(
 )
 type Edit = typeof anEdit extends fc.Arbitrary<infer Item> ? Item : never
 
-const MERGE_RULES = { text: false, mineIsHigher: true, checksMoves: true, valueByteLimit: Infinity }
+const MERGE_RULES = {
+  text: false,
+  mineIsHigher: true,
+  evaluation: NEWEST_RULES,
+  valueByteLimit: Infinity,
+}
 
 const plain = (value: readonly Scalar[]): ListValue => ({ type: 'list', value })
 const chunked = (value: readonly Scalar[]): ListValue => encodeChunks(value).toList()

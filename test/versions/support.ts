@@ -5,6 +5,7 @@ import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { keyOfText, keyspaceId, timestamp, type Timestamp } from '../../src/base/ids.ts'
 import { decodeContext, encodeContext } from '../../src/versions/context.ts'
 import { evaluateWrite, type Evaluation } from '../../src/versions/evaluate.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../src/versions/evaluation-rules.ts'
 import type { IncomingWrite, WriteInput } from '../../src/versions/write-input.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
 import { INT_MAX, INT_MIN } from '../../src/versions/value.ts'
@@ -89,6 +90,7 @@ export interface KeyOptions {
   readonly policy?: Policy
   readonly clockActors?: number
   readonly valueByteLimit?: number
+  readonly evaluation?: EvaluationRules
 }
 
 type WritePart = Partial<IncomingWrite> & { readonly policy?: Policy }
@@ -169,6 +171,7 @@ export class KeyModel {
     return {
       current: this.head,
       incoming,
+      evaluation: this.options.evaluation ?? NEWEST_RULES,
       policy: part.policy ?? this.options.policy ?? 'auto',
       writeTimestamp: timestamp(writeTimestamp),
       incarnation: INCARNATION,

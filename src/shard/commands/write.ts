@@ -1,5 +1,4 @@
 /** The `write` command applies one single-key write, deduplicated by its operation id. */
-import { FEATURES } from '../../base/features.ts'
 import { encodeContext } from '../../versions/context.ts'
 import {
   APPLIED_ONCE,
@@ -76,8 +75,7 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
       const result = { outcome, timestamp: writeTimestamp, value: evaluated.returned }
       // An older gateway cannot decode a reply with a context.
-      const isWanted =
-        context.needsReplies && context.batch.evaluationVersion >= FEATURES.documents.evaluation
+      const isWanted = context.needsReplies && context.evaluation.returnsContexts
       if (!isWanted || !revealsVersion(write, outcome)) return { kind: 'written', result }
       const seen = {
         incarnation: state.incarnation,

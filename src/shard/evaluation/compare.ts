@@ -3,6 +3,7 @@
  * of a key.
  */
 import { unreachable } from '../../base/assert.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
 import { valueOrder, valuesEqual } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
@@ -12,12 +13,11 @@ import type { Compare } from '../messages/command.ts'
 /**
  * @param head the key's newest version at the command's timestamp; a tombstone counts as absent but
  *   has a timestamp
- * @param isLegacy an expired version keeps its timestamp, as below evaluation version 8
  */
 export function evaluateCompare(
   compare: Compare,
   head: Pick<Version, 'timestamp' | 'value' | 'expiry'> | undefined,
-  isLegacy = false,
+  { datesExpiries }: EvaluationRules = NEWEST_RULES,
 ): boolean {
   const value = head?.value
   switch (compare.kind) {
@@ -28,7 +28,7 @@ export function evaluateCompare(
     case 'value':
       return valueRelation(compare.relation, value, compare.value)
     case 'timestamp': {
-      const at = head === undefined ? 0 : isLegacy ? head.timestamp : lastChangeOf(head)
+      const at = head === undefined ? 0 : datesExpiries ? lastChangeOf(head) : head.timestamp
       return numberRelation(compare.relation, at, compare.timestamp)
     }
     default:

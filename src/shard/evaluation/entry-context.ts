@@ -15,6 +15,7 @@ import { tokenOf } from '../../base/token.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'
+import { rulesOf, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import type { PrunedPage, Version } from '../../versions/version.ts'
 import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
@@ -43,6 +44,8 @@ export interface PlannedSplit {
 export class EntryContext {
   readonly state: ShardState
   readonly batch: Batch
+  /** The rules of the entry's evaluation version. */
+  readonly evaluation: EvaluationRules
   readonly index: number
   readonly fetched: RowFetch | undefined
   readonly released: ReleasedLocks[] = []
@@ -66,6 +69,7 @@ export class EntryContext {
   constructor(state: ShardState, batch: Batch, index: number, fetched: RowFetch | undefined) {
     this.state = state
     this.batch = batch
+    this.evaluation = rulesOf(batch.evaluationVersion)
     this.index = index
     this.fetched = fetched
     this.changeCounterAtStart = state.heads.changeCounter

@@ -6,7 +6,6 @@
  * txn/stored-messages.ts).
  */
 import { maxSkewMicros } from '../../base/clock-skew.ts'
-import { FEATURES } from '../../base/features.ts'
 import { keyText, NEVER, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/describe-value.ts'
 import type { Rejection, RejectedWrite } from '../../txn/types.ts'
@@ -16,6 +15,7 @@ import { dotsPrunedSince } from '../../versions/pruned-dots.ts'
 import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
+import type { EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { endOfTtl } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { asList, notAList, popList } from '../../versions/list-access.ts'
@@ -32,7 +32,7 @@ import type {
 import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
-import { hasLegacyDeletions, successorOf } from './successor.ts'
+import { successorOf } from './successor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 export type Evaluated =
@@ -84,12 +84,7 @@ export function evaluateEdit(
 ): Evaluated {
   const { writeTimestamp, state, batch } = context
   const current = tentative ?? context.head(entry)
-  const edited = editValue(
-    current?.value,
-    write,
-    batch.limits.valueBytes,
-    hasLegacyDocuments(context),
-  )
+  const edited = editValue(current?.value, write, batch.limits.valueBytes, context.evaluation)
   context.parsedBytes += edited.parsedBytes ?? 0
   if (edited.kind === 'rejected') return rejected(write, edited.code, edited.message)
   const expiry = firstExpiry(write, writeTimestamp)
@@ -140,7 +135,7 @@ export function evaluateCompared(
   entry: HeadEntry,
   tentative: Version | undefined,
 ): Evaluated {
-  const { state, batch, writeTimestamp } = context
+  const { state, batch, writeTimestamp, evaluation } = context
   const { keyspace, key, ownDots } = write
   const isPut = write.op === 'put'
   const value = isPut ? write.value : undefined
@@ -168,7 +163,7 @@ export function evaluateCompared(
     value,
     expiry,
     keepExpiry,
-    context: contextOf(write, batch.evaluationVersion),
+    context: contextOf(write, evaluation),
     ownDots,
     actor: author,
     ifAbsent,
@@ -177,41 +172,39 @@ export function evaluateCompared(
     editTimes: isPut ? write.editTimes : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
-  const legacyDeletions = hasLegacyDeletions(context)
   const input: WriteInput = {
     current,
     incoming,
     policy,
-    legacyMerge: batch.evaluationVersion < FEATURES.correctedMerges.evaluation,
-    legacyDocuments: hasLegacyDocuments(context),
-    legacyDeletions,
-    prunedDots: legacyDeletions ? undefined : prunedDotsOf(context, entry, current, incoming),
+    evaluation,
+    prunedDots: evaluation.keepsPrunedDots
+      ? prunedDotsOf(context, entry, current, incoming)
+      : undefined,
     writeTimestamp,
     incarnation: state.incarnation,
     // The setting may be 1, but a clock needs room for the store and the writer.
     clockActors: Math.max(2, batch.limits.clockActors),
-    clockMaxAheadMicros:
-      batch.evaluationVersion < FEATURES.skewedDots.evaluation
-        ? batch.limits.clockMaxAheadMicros
-        : maxSkewMicros(batch.limits),
+    clockMaxAheadMicros: evaluation.allowsSkewedDots
+      ? maxSkewMicros(batch.limits)
+      : batch.limits.clockMaxAheadMicros,
     valueByteLimit: batch.limits.valueBytes,
     gcPoint: state.gcPoint(keyspace),
     base: 'unfetched',
   }
-  let evaluation = evaluateWrite(input)
+  let result = evaluateWrite(input)
   let builtOnExpiry = NEVER
-  if (evaluation.kind === 'need-base') {
-    const base = context.pastVersion(entry, evaluation.timestamp)
+  if (result.kind === 'need-base') {
+    const base = context.pastVersion(entry, result.timestamp)
     if (base !== 'gone' && base.expiry > writeTimestamp) builtOnExpiry = liveExpiry(base)
     const headFollowsBase =
       base !== 'gone' && tentative === undefined && context.headFollows(entry, base.timestamp)
-    evaluation = evaluateWrite({ ...input, base, headFollowsBase })
+    result = evaluateWrite({ ...input, base, headFollowsBase })
   }
-  switch (evaluation.kind) {
+  switch (result.kind) {
     case 'write': {
-      const { outcome, storeDot, conflict } = evaluation
+      const { outcome, storeDot, conflict } = result
       const isTentative = tentative !== undefined
-      const version = successorOf(context, keyspace, current, evaluation.version, isTentative)
+      const version = successorOf(context, keyspace, current, result.version, isTentative)
       if (conflict !== undefined) {
         context.parsedBytes += parsedBytesOf(conflict, policy)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
@@ -219,15 +212,15 @@ export function evaluateCompared(
       }
       // A write depends on the previous value if it was resolved, keeps the expiry, or would have
       // conflicted with an expiry.
-      if (outcome !== 'APPLIED' || keepExpiry || (policy !== 'lww' && !legacyDeletions))
+      if (outcome !== 'APPLIED' || keepExpiry || (policy !== 'lww' && evaluation.respectsDeletions))
         builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
       const returned = outcome === 'MERGED' ? version.value : undefined
       return { kind: 'write', version, outcome, storeDot, returned, builtOnExpiry }
     }
     case 'duplicate':
-      return evaluation
+      return result
     case 'conflict': {
-      const { explanation } = evaluation
+      const { explanation } = result
       context.parsedBytes += parsedBytesOf(explanation, policy)
       const unresolved = { outcome: undefined, explanation, merged: undefined }
       context.recordConflict({ keyspace, key, policy, ...unresolved })
@@ -238,7 +231,7 @@ export function evaluateCompared(
       }
     }
     case 'reject':
-      return rejected(write, evaluation.code, evaluation.message)
+      return rejected(write, result.code, result.message)
     case 'need-base':
       throw new Error('unreachable')
   }
@@ -257,10 +250,6 @@ export function firstExpiry(edit: WriteOperation & EncodedEdit, at: Timestamp): 
   return edit.ttlMicros === undefined ? NEVER : endOfTtl(at, edit.ttlMicros)
 }
 
-function hasLegacyDocuments({ batch }: EntryContext): boolean {
-  return batch.evaluationVersion < FEATURES.fieldMerges.evaluation
-}
-
 /** An upper bound on the JSON that resolving a conflict has parsed. */
 function parsedBytesOf(
   { base, theirs, mine }: ConflictExplanation,
@@ -275,7 +264,7 @@ function parsedBytesOf(
 /** The context that a read of the key would return now. */
 function newestContext(context: EntryContext, entry: HeadEntry): Uint8Array {
   const version = context.head(entry)
-  const isAbsent = version?.value === undefined && !hasLegacyDeletions(context)
+  const isAbsent = version?.value === undefined && context.evaluation.respectsDeletions
   if (version === undefined && !isAbsent) return NO_CONTEXT
   const { incarnation } = context.state
   const seen = version
@@ -299,12 +288,12 @@ function prunedDotsOf(
 
 function contextOf(
   { keyspace, key, context }: Compared,
-  evaluationVersion: number,
+  { hasAbsentContexts }: EvaluationRules,
 ): Context | 'none' | 'invalid' {
   if (context.length === 0) return 'none'
   const decoded = decodeContext(keyspace, key, context)
   // Replicas of earlier releases cannot decode the context of a missing key.
-  if (decoded?.isAbsent && evaluationVersion < FEATURES.documents.evaluation) return 'invalid'
+  if (decoded?.isAbsent && !hasAbsentContexts) return 'invalid'
   return decoded ?? 'invalid'
 }
 

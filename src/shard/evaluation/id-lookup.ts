@@ -7,7 +7,6 @@
  * still valid. The lookup therefore writes a second abort record, under a client id that no client
  * can have, which fences the sequence number until the later expiry.
  */
-import { FEATURES } from '../../base/features.ts'
 import type { OperationId } from '../../base/ids.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 import type { Outcome } from '../state/outcome-rows.ts'
@@ -56,11 +55,10 @@ export function lookUp(context: EntryContext, id: OperationId): IdState {
 }
 
 function fenceSequence(
-  { state: { outcomes }, batch, index, writeTimestamp }: EntryContext,
+  { state: { outcomes }, evaluation, index, writeTimestamp }: EntryContext,
   id: OperationId,
 ): void {
-  if (writeTimestamp > id.expiry || batch.evaluationVersion < FEATURES.reuseFences.evaluation)
-    return
+  if (writeTimestamp > id.expiry || !evaluation.fencesReuse) return
   const fenceId = fenceIdOf(id)
   if (outcomes.find(fenceId, writeTimestamp) !== undefined) outcomes.extend(fenceId, writeTimestamp)
   else outcomes.record(index, fenceId, 0, REUSED, writeTimestamp)

@@ -3,17 +3,11 @@
  * between: whether the key was deleted, and which clock entries were pruned. A merge therefore does
  * not read those versions.
  */
-import { FEATURES } from '../../base/features.ts'
 import type { KeyspaceId } from '../../base/ids.ts'
 import { nextPage } from '../../versions/pruned-dots.ts'
 import { withOptionalFields } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { EntryContext } from './entry-context.ts'
-
-/** Whether the entry is evaluated by the rules from before evaluation version 8. */
-export function hasLegacyDeletions({ batch }: EntryContext): boolean {
-  return batch.evaluationVersion < FEATURES.seenDeletions.evaluation
-}
 
 /**
  * @param previous the head as the command sees it
@@ -26,14 +20,16 @@ export function successorOf(
   version: Version,
   isTentative = false,
 ): Version {
-  if (previous === undefined || hasLegacyDeletions(context)) return version
+  const { respectsDeletions, keepsPrunedDots } = context.evaluation
+  if (previous === undefined) return version
   const gcPoint = context.state.gcPoint(keyspace)
   const since = previous.value === undefined ? version.timestamp : (previous.recreatedAt ?? 0)
   // A page must stay with a version that is stored.
   const pageSize = isTentative ? Infinity : context.batch.limits.clockActors
   return withOptionalFields(version, {
-    recreatedAt: version.value !== undefined && since > gcPoint ? since : undefined,
-    pruned: nextPage(previous, version, gcPoint, pageSize),
+    recreatedAt:
+      respectsDeletions && version.value !== undefined && since > gcPoint ? since : undefined,
+    pruned: keepsPrunedDots ? nextPage(previous, version, gcPoint, pageSize) : undefined,
     prunedDot: version.prunedDot ?? (isTentative ? previous.prunedDot : undefined),
   })
 }

@@ -7,7 +7,6 @@
  * The rejection messages in this file are stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
-import { FEATURES } from '../../base/features.ts'
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
 import { describeValue } from '../../base/describe-value.ts'
@@ -32,7 +31,6 @@ import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
-import { hasLegacyDeletions } from './successor.ts'
 import { validateRange, validateRead } from '../reads/validation.ts'
 import { WRITES, CODECS } from './operations.ts'
 
@@ -107,7 +105,7 @@ export class TransactionWork {
 
   /** Checks the read set for blocking locks, then validates that it is unchanged. */
   read(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Stop | undefined {
-    const { state, writeTimestamp, fetched } = this.context
+    const { state, writeTimestamp, fetched, evaluation } = this.context
     for (const check of ranges) {
       const stop = this.rangeStop(check)
       if (stop !== undefined) return stop
@@ -120,22 +118,14 @@ export class TransactionWork {
     }
     for (let i = 0; i < reads.length; i++) {
       const check = reads[i]!
-      const validity = validateRead(
-        state,
-        check,
-        entries[i]!,
-        writeTimestamp,
-        hasLegacyDeletions(this.context),
-      )
+      const validity = validateRead(state, check, entries[i]!, writeTimestamp, evaluation)
       if (validity.kind === 'changed')
         return validationFailed(`key "${describeValue(keyText(check.key))}"`)
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {
-      const usesRule = this.context.batch.evaluationVersion >= FEATURES.partitionRanges.evaluation
-      const rule = usesRule ? this.context.rules(check.keyspace)?.partition : undefined
-      const isLegacy = this.context.batch.evaluationVersion < FEATURES.emptyRanges.evaluation
-      const validity = validateRange(state, check, fetched, writeTimestamp, rule, isLegacy)
+      const rule = this.context.rules(check.keyspace)?.partition
+      const validity = validateRange(state, check, fetched, writeTimestamp, rule, evaluation)
       if (validity.kind === 'changed') return validationFailed('a range')
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
@@ -154,9 +144,7 @@ export class TransactionWork {
   evaluateCondition(compare: Compare): boolean {
     const entry = this.readable(compare.keyspace, compare.key)
     const { context } = this
-    return (
-      !isStop(entry) && evaluateCompare(compare, context.head(entry), hasLegacyDeletions(context))
-    )
+    return !isStop(entry) && evaluateCompare(compare, context.head(entry), context.evaluation)
   }
 
   /** Evaluates the operations in order. Each one sees the results of those before it. */

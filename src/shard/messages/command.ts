@@ -307,10 +307,7 @@ export interface Batch {
 }
 
 /**
- * The newest version of the rules by which commands are evaluated. Any change to a result requires
- * a new version, including a change caused by a dependency or to a stored message. Logs still
- * contain older entries, and each is evaluated by the rules of its own version, so a changed rule
- * must check `Batch.evaluationVersion`. An entry with a newer version stops the node with upgrade
- * instructions.
+ * The newest version of the rules by which commands are evaluated (versions/evaluation-rules.ts).
+ * An entry with a newer version stops the node with upgrade instructions.
  */
 export const EVALUATION_VERSION = 9

@@ -14,6 +14,7 @@ import { partitionOf, type PartitionRule } from '../../base/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -28,13 +29,12 @@ export type Validity =
 
 const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
 
-/** @param isLegacy an expired version is known only by its own timestamp, not by its expiry too */
 export function validateRead(
   state: ShardState,
   check: ReadCheck,
   entry: HeadEntry,
   at: Timestamp,
-  isLegacy = false,
+  { datesExpiries }: EvaluationRules = NEWEST_RULES,
 ): Validity {
   const { keyspace, key } = check
   const gcPoint = state.gcPoint(keyspace)
@@ -44,7 +44,7 @@ export function validateRead(
   }
   const isSame =
     version.timestamp === check.timestamp ||
-    (!isLegacy && lastChangeOf(version) === check.timestamp)
+    (datesExpiries && lastChangeOf(version) === check.timestamp)
   if (!isSame) return changed(keyspace, key)
   // Use the head as it was written, because `version` becomes a tombstone at its expiry.
   if (version.value === undefined && isExpired(entry.version!, at)) {
@@ -57,8 +57,7 @@ export function validateRead(
 
 /**
  * @param fetched must contain the range's rows (entries/needed-rows.ts)
- * @param rule the keyspace's partition rule; undefined = validate all keys with the range's token
- * @param isLegacy a row with timestamp 0 must exist like any other
+ * @param rule the keyspace's partition rule
  */
 export function validateRange(
   state: ShardState,
@@ -66,18 +65,18 @@ export function validateRange(
   fetched: RowFetch | undefined,
   at: Timestamp,
   rule: PartitionRule | undefined,
-  isLegacy = false,
+  { validatesByPartition, validatesEmptyRanges }: EvaluationRules = NEWEST_RULES,
 ): Validity {
   const { keyspace } = check
   const gcPoint = state.gcPoint(keyspace)
   if (gcPoint > check.readAt) return changed(keyspace, check.start)
   const unseen = new Map(
     check.rows
-      .filter((row) => isLegacy || row.timestamp !== 0)
+      .filter((row) => !validatesEmptyRanges || row.timestamp !== 0)
       .map((row) => [row.key, row.timestamp]),
   )
   let leastExpiry = NEVER
-  const isScanned = partitionFilter(check, rule)
+  const isScanned = partitionFilter(check, validatesByPartition ? rule : undefined)
   for (const [key, head] of headsInRange(state, check, fetched)) {
     if (!isScanned(key)) continue
     // This includes a key that has been deleted again, because the range changed in between.

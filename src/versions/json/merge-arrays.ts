@@ -9,6 +9,7 @@ import { areSame, Interner, type WorkBudget } from '../sequence-diff.ts'
 import type { JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
 import { integerOf } from './text.ts'
+import type { EvaluationRules } from '../evaluation-rules.ts'
 
 /** The member that identifies an element, unless a rule names another. */
 export const ID = 'id'
@@ -34,13 +35,14 @@ export interface Identities {
 export function identify(
   arrays: Sides<readonly JsonNode[]>,
   keyName: string | undefined,
-  isLegacy: boolean,
+  { appliesRulesEverywhere }: EvaluationRules,
   budget: WorkBudget,
 ): Identities | undefined {
   const all = arrays[0].concat(arrays[1], arrays[2])
   if (!all.every((element) => element.isObject || element.isString)) return undefined
   const name = keyName ?? ID
-  if (isLegacy) return distinct(arrays, all, legacyIdsOf(all, name, budget) ?? [])
+  if (!appliesRulesEverywhere)
+    return distinct(arrays, all, idsIfAllHaveOne(all, name, budget) ?? [])
   const ids = all.map((element) => idOf(element, name, budget))
   const hasKey = keyName !== undefined
   if (hasKey && all.length > 0 && ids.every((id) => id === undefined)) return undefined
@@ -116,7 +118,7 @@ function numbered(texts: readonly string[]): number[] {
 }
 
 /** The id of each element; undefined if one has no string or integer of that name. */
-function legacyIdsOf(
+function idsIfAllHaveOne(
   elements: readonly JsonNode[],
   idName: string,
   budget: WorkBudget,
@@ -140,13 +142,13 @@ function legacyIdsOf(
 export function mergeOrder(
   { count, sequences: [base, theirs, mine], positions }: Identities,
   mineIsHigher: boolean,
-  isLegacy: boolean,
+  { appliesRulesEverywhere }: EvaluationRules,
   budget: WorkBudget,
 ): readonly number[] | undefined {
   if (areSame(theirs, mine)) return mine
-  if (!isLegacy && areSame(base, theirs)) return mine
-  if (!isLegacy && areSame(base, mine)) return theirs
-  const diff = isLegacy ? undefined : diffDistinct
+  if (appliesRulesEverywhere && areSame(base, theirs)) return mine
+  if (appliesRulesEverywhere && areSame(base, mine)) return theirs
+  const diff = appliesRulesEverywhere ? diffDistinct : undefined
   const number = (id: number): number => id
   const rules = { number, mineIsHigher, checksMoves: false, budget, diff }
   const order = mergeSequences(base, theirs, mine, rules)

@@ -22,11 +22,11 @@ export function addCounters(
   return fitsInt64(sum) ? sum.toString() : OVERFLOW
 }
 
-/** @param isLegacy times are compared as text */
-export function greaterOf(a: JsonNode, b: JsonNode, isLegacy: boolean): string | undefined {
+/** @param comparesTimes see `EvaluationRules` */
+export function greaterOf(a: JsonNode, b: JsonNode, comparesTimes: boolean): string | undefined {
   if (a.isString && b.isString) {
     const [first, second] = [stringOf(a.text), stringOf(b.text)]
-    const later = isLegacy ? 0n : timeBetween(fromUtf8(first), fromUtf8(second))
+    const later = comparesTimes ? timeBetween(fromUtf8(first), fromUtf8(second)) : 0n
     return later > 0n || (later === 0n && first > second) ? a.text : b.text
   }
   if (!a.isNumber || !b.isNumber) return undefined

@@ -78,13 +78,11 @@ class DocumentMerge {
   /** The rules whose pointers match the current path, or start with it. */
   private matching: readonly PathRule[]
   private readonly rules: MergeRules
-  private readonly isLegacy: boolean
   private readonly budget: WorkBudget
 
   constructor(rules: MergeRules, budget: WorkBudget) {
     this.rules = rules
     this.matching = rules.paths ?? []
-    this.isLegacy = rules.legacyDocuments === true
     this.budget = budget
   }
 
@@ -103,7 +101,12 @@ class DocumentMerge {
 
   private isUnchanged(base: Field, side: Field): boolean {
     if (side?.text === base?.text) return true
-    if (this.isLegacy || base?.isNumber !== true || side?.isNumber !== true) return false
+    if (
+      !this.rules.evaluation.comparesNumbers ||
+      base?.isNumber !== true ||
+      side?.isNumber !== true
+    )
+      return false
     return withoutExponents(base.text) === withoutExponents(side.text)
   }
 
@@ -167,7 +170,7 @@ class DocumentMerge {
         return undefined
       }
       case 'max':
-        return greaterOf(theirs, mine, this.rules.legacyMax === true)
+        return greaterOf(theirs, mine, this.rules.evaluation.comparesTimes)
       case 'lww': {
         const text = this.later(sides)
         const loser = text === mine.text ? theirs : mine
@@ -226,21 +229,23 @@ class DocumentMerge {
 
   /** @param keyName the member that the rule `key` names, if the array has that rule */
   private arrays(sides: Changed, keyName: string | undefined): string | undefined {
-    const { isLegacy, budget } = this
+    const { budget } = this
+    const { evaluation } = this.rules
     const elements = this.elements(sides)
-    const identities = budget.steps < 0 ? undefined : identify(elements, keyName, isLegacy, budget)
+    const identities =
+      budget.steps < 0 ? undefined : identify(elements, keyName, evaluation, budget)
     // Without ids, an element that both sides changed alike has no base to apply a rule to.
     const hasInnerRule = this.matching.some(({ path }) => path.length > this.path.length)
     const baseCount = elements[0].length
     if (identities === undefined) {
-      const hasRule = hasInnerRule || (keyName !== undefined && !isLegacy)
+      const hasRule = hasInnerRule || (keyName !== undefined && evaluation.appliesRulesEverywhere)
       return sides[1].text === sides[2].text && !hasRule ? sides[2].text : undefined
     }
     const { ids, sequences, positions } = identities
     if (hasInnerRule && this.innerRules().areInReplaced(withoutIds(elements, identities))) {
       return undefined
     }
-    const order = mergeOrder(identities, this.rules.mineIsHigher, isLegacy, budget)
+    const order = mergeOrder(identities, this.rules.mineIsHigher, evaluation, budget)
     if (order === undefined) return undefined
     const texts = new Array<string>(identities.count).fill('')
     // Removed elements are merged too, because the other side may have changed them.
@@ -269,7 +274,11 @@ class DocumentMerge {
   }
 
   private innerRules(): InnerRules {
-    return new InnerRules(this.isLegacy ? [] : this.matching, this.path.length, this.budget)
+    return new InnerRules(
+      this.rules.evaluation.appliesRulesEverywhere ? this.matching : [],
+      this.path.length,
+      this.budget,
+    )
   }
 
   private child(

@@ -40,16 +40,16 @@ class Failure extends Error {
 
 /**
  * @param bytesMax the size to which the text may grow
- * @param isLegacy compare values by their text, as evaluation version 5 does
+ * @param comparesNumbers see `EvaluationRules`
  */
 export function applyPatch(
   text: string,
   steps: readonly PatchStep[],
   bytesMax: number,
-  isLegacy = false,
+  comparesNumbers = true,
 ): EditResult {
   const given = steps.reduce((bytes, { value }) => bytes + value.length, text.length)
-  const editor = new Editor(text, SPARE_WORK_BYTES + 2 * given, isLegacy)
+  const editor = new Editor(text, SPARE_WORK_BYTES + 2 * given, comparesNumbers)
   // The document may already exceed a limit that was lowered, and must still be able to shrink.
   const limit = Math.max(bytesMax, text.length)
   for (const [index, step] of steps.entries()) {
@@ -82,14 +82,14 @@ class Editor {
   /** Bytes visited so far. */
   work = 0
   private readonly workMax: number
-  private readonly isLegacy: boolean
+  private readonly comparesNumbers: boolean
   /** Holds the document as its only member, so that the root is a place like any other. */
   private readonly holder = new Container(new JsonNode('{}'))
 
-  constructor(text: string, workMax: number, isLegacy: boolean) {
+  constructor(text: string, workMax: number, comparesNumbers: boolean) {
     this.bytes = text.length
     this.workMax = workMax
-    this.isLegacy = isLegacy
+    this.comparesNumbers = comparesNumbers
     this.holder.insert('', new JsonNode(text))
   }
 
@@ -118,7 +118,7 @@ class Editor {
   }
 
   private equalTo(value: string): (text: string) => boolean {
-    if (this.isLegacy || !mayHaveEquivalent(value)) return (text) => text === value
+    if (!this.comparesNumbers || !mayHaveEquivalent(value)) return (text) => text === value
     const wanted = withoutExponents(value)
     return (text) => {
       this.charge(text.length)

@@ -41,9 +41,9 @@ export const JSON_DOCUMENT: Type<JsonValue> = {
   },
   order: undefined,
 
-  edit({ value }, edit, valueByteLimit, isLegacy) {
+  edit({ value }, edit, valueByteLimit, { comparesNumbers }) {
     const bytesMax = textBytesWithin(valueByteLimit)
-    if (edit.op === 'patch') return applyPatch(value, edit.steps, bytesMax, isLegacy)
+    if (edit.op === 'patch') return applyPatch(value, edit.steps, bytesMax, comparesNumbers)
     return edit.op === 'mergePatch' ? applyMergePatch(value, edit.patch.value, bytesMax) : undefined
   },
   agreesWhenEqual: false,

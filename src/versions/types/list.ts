@@ -100,7 +100,7 @@ export const LIST: Type<ListValue> = {
   emptyBase() {
     return { type: 'list', value: [] }
   },
-  merge(base, theirs, mine, { mineIsHigher, checksMoves }) {
+  merge(base, theirs, mine, { mineIsHigher, evaluation: { checksMoves } }) {
     if (!(heldChunks(base) ?? heldChunks(theirs) ?? heldChunks(mine))) {
       return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
     }

@@ -46,7 +46,7 @@ export const STRING: Type<StringValue> = {
     return undefined
   },
   agreesWhenEqual: true,
-  merge(base, theirs, mine, { text, checksMoves }) {
+  merge(base, theirs, mine, { text, evaluation: { checksMoves } }) {
     if (base.value === theirs.value) return merged(mine)
     if (base.value === mine.value) return merged(theirs)
     return text

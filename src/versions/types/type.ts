@@ -5,6 +5,7 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Edit, EditResult, ListEdit } from '../edit.ts'
+import type { EvaluationRules } from '../evaluation-rules.ts'
 import type { FieldOrder } from '../json/field-order.ts'
 import type { PathRule } from '../json/rules.ts'
 import type { MergeResult } from '../merge-result.ts'
@@ -18,8 +19,7 @@ export interface MergeRules {
    * same position.
    */
   readonly mineIsHigher: boolean
-  /** Whether clashing moves of an element or line are a conflict (merge-moves.ts). */
-  readonly checksMoves: boolean
+  readonly evaluation: EvaluationRules
   /** Maximum encoded size of a result, in bytes. */
   readonly valueByteLimit: number
   /** Whether two creations of a key merge against an empty base, if their type has one. */
@@ -28,10 +28,6 @@ export interface MergeRules {
   readonly paths?: readonly PathRule[] | undefined
   /** Which side edited a field later. Default: the side with the higher dot. */
   readonly fieldOrder?: FieldOrder | undefined
-  /** Merge documents as evaluation version 5 does, which skips some rules. */
-  readonly legacyDocuments?: boolean | undefined
-  /** The rule `max` compares times as text, as below evaluation version 8. */
-  readonly legacyMax?: boolean | undefined
 }
 
 /** The operations of one value type. Every value passed to them has that type. */
@@ -73,7 +69,7 @@ export interface Type<V extends Value> {
     value: V,
     edit: Edit<Pick<ListEdit, 'op'>>,
     valueByteLimit: number,
-    isLegacy: boolean,
+    evaluation: EvaluationRules,
   ): EditResult | undefined
   /**
    * Whether two equal values merge without a base, because both sides made the same change. False

@@ -71,9 +71,9 @@ export const CONFLICTS: MutantGroup = {
     {
       name: 'deletions-respected-in-old-entries',
       rule: 'an entry below evaluation version 8 is evaluated as by release 0.11',
-      where: 'src/shard/evaluation/successor.ts',
-      find: 'batch.evaluationVersion < FEATURES.seenDeletions.evaluation',
-      put: 'batch.evaluationVersion < FEATURES.documents.evaluation',
+      where: 'src/versions/evaluation-rules.ts',
+      find: 'respectsDeletions: FEATURES.seenDeletions',
+      put: 'respectsDeletions: FEATURES.documents',
       caughtBy: { tests: [DELETIONS] },
     },
     {

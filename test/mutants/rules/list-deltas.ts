@@ -13,7 +13,7 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
       name: 'deltas-before-their-version',
       rule: 'no delta is written until every node can read it',
       where: 'src/shard/machine.ts',
-      find: 'batch.evaluationVersion >= FEATURES.listDeltas.evaluation',
+      find: 'context.evaluation.storesDeltas',
       put: 'true',
       caughtBy: { tests: [DELTAS] },
     },

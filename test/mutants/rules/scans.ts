@@ -85,9 +85,9 @@ export const SCANS: MutantGroup = {
     {
       name: 'range-partition-in-old-entries',
       rule: 'an entry before evaluation version 3 validates a range against every key with its token',
-      where: 'src/shard/evaluation/transaction-work.ts',
-      find: 'evaluationVersion >= FEATURES.partitionRanges.evaluation',
-      put: 'evaluationVersion >= FEATURES.partitionRanges.evaluation - 1',
+      where: 'src/versions/evaluation-rules.ts',
+      find: 'validatesByPartition: FEATURES.partitionRanges',
+      put: 'validatesByPartition: FEATURES.backups',
       caughtBy: VALIDATION_TESTS,
     },
   ],

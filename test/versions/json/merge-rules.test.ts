@@ -5,6 +5,7 @@ import { diffDistinct } from '../../../src/versions/distinct-diff.ts'
 import { diffSequences, type Hunk } from '../../../src/versions/sequence-diff.ts'
 import { holds } from '../../properties.ts'
 import { dataIn, doc, merge, type MergeOptions } from './support.ts'
+import { rulesOf } from '../../../src/versions/evaluation-rules.ts'
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Data = any
@@ -131,7 +132,7 @@ describe('the rules of a merge', () => {
     it(`${now === CONFLICT ? 'reject' : 'merge'} ${title}`, () => {
       assert.deepEqual(outcome([base, theirs, mine], { rules }), now)
       assert.deepEqual(outcome([base, mine, theirs], { rules, mineIsHigher: false }), now)
-      assert.deepEqual(outcome([base, theirs, mine], { rules, legacyDocuments: true }), version5)
+      assert.deepEqual(outcome([base, theirs, mine], { rules, evaluation: rulesOf(5) }), version5)
     })
   }
 
@@ -234,7 +235,7 @@ describe('a merge of an array that one side sorted', () => {
       value: doc(edited.toReversed()),
     })
     assert.deepEqual(outcome(sides, {}), edited.toReversed())
-    assert.equal(outcome(sides, { legacyDocuments: true }), 'WORK_BOUND')
+    assert.equal(outcome(sides, { evaluation: rulesOf(5) }), 'WORK_BOUND')
   })
 
   it('takes an insertion', () => {

@@ -8,6 +8,7 @@ import { parseRules } from '../../../src/versions/json/rules.ts'
 import { fromUtf8 } from '../../../src/versions/json/text.ts'
 import { mergeValues } from '../../../src/versions/merge.ts'
 import type { JsonValue, Value } from '../../../src/versions/value.ts'
+import { NEWEST_RULES, type EvaluationRules } from '../../../src/versions/evaluation-rules.ts'
 
 export const doc = (data: unknown): JsonValue => parseJson(documentText(data, () => 'the data'))
 
@@ -60,7 +61,7 @@ export interface MergeOptions {
   readonly rules?: Record<string, string>
   readonly mineIsHigher?: boolean
   readonly text?: boolean
-  readonly legacyDocuments?: boolean
+  readonly evaluation?: EvaluationRules
 }
 
 /** An undefined base is that of a new key. */
@@ -69,10 +70,9 @@ export function merge(base: unknown, theirs: unknown, mine: unknown, options: Me
   return mergeValues(base === undefined ? base : doc(base), doc(theirs), doc(mine), {
     text,
     mineIsHigher,
-    checksMoves: true,
+    evaluation: options.evaluation ?? NEWEST_RULES,
     mergesCreations: true,
     valueByteLimit: 4 << 20,
-    legacyDocuments: options.legacyDocuments,
     paths: parseRules(Object.entries(rules)),
   })
 }

@@ -5,6 +5,7 @@
  */
 import { hasCode } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
+import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
   fieldsBytes,
@@ -133,7 +134,7 @@ function contestedFields({ state, rules, stored }: RuledEdit, head: OfflineVersi
   mergeValues(state.read.value, head.value, state.value, {
     text: false,
     mineIsHigher: true,
-    checksMoves: true,
+    evaluation: NEWEST_RULES,
     mergesCreations: true,
     valueByteLimit: Infinity,
     paths: [rules, stored].flatMap((each) => parseRules(Object.entries(each))),

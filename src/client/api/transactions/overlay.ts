@@ -15,6 +15,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
 import type { Edit } from '../../../versions/edit.ts'
 import { blindVersion, evaluateWrite, type Evaluation } from '../../../versions/evaluate.ts'
+import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
 import { parsePatch } from '../../../versions/json/patch-steps.ts'
 import { parseRules } from '../../../versions/json/rules.ts'
@@ -169,6 +170,7 @@ export class Overlay {
       current,
       incoming,
       policy: 'abort',
+      evaluation: NEWEST_RULES,
       writeTimestamp: this.timeAfter(current),
       incarnation: (peekContext(head.context) ?? seen).incarnation,
       // The shard enforces its limits when it evaluates the write.

@@ -28,6 +28,7 @@ import {
   type KeyLocator,
 } from '../shared/shard-fragments.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-results.ts'
+import type { EvaluationRules } from '../../../versions/evaluation-rules.ts'
 
 /** The body of a transaction, in the form that a single shard can execute as one command. */
 export type Transaction = Pick<
@@ -113,18 +114,17 @@ export function planTransaction(
 
 /**
  * Chooses the branch of a one-shot transaction from the result of its read phase, and plans it.
- * @param isLegacy see `evaluateCompare`
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planBranch(
   locator: KeyLocator,
   { compares, then, otherwise }: Transaction,
   readPhase: ReadPhaseResult,
-  isLegacy = false,
+  evaluation?: EvaluationRules,
 ): OneShardPlan | MultiShardPlan | ValidationPlan {
   const { rows } = readPhase
   const succeeded = compares.every((compare) =>
-    evaluateCompare(compare, rows.get(qualifiedKey(compare.keyspace, compare.key)), isLegacy),
+    evaluateCompare(compare, rows.get(qualifiedKey(compare.keyspace, compare.key)), evaluation),
   )
   const operations = succeeded ? then : otherwise
   const checks = readSetOf(compares, operations, readPhase)

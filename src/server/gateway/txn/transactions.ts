@@ -4,7 +4,6 @@
  * the response.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { keyOfBytes, timestamp, type OperationId } from '../../../base/ids.ts'
 import { storedRulesOf } from '../codec/document-codec.ts'
 import { decodePop } from '../codec/list-codec.ts'
@@ -42,6 +41,7 @@ import {
 } from './transaction-plan.ts'
 import { currentTimestamp } from '../read/read-timestamp.ts'
 import { locationsIn } from '../shared/former-keyspaces.ts'
+import { rulesOf } from '../../../versions/evaluation-rules.ts'
 
 export class GatewayTransactions {
   private readonly context: GatewayContext
@@ -192,8 +192,8 @@ function execute(call: TransactionCall, plan: TransactionPlan): void {
   switch (plan.kind) {
     case 'read-first':
       runReadPhase(call, (found) => {
-        const isLegacy = !hasFeature(context.cluster.view, 'seenDeletions')
-        execute(call, planBranch(context, request.transaction, found, isLegacy))
+        const evaluation = rulesOf(context.cluster.shardSettings.evaluationVersion)
+        execute(call, planBranch(context, request.transaction, found, evaluation))
       })
       break
     case 'one-shard':

@@ -1,0 +1,58 @@
+/**
+ * The rules by which each evaluation version computes results. Logs still contain older entries,
+ * and each is evaluated by the rules of its own version, so a released row never changes. Any
+ * change to a result needs a new rule, even one caused by a dependency or to a stored message.
+ */
+import { FEATURES } from '../base/features.ts'
+import { RELEASE } from '../base/release.ts'
+
+/** For each rule, the feature that introduced it. */
+const INTRODUCED_BY = {
+  /** History stores list edits as deltas. */
+  storesDeltas: FEATURES.listDeltas,
+  /** A scan is validated within its partition. Before: against all keys with its token. */
+  validatesByPartition: FEATURES.partitionRanges,
+  /** Clashing moves of an element or line are a conflict (merge-moves.ts). */
+  checksMoves: FEATURES.correctedMerges,
+  /** A merged offline edit that repeats the expiry of its base keeps that of the head. */
+  keepsUnchangedExpiry: FEATURES.correctedMerges,
+  /** An own dot may be ahead by the maximum skew. Before: by `clockMaxAheadMs`. */
+  allowsSkewedDots: FEATURES.skewedDots,
+  /** A context may be that of a missing key. */
+  hasAbsentContexts: FEATURES.documents,
+  /** The reply to a write has the context of its version. */
+  returnsContexts: FEATURES.documents,
+  /** Merge rules apply in every position of a document, and sorted arrays merge cheaply. */
+  appliesRulesEverywhere: FEATURES.fieldMerges,
+  /** Patches and merges compare numbers by value. Before: by their text. */
+  comparesNumbers: FEATURES.fieldMerges,
+  /** The rule `lww` compares the times of fields. Before: the dots of whole versions. */
+  datesFields: FEATURES.fieldMerges,
+  /** A sequence number that is used again is fenced until its later expiry. */
+  fencesReuse: FEATURES.reuseFences,
+  /** A write conflicts with an expiry or a re-creation that it has not seen (deletions.ts). */
+  respectsDeletions: FEATURES.seenDeletions,
+  /** An expired version has changed at its expiry. Before: at its timestamp. */
+  datesExpiries: FEATURES.seenDeletions,
+  /** Versions keep the entries that were pruned from their clock. */
+  keepsPrunedDots: FEATURES.seenDeletions,
+  /** The rule `max` compares ISO 8601 times by value. Before: by their text. */
+  comparesTimes: FEATURES.seenDeletions,
+  /** In a range check, a row with timestamp 0 only names the partition. */
+  validatesEmptyRanges: FEATURES.emptyRanges,
+}
+
+export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }
+
+const rows: EvaluationRules[] = []
+
+export function rulesOf(evaluationVersion: number): EvaluationRules {
+  return (rows[evaluationVersion] ??= Object.fromEntries(
+    Object.entries(INTRODUCED_BY).map(([rule, { evaluation }]) => [
+      rule,
+      evaluationVersion >= evaluation,
+    ]),
+  ) as EvaluationRules)
+}
+
+export const NEWEST_RULES = rulesOf(RELEASE.versions.at(-1)!.evaluation)
