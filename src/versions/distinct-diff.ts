@@ -14,8 +14,8 @@ const STEPS_PER_ELEMENT = 8
 
 /** Like `diffSequences`, for sequences in which no element occurs twice. */
 export function diffDistinct(
-  base: readonly number[],
-  side: readonly number[],
+  base: ArrayLike<number>,
+  side: ArrayLike<number>,
   budget: WorkBudget,
 ): readonly Hunk[] | undefined {
   const allowed = MYERS_STEPS + MYERS_STEPS_PER_ELEMENT * (base.length + side.length)
@@ -26,9 +26,10 @@ export function diffDistinct(
   return budget.steps < 0 ? undefined : (hunks ?? hunksAroundCommon(base, side))
 }
 
-function hunksAroundCommon(base: readonly number[], side: readonly number[]): Hunk[] {
-  const indexes = new Map(base.map((element, index) => [element, index]))
-  const positions = side.map((element) => indexes.get(element) ?? -1)
+function hunksAroundCommon(base: ArrayLike<number>, side: ArrayLike<number>): Hunk[] {
+  const indexes = new Map<number, number>()
+  for (let index = 0; index < base.length; index++) indexes.set(base[index]!, index)
+  const positions = Array.from(side, (element) => indexes.get(element) ?? -1)
   const hunks: Hunk[] = []
   let [start, from] = [0, 0]
   for (const to of [...longestIncreasing(positions), side.length]) {

@@ -15,6 +15,7 @@
  */
 import { isSameReordering, moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
+import { NumberedSides, type Run } from './numbered-sides.ts'
 import {
   diffSequences,
   Interner,
@@ -24,16 +25,14 @@ import {
 } from './sequence-diff.ts'
 import type { Scalar } from './value.ts'
 
-/** One side's list, its interned numbers and its hunks. */
-interface Side<Element = unknown> {
-  readonly elements: readonly Element[]
-  readonly numbers: readonly number[]
+/** One side's numbers and hunks, and the index of its first element in `NumberedSides`. */
+interface Side {
+  readonly numbers: Int32Array
   readonly hunks: readonly Hunk[]
+  readonly start: number
 }
 
-interface SequenceRules<Element> {
-  /** Maps equal elements to the same number, counting from 0. */
-  readonly number: (element: Element) => number
+interface SequenceRules {
   readonly mineIsHigher: boolean
   readonly checksMoves: boolean
   readonly budget: WorkBudget
@@ -41,6 +40,7 @@ interface SequenceRules<Element> {
   readonly diff?: typeof diffSequences | undefined
 }
 
+/** Merges lists that are arrays of elements. */
 export function mergeLists(
   base: readonly Scalar[],
   theirs: readonly Scalar[],
@@ -49,35 +49,40 @@ export function mergeLists(
   checksMoves = true,
 ): MergeResult {
   const interner = new Interner()
-  const number = (element: Scalar): number => interner.scalar(element)
+  const all = base.concat(theirs, mine)
+  const numbers = new Int32Array(all.map((element) => interner.scalar(element)))
+  const sides = new NumberedSides(numbers, base.length, theirs.length)
   const budget = { steps: WORK_STEPS_MAX }
-  const value = mergeSequences(base, theirs, mine, { number, mineIsHigher, checksMoves, budget })
-  return 'kind' in value ? value : merged({ type: 'list', value })
+  const runs = mergeSequences(sides, { mineIsHigher, checksMoves, budget })
+  return 'kind' in runs ? runs : merged({ type: 'list', value: elementsIn(all, runs) })
 }
 
-/** The merged elements, or the reason why there are none. */
-export function mergeSequences<Element>(
-  base: readonly Element[],
-  theirs: readonly Element[],
-  mine: readonly Element[],
-  { number, mineIsHigher, checksMoves, budget, diff = diffSequences }: SequenceRules<Element>,
-): readonly Element[] | MergeResult {
-  const baseNumbers = base.map(number)
-  const sideOf = (elements: readonly Element[]): Side<Element> | undefined => {
-    const numbers = elements.map(number)
-    const hunks = diff(baseNumbers, numbers, budget)
-    return hunks && { elements, numbers, hunks }
+/** The runs of the merged sequence, or the reason why there is none. */
+export function mergeSequences(
+  sides: NumberedSides,
+  { mineIsHigher, checksMoves, budget, diff = diffSequences }: SequenceRules,
+): readonly Run[] | MergeResult {
+  const { base, theirs, mine, theirStart, myStart } = sides
+  const sideOf = (numbers: Int32Array, start: number): Side | undefined => {
+    const hunks = diff(base, numbers, budget)
+    return hunks && { numbers, hunks, start }
   }
-  const [their, my] = [sideOf(theirs), sideOf(mine)]
+  const [their, my] = [sideOf(theirs, theirStart), sideOf(mine, myStart)]
   if (their === undefined || my === undefined) return unmergeable('WORK_BOUND')
   const clash = firstClash(their, my)
   if (clash !== undefined) return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', ...clash })
   const [higher, lower] = mineIsHigher ? [my, their] : [their, my]
-  const value = applyHunks(base, higher, lower)
-  if (!checksMoves) return value
-  const sides = { base: baseNumbers, theirs: their.numbers, mine: my.numbers }
-  if (isSameReordering(sides)) return mine
-  return moveConflict({ ...sides, result: value.map(number) }) ?? value
+  const runs = applyHunks(base.length, higher, lower)
+  if (!checksMoves) return runs
+  if (isSameReordering(sides)) return [{ start: myStart, end: myStart + mine.length }]
+  return moveConflict(sides, runs) ?? runs
+}
+
+/** @param all the elements of the base, theirs and mine */
+export function elementsIn<Element>(all: ArrayLike<Element>, runs: readonly Run[]): Element[] {
+  const elements: Element[] = []
+  for (const { start, end } of runs) for (let i = start; i < end; i++) elements.push(all[i]!)
+  return elements
 }
 
 /** The range of base elements that the first two clashing hunks touch; undefined if none clash. */
@@ -113,15 +118,12 @@ function agree(a: Side, one: Hunk, b: Side, other: Hunk): boolean {
 }
 
 /** Applies both sides' hunks, which must not clash, to the base. */
-function applyHunks<Element>(
-  base: readonly Element[],
-  higher: Side<Element>,
-  lower: Side<Element>,
-): readonly Element[] {
-  const result: Element[] = []
-  const insert = (side: Side<Element>, hunk: Hunk): void => {
-    for (let i = hunk.from; i < hunk.to; i++) result.push(side.elements[i]!)
+function applyHunks(baseLength: number, higher: Side, lower: Side): readonly Run[] {
+  const result: Run[] = []
+  const copy = (start: number, end: number): void => {
+    if (start < end) result.push({ start, end })
   }
+  const insert = ({ start }: Side, { from, to }: Hunk): void => copy(start + from, start + to)
   let high = 0
   let low = 0
   let at = 0
@@ -130,8 +132,8 @@ function applyHunks<Element>(
   for (;;) {
     const one = higher.hunks[high]
     const other = lower.hunks[low]
-    const next = Math.min(one?.start ?? base.length, other?.start ?? base.length)
-    for (let i = Math.max(at, deletedTo); i < next; i++) result.push(base[i]!)
+    const next = Math.min(one?.start ?? baseLength, other?.start ?? baseLength)
+    copy(Math.max(at, deletedTo), next)
     at = Math.max(at, next)
     if (one === undefined && other === undefined) return result
     if (one !== undefined && (other === undefined || goesFirst(one, other))) {

@@ -6,9 +6,8 @@
  * Equal elements have no identity and diffs are ambiguous, so the check counts occurrences.
  */
 import { unmergeable, type MergeResult } from './merge-result.ts'
-
-/** The sequences of a merge, as numbers of one `Interner`. */
-type Sequences = Readonly<Record<'base' | 'theirs' | 'mine' | 'result', readonly number[]>>
+import type { NumberedSides, Run } from './numbered-sides.ts'
+import { areSame } from './sequence-diff.ts'
 
 /**
  * The conflict for the first base element that occurs more or less often in the result than the two
@@ -16,43 +15,52 @@ type Sequences = Readonly<Record<'base' | 'theirs' | 'mine' | 'result', readonly
  * @param isTracked whether to check the base element at an index, which occurs `count` times there
  */
 export function moveConflict(
-  sequences: Sequences,
+  sides: NumberedSides,
+  runs: readonly Run[],
   isTracked: (index: number, count: number) => boolean = () => true,
 ): MergeResult | undefined {
-  const size = sizeOf(sequences.base)
-  const base = occurrences(sequences.base, size)
-  const theirs = occurrences(sequences.theirs, size)
-  const mine = occurrences(sequences.mine, size)
-  const result = occurrences(sequences.result, size)
-  const start = sequences.base.findIndex((element, index) => {
+  const size = sizeOf(sides.base)
+  const base = occurrences([sides.base], size)
+  const theirs = occurrences([sides.theirs], size)
+  const mine = occurrences([sides.mine], size)
+  const result = occurrences(
+    runs.map((run) => sides.numbersIn(run)),
+    size,
+  )
+  for (let start = 0; start < sides.base.length; start++) {
+    const element = sides.base[start]!
     const count = base[element]!
-    const [their, my] = [theirs[element]! - count, mine[element]! - count]
+    const their = theirs[element]! - count
+    const my = mine[element]! - count
     // Two changes in the same direction may be the same change, or may add up.
     const most = Math.max(their, 0) + Math.max(my, 0) + Math.min(their, my, 0)
     const least = Math.min(their, 0) + Math.min(my, 0) + Math.max(their, my, 0)
     const change = result[element]! - count
-    return (change > most || change < least) && isTracked(index, count)
-  })
-  if (start < 0) return undefined
-  return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', start, end: start + 1 })
+    if ((change > most || change < least) && isTracked(start, count)) {
+      return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', start, end: start + 1 })
+    }
+  }
+  return undefined
 }
 
 /** Whether both sides only reordered the base, and in the same way. */
-export function isSameReordering({ base, theirs, mine }: Omit<Sequences, 'result'>): boolean {
-  if (mine.length !== base.length || theirs.length !== base.length) return false
-  if (mine.some((element, index) => element !== theirs[index])) return false
+export function isSameReordering({ base, theirs, mine }: NumberedSides): boolean {
+  if (mine.length !== base.length || !areSame(theirs, mine)) return false
   const size = sizeOf(base)
-  const counts = occurrences(mine, size)
-  return occurrences(base, size).every((count, element) => count === counts[element])
+  return areSame(occurrences([base], size), occurrences([mine], size))
 }
 
-function sizeOf(sequence: readonly number[]): number {
-  return sequence.reduce((size, element) => Math.max(size, element + 1), 0)
+function sizeOf(sequence: Int32Array): number {
+  let size = 0
+  for (let i = 0; i < sequence.length; i++) size = Math.max(size, sequence[i]! + 1)
+  return size
 }
 
 /** How often each number below `size` occurs. */
-function occurrences(sequence: readonly number[], size: number): Uint32Array {
-  const counts = new Uint32Array(size)
-  for (const element of sequence) if (element < size) counts[element]!++
+function occurrences(sequences: readonly Int32Array[], size: number): Int32Array {
+  const counts = new Int32Array(size)
+  for (const sequence of sequences) {
+    for (let i = 0; i < sequence.length; i++) if (sequence[i]! < size) counts[sequence[i]!]!++
+  }
   return counts
 }

@@ -9,30 +9,26 @@
  * version.
  */
 import { diff3MergeRegions } from 'node-diff3'
+import { numberElements, type PackedElements } from './packed-elements.ts'
 import { moveConflict } from './merge-moves.ts'
 import { merged, unmergeable, type MergeResult } from './merge-result.ts'
+import { NumberedSides, type Run } from './numbered-sides.ts'
 import {
   areSame,
   diffSequences,
-  Interner,
   WORK_STEPS_MAX,
   type Hunk,
   type WorkBudget,
 } from './sequence-diff.ts'
 
-/**
- * A region of the base that one or both sides changed, and the corresponding range on each side.
- */
+/** A region of the base that one or both sides changed, and the corresponding run of each side. */
 interface Stretch {
-  readonly base: Range
-  readonly theirs: Range
-  readonly mine: Range
+  readonly base: Run
+  readonly theirs: Run
+  readonly mine: Run
 }
 
-interface Range {
-  readonly start: number
-  readonly end: number
-}
+const LINE_FEED = 0x0a
 
 export function mergeTexts(
   base: string,
@@ -41,69 +37,79 @@ export function mergeTexts(
   checksMoves = true,
   budget: WorkBudget = { steps: WORK_STEPS_MAX },
 ): MergeResult {
-  const interner = new Interner()
-  const number = (line: string): number => interner.text(line)
-  // Splitting removes only the line feeds, so joining the lines restores the text exactly.
-  const baseLines = base.split('\n')
-  const theirLines = theirs.split('\n')
-  const myLines = mine.split('\n')
-  const baseNumbers = baseLines.map(number)
-  const sides = { base: baseNumbers, theirs: theirLines.map(number), mine: myLines.map(number) }
-  const theirHunks = diffSequences(baseNumbers, sides.theirs, budget)
-  const myHunks = diffSequences(baseNumbers, sides.mine, budget)
+  // Equal lines have equal bytes, because the texts are well-formed.
+  const lines = linesOf(Buffer.from(`${base}\n${theirs}\n${mine}\n`))
+  const { bytes, starts } = lines
+  const theirStart = starts.indexOf(Buffer.byteLength(base) + 1)
+  const myStart = starts.indexOf(starts[theirStart]! + Buffer.byteLength(theirs) + 1, theirStart)
+  const sides = new NumberedSides(numberElements(lines), theirStart, myStart - theirStart)
+  const theirHunks = diffSequences(sides.base, sides.theirs, budget)
+  const myHunks = diffSequences(sides.base, sides.mine, budget)
   if (theirHunks === undefined || myHunks === undefined) return unmergeable('WORK_BOUND')
-  const result: string[] = []
+  const result: Run[] = []
   let copied = 0
-  for (const stretch of changedStretches(theirHunks, myHunks)) {
-    append(result, baseLines, copied, stretch.base.start)
-    const failure = mergeStretch(
-      result,
-      stretch.base.start,
-      slice(baseLines, stretch.base),
-      slice(theirLines, stretch.theirs),
-      slice(myLines, stretch.mine),
-      budget,
-    )
+  for (const stretch of changedStretches(sides, theirHunks, myHunks)) {
+    result.push({ start: copied, end: stretch.base.start })
+    const failure = mergeStretch(result, sides, stretch, budget)
     if (failure !== undefined) return failure
     copied = stretch.base.end
   }
-  append(result, baseLines, copied, baseLines.length)
+  result.push({ start: copied, end: theirStart })
   // Blank and repeated lines, such as closing braces, are deleted and inserted without being moved.
-  const isDistinct = (index: number, count: number): boolean =>
-    count === 1 && baseLines[index]!.trim() !== ''
-  const conflict = checksMoves
-    ? moveConflict({ ...sides, result: result.map(number) }, isDistinct)
-    : undefined
-  return conflict ?? merged({ type: 'string', value: result.join('\n') })
+  const isDistinct = (start: number, count: number): boolean =>
+    count === 1 && bytes.toString('utf8', starts[start], starts[start + 1]).trim() !== ''
+  const conflict = checksMoves ? moveConflict(sides, result, isDistinct) : undefined
+  if (conflict !== undefined) return conflict
+  const text = Buffer.concat(
+    result.map(({ start, end }) => bytes.subarray(starts[start], starts[end])),
+  )
+  return merged({ type: 'string', value: text.subarray(0, -1).toString() })
 }
 
-/**
- * Appends the merged lines of the region that starts at base line `start`. Returns a failure if it
- * cannot be merged.
- */
+/** Each line includes its line feed, and the bytes must end with one. */
+function linesOf(bytes: Buffer): PackedElements {
+  let starts = new Int32Array(16)
+  let count = 1
+  for (let at = 0; at < bytes.length; at++) {
+    if (bytes[at] !== LINE_FEED) continue
+    if (count === starts.length) {
+      const full = starts
+      starts = new Int32Array(Math.min(4 * count, bytes.length + 1))
+      starts.set(full)
+    }
+    starts[count++] = at + 1
+  }
+  return { bytes, starts: starts.subarray(0, count) }
+}
+
+/** Appends the merged lines of a stretch. Returns a failure if it cannot be merged. */
 function mergeStretch(
-  result: string[],
-  start: number,
-  base: string[],
-  theirs: string[],
-  mine: string[],
+  result: Run[],
+  sides: NumberedSides,
+  stretch: Stretch,
   budget: WorkBudget,
 ): MergeResult | undefined {
-  const onlyChanged = areSame(base, theirs) ? mine : areSame(base, mine) ? theirs : undefined
-  if (onlyChanged !== undefined) {
-    append(result, onlyChanged, 0, onlyChanged.length)
+  const base = sides.numbersIn(stretch.base)
+  const theirs = sides.numbersIn(stretch.theirs)
+  const mine = sides.numbersIn(stretch.mine)
+  const isOnlyMine = areSame(base, theirs)
+  if (isOnlyMine || areSame(base, mine)) {
+    result.push(isOnlyMine ? stretch.mine : stretch.theirs)
     return undefined
   }
   budget.steps -= libraryCost(base, theirs) + libraryCost(base, mine)
   if (budget.steps < 0) return unmergeable('WORK_BOUND')
-  for (const region of diff3MergeRegions(theirs, base, mine)) {
+  const offsets = { a: stretch.theirs.start, o: stretch.base.start, b: stretch.mine.start }
+  for (const region of diff3MergeRegions([...theirs], [...base], [...mine])) {
     if (!region.stable && !areSame(region.aContent, region.bContent)) {
-      const from = start + region.oStart
+      const from = offsets.o + region.oStart
       const detail = { kind: 'overlap', start: from, end: from + region.oLength } as const
       return unmergeable('OVERLAPPING_EDITS', detail)
     }
-    const content = region.stable ? region.bufferContent : region.aContent
-    append(result, content, 0, content.length)
+    const start = region.stable
+      ? offsets[region.buffer] + region.bufferStart
+      : offsets.a + region.aStart
+    result.push({ start, end: start + (region.stable ? region.bufferLength : region.aLength) })
   }
   return undefined
 }
@@ -112,13 +118,17 @@ function mergeStretch(
  * The regions of the base that at least one side changed. Overlapping or adjacent hunks share a
  * region.
  */
-function changedStretches(theirs: readonly Hunk[], mine: readonly Hunk[]): readonly Stretch[] {
+function changedStretches(
+  sides: NumberedSides,
+  theirs: readonly Hunk[],
+  mine: readonly Hunk[],
+): readonly Stretch[] {
   const stretches: Stretch[] = []
   let i = 0
   let j = 0
-  /** Each side's line offset from the base so far. */
-  let theirShift = 0
-  let myShift = 0
+  /** The distance from a line of the base to the same line of each side, so far. */
+  let theirShift = sides.theirStart
+  let myShift = sides.myStart
   while (i < theirs.length || j < mine.length) {
     const start = Math.min(theirs[i]?.start ?? Infinity, mine[j]?.start ?? Infinity)
     const [theirStart, myStart] = [start + theirShift, start + myShift]
@@ -128,11 +138,11 @@ function changedStretches(theirs: readonly Hunk[], mine: readonly Hunk[]): reado
       const my = mine[j]
       if (their !== undefined && their.start <= end) {
         end = Math.max(end, their.end)
-        theirShift = their.to - their.end
+        theirShift = sides.theirStart + their.to - their.end
         i++
       } else if (my !== undefined && my.start <= end) {
         end = Math.max(end, my.end)
-        myShift = my.to - my.end
+        myShift = sides.myStart + my.to - my.end
         j++
       } else break
     }
@@ -150,18 +160,11 @@ function changedStretches(theirs: readonly Hunk[], mine: readonly Hunk[]): reado
  * line of the side, it visits the candidates found so far, of which there are at most as many as
  * the shorter text has lines.
  */
-function libraryCost(base: readonly string[], side: readonly string[]): number {
-  const occurrences = new Map<string, number>()
-  for (const line of side) occurrences.set(line, (occurrences.get(line) ?? 0) + 1)
+function libraryCost(base: Int32Array, side: Int32Array): number {
+  const [shorter, longer] = base.length < side.length ? [base, side] : [side, base]
+  const occurrences = new Map<number, number>()
+  for (const line of shorter) occurrences.set(line, (occurrences.get(line) ?? 0) + 1)
   let pairs = 0
-  for (const line of base) pairs += occurrences.get(line) ?? 0
-  return base.length + side.length + pairs * Math.min(base.length, side.length)
-}
-
-function slice(lines: readonly string[], { start, end }: Range): string[] {
-  return lines.slice(start, end)
-}
-
-function append(result: string[], lines: readonly string[], start: number, end: number): void {
-  for (let i = start; i < end; i++) result.push(lines[i]!)
+  for (const line of longer) pairs += occurrences.get(line) ?? 0
+  return base.length + side.length + pairs * shorter.length
 }

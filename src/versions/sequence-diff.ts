@@ -1,8 +1,8 @@
 /**
  * Computes the differences between two sequences as hunks, using Myers' greedy shortest-edit-script
  * algorithm ("An O(ND) Difference Algorithm and Its Variations", 1986). Elements are numbers:
- * `Interner` maps equal elements to the same number, so that the inner loop never compares long
- * strings.
+ * `Interner` or `numberElements` maps equal elements to the same number, so that the inner loop
+ * never compares long strings.
  *
  * The running time is the number of elements times the number of edits, so merging megabyte-sized
  * values could take minutes. Every step is therefore charged to a budget. The count depends only on
@@ -68,8 +68,8 @@ export class Interner {
  * budget is too small.
  */
 export function diffSequences(
-  base: readonly number[],
-  side: readonly number[],
+  base: ArrayLike<number>,
+  side: ArrayLike<number>,
   budget: WorkBudget,
 ): readonly Hunk[] | undefined {
   let head = 0
@@ -83,17 +83,26 @@ export function diffSequences(
   return middle.diff(budget)
 }
 
+interface Trace {
+  /**
+   * For each number of edits d, from 0 to `rounds`, the furthest base position that they reach on
+   * the diagonals −d, −d + 2, … d. A diagonal is a base position minus a side position.
+   */
+  readonly points: Int32Array
+  readonly rounds: number
+}
+
 /** The two sequences without their common prefix and suffix. */
 class Middle {
-  private readonly base: readonly number[]
-  private readonly side: readonly number[]
+  private readonly base: ArrayLike<number>
+  private readonly side: ArrayLike<number>
   private readonly offset: number
   private readonly baseLength: number
   private readonly sideLength: number
 
   constructor(
-    base: readonly number[],
-    side: readonly number[],
+    base: ArrayLike<number>,
+    side: ArrayLike<number>,
     offset: number,
     baseEnd: number,
     sideEnd: number,
@@ -115,51 +124,53 @@ class Middle {
     return trace === undefined ? undefined : this.hunks(trace)
   }
 
-  /**
-   * Myers' forward search. `furthest[k]` is the furthest base position that the edits so far reach
-   * on diagonal k = base position − side position. For each edit count, the result holds the
-   * furthest points *before* that round, for every second diagonal from −edits + 1.
-   */
-  private search(budget: WorkBudget): Int32Array[] | undefined {
+  /** Myers' forward search. */
+  private search(budget: WorkBudget): Trace | undefined {
     const { baseLength, sideLength } = this
     // Round d takes at least d + 1 steps, so the budget allows no more rounds than this.
     const affordable = Math.ceil(Math.sqrt(2 * Math.max(0, budget.steps))) + 1
     const rounds = Math.min(baseLength + sideLength, affordable)
-    const center = rounds + 1
-    const furthest = new Int32Array(2 * center + 1)
-    const trace: Int32Array[] = []
+    let points = new Int32Array(16)
     for (let edits = 0; edits <= rounds; edits++) {
-      trace.push(everySecond(furthest, center - edits + 1, edits))
-      for (let diagonal = -edits; diagonal <= edits; diagonal += 2) {
-        let at = startOn(furthest, center, diagonal, edits)
-        const from = at
-        at = this.slide(at, at - diagonal)
-        furthest[center + diagonal] = at
-        budget.steps -= 1 + at - from
-        if (at >= baseLength && at - diagonal >= sideLength) {
-          return budget.steps < 0 ? undefined : trace
-        }
+      if (points.length < roundStart(edits + 1)) {
+        const full = points
+        points = new Int32Array(Math.min(8 * full.length, roundStart(rounds + 1)))
+        points.set(full)
       }
+      const isDone = this.round(points, edits, budget)
       if (budget.steps < 0) return undefined
+      if (isDone) return { points, rounds: edits }
     }
     budget.steps = -1
     return undefined
   }
 
-  /** The base position at which the run of equal elements starting at (`x`, `y`) ends. */
-  private slide(x: number, y: number): number {
+  /** Adds the points that `edits` edits reach. Returns whether one is the end of both sequences. */
+  private round(points: Int32Array, edits: number, budget: WorkBudget): boolean {
     const { base, side, offset, baseLength, sideLength } = this
-    let at = x
-    let other = y
-    while (at < baseLength && other < sideLength && base[offset + at] === side[offset + other]) {
-      at++
-      other++
+    const start = roundStart(edits)
+    let steps = 0
+    let isDone = false
+    for (let i = 0; i <= edits && !isDone; i++) {
+      const above = start - edits + i
+      const from =
+        edits === 0 ? 0 : goesDown(points, edits, i) ? points[above]! : points[above - 1]! + 1
+      let x = from
+      let y = from - (2 * i - edits)
+      while (x < baseLength && y < sideLength && base[offset + x] === side[offset + y]) {
+        x++
+        y++
+      }
+      points[start + i] = x
+      steps += 1 + x - from
+      isDone = x >= baseLength && y >= sideLength
     }
-    return at
+    budget.steps -= steps
+    return isDone
   }
 
   /** Backtracks through the trace. The gaps between runs of equal elements are the hunks. */
-  private hunks(trace: readonly Int32Array[]): readonly Hunk[] {
+  private hunks({ points, rounds }: Trace): readonly Hunk[] {
     const { offset } = this
     const hunks: Hunk[] = []
     // The end of the current hunk, where a run of equal elements starts.
@@ -167,15 +178,11 @@ class Middle {
     let to = this.sideLength
     let x = end
     let y = to
-    for (let edits = trace.length - 1; edits > 0; edits--) {
-      const before = trace[edits]!
+    for (let edits = rounds; edits > 0; edits--) {
       const diagonal = x - y
-      const down =
-        diagonal === -edits ||
-        (diagonal !== edits &&
-          pointOn(before, edits, diagonal - 1) < pointOn(before, edits, diagonal + 1))
+      const down = goesDown(points, edits, (diagonal + edits) / 2)
       const previous = down ? diagonal + 1 : diagonal - 1
-      const fromX = pointOn(before, edits, previous)
+      const fromX = points[roundStart(edits - 1) + (previous + edits - 1) / 2]!
       const fromY = fromX - previous
       const runStart = down ? fromX : fromX + 1
       if (runStart < x) {
@@ -205,29 +212,22 @@ function addHunk(
   hunks.push({ start: offset + start, end: offset + end, from: offset + from, to: offset + to })
 }
 
+/** The index of the first point of a round in a `Trace`. */
+function roundStart(edits: number): number {
+  return (edits * (edits + 1)) >> 1
+}
+
 /**
- * Where the path with `edits` edits enters `diagonal`: one insertion down or one deletion right
- * from a previous path.
+ * Whether the path to point `i` of a round leaves the previous round by an insertion (down), and
+ * not by a deletion (right).
  */
-function startOn(furthest: Int32Array, center: number, diagonal: number, edits: number): number {
-  if (edits === 0) return 0
-  const above = furthest[center + diagonal + 1]!
-  const left = furthest[center + diagonal - 1]!
-  return diagonal === -edits || (diagonal !== edits && left < above) ? above : left + 1
+function goesDown(points: Int32Array, edits: number, i: number): boolean {
+  const above = roundStart(edits - 1) + i
+  return i === 0 || (i !== edits && points[above - 1]! < points[above]!)
 }
 
-/** Copies `count` entries of `all`: every second one, starting at `start`. */
-function everySecond(all: Int32Array, start: number, count: number): Int32Array {
-  const taken = new Int32Array(count)
-  for (let i = 0; i < count; i++) taken[i] = all[start + 2 * i]!
-  return taken
-}
-
-/** The entry of `diagonal` in the points that `everySecond` returned before round `edits`. */
-function pointOn(taken: Int32Array, edits: number, diagonal: number): number {
-  return taken[(diagonal + edits - 1) / 2]!
-}
-
-export function areSame<Item>(a: readonly Item[], b: readonly Item[]): boolean {
-  return a.length === b.length && a.every((item, at) => item === b[at])
+export function areSame<Item>(a: ArrayLike<Item>, b: ArrayLike<Item>): boolean {
+  if (a.length !== b.length) return false
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
+  return true
 }

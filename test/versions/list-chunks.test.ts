@@ -109,6 +109,26 @@ describe('a list that is held as chunks', () => {
     )
   })
 
+  it('loses exactly the removed elements, however many removals have searched its chunks', () => {
+    const element = (n: number): Scalar =>
+      n % 3 === 0 ? { type: 'int', value: BigInt(n) } : { type: 'string', value: `user-${n}` }
+    const all = Array.from({ length: 3000 }, (_, i) => (i * i + i) % 4001)
+    // Every run starts from the same chunks, and so from the filters of earlier runs.
+    const first = chunked(all.map(element))
+    const removal = fc.oneof(
+      fc.array(fc.nat(4000), { maxLength: 3 }),
+      fc.array(fc.nat(4000), { minLength: 60, maxLength: 70 }),
+    )
+    fc.assert(
+      fc.property(fc.array(removal, { maxLength: 8 }), (removals) => {
+        const edits = removals.map((gone): Edit => ({ op: 'remove', elements: gone.map(element) }))
+        const gone = new Set(removals.flat())
+        const kept = all.filter((n) => !gone.has(n)).map(element)
+        assert(encoded(edits.reduce(edited, first)).equals(encoded(plain(kept))), 'they differ')
+      }),
+    )
+  })
+
   it('is rejected if it is truncated or has an unknown element', () => {
     const bytes = encoded(plain(Array<Scalar>(1000).fill({ type: 'int', value: 1n })))
     assert.throws(() => readValue(new ByteReader(bytes.subarray(0, -1))), MalformedBytes)

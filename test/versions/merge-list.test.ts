@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
+import { NEWEST_RULES } from '../../src/versions/evaluation-rules.ts'
 import { mergeLists } from '../../src/versions/merge-list.ts'
 import type { MergeResult } from '../../src/versions/merge-result.ts'
-import type { Scalar } from '../../src/versions/value.ts'
+import { LIST } from '../../src/versions/types/list.ts'
+import type { ListValue, Scalar } from '../../src/versions/value.ts'
 import { holds, list } from './support.ts'
 
 type Letters = string | readonly string[]
@@ -120,6 +122,29 @@ describe('the merge of lists', () => {
       5000,
     )
     assert.ok(merged > 500 && rejected > 500, `${merged} merged, ${rejected} rejected`)
+  })
+
+  it('matches those rules in long lists, whose elements stay encoded', () => {
+    const padding = (name: string): Scalar[] =>
+      elements(Array.from({ length: 150 }, (_, i) => `${name}${i}`.padEnd(50, 'é')))
+    const [front, back] = [padding('f'), padding('b')]
+    const long = (text: string): ListValue =>
+      LIST.withOwnBytes({ type: 'list', value: [...front, ...elements(text), ...back] })
+    const rules = {
+      text: false,
+      mineIsHigher: true,
+      evaluation: NEWEST_RULES,
+      valueByteLimit: Infinity,
+    }
+    holds(
+      fc.property(scriptOf('xys'), scriptOf('uvs'), (higher, lower) => {
+        const result = LIST.merge(long(BASE), long(apply(lower)), long(apply(higher)), rules)
+        const expected = reference(higher, lower)
+        if (expected === undefined) assert.equal(result.kind, 'rejected')
+        else assert.deepEqual(result, { kind: 'merged', value: long(expected) })
+      }),
+      200,
+    )
   })
 
   it('does not depend on which side is called mine', () => {

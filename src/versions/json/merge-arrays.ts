@@ -4,8 +4,10 @@
  * texts of all elements if one has no id.
  */
 import { diffDistinct } from '../distinct-diff.ts'
-import { mergeSequences } from '../merge-list.ts'
-import { areSame, Interner, type WorkBudget } from '../sequence-diff.ts'
+import { packTexts, numberElements } from '../packed-elements.ts'
+import { elementsIn, mergeSequences } from '../merge-list.ts'
+import { NumberedSides } from '../numbered-sides.ts'
+import { areSame, type WorkBudget } from '../sequence-diff.ts'
 import type { JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
 import { integerOf } from './text.ts'
@@ -75,7 +77,8 @@ function distinct(
 ): Identities | undefined {
   // If only some have ids, the space keeps the text of an element from matching an id.
   const prefix = ids.includes(undefined) && ids.some((id) => id !== undefined) ? ' ' : ''
-  const numbers = numbered(all.map(({ text }, index) => ids[index] ?? prefix + text))
+  const texts = all.map(({ text }, index) => ids[index] ?? prefix + text)
+  const numbers = [...numberElements(packTexts(texts))]
   const count = numbers.reduce((most, number) => Math.max(most, number + 1), 0)
   let next = 0
   const sequences = eachSide(arrays, ({ length }) => numbers.slice(next, (next += length)))
@@ -101,20 +104,6 @@ export function withoutIds(
   return eachSide([0, 1, 2] as const, (side) =>
     arrays[side].filter((_, index) => ids[sequences[side][index]!] === undefined),
   )
-}
-
-/** Gives equal texts the same number. */
-function numbered(texts: readonly string[]): number[] {
-  const numbers = new Map<string, number>()
-  const known: string[] = []
-  let previous = -1
-  return texts.map((text) => {
-    // The sides mostly keep the base's order, and a comparison is cheaper than a hash.
-    if (known[previous + 1] === text) return ++previous
-    previous = numbers.get(text) ?? known.length
-    if (previous === known.length) numbers.set(text, known.push(text) - 1)
-    return previous
-  })
 }
 
 /** The id of each element; undefined if one has no string or integer of that name. */
@@ -149,10 +138,11 @@ export function mergeOrder(
   if (appliesRulesEverywhere && areSame(base, theirs)) return mine
   if (appliesRulesEverywhere && areSame(base, mine)) return theirs
   const diff = appliesRulesEverywhere ? diffDistinct : undefined
-  const number = (id: number): number => id
-  const rules = { number, mineIsHigher, checksMoves: false, budget, diff }
-  const order = mergeSequences(base, theirs, mine, rules)
-  if ('kind' in order) return undefined
+  const all = new Int32Array(base.concat(theirs, mine))
+  const sides = new NumberedSides(all, base.length, theirs.length)
+  const runs = mergeSequences(sides, { mineIsHigher, checksMoves: false, budget, diff })
+  if ('kind' in runs) return undefined
+  const order = elementsIn(all, runs)
   // The list merge duplicates an element that both sides moved, and restores one that was moved by
   // one side and removed by the other.
   const counts = new Int32Array(count)
@@ -170,13 +160,8 @@ export function mergeTextLists(
   mineIsHigher: boolean,
   budget: WorkBudget,
 ): readonly string[] | undefined {
-  const interner = new Interner()
-  const number = (text: string): number => interner.text(text)
-  const result = mergeSequences(base, theirs, mine, {
-    number,
-    mineIsHigher,
-    checksMoves: true,
-    budget,
-  })
-  return 'kind' in result ? undefined : result
+  const all = base.concat(theirs, mine)
+  const sides = new NumberedSides(numberElements(packTexts(all)), base.length, theirs.length)
+  const runs = mergeSequences(sides, { mineIsHigher, checksMoves: true, budget })
+  return 'kind' in runs ? undefined : elementsIn(all, runs)
 }

@@ -3,6 +3,7 @@
  * returns the canonical text of the result, or undefined if a value has the wrong type.
  */
 import { parseInstant } from '../../base/instant.ts'
+import { numberElements, packTexts } from '../packed-elements.ts'
 import type { JsonNode } from './node.ts'
 import { arrayText, fitsInt64, fromUtf8, integerOf, stringOf } from './text.ts'
 
@@ -10,6 +11,11 @@ import { arrayText, fitsInt64, fromUtf8, integerOf, stringOf } from './text.ts'
 export const OVERFLOW = Symbol('overflow')
 
 const TIME_OF_DAY = /^\d\d:\d\d/
+
+/** Flags for the sides that hold an element. */
+const IN_BASE = 1
+const IN_THEIRS = 2
+const IN_MINE = 4
 
 export function addCounters(
   base: JsonNode | undefined,
@@ -48,7 +54,19 @@ export function mergeSets(
   theirs: readonly string[],
   mine: readonly string[],
 ): string {
-  const [before, their, my] = [new Set(base), new Set(theirs), new Set(mine)]
-  const isKept = (text: string): boolean => !before.has(text) || (their.has(text) && my.has(text))
-  return arrayText([...new Set([...their, ...my])].filter(isKept).sort())
+  const all = base.concat(theirs, mine)
+  const numbers = numberElements(packTexts(all))
+  const sidesOf = new Uint8Array(all.length)
+  const myStart = base.length + theirs.length
+  for (let i = 0; i < all.length; i++) {
+    sidesOf[numbers[i]!]! |= i < base.length ? IN_BASE : i < myStart ? IN_THEIRS : IN_MINE
+  }
+  // Numbers are given in order, so this is the number of the next distinct element.
+  let next = 0
+  const kept = all.filter((_, index) => {
+    if (numbers[index] !== next) return false
+    const sides = sidesOf[next++]!
+    return (sides & IN_BASE) === 0 || sides === (IN_BASE | IN_THEIRS | IN_MINE)
+  })
+  return arrayText(kept.sort())
 }

@@ -250,7 +250,14 @@ class DocumentMerge {
     const texts = new Array<string>(identities.count).fill('')
     // Removed elements are merged too, because the other side may have changed them.
     for (const id of sequences[0].concat(order.filter((id) => id >= baseCount))) {
-      const [base, theirs, mine] = eachSide(positions, (indexes) => indexes[id]!)
+      const base = positions[0][id]!
+      const theirs = positions[1][id]!
+      const mine = positions[2][id]!
+      // Most elements are unchanged.
+      if (base !== ABSENT && theirs !== ABSENT && mine !== ABSENT) {
+        const text = (texts[id] = elements[0][base]!.text)
+        if (text === elements[1][theirs]!.text && text === elements[2][mine]!.text) continue
+      }
       const isAddedByBoth = base === ABSENT && theirs !== ABSENT && mine !== ABSENT
       const lacksId = isAddedByBoth && ids[id] === undefined && elements[2][mine]!.isObject
       if (lacksId && hasInnerRule && baseCount > 0) return undefined

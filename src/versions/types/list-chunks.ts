@@ -7,9 +7,11 @@
  * it.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import type { PackedElements } from '../packed-elements.ts'
+import type { Run } from '../numbered-sides.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { readTagged } from './encoding.ts'
-import { SCALARS_BY_TAG, skipScalar, typeOfScalar } from './scalars.ts'
+import { endOfScalar, SCALARS_BY_TAG, skipScalar, typeOfScalar } from './scalars.ts'
 import { TAG_ASCII } from './string.ts'
 
 /** A list is *long* if its encoded elements exceed this many bytes. */
@@ -20,10 +22,12 @@ export const ARRAY_ELEMENTS_MAX = 16
 export const CHUNK_BYTES = 4096
 
 /** One or more whole elements. */
-interface Chunk {
+export interface Chunk {
   /** Their encoding as a Latin-1 string, which retains no request or buffer pool. */
   readonly text: string
   readonly count: number
+  /** Built on demand by list-removal.ts. */
+  filter?: string
 }
 
 /** The elements of a list, or of an edit. */
@@ -74,22 +78,10 @@ export class Chunks {
     return sliced
   }
 
-  /** The elements that equal none of `gone`. Equal scalars have equal encodings. */
-  without(gone: Chunks): Chunks {
-    const texts = new Set<string>()
-    for (const chunk of gone.items) for (const text of textsOf(chunk)) texts.add(text)
-    const searched = texts.size <= SEARCHED_MAX ? [...texts] : undefined
-    const kept = new Chunks()
-    for (const chunk of this.items) {
-      const mayHaveOne = searched?.some((text) => chunk.text.includes(text)) ?? true
-      kept.add(mayHaveOne ? filtered(chunk, texts) : chunk)
-    }
-    return kept
-  }
-
-  /** The encoding of each element, as a Latin-1 string. */
-  texts(): string[] {
-    return this.items.flatMap(textsOf)
+  reversed(): Chunks {
+    const reversed = new Chunks()
+    for (const chunk of this.items.toReversed()) reversed.add(reversedChunk(chunk))
+    return reversed
   }
 
   /** Bytes of the chunks that `other` does not share. */
@@ -123,9 +115,6 @@ export class Chunks {
   }
 }
 
-/** Up to this many elements, a substring search is faster than looking up every element. */
-const SEARCHED_MAX = 8
-
 /** The elements are not cached, because they would take several times the memory of the chunks. */
 const DECODED_ON_ACCESS: PropertyDescriptor = {
   enumerable: true,
@@ -147,11 +136,29 @@ export function listOf(elements: Elements): ListValue {
   return elements instanceof Chunks ? elements.toList() : { type: 'list', value: elements }
 }
 
-/** The inverse of `Chunks.texts`. */
-export function chunksOfTexts(texts: readonly string[]): Chunks {
-  scratch.reset()
-  for (const text of texts) scratch.rawLatin1(text)
-  return readChunks(new ByteReader(scratch.finish()), texts.length)
+export function packChunks(chunks: readonly Chunk[]): PackedElements {
+  const bytes = Buffer.allocUnsafe(chunks.reduce((size, { text }) => size + text.length, 0))
+  const starts = new Int32Array(chunks.reduce((size, { count }) => size + count, 1))
+  let index = 0
+  for (const { text, count } of chunks) {
+    let at = starts[index]!
+    bytes.write(text, at, 'latin1')
+    for (let i = 0; i < count; i++) starts[++index] = at = endOfScalar(bytes, at)
+  }
+  return { bytes, starts }
+}
+
+/** Copies runs of encoded elements. */
+export function chunksOfRuns({ bytes, starts }: PackedElements, runs: readonly Run[]): Chunks {
+  const chunks = new Chunks()
+  for (const { start, end } of runs) {
+    for (let from = start, to = start; from < end; from = to) {
+      do to++
+      while (to < end && starts[to + 1]! - starts[from]! <= CHUNK_BYTES)
+      chunks.add({ text: bytes.toString('latin1', starts[from], starts[to]), count: to - from })
+    }
+  }
+  return chunks
 }
 
 export function encodeChunks(elements: Elements): Chunks {
@@ -198,27 +205,23 @@ function readElement(reader: ByteReader, text: string): Scalar {
   return { type: 'string', value: text.slice(start, reader.offset) }
 }
 
-function partOf(chunk: Chunk, from: number, to: number): Chunk {
-  const reader = readerOf(chunk)
-  for (let i = 0; i < from; i++) skipScalar(reader)
-  const start = reader.offset
-  for (let i = from; i < to; i++) skipScalar(reader)
-  return { text: chunk.text.slice(start, reader.offset), count: to - from }
+function partOf({ text }: Chunk, from: number, to: number): Chunk {
+  const bytes = Buffer.from(text, 'latin1')
+  let start = 0
+  for (let i = 0; i < from; i++) start = endOfScalar(bytes, start)
+  let end = start
+  for (let i = from; i < to; i++) end = endOfScalar(bytes, end)
+  return { text: text.slice(start, end), count: to - from }
 }
 
-function filtered(chunk: Chunk, gone: ReadonlySet<string>): Chunk {
-  const kept = textsOf(chunk).filter((text) => !gone.has(text))
-  return kept.length === chunk.count ? chunk : { text: kept.join(''), count: kept.length }
-}
-
-function textsOf(chunk: Chunk): string[] {
-  const texts: string[] = []
-  for (const reader = readerOf(chunk); !reader.done;) {
-    const start = reader.offset
-    skipScalar(reader)
-    texts.push(chunk.text.slice(start, reader.offset))
+function reversedChunk(chunk: Chunk): Chunk {
+  const { bytes, starts } = packChunks([chunk])
+  const reversed = Buffer.allocUnsafe(bytes.length)
+  for (let i = 0; i < chunk.count; i++) {
+    const end = starts[i + 1]!
+    for (let at = starts[i]!, to = bytes.length - end; at < end; at++) reversed[to++] = bytes[at]!
   }
-  return texts
+  return { text: reversed.toString('latin1'), count: chunk.count }
 }
 
 function readerOf({ text }: Chunk): ByteReader {

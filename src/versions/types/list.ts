@@ -9,10 +9,12 @@
 import { MalformedBytes, varintBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
 import type { ListEdit } from '../edit.ts'
+import { numberElements } from '../packed-elements.ts'
 import type { EncodedEdit } from '../encoded-edit.ts'
 import { mergeLists, mergeSequences } from '../merge-list.ts'
 import { merged } from '../merge-result.ts'
-import { Interner, WORK_STEPS_MAX } from '../sequence-diff.ts'
+import { NumberedSides } from '../numbered-sides.ts'
+import { WORK_STEPS_MAX } from '../sequence-diff.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { RETAINED_RATIO_MAX } from './bytes.ts'
 import { readTagged } from './encoding.ts'
@@ -20,14 +22,16 @@ import {
   ARRAY_ELEMENTS_MAX,
   Chunks,
   chunksOf,
-  chunksOfTexts,
+  chunksOfRuns,
   encodeChunks,
   heldChunks,
   listOf,
   readChunks,
   SHORT_LIST_BYTES,
+  packChunks,
   type Elements,
 } from './list-chunks.ts'
+import { without } from './list-removal.ts'
 import { SCALARS_BY_TAG, scalarsEqual, typeOfScalar } from './scalars.ts'
 import type { Type } from './type.ts'
 
@@ -101,29 +105,29 @@ export const LIST: Type<ListValue> = {
     return { type: 'list', value: [] }
   },
   merge(base, theirs, mine, { mineIsHigher, evaluation: { checksMoves } }) {
-    if (!(heldChunks(base) ?? heldChunks(theirs) ?? heldChunks(mine))) {
+    const lists = [base, theirs, mine]
+    if (lists.every((list) => listLength(list) <= ARRAY_ELEMENTS_MAX && !heldChunks(list))) {
       return mergeLists(base.value, theirs.value, mine.value, mineIsHigher, checksMoves)
     }
     // Equal scalars have equal encodings, which take far less memory than decoded elements.
-    const texts = (list: ListValue): string[] => chunksOf(list).texts()
-    const interner = new Interner()
-    const number = (text: string): number => interner.text(text)
-    const rules = { number, mineIsHigher, checksMoves, budget: { steps: WORK_STEPS_MAX } }
-    const result = mergeSequences(texts(base), texts(theirs), texts(mine), rules)
-    return 'kind' in result ? result : merged(chunksOfTexts(result).toList())
+    const elements = packChunks(lists.flatMap((list) => chunksOf(list).items))
+    const sides = new NumberedSides(numberElements(elements), listLength(base), listLength(theirs))
+    const budget = { steps: WORK_STEPS_MAX }
+    const runs = mergeSequences(sides, { mineIsHigher, checksMoves, budget })
+    return 'kind' in runs ? runs : merged(chunksOfRuns(elements, runs).toList())
   },
 
-  describe({ value: elements }, maxBytes, isWhole) {
+  describe(list, maxBytes, isWhole) {
+    const length = listLength(list)
+    // Each element takes at least one byte of the text.
+    const elements = sliceList(list, 0, Math.max(Math.ceil(maxBytes), 0)).value
     let text = '['
-    for (let at = 0; at < elements.length; at++) {
+    for (let at = 0; at < length; at++) {
       const remainingBytes = maxBytes - Buffer.byteLength(text, 'utf8')
       if (remainingBytes <= 0) {
-        return isWhole
-          ? `${text}… ${elements.length - at} more of ${elements.length}]`
-          : `${text}…]`
+        return isWhole ? `${text}… ${length - at} more of ${length}]` : `${text}…]`
       }
-      text +=
-        describeElement(elements[at]!, remainingBytes) + (at < elements.length - 1 ? ', ' : '')
+      text += describeElement(elements[at]!, remainingBytes) + (at < length - 1 ? ', ' : '')
     }
     return isWhole ? `${text}]` : `${text}, …]`
   },
@@ -166,8 +170,7 @@ export function sliceList(list: ListValue, start: number, end: number): ListValu
 }
 
 export function reversedList(list: ListValue): ListValue {
-  const chunks = heldChunks(list)
-  return listOf(chunks ? chunksOfTexts(chunks.texts().reverse()) : list.value.toReversed())
+  return listOf(heldChunks(list)?.reversed() ?? list.value.toReversed())
 }
 
 export function isLongList(list: ListValue): boolean {
@@ -218,7 +221,9 @@ function edited(list: ListValue, edit: EncodedEdit): ListValue | undefined {
   if (!('elements' in edit)) return undefined
   const { op, elements } = edit
   const isArray = heldChunks(list) === undefined && !(elements instanceof Chunks)
-  if (isArray) return listOf(editedArray(list.value, op, elements))
+  // A removal from an array compares every pair of elements.
+  const isCheap = isArray && (op !== 'remove' || list.value.length <= ARRAY_ELEMENTS_MAX)
+  if (isCheap) return listOf(editedArray(list.value, op, elements))
   const [chunks, given] = [chunksOf(list), encodeChunks(elements)]
   switch (op) {
     case 'append':
@@ -226,7 +231,7 @@ function edited(list: ListValue, edit: EncodedEdit): ListValue | undefined {
     case 'prepend':
       return new Chunks().addAll(given).addAll(chunks).toList()
     case 'remove':
-      return chunks.without(given).toList()
+      return without(chunks, given).toList()
   }
 }
 

@@ -3,7 +3,7 @@ import { MalformedBytes, type ByteReader } from '../../base/bytes.ts'
 import type { Scalar } from '../value.ts'
 import { BYTES } from './bytes.ts'
 import { byTag } from './encoding.ts'
-import { INT, INT_BYTES } from './int.ts'
+import { INT, INT_BYTES, TAG_INT } from './int.ts'
 import { STRING } from './string.ts'
 import type { Type } from './type.ts'
 
@@ -30,6 +30,18 @@ export function skipScalar(reader: ByteReader): void {
     throw new MalformedBytes(`unknown value tag ${tag} at offset ${reader.offset - 1}`)
   }
   reader.skip(type === (INT as Type<Scalar>) ? INT_BYTES : reader.varint())
+}
+
+/** The offset after the scalar at `start`, in bytes that `skipScalar` has accepted. */
+export function endOfScalar(bytes: Buffer, start: number): number {
+  if (bytes[start] === TAG_INT) return start + 1 + INT_BYTES
+  let length = 0
+  for (let at = start + 1, shift = 0; at < bytes.length; shift += 7) {
+    const byte = bytes[at++]!
+    length |= (byte & 0x7f) << shift
+    if (byte < 0x80) return at + length
+  }
+  throw new MalformedBytes(`no scalar at offset ${start}`)
 }
 
 export function scalarsEqual(a: Scalar, b: Scalar): boolean {
