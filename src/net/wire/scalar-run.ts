@@ -5,7 +5,7 @@
  * writes it through two hooks (scripts/slim-generated.mjs). The bytes on the wire are the same.
  */
 import { unreachable } from '../../base/assert.ts'
-import { ByteReader, ByteWriter } from '../../base/bytes.ts'
+import { ByteWriter } from '../../base/bytes.ts'
 import { TAG_BYTES } from '../../versions/types/bytes.ts'
 import { INT_BYTES, TAG_INT } from '../../versions/types/int.ts'
 import {
@@ -14,6 +14,7 @@ import {
   Chunks,
   elementsIn,
 } from '../../versions/types/list-chunks.ts'
+import { endOfScalar } from '../../versions/types/scalars.ts'
 import { STRING, TAG_ASCII } from '../../versions/types/string.ts'
 import type { Scalar } from '../../versions/value.ts'
 import { wire, wireReader, type WireReader, type WireWriter } from './protobuf.ts'
@@ -26,6 +27,13 @@ const WIRE_STRING = 0x12
 const WIRE_BYTES = 0x1a
 /** A varint below this takes one byte. */
 const ONE_BYTE = 0x80
+/** Bytes of the longest varint that a number holds exactly. */
+const EXACT_VARINT_BYTES = 7
+/** Up to this size, a loop copies an element faster than a native call. */
+const LOOP_BYTES_MAX = 64
+
+/** The wire form of one chunk. */
+const scratch = new ByteWriter()
 
 export class ScalarRun implements WireScalar {
   declare readonly kind?: never
@@ -59,15 +67,17 @@ export class ScalarRun implements WireScalar {
   }
 
   /**
-   * Copies the reader's next element if it is short, and is bytes or ASCII text. That is several
-   * times faster than decoding it. Returns false, and reads nothing, for any other.
+   * Copies the reader's next element if it is short, and is an integer, bytes or ASCII text. That
+   * is several times faster than decoding it. Returns false, and reads nothing, for any other.
    */
   copy(reader: WireReader): boolean {
     const { buf, pos } = reader
     const size = buf[pos]!
     const tag = buf[pos + 1]
     const end = pos + 1 + size
-    if (size >= ONE_BYTE || end > reader.len || buf[pos + 2] !== size - 2) return false
+    if (size >= ONE_BYTE || end > reader.len) return false
+    if (tag === WIRE_INT) return this.copyInt(reader, end)
+    if (buf[pos + 2] !== size - 2) return false
     if (tag === WIRE_STRING) {
       for (let at = pos + 3; at < end; at++) if (buf[at]! >= 0x80) return false
     } else if (tag !== WIRE_BYTES) return false
@@ -77,29 +87,43 @@ export class ScalarRun implements WireScalar {
     return true
   }
 
+  private copyInt(reader: WireReader, end: number): boolean {
+    const { buf } = reader
+    const start = reader.pos + 2
+    if (start >= end || end - start > EXACT_VARINT_BYTES || buf[end - 1]! >= ONE_BYTE) return false
+    let zigzag = buf[end - 1]!
+    for (let at = end - 2; at >= start; at--) {
+      if (buf[at]! < ONE_BYTE) return false
+      zigzag = zigzag * ONE_BYTE + (buf[at]! - ONE_BYTE)
+    }
+    const int = (zigzag & 1) === 0 ? zigzag / 2 : -(zigzag + 1) / 2
+    const writer = this.next(1 + INT_BYTES).u8(TAG_INT)
+    writer.u32be(Math.floor(int / 2 ** 32) >>> 0).u32be(int >>> 0)
+    reader.pos = end
+    return true
+  }
+
   /** The generated encoders call this in place of `Scalar.encode`. */
   writeRun(writer: WireWriter, fieldTag: number): void {
     for (const { text } of this.chunks.items) {
-      for (const reader = new ByteReader(Buffer.from(text, 'latin1')); !reader.done;) {
-        const tag = reader.u8()
-        writer.uint32(fieldTag)
-        if (tag === TAG_INT) {
-          // The library declares another type for `sint64`.
-          writer
-            .fork()
-            .uint32(WIRE_INT)
-            .sint64(reader.i64() as unknown as number)
-            .ldelim()
-          continue
+      const bytes = Buffer.from(text, 'latin1')
+      scratch.reset()
+      for (let at = 0; at < bytes.length;) {
+        const end = endOfScalar(bytes, at)
+        scratch.varint(fieldTag)
+        if (bytes[at] === TAG_INT) writeInt(bytes.readInt32BE(at + 1), bytes.readInt32BE(at + 5))
+        else {
+          // Both forms are a tag, a length and the content.
+          scratch.varint(end - at).u8(bytes[at] === TAG_BYTES ? WIRE_BYTES : WIRE_STRING)
+          if (end - at > LOOP_BYTES_MAX) scratch.raw(bytes.subarray(at + 1, end))
+          else while (++at < end) scratch.u8(bytes[at]!)
         }
-        const start = reader.offset
-        const size = reader.varint()
-        writer.uint32(1 + reader.offset - start + size)
-        writer.uint32(tag === TAG_BYTES ? WIRE_BYTES : WIRE_STRING)
-        if (size === 0) writer.uint32(0)
-        else writer.bytes(reader.raw(size))
+        at = end
       }
+      writer.raw(scratch.view())
     }
+    // Releases the buffer if a large element has grown it.
+    scratch.reset().finish()
   }
 
   /** The writer for one more element of at most this many bytes. */
@@ -116,6 +140,22 @@ export class ScalarRun implements WireScalar {
     this.pending.reset()
     this.count = 0
   }
+}
+
+/** Writes the size and the message of a `Scalar`, given the two halves of a 64-bit integer. */
+function writeInt(high: number, low: number): void {
+  const sign = high >> 31
+  let upper = ((high << 1) | (low >>> 31)) ^ sign
+  let lower = (low << 1) ^ sign
+  const bits = upper === 0 ? 32 - Math.clz32(lower | 1) : 64 - Math.clz32(upper)
+  const size = Math.ceil(bits / 7)
+  scratch.u8(1 + size).u8(WIRE_INT)
+  for (let i = 1; i < size; i++) {
+    scratch.u8((lower & 0x7f) | ONE_BYTE)
+    lower = (lower >>> 7) | (upper << 25)
+    upper >>>= 7
+  }
+  scratch.u8(lower)
 }
 
 /** A reader for the requests of clients, which gathers the elements of lists in runs. */
