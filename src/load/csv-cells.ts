@@ -12,10 +12,7 @@ import { isIgnored, type RowOptions } from './row.ts'
 import { spelledNumber } from './spellings.ts'
 import type { DeclaredColumn } from './target-collection.ts'
 
-export interface CellOptions extends RowOptions, ValueFlags, DialectOptions {
-  /** Words for a missing value in every column but the key. */
-  readonly missing?: readonly string[] | undefined
-}
+export interface CellOptions extends RowOptions, ValueFlags, DialectOptions {}
 
 /** The null of PostgreSQL and MySQL. Unlike the other words, it is hardly ever text. */
 const DATABASE_NULL = '\\N'

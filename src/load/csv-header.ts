@@ -4,7 +4,7 @@ import { quoted } from '../base/printable.ts'
 import { usageError } from '../base/exit.ts'
 import { inQuotes, withoutPaddedQuotes } from './csv-quotes.ts'
 import { rivalHeader } from './csv-titles.ts'
-import { RECORD_BYTES_MAX } from './record.ts'
+import { FEW_ROWS, RECORD_BYTES_MAX } from './record.ts'
 import {
   fieldNamed,
   isIgnored,
@@ -117,13 +117,16 @@ function checkTitles(
   const titles = lines.slice(0, at).map((text) => (/^"?sep=."?$/.test(text) ? '' : text))
   // A row may also name the key column inside a cell, between other delimiters.
   for (const each of delimiters.filter((it) => header.includes(it))) {
+    const isSpaced = (text: string): boolean =>
+      text
+        .split(each)
+        .slice(1)
+        .every((it) => it.startsWith(' '))
     const isProse = (text: string): boolean =>
       /^(?:#|\/\/|--) /.test(text) ||
-      (!header.includes(`${each} `) &&
-        text
-          .split(each)
-          .slice(1)
-          .every((it) => it.startsWith(' ')))
+      (each === delimiter
+        ? isSpaced(text) && !header.replace(/"[^"]*"/g, '').includes(`${each} `)
+        : isSpaced(text) || text.split(delimiter).length >= fields.length)
     const table = [
       ...titles.map((text) => (isProse(text) ? text.slice(0, 1) : text)),
       ...lines.slice(at),
@@ -147,7 +150,12 @@ function checkTitles(
 /** For a file of two columns, key and value. Throws a usage error if the delimiter is ambiguous. */
 export function layoutWithoutHeader(head: string, delimiters: readonly string[]): CsvLayout {
   const first = /[^\r\n]+/.exec(head)?.[0] ?? ''
-  const fitting = delimiters.filter((each) => cellsOf(first, each, false).length === 2)
+  const fitting = delimiters.filter((each) => {
+    const width = cellsOf(first, each, false).length
+    const rows = rowsOf(head, { ...parserOptions(each, false), skip_empty_lines: true })
+    if (rows.length <= FEW_ROWS) return width === 2
+    return width > 1 && rows.filter((cells) => cells.length === 2).length > rows.length / 2
+  })
   const [delimiter, another] =
     delimiters.length === 1 || first === '' ? delimiters.slice(0, 1) : fitting
   if (delimiter === undefined || another !== undefined) {
@@ -176,11 +184,15 @@ function checkHeader(
   }
 }
 
-function cellsOf(line: string, delimiter: string, ltrim: boolean): string[] {
+export function cellsOf(line: string, delimiter: string, ltrim: boolean): string[] {
+  return rowsOf(line, parserOptions(delimiter, ltrim))[0] ?? []
+}
+
+/** The first rows; none if the text ends inside of quotation marks, as a title may. */
+function rowsOf(text: string, options: Options): string[][] {
   try {
-    return parse(line, parserOptions(delimiter, ltrim))[0] ?? []
+    return parse(text, { ...options, to: FEW_ROWS + 1 })
   } catch {
-    // A title line may contain unbalanced quotes.
     return []
   }
 }

@@ -1,43 +1,26 @@
 /** Reads the rows of a CSV or TSV file, yielding one record per line of the file. */
-import { finished } from 'node:stream/promises'
-import { CsvError, parse } from 'csv-parse'
 import { usageError } from '../base/exit.ts'
 import { textOfBytes } from '../syntax/strict-text.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { parseValue } from '../syntax/values.ts'
 import { CsvCells, type CellOptions } from './csv-cells.ts'
-import { parserOptions, type CsvLayout, type HeaderOptions } from './csv-header.ts'
-import { checkedCell, enclosedRows, inQuotes, isQuotedRow, type QUOTE_MODES } from './csv-quotes.ts'
-import { Totals } from './csv-totals.ts'
-import { DialectChanged } from './dialect.ts'
+import type { CsvLayout, HeaderOptions } from './csv-header.ts'
+import { checkedCell, inQuotes } from './csv-quotes.ts'
+import { csvRows, neededColumns, type CsvRow, type QuoteOptions } from './csv-rows.ts'
+import { isFooter, Totals } from './csv-totals.ts'
+import type { Dialect } from './dialect.ts'
 import { plainCell } from './extended-json.ts'
-import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
+import { FEW_ROWS, type InputRecord } from './record.ts'
 import { isIgnored, rowOf, warnOfFraction, wholeRowOf, type Fields, type LoadRow } from './row.ts'
 import type { Member } from './target-collection.ts'
-import { lineEndsIn, type Chunks } from './text-stream.ts'
+import { PAUSE, type Chunks } from './text-stream.ts'
 
-export interface CsvOptions extends HeaderOptions, CellOptions {
-  /** Undefined means `csv`, except in the TSV rows that `enclosedRows` finds. */
-  readonly quotes?: (typeof QUOTE_MODES)[number] | undefined
-}
+export interface CsvOptions extends HeaderOptions, CellOptions, QuoteOptions {}
 
-interface ParsedRow {
-  readonly record: readonly string[]
-  /** The text of the row; undefined if its quotation marks were not interpreted. */
-  readonly raw?: string
-}
-
-class RowTooLong extends Error {}
-
+/** Bounds the input that is held back, and with it the memory. */
+const LOOK_AHEAD_BYTES = 8 << 20
 const CONTENT = /[^ \t\x1a]/
 const QUOTE_ADVICE = 'put a cell that contains the delimiter in quotes'
-const NEVER_CLOSED = 'a quotation mark is never closed; if it is text, use --quotes literal'
-const QUOTES_KEPT =
-  'quotation marks that would join several TSV rows are read as text; --quotes csv joins the rows'
-const LINES_JOINED =
-  'a quoted TSV cell contains tabs and line breaks; if those lines are rows, use --quotes literal'
-const QUOTES_REMOVED =
-  'quotation marks around TSV cells are removed; --quotes literal reads them as text'
 
 /** @param chunks the input after the header */
 export async function* csvRecords(
@@ -45,133 +28,98 @@ export async function* csvRecords(
   layout: CsvLayout,
   options: CsvOptions,
 ): AsyncGenerator<InputRecord> {
-  let line = 1
-  while (line < layout.line) yield skipped(line++)
-  let width = 0
+  for (let line = 1; line < layout.line; line++) yield skipped(line)
+  let width: number | undefined
   const reader = new CsvCells(layout, options)
   const totals = new Totals(options.warn)
-  const parsed = parsedRows(chunks, layout, options.quotes === 'literal')
-  const isAmbiguous = layout.delimiter === '\t' && options.quotes === undefined
-  const rows = isAmbiguous ? tsvRows(parsed, layout, options) : parsed
-  try {
-    for await (const row of reader.dialect.observed(rows)) {
-      const cells = row.record
-      // Some programs end each row, but not the header, with a delimiter.
-      if (width === 0 && cells.some((cell) => CONTENT.test(cell))) {
-        width = Math.max(cells.length, layout.header.length)
-      }
-      const text = cells.join(',')
-      const next = line + 1 + lineEndsIn(text)
-      const start = line++
+  for await (const rows of batches(csvRows(chunks, layout, options), reader.dialect, options)) {
+    width ??= usualWidth(rows)
+    const checks = { width: Math.max(width ?? 0, layout.header.length), reader }
+    for (const row of rows) {
       const parse: InputRecord['parse'] = (bytesMax) => {
-        const loaded = loadRowOf(row, layout, options, { width, reader, bytesMax })
-        if (loaded !== undefined) totals.add(start, cells.slice(0, layout.fields.length))
+        const loaded = loadRowOf(row, layout, options, checks, bytesMax)
+        const cells = layout.fields.map((_, column) => row.record[column] ?? '')
+        if (loaded !== undefined) totals.add(row.line, cells)
         return loaded
       }
-      yield { line: start, size: text.length + 1, parse }
-      while (line < next) yield skipped(line++)
+      yield { line: row.line, size: row.size, parse }
+      for (let line = row.line + 1; line <= row.lastLine; line++) yield skipped(line)
     }
-    totals.end()
-  } catch (error) {
-    if (error instanceof RowTooLong) throw recordTooLong(line)
-    if (error instanceof DialectChanged) throw usageError(`line ${line}: ${error.message}`)
-    if (!(error instanceof CsvError)) throw error
-    if (error.code === 'CSV_MAX_RECORD_SIZE') throw recordTooLong(line)
-    const isOpen = error.code === 'CSV_QUOTE_NOT_CLOSED'
-    throw usageError(`line ${line}: ${isOpen ? NEVER_CLOSED : error.message}`)
   }
+  totals.end()
 }
 
-/** Separates the rows that a quotation mark has joined, and reports how quotes were read. */
-async function* tsvRows(
-  rows: AsyncIterable<ParsedRow>,
-  { fields, isPadded }: CsvLayout,
-  options: CsvOptions,
-): AsyncGenerator<ParsedRow> {
-  const { warn } = options
-  const needed = neededColumns(fields, options)
-  const literal = (lines: readonly string[]): ParsedRow[] => {
-    warn?.(QUOTES_KEPT)
-    const unpadded = (cell: string): string => (isPadded ? cell.replace(/^ +/, '') : cell)
-    return lines.map((line) => ({ record: line.split('\t').map(unpadded) }))
+/**
+ * Holds back the first rows, and those from an ambiguous cell on, because later rows show how to
+ * read them. When a pipe pauses, its rows wait only if some of them would otherwise be refused.
+ */
+async function* batches(
+  rows: AsyncIterable<CsvRow | typeof PAUSE>,
+  dialect: Dialect,
+  { warn }: CsvOptions,
+): AsyncGenerator<CsvRow[]> {
+  const held: CsvRow[] = []
+  let bytes = 0
+  let count = 0
+  const release = (isShort: boolean): CsvRow[] => {
+    const batch = held.splice(0)
+    bytes = 0
+    dialect.settle(isShort)
+    return batch
   }
   try {
     for await (const row of rows) {
-      const { record, raw = '' } = row
-      // Rows may omit their optional columns, but those of a spreadsheet never do.
-      const columns = record.length < fields.length ? needed : fields.length
-      const lines = raw.includes('"') ? enclosedRows(raw, columns) : undefined
-      if (lines !== undefined && lines.length > 1 && !isQuotedRow(record, raw, fields)) {
-        yield* literal(lines)
-      } else {
-        if (record.some((cell) => cell.includes('\t') && /[\r\n]/.test(cell))) warn?.(LINES_JOINED)
-        if (record.join('').split('"').length < raw.split('"').length) warn?.(QUOTES_REMOVED)
-        yield row
+      if (row === PAUSE) {
+        const option = dialect.needsMoreRows ? dialect.missingOption() : undefined
+        if (option === undefined) yield release(false)
+        else warn?.(`rows wait until later ones show how to read them; ${option} avoids that`)
+        continue
       }
+      dialect.observe(row.line, row.record)
+      held.push(row)
+      bytes += row.size
+      if (hasContent(row)) count++
+      const mustWait = count <= FEW_ROWS || dialect.needsMoreRows
+      if (!mustWait || bytes >= LOOK_AHEAD_BYTES) yield release(false)
     }
   } catch (error) {
-    const isOpen = error instanceof CsvError && error.code === 'CSV_QUOTE_NOT_CLOSED'
-    const lines = isOpen ? enclosedRows(error['raw'] as string, needed) : undefined
-    if (lines === undefined) throw error
-    yield* literal(lines)
+    if (held.length > 0) yield release(false)
+    throw error
   }
+  yield release(count <= FEW_ROWS)
 }
 
-/** Rows bypass the parser's stream buffer, which would drop them when a later row fails. */
-async function* parsedRows(
-  chunks: Chunks,
-  layout: CsvLayout,
-  isLiteral: boolean,
-): AsyncGenerator<ParsedRow> {
-  const rows: ParsedRow[] = []
-  const parser = parse({
-    ...parserOptions(layout.delimiter, layout.isPadded),
-    ...(isLiteral ? { quote: false } : { raw: true }),
-    // The library's types do not reflect how `raw` changes a record.
-    on_record: (row: unknown) =>
-      void rows.push(isLiteral ? { record: row as string[] } : (row as ParsedRow)),
-  })
-  const ended = finished(parser.resume()).catch((error: unknown) => error as Error)
-  let unparsed = ''
-  for await (const chunk of chunks) {
-    // Parsing is slow enough to delay the rejection of a huge line by seconds.
-    unparsed += chunk
-    if (unparsed.length > RECORD_BYTES_MAX) throw new RowTooLong()
-    if (!/[\r\n]/.test(chunk)) continue
-    const failure = await new Promise<Error | null | undefined>((resolve) => {
-      parser.write(unparsed, 'utf8', resolve)
-    })
-    unparsed = ''
-    yield* rows.splice(0)
-    if (failure) throw failure
-  }
-  parser.end(unparsed, 'utf8')
-  const failure = await ended
-  yield* rows.splice(0)
-  if (failure) throw failure
+/** Some programs end each row, but not the header, with a delimiter. */
+function usualWidth(rows: readonly CsvRow[]): number | undefined {
+  const widths = rows.filter(hasContent).map(({ record }) => record.length)
+  return widths.length <= FEW_ROWS ? widths[0] : widths.sort((a, b) => a - b)[widths.length >> 1]
+}
+
+function hasContent({ record }: CsvRow): boolean {
+  return record.some((cell) => CONTENT.test(cell))
 }
 
 interface RowChecks {
   /** Maximum number of cells in a row, including empty ones. */
   readonly width: number
   readonly reader: CsvCells
-  readonly bytesMax: number | undefined
 }
 
 function loadRowOf(
-  { record, raw }: ParsedRow,
-  { fields, header, isPadded, delimiter }: CsvLayout,
+  row: CsvRow,
+  layout: CsvLayout,
   options: CsvOptions,
-  { width, reader, bytesMax }: RowChecks,
+  { width, reader }: RowChecks,
+  bytesMax: number | undefined,
 ): LoadRow | undefined {
+  const { record, raw } = row
+  const { fields, header, isPadded, delimiter } = layout
   const cells = raw === undefined ? record : record.map((cell) => checkedCell(cell, raw, delimiter))
   const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
   if (used === 0 || repeatsHeader(cells, header)) return undefined
-  const needed = neededColumns(fields, options)
-  if (used > fields.length || cells.length < needed) {
-    const advice = used > fields.length ? `: ${QUOTE_ADVICE}` : ''
-    throw usageError(`expected ${fields.length} columns, found ${used}${advice}`)
-  }
+  if (used > fields.length)
+    throw usageError(`expected ${fields.length} columns, found ${used}: ${QUOTE_ADVICE}`)
+  if (cells.length < neededColumns(fields, options)) checkShortRow(row, layout, options)
   // Part of a cell has moved into a column that would otherwise be empty.
   if (cells.length > width && fields.length > 2) {
     throw usageError(`expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`)
@@ -216,9 +164,20 @@ function loadRowOf(
   return rowOf(texts.key!, value, (field) => texts[field] ?? '', options)
 }
 
-function neededColumns(fields: CsvLayout['fields'], { wholeRow }: CsvOptions): number {
-  if (wholeRow === true) return fields.length
-  return Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
+/** Spreadsheets omit empty last cells. Throws a usage error if a row has lost others. */
+function checkShortRow(
+  { record, isUnended }: CsvRow,
+  { fields }: CsvLayout,
+  { wholeRow, warn }: CsvOptions,
+): void {
+  const problem = `expected ${fields.length} columns, found ${record.length}`
+  if (isUnended === true)
+    throw usageError(
+      `${problem}: the input seems cut off; if it is whole, end it with a line break`,
+    )
+  const isText = record.length === 1 && (wholeRow !== true || isFooter(record[0]!))
+  if (isText || record.length <= fields.indexOf('key')) throw usageError(problem)
+  warn?.('some rows have fewer cells than the header; their last cells are read as empty')
 }
 
 /** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */

@@ -13,6 +13,8 @@ const VALUE = /^(?:\P{L}*\d\P{L}*|[-–—.…?]+|null|none|na[nt]?|#?n[/.]a\.?|
 /** Names of columns that begin with a digit, such as 2024, 2023-24 and 1st. */
 const NUMBERED_NAME = /^(?:(?:19|20)\d\d(?!\d)|\d+\p{L})/u
 const DATE = /^\d{4}([-/.])\d\d?\1\d/
+/** Unlike `#state`, with which a header may begin. */
+const COMMENT = /^(?:#|\/\/|--).*[ :=]/
 const CODE = /^(?:[A-Z]{2,3}|[a-z]{2})$/
 /** This many lines like the rows are rows, whatever else is above the header. */
 const ROWS_MIN = 3
@@ -53,9 +55,35 @@ export function rivalHeader(
   if (hasValue(line, rows) || (followsCode && (isAmongCodes || rows.length === 0))) return rival
   const isTitle = (cells: Line): boolean =>
     cells.some((cell) => cell.endsWith(':') || isFigure(cell)) ||
+    (!isAmongCodes && COMMENT.test(cells[0]!)) ||
     (!isAmongCodes && widthOf(cells) === 2 && /^\d/.test(cells[1]!))
   if (rivals.every(isTitle) && !line.some((cell) => /^\d|:$/.test(cell))) return undefined
-  return standsOut && !isAmongCodes ? undefined : rival
+  const isHeader = standsOut || namesColumns(line, keyColumn, rivals, rows)
+  return isHeader && !isAmongCodes ? undefined : rival
+}
+
+/** Whether the line is unlike the rows in more than the cell that names the key column. */
+function namesColumns(
+  line: Line,
+  keyColumn: number,
+  above: readonly Line[],
+  rows: readonly Line[],
+): boolean {
+  const names = line.slice(0, widthOf(line))
+  const isUnlike = (name: string, column: number): boolean => {
+    const cells = rows.map((it) => it[column] ?? '').filter(Boolean)
+    const differs = (cell: string): boolean =>
+      shapeOf(cell) !== shapeOf(name) || (column === keyColumn && /\d/.test(cell))
+    return cells.length > 0 && cells.every(differs)
+  }
+  if (keyColumn < 0 || rows.length === 0 || areRows(above, rows)) return false
+  const others = names.filter((name, at) => at !== keyColumn && isUnlike(name, at)).length
+  const key = line[keyColumn]!
+  // Labels and titles are phrases, which the names in a header seldom are.
+  const isBelowPhrases = above.every((cells) => cells.some((cell) => cell.includes(' ')))
+  const followsId = /^\S*\d\S*$/.test(above.at(-1)![keyColumn] ?? '')
+  if (isUnlike(key, keyColumn)) return others > 0 || (isBelowPhrases && !followsId)
+  return 2 * others >= names.length - 1 && names.every((name) => shapeOf(name) === shapeOf(key))
 }
 
 /** A number or a date, as in the title `Exported,2026-01-31`. */

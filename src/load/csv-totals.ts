@@ -15,6 +15,15 @@ const LETTER = /\p{L}/u
 /** The rows that must have filled a column before its empty cell stands out. */
 const ROWS_MIN = 2
 
+/**
+ * Whether a line without a delimiter is text such as `Total`, `(3 rows)` or `---`, not an id.
+ * @param line one character per byte
+ */
+export function isFooter(line: string): boolean {
+  const text = Buffer.from(line, 'latin1').toString().trim()
+  return LABEL.test(text) || !/^[-+]?[\p{L}\d{][^\s,;|]*$/u.test(text)
+}
+
 export class Totals {
   private readonly warn: ((text: string) => void) | undefined
   private rows = 0

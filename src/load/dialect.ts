@@ -1,10 +1,13 @@
 /**
  * The decimal mark and the date order of a CSV file. Unless an option names them, a cell with
- * several meanings, such as 1.250 or 3/4/2026, is read like the unambiguous cells of its column, or
- * else of the file. Those may come later, so rows are held back from the first such cell on: those
- * of a pipe only until a cell decides.
+ * several meanings, such as 1.250 or 3/4/2026, is read like the other cells of its column, or else
+ * of the file.
+ *
+ * Any row may have a typo, so a reading counts only if it is the same without any one row. Two
+ * files that differ in one row then agree on all others, unless the load of one of them stops.
  */
 import { usageError } from '../base/exit.ts'
+import { withoutPaddedQuotes } from './csv-quotes.ts'
 import {
   CENTURY_PIVOT,
   spelledNumber,
@@ -19,87 +22,149 @@ import {
 export interface DialectOptions {
   readonly decimal?: (typeof DECIMAL_MARKS)[number] | undefined
   readonly dateOrder?: (typeof DATE_ORDERS)[number] | undefined
-  /** Whether no producer is still writing the input, so that rows can wait for a contradiction. */
-  readonly isComplete?: boolean
+  /** Words for a missing value in every column but the key. */
+  readonly missing?: readonly string[] | undefined
   readonly warn?: (text: string) => void
 }
 
 /** The cells of a `json` column may be numbers, but say nothing about the other columns. */
 export type ColumnKind = 'number' | 'time' | 'json' | 'text' | 'ignored'
 
-/** Bounds the input that is held back, and with it the memory. */
-const LOOK_AHEAD_BYTES = 8 << 20
+/** The first of the cells of a column that fit the same conventions in the same way. */
+interface Sample {
+  readonly line: number
+  readonly column: number
+  readonly text: string
+  readonly readings: Readings
+  /** Whether another row has such a cell too. */
+  isConfirmed: boolean
+  /** What it has been taken for in rows that were passed on. */
+  assumed?: string | undefined
+}
+
+interface Choice {
+  /** Undefined if the cell stays ambiguous. */
+  readonly convention: Convention | undefined
+  /** Whether no cell shows it. */
+  readonly isDefault?: boolean
+}
+
 const COMMA_PRICE = /^-?[\d.]{1,20},\d\d$/
 const DOTTED_DATE = /^\d\d?\.\d\d?\.\d{4}\b/
 /** Digits that identify something: with a leading zero or plus, a phone number, an IP address. */
 const IDENTIFIER = /^(?:\+|-?0\d|[\d ]+$|\d{1,3}(?:\.\d{3}){3}$)/
 const DOTTED_GROUPS = /^\d+(?:\.\d+){2,}$/
-
-export class DialectChanged extends Error {}
+/** 31/09/25 fits only the year 2031, but is more likely a day that September does not have. */
+const MONTH_END = /^(?:29|3[01])\D/
+const ORDER_NAMES = { dmy: 'day', mdy: 'month', ymd: 'year' }
 
 export class Dialect {
   private readonly kinds: readonly ColumnKind[]
-  private readonly delimiter: string
   private readonly options: DialectOptions
-  /** The conventions that fit all cells so far: by form for the file, and by form and column. */
-  private readonly fitting = new Map<string, readonly Convention[]>()
-  /** The first ambiguous cell of each form and column. */
-  private readonly ambiguous = new Map<string, readonly [column: number, readings: Readings]>()
-  /** What those cells have been taken for in rows that were passed on. */
-  private readonly assumed = new Map<string, string>()
-  /** Signs of a decimal comma that do not prove it. */
-  private readonly signs = new Set<'ambiguous comma' | 'comma in text' | 'dotted date'>()
+  /** By `signatureOf`, as are `choices`. */
+  private readonly samples = new Map<string, Sample>()
+  private readonly choices = new Map<string, Choice>()
+  /** Whether something suggests a decimal comma without proving it. */
+  private mayHaveComma: boolean
+  /** Whether the samples are those that `settle` last checked. */
+  private isSettled = true
+  private hasNewQuestion = false
 
   constructor(kinds: readonly ColumnKind[], delimiter: string, options: DialectOptions) {
     this.kinds = kinds
-    this.delimiter = delimiter
     this.options = options
+    this.mayHaveComma = delimiter !== ','
   }
 
-  /** Passes the rows on. Throws `DialectChanged` if one shows that earlier rows were misread. */
-  async *observed<Row extends { readonly record: readonly string[] }>(
-    rows: AsyncIterable<Row>,
-  ): AsyncGenerator<Row> {
-    if (this.kinds.every((kind) => kind === 'text' || kind === 'ignored')) {
-      yield* rows
-      return
+  /** Whether a row since the last `settle` should wait for later rows. */
+  get needsMoreRows(): boolean {
+    return this.hasNewQuestion
+  }
+
+  /** @param cells one character per byte */
+  observe(line: number, cells: readonly string[]): void {
+    if (this.kinds.every((kind) => kind === 'text' || kind === 'ignored')) return
+    // The cells of an invalid row may be in the wrong columns.
+    if (cells.slice(this.kinds.length).some((cell) => cell.trim() !== '')) return
+    for (const [column, kind] of this.kinds.entries()) {
+      const cell = withoutPaddedQuotes(cells[column] ?? '')
+      if (kind === 'ignored' || !/\d/.test(cell)) continue
+      this.mayHaveComma ||= COMMA_PRICE.test(cell) || DOTTED_DATE.test(cell)
+      if (kind === 'text') continue
+      const text = (/[\x80-\xff]/.test(cell) ? Buffer.from(cell, 'latin1').toString() : cell).trim()
+      const readings = kind === 'time' ? spelledTime(text) : spelledNumber(text)
+      if (typeof readings !== 'object' || this.given(readings) !== undefined) continue
+      if (this.options.missing?.includes(text) === true) continue
+      if (kind === 'json' && isAmbiguous(readings) && readings.values.get('point') !== text)
+        continue
+      this.learn({ line, column, text, readings, isConfirmed: false })
     }
-    const held: Row[] = []
-    let bytes = 0
-    try {
-      for await (const row of rows) {
-        this.observe(row.record)
-        this.checkUnchanged()
-        held.push(row)
-        if (this.ambiguous.size > 0) {
-          if (
-            bytes < LOOK_AHEAD_BYTES &&
-            (this.options.isComplete === true || this.isUndecided())
-          ) {
-            bytes += row.record.reduce((sum, cell) => sum + cell.length + 1, 0)
-            if (bytes < LOOK_AHEAD_BYTES) continue
-          }
-          this.assume()
-        }
-        yield* held.splice(0)
+  }
+
+  /** The option that some cell needs unless later rows decide it; undefined if all can be read. */
+  missingOption(): string | undefined {
+    const open = this.questions().find(
+      (sample) =>
+        sample.assumed === undefined &&
+        (this.meaningOf(sample) === undefined || this.decisiveFor(sample) !== undefined),
+    )
+    return open && optionOf(open.readings)
+  }
+
+  /**
+   * Call before rows are read. Throws a usage error if one row decides how others are read, or if
+   * earlier rows were misread.
+   * @param isShort whether the whole input has too few rows to confirm what one of them shows
+   */
+  settle(isShort: boolean): void {
+    if (this.isSettled) return
+    for (const sample of this.questions()) {
+      const { line, text, readings, assumed } = sample
+      const meaning = this.meaningOf(sample)
+      const decisive = isShort ? undefined : this.decisiveFor(sample)
+      if (assumed !== undefined && meaning !== assumed) {
+        const latest = decisive ?? [...this.samples.values()].at(-1)!
+        throw usageError(
+          `line ${latest.line}: this row contradicts how earlier ones were read, so stored rows may be wrong; load the whole input again with ${optionOf(readings)}`,
+        )
       }
-    } catch (error) {
-      yield* held
-      throw error
+      if (decisive !== undefined) {
+        throw usageError(
+          `line ${line}: how to read ${text} depends on ${decisive.text} in line ${decisive.line}, which may be a typo; specify ${choicesOf(readings)}`,
+        )
+      }
+      sample.assumed = meaning
     }
-    yield* held
+    this.isSettled = true
+    this.hasNewQuestion = false
   }
 
   /** As JSON; undefined if the text is no number. Throws a usage error if it is ambiguous. */
   number(column: number, text: string): string | undefined {
-    return this.read(column, spelledNumber(text))
+    const spelled = spelledNumber(text)
+    const number = this.read(column, spelled)
+    const { decimal, warn } = this.options
+    const hasPoint = typeof spelled === 'object' && text.includes('.')
+    if (hasPoint && decimal === undefined && number !== spelled.values.get('point'))
+      warn?.('a point as in 1.234 is read as a thousands separator; --decimal sets the mark')
+    return number
   }
 
   /** In ISO 8601; undefined if the text is no time. Throws a usage error if it is ambiguous. */
   time(column: number, text: string): string | undefined {
-    const time = this.read(column, spelledTime(text))
+    const spelled = spelledTime(text)
+    const time = this.read(column, spelled)
+    const { dateOrder, warn } = this.options
+    if (typeof spelled === 'object' && dateOrder === undefined) {
+      const [order, another] = [...spelled.values].filter(([, value]) => value === time)
+      const first = ORDER_NAMES[order![0] as keyof typeof ORDER_NAMES]
+      if (another === undefined)
+        warn?.(
+          `dates in column ${column + 1} are read with the ${first} first, as with --date-order ${order![0]}`,
+        )
+    }
     if (time !== undefined && time !== text && !text.includes(time.slice(0, 4))) {
-      this.options.warn?.(
+      warn?.(
         `a year of two digits is read as one from ${1900 + CENTURY_PIVOT} to ${1999 + CENTURY_PIVOT}`,
       )
     }
@@ -131,115 +196,110 @@ export class Dialect {
       if (value === undefined) throw usageError(`it does not fit ${optionOf(spelled)} ${given}`)
       return value
     }
-    const { value, doubt } = this.choose(column, spelled)
-    if (value === undefined) throw ambiguity(spelled)
-    if (doubt !== undefined) this.options.warn?.(doubt)
-    return value
+    if (!isAmbiguous(spelled)) return [...spelled.values.values()][0]
+    const signature = signatureOf(column, spelled)
+    const choice = this.choices.get(signature) ?? this.choose(column, spelled)
+    this.choices.set(signature, choice)
+    const { convention, isDefault } = choice
+    if (convention === undefined) throw ambiguity(spelled)
+    if (convention === 'point' && isDefault === true && this.mayHaveComma)
+      this.options.warn?.(
+        'a point as in 1.234 is read as a decimal point; if it separates thousands, use --decimal comma',
+      )
+    return spelled.values.get(convention)
   }
 
   private given({ form }: Readings): Convention | undefined {
     return form === 'number' ? this.options.decimal : this.options.dateOrder
   }
 
-  private choose(column: number, readings: Readings): { value?: string; doubt?: string } {
-    const { form, values } = readings
-    let left = [...values.keys()]
-    for (const scope of [`${form} ${column}`, form]) {
-      if (meaningsOf(readings, left) > 1) left = this.narrowed(scope, left)
+  private learn(cell: Sample): void {
+    const { column, text, readings } = cell
+    const signature = signatureOf(column, readings)
+    const first = this.samples.get(signature)
+    if (first === undefined) {
+      this.samples.set(signature, cell)
+      this.hasNewQuestion ||= isAmbiguous(readings)
+    } else {
+      const mayBeTypo = conventionsOf(readings).join() === 'ymd' && MONTH_END.test(text)
+      if (first.isConfirmed || mayBeTypo) return
+      first.isConfirmed = true
     }
-    if (left.length === 0) return {}
-    if (meaningsOf(readings, left) === 1) return { value: values.get(left[0]!)! }
-    if (form === '.' && !left.includes('ymd')) {
-      const doubt =
-        'a date such as 01.02.2026 is read with the day first; --date-order sets the order'
-      return { value: values.get('dmy')!, doubt }
-    }
-    // Programs write 1.250 for a fraction, so a point needs no proof unless there is doubt.
-    const value = values.get('point')
-    const { signs } = this
-    const isForeign = this.delimiter !== ','
-    if (value?.includes('.') !== true || signs.has('ambiguous comma')) return {}
-    if (!isForeign && signs.size === 0) return { value }
-    const doubt =
-      'a point as in 1.234 is read as a decimal point; if it separates thousands, use --decimal comma'
-    return { value, doubt }
+    this.isSettled = false
+    this.choices.clear()
   }
 
-  private narrowed(scope: string, conventions: readonly Convention[]): Convention[] {
-    const fitting = this.fitting.get(scope)
-    return conventions.filter((each) => fitting?.includes(each) ?? true)
+  private questions(): Sample[] {
+    return [...this.samples.values()].filter(({ readings }) => isAmbiguous(readings))
   }
 
-  /** @param cells one character per byte */
-  private observe(cells: readonly string[]): void {
-    // The cells of an invalid row may be in the wrong columns.
-    if (cells.slice(this.kinds.length).some((cell) => cell.trim() !== '')) return
-    for (const [column, kind] of this.kinds.entries()) {
-      const cell = cells[column] ?? ''
-      if (kind === 'ignored' || !/\d/.test(cell)) continue
-      if (COMMA_PRICE.test(cell)) this.signs.add('comma in text')
-      if (DOTTED_DATE.test(cell)) this.signs.add('dotted date')
-      if (kind === 'text') continue
-      const text = (/[\x80-\xff]/.test(cell) ? Buffer.from(cell, 'latin1').toString() : cell).trim()
-      const spelled = kind === 'time' ? spelledTime(text) : spelledNumber(text)
-      if (typeof spelled === 'object' && this.given(spelled) === undefined)
-        this.learn(column, text, spelled)
+  /** A cell without whose row the sample would be read in another way. */
+  private decisiveFor(sample: Sample): Sample | undefined {
+    const meaning = this.meaningOf(sample)
+    return [...this.samples.values()].find(
+      ({ isConfirmed, line, readings }) =>
+        !isConfirmed &&
+        readings.form === sample.readings.form &&
+        this.meaningOf(sample, line) !== meaning,
+    )
+  }
+
+  private meaningOf({ column, readings }: Sample, withoutLine?: number): string | undefined {
+    const { convention } = this.choose(column, readings, withoutLine)
+    return convention && readings.values.get(convention)
+  }
+
+  private choose(column: number, readings: Readings, withoutLine?: number): Choice {
+    const evidence = [...this.samples.values()].filter(
+      (it) => it.readings.form === readings.form && (it.isConfirmed || it.line !== withoutLine),
+    )
+    let left = conventionsOf(readings)
+    for (const scope of [
+      evidence.filter((it) => it.column === column),
+      evidence.filter((it) => this.kinds[it.column] !== 'json'),
+    ]) {
+      left = left.filter((each) => scope.every((it) => it.readings.values.has(each)))
+      if (!isAmbiguous(readings, left)) return { convention: left[0] }
     }
-  }
-
-  private learn(column: number, text: string, readings: Readings): void {
-    const { form, values } = readings
-    const conventions = [...values.keys()]
-    const own = `${form} ${column}`
-    const isDeclared = this.kinds[column] !== 'json'
-    for (const scope of isDeclared ? [own, form] : [own])
-      this.fitting.set(scope, this.narrowed(scope, conventions))
-    if (meaningsOf(readings, conventions) === 1) return
-    if (form === 'number' && text.includes(',')) {
-      if (!isDeclared) return
-      this.signs.add('ambiguous comma')
-    }
-    if (!this.ambiguous.has(own)) this.ambiguous.set(own, [column, readings])
-  }
-
-  /** Whether a column has an ambiguous cell that neither it nor the file has decided. */
-  private isUndecided(): boolean {
-    return [...this.ambiguous].some(([scope, [, { form, values }]]) => {
-      const left = this.narrowed(scope, [...values.keys()])
-      return left.length > 1 && this.narrowed(form, left).length !== 1
-    })
-  }
-
-  private assume(): void {
-    for (const [scope, [column, readings]] of this.ambiguous) {
-      const { value } = this.choose(column, readings)
-      if (value !== undefined) this.assumed.set(scope, value)
-    }
-  }
-
-  private checkUnchanged(): void {
-    for (const [scope, value] of this.assumed) {
-      const [column, readings] = this.ambiguous.get(scope)!
-      if (this.choose(column, readings).value !== value) {
-        throw new DialectChanged(
-          `this row contradicts how earlier ones were read, so stored rows may be wrong; load the whole input again with ${optionOf(readings)}`,
-        )
-      }
-    }
+    if (readings.form === '.' && !left.includes('ymd'))
+      return { convention: 'dmy', isDefault: true }
+    // Programs write 1.250 for a fraction, so a point needs no proof unless 1,250 occurs too.
+    const isPoint =
+      isFraction(readings) &&
+      evidence.every((it) => !isAmbiguous(it.readings) || isFraction(it.readings))
+    return { convention: isPoint ? 'point' : undefined, isDefault: true }
   }
 }
 
-function meaningsOf({ values }: Readings, conventions: readonly Convention[]): number {
-  return new Set(conventions.map((each) => values.get(each))).size
+function conventionsOf({ values }: Readings): Convention[] {
+  return [...values.keys()]
+}
+
+function isAmbiguous(readings: Readings, conventions = conventionsOf(readings)): boolean {
+  return conventions.some((it) => readings.values.get(it) !== readings.values.get(conventions[0]!))
+}
+
+function isFraction({ values }: Readings): boolean {
+  return values.get('point')?.includes('.') === true
+}
+
+/** Cells with the same signature are the same evidence, and are read by the same convention. */
+function signatureOf(column: number, readings: Readings): string {
+  const meanings = [...readings.values.values()]
+  const fits = conventionsOf(readings).map((it, at) => `${it}${meanings.indexOf(meanings[at]!)}`)
+  return `${column} ${readings.form} ${fits.join()} ${isAmbiguous(readings) && isFraction(readings)}`
 }
 
 function optionOf({ form }: Readings): string {
   return form === 'number' ? '--decimal' : '--date-order'
 }
 
+function choicesOf(readings: Readings): string {
+  return [...readings.values]
+    .map(([convention, value]) => `${optionOf(readings)} ${convention} for ${value}`)
+    .join(', or ')
+}
+
 function ambiguity(readings: Readings): Error {
-  const choices = [...readings.values].map(
-    ([convention, value]) => `${optionOf(readings)} ${convention} for ${value}`,
-  )
-  return usageError(`it is ambiguous; specify ${choices.join(', or ')}`)
+  return usageError(`it is ambiguous; specify ${choicesOf(readings)}`)
 }

@@ -3,13 +3,13 @@ import { quoted } from '../base/printable.ts'
 import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
 import { CONSUL_EXPORT, mayBecomeConsulExport } from './consul.ts'
-import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
+import { DELIMITERS, layoutByHeader, layoutWithoutHeader, type CsvLayout } from './csv-header.ts'
 import { csvRecords, type CsvOptions } from './csv-records.ts'
 import { collectionRecords, detectCollection } from './json-collections.ts'
 import { elementRecords, lineRecords } from './json-records.ts'
 import type { InputRecord } from './record.ts'
 import { keyColumnsOf } from './row.ts'
-import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
+import { peek, utf8Chunks, withPauses, type Chunks } from './text-stream.ts'
 
 export const INPUT_FORMATS = ['json', 'csv', 'tsv', 'consul', 'etcd', 'map'] as const
 
@@ -21,6 +21,8 @@ export interface InputOptions extends CsvOptions {
   readonly header?: boolean | undefined
   /** The name of the file, if the input is one. */
   readonly file?: string | undefined
+  /** Whether no producer is still writing the input. */
+  readonly isComplete?: boolean
 }
 
 export interface LoadInput {
@@ -56,23 +58,27 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   const isCsv = format === undefined ? !header || delimiter !== undefined : mayBeCsv
   const isJson = (text: string): boolean =>
     !isCsv && (JSON_LINE.test(text) || (JSON_ARRAY.test(text) && /\[\s*\S/.test(text)))
-  // JSON from a slow pipe is loaded as it arrives.
-  const { head, all } = await peek(
-    await utf8Chunks(bytes),
-    (text) => text.length >= HEAD_BYTES || (isJson(text) && !mayBecomeConsulExport(text)),
+  const layoutOf = (text: string, reading: InputOptions): CsvLayout | undefined =>
+    (header ? layoutByHeader : layoutWithoutHeader)(text, delimitersOf(options), reading)
+  const showsLayout = (text: string): boolean => {
+    try {
+      return mayBeCsv && text.trim() !== '' && !!layoutOf(text, { ...options, warn: () => {} })
+    } catch {
+      // More rows may tell the header from the titles.
+      return false
+    }
+  }
+  // The rows of a slow pipe are loaded as they arrive.
+  const { head, isWhole, all } = await peek(
+    await utf8Chunks(options.isComplete === true ? bytes : withPauses(bytes)),
+    (text, isPaused) =>
+      text.length >= HEAD_BYTES ||
+      (isJson(text) ? !mayBecomeConsulExport(text) : isPaused && showsLayout(wholeLinesOf(text))),
   )
   if (mayBeCsv && !isJson(head) && head.trim() !== '') {
-    const delimiters = delimitersOf(options)
-    // The last line of a long head may be truncated.
-    const lines = head.length < HEAD_BYTES ? head : wholeLinesOf(head)
-    const layout = header
-      ? layoutByHeader(lines, delimiters, options)
-      : layoutWithoutHeader(head, delimiters)
-    if (layout) {
-      const isComplete = options.isComplete === true || head.length < HEAD_BYTES
-      const records = csvRecords(all(layout.offset), layout, { ...options, isComplete })
-      return { unit: 'line', records }
-    }
+    // The last line of the head may be truncated.
+    const layout = layoutOf(isWhole || !header ? head : wholeLinesOf(head), options)
+    if (layout) return { unit: 'line', records: csvRecords(all(layout.offset), layout, options) }
     if (isCsv || !SOME_JSON_LINE.test(head)) throw noHeader(head, options)
   }
   if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {
@@ -151,7 +157,10 @@ function delimitersOf({ delimiter, format }: InputOptions): readonly string[] {
 /** A CR at the end may be half of a CR LF, so it does not count. */
 function wholeLinesOf(head: string): string {
   const text = head.slice(0, HEAD_BYTES)
-  return text.slice(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r', HEAD_BYTES - 2)) + 1)
+  return text.slice(
+    0,
+    Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r', text.length - 2)) + 1,
+  )
 }
 
 function noHeader(head: string, options: InputOptions): Error {

@@ -11,7 +11,7 @@ import { bytesOfBase64, membersOfJson } from '../syntax/exact-json.ts'
 import { checkValueSize } from '../syntax/value-size.ts'
 import { valueOfBase64 } from './consul.ts'
 import type { JsonRecord } from './json-records.ts'
-import type { InputRecord } from './record.ts'
+import { FEW_ROWS, type InputRecord } from './record.ts'
 import {
   fieldNamed,
   keyAmong,
@@ -69,15 +69,20 @@ export async function detectCollection(
   const members = new Map(first?.startsWith('{') === true ? membersOfJson(first) : [])
   const names = [...members.keys()]
   const { target } = options
+  const fields = new Set(names.map((name) => fieldNamed(name, options)))
+  const isRow = target ? hasId([...members], options) : fields.has('key') && fields.has('value')
+  // A member named `id` does not make the object a row if it is a document like the others.
   const isMap = target
-    ? isMapOfDocuments([...members], options)
-    : !names.some((name) => ['key', 'value'].includes(fieldNamed(name, options) ?? ''))
+    ? !isRow && !members.has('_id') && [...members.values()].every((it) => /^(?:\{|null$)/.test(it))
+    : !fields.has('key') && !fields.has('value')
   let collection: Collection | undefined
   if (!target && isEtcdOutput(members)) collection = 'etcd'
   else if (isMap && names.length > 0 && mayBeMap && (await nextText()) === undefined) {
     if (target) checkNotWrapped([...members])
     collection = 'map'
     options.warn?.(target ? DOCUMENTS_NOTICE : MAP_NOTICE)
+  } else if (mayBeMap && names.length > FEW_ROWS && !isRow && (await nextText()) === undefined) {
+    options.warn?.('if the object maps keys to values, use --format map')
   }
   async function* all(): AsyncGenerator<JsonRecord> {
     yield* read
@@ -87,14 +92,12 @@ export async function detectCollection(
   return { collection, records: all() }
 }
 
-/** A member named `id` does not make the object a row if it is a document like the others. */
-function isMapOfDocuments(members: readonly [string, string][], options: RowOptions): boolean {
-  if (!members.every(([, text]) => text.startsWith('{') || text === 'null')) return false
+function hasId(members: readonly [string, string][], options: RowOptions): boolean {
   try {
     keyAmong(members, options)
-    return false
+    return true
   } catch {
-    return !members.some(([name]) => name === '_id')
+    return false
   }
 }
 

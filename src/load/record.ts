@@ -22,6 +22,9 @@ export interface InputRecord {
 /** Large enough for the largest request in base64. A reader buffers at most one such record. */
 export const RECORD_BYTES_MAX = 32 << 20
 
+/** In an input of more rows than this, no single row decides how the others are read. */
+export const FEW_ROWS = 10
+
 /** A fatal error for the load: the rest of the record is not read. */
 export function recordTooLong(line: number): CliError {
   return usageError(

@@ -7,6 +7,11 @@ import { usageError } from '../base/exit.ts'
 
 export type Chunks = AsyncIterable<string>
 
+/** The chunk that says that the producer of the input is slow, so rows should not wait for more. */
+export const PAUSE = ''
+/** The time that a reader spends waiting for input between two pauses, in milliseconds. */
+const PAUSE_MS = 1000
+
 /** Signatures of binary formats that are often passed by mistake. */
 const SIGNATURES: readonly (readonly [start: string, problem: string])[] = [
   ['\x1f\x8b', 'is compressed with gzip: pipe it through gunzip'],
@@ -26,25 +31,53 @@ export async function utf8Chunks(input: Chunks): Promise<Chunks> {
   return name === 'utf-8' ? all(markBytes) : transcoded(all(0), name)
 }
 
+/** Adds pauses. A steady trickle has them too, and a producer that keeps up has none. */
+export async function* withPauses(chunks: Chunks): Chunks {
+  const iterator = chunks[Symbol.asyncIterator]()
+  let next = await iterator.next()
+  let waitedMs = 0
+  while (next.done !== true) {
+    yield next.value
+    const coming = iterator.next()
+    const startMs = performance.now()
+    let timer: NodeJS.Timeout | undefined
+    const pause = new Promise<typeof PAUSE>((resolve) => {
+      timer = setTimeout(resolve, Math.max(0, PAUSE_MS - waitedMs), PAUSE)
+    })
+    const first = await Promise.race([coming, pause]).finally(() => clearTimeout(timer))
+    waitedMs = first === PAUSE ? 0 : waitedMs + performance.now() - startMs
+    if (first === PAUSE) yield PAUSE
+    next = await coming
+  }
+}
+
 /**
  * Reads until `isEnough` or the end of the input. `all` then gives the whole input once, from an
  * offset in `head`.
  */
 export async function peek(
   chunks: Chunks,
-  isEnough: (head: string) => boolean,
-): Promise<{ readonly head: string; readonly all: (offset: number) => Chunks }> {
+  isEnough: (head: string, isPaused: boolean) => boolean,
+): Promise<{
+  readonly head: string
+  readonly isWhole: boolean
+  readonly all: (offset: number) => Chunks
+}> {
   const iterator = chunks[Symbol.asyncIterator]()
   let head = ''
-  while (!isEnough(head)) {
+  let isPaused = false
+  while (!isEnough(head, isPaused)) {
     const next = await iterator.next()
+    isPaused = next.value === PAUSE
     if (next.done === true) break
     head += next.value
   }
   return {
     head,
+    isWhole: !isEnough(head, isPaused),
     async *all(offset) {
-      yield head.slice(offset)
+      if (offset < head.length) yield head.slice(offset)
+      if (isPaused) yield PAUSE
       yield* { [Symbol.asyncIterator]: () => iterator }
     },
   }
@@ -62,8 +95,11 @@ async function* transcoded(chunks: Chunks, encoding: string): Chunks {
       )
     }
   }
-  for await (const chunk of chunks) yield convert(chunk, true)
-  yield convert('', false)
+  for await (const chunk of chunks) {
+    const text = convert(chunk, true)
+    if (text !== '' || chunk === PAUSE) yield text
+  }
+  convert('', false)
 }
 
 /** The number of line ends in `text`: LF, CR LF or CR. */

@@ -1,8 +1,6 @@
 /** CSV files as spreadsheets and databases write them: dialects, titles and totals. */
 import assert from 'node:assert/strict'
-import { Readable } from 'node:stream'
-import { Dialect, DialectChanged } from '../../src/load/dialect.ts'
-import { openInput, type InputOptions } from '../../src/load/input.ts'
+import type { InputOptions } from '../../src/load/input.ts'
 import { load, read, warned } from './read-input.ts'
 
 /** The stored values of one column, with the messages. */
@@ -18,7 +16,11 @@ describe('kvctl load: the dialect of a CSV file', () => {
     const numbers = [1250, 1.25, -1234567.891, 0.125, 19.99, 7]
     for (const locale of ['en-US', 'de-DE', 'de-CH', 'fr-FR', 'sv-SE', 'en-IN', 'pt-BR']) {
       const cells = numbers.map((it) => it.toLocaleString(locale))
-      assert.deepEqual(await column('price', cells), { values: numbers, errors: '', warnings: '' })
+      const warnings =
+        cells[0] === '1.250'
+          ? 'a point as in 1.234 is read as a thousands separator; --decimal sets the mark'
+          : ''
+      assert.deepEqual(await column('price', cells), { values: numbers, errors: '', warnings })
     }
   })
 
@@ -28,7 +30,10 @@ describe('kvctl load: the dialect of a CSV file', () => {
       const cells = times.map((it) =>
         new Date(`${it}Z`).toLocaleString(locale, { timeZone: 'UTC' }),
       )
-      assert.deepEqual(await column('at', cells), { values: times, errors: '', warnings: '' })
+      const { values, errors, warnings } = await column('at', cells)
+      assert.deepEqual([values, errors], [times, ''])
+      const order = locale === 'en-US' ? 'month first.* mdy' : 'day first.* dmy'
+      assert.match(warnings, locale === 'ja-JP' ? /^$/ : new RegExp(`^dates .* ${order}$`))
     }
   })
 
@@ -44,7 +49,9 @@ describe('kvctl load: the dialect of a CSV file', () => {
       'Fri, 14 Mar 2025 01:20:00 GMT': '2025-03-14T01:20:00Z',
     })) {
       const { values, warnings } = await column('at', [cell])
-      assert.deepEqual([values, warnings !== ''], [[time], !cell.includes(time.slice(0, 4))], cell)
+      assert.deepEqual(values, [time])
+      assert.equal(warnings.includes('two digits'), !cell.includes(time.slice(0, 4)), cell)
+      assert.equal(warnings.includes('month first'), cell.includes('/14/'), cell)
     }
     const invalid = ['31.02.2026', '1.2.3', '13/13/2026', '1 Foo 2026', '3/14/2025 13:00 PM']
     assert.deepEqual((await column('at', invalid)).values, [])
@@ -70,7 +77,7 @@ describe('kvctl load: the dialect of a CSV file', () => {
   it('reads 1.250 by its column, then by the file, and else as 1.25', async () => {
     const priceOf = async (text: string) =>
       ((await load(text)).documents['é:a'] as { price: number } | undefined)?.price
-    assert.equal(await priceOf(`id;price\na;1.250\n${'b;7\n'.repeat(100)}c;19,99\n`), 1250)
+    assert.equal(await priceOf(`id;price\na;1.250\n${'b;7\n'.repeat(100)}c;19,99\nd;0,5\n`), 1250)
     assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\n'), 1250)
     assert.equal(await priceOf('id;price;place.lon\na;1.250;13,4\nb;2.5;1\n'), 1.25)
     assert.equal(await priceOf('id,price,sizes\na,1.250,\nb,1,"1,2"\n'), 1.25)
@@ -89,40 +96,9 @@ describe('kvctl load: the dialect of a CSV file', () => {
     }
   })
 
-  it('passes rows on as soon as a cell decides their column', async () => {
-    for (const cells of [
-      ['12.345', '0.5', '7'],
-      ['0.5', '12.345', '7'],
-    ]) {
-      const pipe = new Readable({ encoding: 'latin1', read: () => undefined })
-      // The format is detected in the first 64 KiB.
-      pipe.push(`key,value\n${'x'.repeat(1 << 16)},1\n`)
-      pipe.push(`${cells.map((cell) => `k,${cell}\n`).join('')}unfinished,`)
-      const values = []
-      for await (const record of (await openInput(pipe, { json: true })).records) {
-        const row = record.parse()
-        if (row?.key === 'k') values.push(row.value)
-        if (values.length === cells.length) break
-      }
-      assert.equal(pipe.readableEnded, false)
-      assert.equal(values.at(-1), 7n)
-    }
-  })
-
-  it('stops if a row contradicts the cell that decided its column', async () => {
-    const text = `id;price\na;1.250\nb;0.5\n${`${'c'.repeat(999)};1\n`.repeat(200)}d;19,99\n`
-    await assert.rejects(load(text), /line 204: this row contradicts/)
-    assert.match((await load(text, { isComplete: true })).errors, /^line 2: .*ambiguous/)
-  })
-
   it('stops if a row beyond the look-ahead shows that earlier ones were misread', async () => {
-    async function* rows() {
-      yield await Promise.resolve({ record: ['1.250', 'x'.repeat(8 << 20)] })
-      yield { record: ['19,99', ''] }
-    }
-    const observed = new Dialect(['number', 'ignored'], ';', {}).observed(rows())
-    assert.equal((await observed.next()).done, false)
-    await assert.rejects(observed.next(), DialectChanged)
+    const text = `id;price;note\na;1.250;${'x'.repeat(8 << 20)}\nb;19,99;\n`
+    await assert.rejects(load(text, { ignoreColumn: ['note'] }), /line 3: this row contradicts/)
   })
 
   it('reports the line of a fatal error among rows that are held back', async () => {
@@ -204,6 +180,8 @@ describe('kvctl load: titles and totals', () => {
       'AF,4\nID,360\nIN,356\n',
       'word,count\n\nkey,5\ndoor,7\n',
       'field,type,2024\nid,int,yes\nname,text,no\n',
+      '#state,code\nIdaho,ID\nMaine,ME\n',
+      'Column name,Type,Comment\nid,int,Primary key\nname,varchar(20),\nmail,text,Not yet checked\n',
       ',code\nIdaho,ID\nMaine,ME\n',
       'state,code\nfirst,Idaho,ID\nsecond,Maine,ME\n',
     ]) {
@@ -260,6 +238,26 @@ describe('kvctl load: titles and totals', () => {
     assert.match((await load('Person,Score\nid,price\nada,1\n')).warnings(), /line 1 is skipped/)
     assert.match((await warned('By,Ada\nkey,value\na,b\n')).warnings, /line 1 is skipped/)
     assert.equal((await warned('sep=;\n\nkey;value\na;b\n')).warnings, '')
+  })
+
+  it('skips labels, comments and titles that are as wide as a header of words', async () => {
+    for (const text of [
+      'Customer number,Full name,City\nid,name,city\nk1,Ada,London\nk2,Bob,Paris\n',
+      'Customer list,March,Sales\nID,Name,City\nk1,Ada,London\nk2,Bob,Paris\n',
+      'Nummer,Name,Ort\nid,name,city\nC-1,Ada,London\nC-2,Bob,Paris\n',
+      'Login,Town\nid,city\nada,London\nbob,Paris\n',
+      'Full name,Customer number\nNom complet,Numéro\nname,id\nAda,k1\nBob,k2\n',
+      '#exported by shop,version 2,utf8\nid,name,city\na,b,c\nd,e,f\n',
+      '//source=shop,utf8\nid,name\na,b\nd,e\n',
+      'Kunden, Stand März;;\nid;Name, Vorname;Ort\nk1;Muster, Max;Bonn\nk2;Beispiel, Eva;Ulm\n',
+      'Kunden,Stand März;;\nid;Name,Vorname;Ort\nk1;Muster,Max;Bonn\nk2;Beispiel,Eva;Ulm\n',
+      'Kunden, Stand März\nid\tName, Vorname\nk1\tMuster, Max\nk2\tBeispiel, Eva\n',
+      'Customers, March\nid,"Name, first"\nk1,"Muster, Max"\nk2,"Beispiel, Eva"\n',
+    ]) {
+      const { documents, errors, warnings } = await load(text)
+      assert.deepEqual([Object.keys(documents).length, errors], [2, ''], text)
+      assert.match(warnings(), /^lines? 1 .*skipped/)
+    }
   })
 
   it('takes the header from --header-line', async () => {

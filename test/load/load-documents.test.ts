@@ -191,7 +191,7 @@ describe('kvctl load --whole-row', () => {
 
   it('rejects rows that would lose or lack a field', async () => {
     await assert.rejects(read('id,a,a\n1,2,3', WHOLE), /"a" is given twice/)
-    assert.match((await read('id,a,b\n1,2\n1,2,3,4', WHOLE)).errors, /found 2\n.*found 4/)
+    assert.match((await read('id,a,b\n1,2,3,4\n1,2', WHOLE)).errors, /found 4.*\n.*found 2/)
     assert.match((await read('{"id":1,"a":1,"a":2}', WHOLE)).errors, /"\/a".*twice/)
     assert.match((await read('{"a":1}', WHOLE)).errors, /"id" is missing/)
   })

@@ -6,7 +6,7 @@ import { openInput, type InputOptions } from '../../src/load/input.ts'
 import { RECORD_BYTES_MAX } from '../../src/load/record.ts'
 import { Output } from '../../src/cli/kvctl/output/output.ts'
 import { ENCODINGS } from '../text-variants.ts'
-import { read, warned } from './read-input.ts'
+import { load, read, warned } from './read-input.ts'
 
 const PAIRS = [
   ['grün', 'voilà'],
@@ -228,7 +228,7 @@ describe('kvctl load: input', () => {
   })
 
   it('rejects unmatched quotation marks, which would swallow rows', async () => {
-    for (const rows of ['a,"open\nb,2\nc,"x"', 'a,"say \\"hi\\""', 'a,"x" y']) {
+    for (const rows of ['a,"say \\"hi\\""', 'a,"x" y']) {
       const { pairs, errors } = await read(`key,value\n${rows}\nd,5" disk\ne,"""x"" y"`)
       assert.match(errors, /^line 2: unmatched quotation marks/)
       assert.deepEqual(pairs, [
@@ -236,9 +236,66 @@ describe('kvctl load: input', () => {
         ['e', '"x" y'],
       ])
     }
-    const tsv = await read('key\tvalue\na\t"x" y\nb\t"open\nc "x" y\n')
-    assert.deepEqual(tsv.pairs, [['a', '"x" y']])
-    assert.match(tsv.errors, /^line 3: unmatched/)
+    assert.deepEqual((await read('key\tvalue\na\t"x" y\n')).pairs, [['a', '"x" y']])
+  })
+
+  it('stops at a quotation mark that would change other rows', async () => {
+    for (const text of [
+      'key,value\na,"open\nb,2\nc,"x"\nd,4\n',
+      'key\tvalue\nb\t"open\nc "x" y\n',
+      'key\tvalue\na\t"open\nb\t"x"\n',
+      'key\tvalue\na\t"open\nb\t"two\nlines"\n',
+    ])
+      await assert.rejects(read(text), /line [24]: .*quotation mark.*--quotes literal/, text)
+    assert.match((await warned('key,value\na,"open\nb,5"\n')).warnings, /if those lines are rows/)
+  })
+
+  it('takes neither the delimiter nor the width of rows from the first row alone', async () => {
+    const rows = (row: string): string => `${row}\n`.repeat(11)
+    const bare = { header: false }
+    assert.equal((await read(`a,b,c;d\n${rows('k,1')}`, bare)).rows.length, 11)
+    await assert.rejects(read(`a;b;c,d\n${rows('k;1,5')}`, bare), /--delimiter/)
+    const header = 'key,value,keyspace\n'
+    assert.equal((await read(`${header}a,1\n${rows('k,1,,')}`)).errors, '')
+    const moved = await read(`${header}a,Smith, John,\n${rows('k,1,')}b,Doe, Jane,\n`)
+    assert.match(moved.errors, /^line 2: expected 3 .*\nline 14: expected 3 /)
+  })
+
+  it('reads omitted last cells as empty, with a warning', async () => {
+    for (const delimiter of [',', ';', '\t']) {
+      const [short, full] = await Promise.all(
+        ['a,1,x\r\nb,2\r\nc\r\n', 'a,1,x\r\nb,2,\r\nc,,\r\n'].map((rows) =>
+          load(`id,price,note\r\n${rows}`.replaceAll(',', delimiter)),
+        ),
+      )
+      assert.deepEqual([short!.documents, short!.errors], [full!.documents, ''])
+      assert.match(short!.warnings(), /^some rows have fewer cells/)
+    }
+    assert.deepEqual((await read('key,ttl,value\na,5m\n')).pairs, [['a', '']])
+  })
+
+  it('reports a short row that is cut off, lacks its key, or is a line of text', async () => {
+    for (const quotes of [undefined, 'literal'] as const) {
+      for (const last of ['c', 'c,3']) {
+        const { documents, errors } = await load(`id,price,note\nb,2\n${last}`, { quotes })
+        assert.deepEqual(Object.keys(documents), ['é:b'])
+        assert.match(errors, /^line 3: .*cut off/)
+      }
+    }
+    const footers = ['(3 rows)', 'Total', '```', '---', 'a;x'].map((it) => `id,note\n${it}\n`)
+    for (const text of ['note,price,id\nx,1\n', ...footers])
+      assert.match((await load(text)).errors, /^line 2: expected \d columns, found \d$/)
+    assert.deepEqual((await read('key,value,ttl\na,1')).pairs, [['a', '1']])
+  })
+
+  it('names --format map if one member makes a large object a row', async () => {
+    const members = Array.from({ length: 11 }, (_, at) => [`k${at}`, { price: at }])
+    const text = JSON.stringify({ ...Object.fromEntries(members), value: 1 })
+    assert.match((await load(text)).warnings(), /--format map/)
+    assert.match(
+      (await load(text, { target: undefined, wholeRow: undefined })).warnings(),
+      /--format map/,
+    )
   })
 
   it('rejects a cell that has moved into another column', async () => {

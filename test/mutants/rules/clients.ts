@@ -19,10 +19,18 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'tsv-quote-joins-rows',
       rule: 'a quotation mark does not join complete TSV rows',
-      where: 'src/load/csv-records.ts',
+      where: 'src/load/csv-rows.ts',
       find: 'lines.length > 1',
       put: 'lines.length < 1',
       caughtBy: { tests: ['test/load/load-input.test.ts'] },
+    },
+    {
+      name: 'one-row-decides-dialect',
+      rule: 'no single row of a CSV file decides how the others are read',
+      where: 'src/load/dialect.ts',
+      find: 'isShort ? undefined : this.decisiveFor(sample)',
+      put: 'isShort ? this.decisiveFor(sample) : undefined',
+      caughtBy: { tests: ['test/load/one-cell.test.ts'] },
     },
     {
       name: 'client-accepts-any-cluster',

@@ -1,0 +1,86 @@
+/** Input from a producer that is still writing. */
+import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
+import fc from 'fast-check'
+import { openInput, type InputOptions } from '../../src/load/input.ts'
+import { PAUSE, withPauses } from '../../src/load/text-stream.ts'
+import { ENCODINGS } from '../text-variants.ts'
+import { load, read } from './read-input.ts'
+
+/** Sends the parts with a pause after each, and counts the rows that have been read by then. */
+async function piped(parts: readonly (string | Buffer)[], options: InputOptions) {
+  const pairs: unknown[] = []
+  const counts: number[] = []
+  const warnings: string[] = []
+  async function* chunks() {
+    for (const part of parts) {
+      yield* await Promise.resolve([Buffer.from(part).toString('latin1'), PAUSE])
+      counts.push(pairs.length)
+    }
+  }
+  const warn = (text: string): void => void warnings.push(text)
+  const { records } = await openInput(chunks(), { ...options, warn, isComplete: true })
+  for await (const record of records) {
+    const row = record.parse()
+    if (row !== undefined) pairs.push([row.key, row.value])
+  }
+  return { pairs, counts, warnings: warnings.join('\n') }
+}
+
+describe('kvctl load: a pipe', () => {
+  it('passes on every complete row when the producer pauses', async () => {
+    for (const [top, options] of [
+      ['key,value\n', { json: true }],
+      ['Readings\n\nkey,value\n', { document: true }],
+      ['', { json: true, header: false }],
+    ] as const) {
+      const parts = [`${top}a,21.375\n`, 'b,21.376\nc,21', '.377\n']
+      const { pairs, counts } = await piped(parts, options)
+      assert.deepEqual(pairs, (await read(parts.join(''), options)).pairs)
+      assert.deepEqual(counts, [1, 2, 3])
+    }
+    const utf16 = ENCODINGS['UTF-16LE with CR LF']!('key,value\na,1\n')
+    assert.deepEqual((await piped([utf16], {})).counts, [1])
+  })
+
+  it('reads the same rows wherever the pauses fall', async () => {
+    const text = 'Title\r\nkey,value\r\na,"1\r\n""é""\n\n2"\r\n\r\nb,\nc,"\n"\rd,5" disk\ne,x'
+    const { pairs } = await read(text)
+    assert.equal(pairs.length, 5)
+    const cuts = fc.uniqueArray(fc.integer({ min: 1, max: text.length - 1 }), { maxLength: 40 })
+    const law = fc.asyncProperty(cuts, async (ends) => {
+      const starts = [0, ...ends.sort((a, b) => a - b)]
+      const parts = starts.map((start, at) => text.slice(start, starts[at + 1]))
+      assert.deepEqual((await piped(parts, {})).pairs, pairs)
+    })
+    await fc.assert(law)
+  })
+
+  it('says that rows wait if it would have to refuse them', async () => {
+    const { target } = await load('')
+    const parts = ['id,at\na,3/4/2026\n', 'b,13/4/2026\n', 'c,14/4/2026\n']
+    const { counts, warnings } = await piped(parts, { target, wholeRow: true })
+    assert.deepEqual(counts, [0, 0, 3])
+    assert.match(warnings, /^rows wait .* --date-order/)
+  })
+
+  it('stops if a row contradicts those that were passed on', async () => {
+    for (const first of ['a;1.250\n', 'a;1.250\nb;0.5\n']) {
+      await assert.rejects(
+        piped([`key;value\n${first}`, 'c;19,99\n'], { json: true }),
+        /line [34]: this row contradicts .*--decimal/,
+      )
+    }
+  })
+
+  it('pauses when the producer is silent, and loses no input', async () => {
+    const pipe = new Readable({ encoding: 'latin1', read: () => undefined })
+    pipe.push('a')
+    const chunks = []
+    for await (const chunk of withPauses(pipe)) {
+      chunks.push(chunk)
+      if (chunks.length === 2) for (const rest of ['b', null]) pipe.push(rest)
+    }
+    assert.deepEqual(chunks.slice(0, 3), ['a', PAUSE, 'b'])
+  })
+})
