@@ -49,7 +49,7 @@ export interface Seen {
   readonly prunedDots?: readonly Dot[] | undefined
 }
 
-const FOLLOWS: Comparison = { kind: 'follows' }
+export const FOLLOWS: Comparison = { kind: 'follows' }
 
 /**
  * Whether the write was already applied: its last own dot is the actor's newest event on the key.

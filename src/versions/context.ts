@@ -83,6 +83,20 @@ export function absentContext(keyspace: KeyspaceId, key: Key, ofVersion: Uint8Ar
 }
 
 /**
+ * Marks a valid context as absent, for a client that does not know the keyspace's id. A CRC is
+ * linear, so the change of the checksum does not depend on the bytes that precede the context.
+ */
+export function markedAbsent(context: Uint8Array): Uint8Array {
+  const end = context.length - CHECKSUM_BYTES
+  if (end < 1) return context
+  const marked = Buffer.from(context)
+  marked[0]! |= FLAG_ABSENT
+  const change = sumBytes(CHECKSUM_START, context, end) ^ sumBytes(CHECKSUM_START, marked, end)
+  marked.writeInt32BE(marked.readInt32BE(end) ^ change, end)
+  return marked
+}
+
+/**
  * Decodes a context. Returns undefined if the bytes are truncated, corrupt or belong to another
  * key. Never throws.
  */

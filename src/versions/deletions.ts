@@ -1,10 +1,51 @@
 /**
- * The rules that keep a write from undoing a deletion that its writer has not seen. An expiry
- * counts as one. They do not apply under `lww`, where the later write wins over a deletion too.
+ * What counts as a deletion, and the rules that keep a write from undoing one that its writer has
+ * not seen. Those do not apply under `lww`, where the later write wins over a deletion too.
  */
+import { newestOwnCounter } from './compare.ts'
+import { hasPassed } from './expiry.ts'
 import type { Missed } from './explain.ts'
 import type { Context, Version } from './version.ts'
 import type { WriteInput } from './write-input.ts'
+
+/**
+ * Turns a put whose expiry has passed into a delete, and drops an offline delete that an earlier
+ * commit has stored.
+ */
+export function withActualDeletions(input: WriteInput): WriteInput {
+  const { incoming, current, base, prunedDots } = input
+  const { expiry, deletedAt, actor, ownDots } = incoming
+  const isExpired = input.evaluation.deletesExpiredPuts && hasPassed(expiry, input.writeTimestamp)
+  if (isExpired && incoming.keepExpiry !== true) {
+    // A writer that repeats the expiry that it read asks for no change of it.
+    const isRepeated = typeof base !== 'string' && base.expiry === expiry
+    const change = isRepeated ? { keepExpiry: true } : { value: undefined, editTimes: undefined }
+    return { ...input, incoming: { ...incoming, ...change, deletedAt: undefined } }
+  }
+  if (deletedAt === undefined) return input
+  const isPending = current && newestOwnCounter(current, { actor, ownDots, prunedDots }) < deletedAt
+  return isPending ? input : { ...input, incoming: { ...incoming, deletedAt: undefined } }
+}
+
+/**
+ * For a writer that found no value: whether the key has had none since. If one was created, deleted
+ * and collected, the key is also as the writer saw it.
+ */
+export function hasStayedEmpty(input: WriteInput, context: Context): boolean {
+  const { current, gcPoint } = input
+  const since = current === undefined ? 0 : current.emptySince
+  if (since === undefined || !input.evaluation.ignoresEmptyDeletes) return false
+  if (since > gcPoint) return context.timestamp >= since
+  // An edit from before the GC point may itself be the value that was collected.
+  return (input.incoming.ownDots[0] ?? Infinity) > gcPoint
+}
+
+/** Whether the base had expired by the time that a reader last could have found it. */
+export function mayHaveExpired(input: WriteInput, base: Version): boolean {
+  const { writeTimestamp, baseSupersededAt, evaluation } = input
+  const until = evaluation.keepsRenewedBases ? (baseSupersededAt ?? Infinity) : Infinity
+  return base.value !== undefined && hasPassed(base.expiry, Math.min(until, writeTimestamp))
+}
 
 /** Whether the head has expired, and the writer has not read it since. */
 export function missesExpiry(input: WriteInput, context: Context): boolean {
@@ -36,7 +77,8 @@ export function recreationMissed(
 export function undoesDeletion(input: WriteInput, { head, recreatedAt }: Missed): boolean {
   if (!respectsDeletions(input) || input.policy === 'abort') return false
   if (recreatedAt !== undefined) return true
-  return head.value === undefined && input.incoming.value !== undefined
+  const { value, deletedAt } = input.incoming
+  return head.value === undefined && value !== undefined && deletedAt === undefined
 }
 
 function respectsDeletions({ policy, evaluation }: WriteInput): boolean {

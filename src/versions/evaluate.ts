@@ -16,6 +16,7 @@ import { actorProblem, storeActor } from './actor.ts'
 import {
   compareWithHead,
   compareWithNothing,
+  FOLLOWS,
   isDuplicate,
   newestOwnCounter,
   type Comparison,
@@ -23,7 +24,14 @@ import {
   type Seen,
 } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
-import { missesExpiry, recreationMissed, undoesDeletion } from './deletions.ts'
+import {
+  hasStayedEmpty,
+  mayHaveExpired,
+  missesExpiry,
+  recreationMissed,
+  undoesDeletion,
+  withActualDeletions,
+} from './deletions.ts'
 import { explainConflict, explainUnknown, ownDotOf, type Missed } from './explain.ts'
 import { resolveConflict } from './resolve.ts'
 import type { MergeBase } from './merge.ts'
@@ -79,7 +87,8 @@ export type Evaluation =
 /**
  * Evaluates one put or delete. The order of the checks matters: the first one that applies decides.
  */
-export function evaluateWrite(input: WriteInput): Evaluation {
+export function evaluateWrite(given: WriteInput): Evaluation {
+  const input = withActualDeletions(given)
   const { current, incoming } = input
   assert(
     current === undefined || input.writeTimestamp > current.timestamp,
@@ -114,9 +123,20 @@ export function evaluateWrite(input: WriteInput): Evaluation {
 }
 
 function compare(input: WriteInput, seen: Seen): Comparison {
-  return input.current === undefined
-    ? compareWithNothing(seen, input.gcPoint)
-    : compareWithHead(seen, input.current)
+  const { context } = seen
+  const comparison =
+    input.current === undefined
+      ? compareWithNothing(seen, input.gcPoint)
+      : compareWithHead(seen, input.current)
+  // The events in the context of a missing value may have been collected without harm.
+  const isMisplaced =
+    comparison.kind === 'unknown' &&
+    comparison.cause !== 'COLLECTED' &&
+    (comparison.cause !== 'AHEAD' || context.timestamp > input.gcPoint)
+  // Under `lww`, it does not matter whether the writer has seen that its value expired.
+  const ignoresExpiry = input.policy === 'lww' && input.current?.emptySince !== undefined
+  const isEmpty = context.isAbsent === true || context.timestamp === 0 || ignoresExpiry
+  return isEmpty && !isMisplaced && hasStayedEmpty(input, context) ? FOLLOWS : comparison
 }
 
 function actOn(input: WriteInput, seen: Seen, comparison: Comparison): Evaluation {
@@ -156,6 +176,9 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   // The key is deleted, so the precondition is satisfied.
   if (incoming.ifAbsent) return follow(input)
   const known = base === 'gone' ? undefined : base
+  // The context that a delete returns is not marked as absent.
+  if (known && known.value === undefined && hasStayedEmpty(input, seen.context))
+    return follow(input)
   const asSeen = known && sawNoValue(incoming) ? { ...known, value: undefined } : known
   const recreatedAt = recreationMissed(input, seen.context, asSeen)
   return applyPolicy(input, seen, { head, relation, base: asSeen, recreatedAt })
@@ -179,8 +202,10 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
   const { incoming, policy, writeTimestamp } = input
   const { head } = missed
   const ownDot = ownDotOf(incoming)
+  // The value of a put after an offline delete is new, so only the delete is merged.
+  const recreates = incoming.deletedAt !== undefined
   const mine = {
-    value: incoming.value,
+    value: recreates ? undefined : incoming.value,
     dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
@@ -208,7 +233,7 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     case 'lost':
       return resolved(input, missed, 'LOST', keptVersion(input, head), false)
     case 'merged': {
-      const version = mergedVersion(input, missed, resolution.value)
+      const version = mergedVersion(input, missed, recreates ? incoming.value : resolution.value)
       return resolved(input, missed, 'MERGED', version, true)
     }
   }
@@ -217,17 +242,15 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
 /**
  * The base's value, or `gone` if the edit may have started from a different value. That is so if an
  * earlier edit of the same offline chain was applied, which a merge would count twice. It may be so
- * if the base has expired, because the writer may have seen the key as deleted, unless its context
- * says that it did.
+ * if the base expired as the head, because the writer may have seen the key as deleted, unless its
+ * context says that it did.
  */
 function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   const { base, head } = missed
   if (seen.actor !== '' && mayHaveLaterDot(head, base?.clock ?? EMPTY_CLOCK, seen)) return 'gone'
   if (seen.context.isAbsent) return undefined
   if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
-  if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.writeTimestamp)
-    return 'gone'
-  return base.value
+  return mayHaveExpired(input, base) ? 'gone' : base.value
 }
 
 /** Whether the key has a later event of the writer than `earlier` does, or pruning may hide one. */
@@ -309,7 +332,7 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
   const clock = clockWithOwnDot(input)
   const until = value === undefined ? NEVER : expiry
   const version = { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
-  return withOwnEdit(input, version, editedSinceOf(incoming))
+  return withOwnEdit(input, version, true)
 }
 
 /**
@@ -321,7 +344,7 @@ function keptVersion(input: WriteInput, head: Version): Version {
   const expiry = value === undefined ? NEVER : head.expiry
   const clock = clockWithOwnDot(input)
   const version = { timestamp: input.writeTimestamp, clock, dot, author, expiry, value }
-  return withOwnEdit(input, version, undefined)
+  return withOwnEdit(input, version, false)
 }
 
 function mergedVersion(
@@ -333,18 +356,19 @@ function mergedVersion(
   const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
   const expiry = value === undefined ? NEVER : expiryOf(input, base)
   const version = storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
-  return withOwnEdit(input, version, editedSinceOf(incoming))
+  return withOwnEdit(input, version, true)
 }
 
 /** Adds what the clock does not tell about an offline edit. */
-function withOwnEdit(
-  input: WriteInput,
-  version: Version,
-  editedSince: number | undefined,
-): Version {
-  const dot = ownDotOf(input.incoming)
+function withOwnEdit(input: WriteInput, version: Version, tookEffect: boolean): Version {
+  const { incoming } = input
+  const dot = ownDotOf(incoming)
   const isPruned = input.evaluation.keepsPrunedDots && dot && dot.counter <= version.clock.dropped
-  return withOptionalFields(version, { editedSince, prunedDot: isPruned ? dot : undefined })
+  return withOptionalFields(version, {
+    editedSince: tookEffect ? editedSinceOf(incoming) : undefined,
+    recreatedAt: tookEffect && incoming.deletedAt !== undefined ? version.timestamp : undefined,
+    prunedDot: isPruned ? dot : undefined,
+  })
 }
 
 /** Undefined unless the write has several edits. */

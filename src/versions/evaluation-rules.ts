@@ -40,6 +40,12 @@ const INTRODUCED_BY = {
   comparesTimes: FEATURES.seenDeletions,
   /** In a range check, a row with timestamp 0 only names the partition. */
   validatesEmptyRanges: FEATURES.emptyRanges,
+  /** A put whose expiry has passed is a delete. */
+  deletesExpiredPuts: FEATURES.actualDeletions,
+  /** A version that was superseded before its expiry stays a merge base after it. */
+  keepsRenewedBases: FEATURES.actualDeletions,
+  /** A creation does not conflict with deletes that removed nothing. */
+  ignoresEmptyDeletes: FEATURES.actualDeletions,
 }
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }

@@ -28,6 +28,11 @@ export function lastChangeOf(seen: Pick<Version, 'timestamp' | 'value' | 'expiry
   return seen.value === undefined && seen.expiry > seen.timestamp ? seen.expiry : seen.timestamp
 }
 
+/** Whether an expiry, which is 0 for never, has passed at `at`. */
+export function hasPassed(expiry: number, at: number): boolean {
+  return expiry !== 0 && expiry <= at
+}
+
 /** The expiry of a value written at `at`, or the greatest timestamp if that is earlier. */
 export function endOfTtl(at: Timestamp, ttlMicros: number): Timestamp {
   return timestamp(Math.min(at + ttlMicros, Number.MAX_SAFE_INTEGER))

@@ -39,6 +39,7 @@ const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 /** 16 is not a flag, because rows that are not versions start with the bytes 0x10 to 0x12. */
 const FLAG_EDITED_SINCE = 32
+/** On a tombstone, the field is `emptySince`. */
 const FLAG_RECREATED = 64
 const FLAG_PRUNED = 128
 /** The fields that serve only writes with a context from before the version. */
@@ -46,7 +47,7 @@ export const FLAGS_OPTIONAL = FLAG_EDITED_SINCE | FLAG_RECREATED | FLAG_PRUNED
 const FLAGS_ALL = 15 | FLAGS_OPTIONAL
 
 type OptionalFields = {
-  readonly [Name in 'editedSince' | 'recreatedAt' | 'pruned' | 'prunedDot']?:
+  readonly [Name in 'editedSince' | 'recreatedAt' | 'emptySince' | 'pruned' | 'prunedDot']?:
     Version[Name] | undefined
 }
 
@@ -65,7 +66,7 @@ export function flagsOf(version: Version, incarnation: string): number {
     (version.expiry === 0 ? 0 : FLAG_EXPIRY) |
     (version.author === '' ? 0 : FLAG_AUTHOR) |
     (version.editedSince === undefined ? 0 : FLAG_EDITED_SINCE) |
-    (version.recreatedAt === undefined ? 0 : FLAG_RECREATED) |
+    ((version.recreatedAt ?? version.emptySince) === undefined ? 0 : FLAG_RECREATED) |
     (version.pruned === undefined ? 0 : FLAG_PRUNED) |
     (isPlain(version, incarnation) ? FLAG_PLAIN : 0)
   )
@@ -79,7 +80,7 @@ export function writeVersion(writer: ByteWriter, version: Version, incarnation: 
   if (expiry !== 0) writer.varint(expiry)
   if (author !== '') writer.utf8(author)
   if (version.editedSince !== undefined) writer.varint(version.editedSince)
-  if (version.recreatedAt !== undefined) writer.varint(version.recreatedAt)
+  if ((flags & FLAG_RECREATED) !== 0) writer.varint(version.recreatedAt ?? version.emptySince!)
   if (version.pruned !== undefined) writePruned(writer, version, incarnation)
   if ((flags & FLAG_PLAIN) === 0) {
     writeClock(writer, clock, incarnation)
@@ -111,10 +112,11 @@ export function readVersion(reader: ByteReader, incarnation: string): Version {
 
 /** Adds only the fields that are set, so that all other versions keep one V8 hidden class. */
 export function withOptionalFields(version: Version, fields: OptionalFields): Version {
-  const { editedSince, recreatedAt, pruned, prunedDot } = fields
+  const { editedSince, recreatedAt, emptySince, pruned, prunedDot } = fields
   let result = version
   if (editedSince !== undefined) result = { ...result, editedSince }
   if (recreatedAt !== undefined) result = { ...result, recreatedAt }
+  if (emptySince !== undefined) result = { ...result, emptySince }
   if (pruned !== undefined) result = { ...result, pruned }
   return prunedDot === undefined ? result : { ...result, prunedDot }
 }
@@ -125,9 +127,11 @@ function readOptionalFields(
   incarnation: string,
 ): OptionalFields {
   const editedSince = (flags & FLAG_EDITED_SINCE) === 0 ? undefined : reader.varint()
-  const recreatedAt = (flags & FLAG_RECREATED) === 0 ? undefined : reader.varint()
+  const since = (flags & FLAG_RECREATED) === 0 ? undefined : reader.varint()
   const pruned = (flags & FLAG_PRUNED) === 0 ? undefined : readPruned(reader, incarnation)
-  return { editedSince, recreatedAt, ...pruned }
+  return (flags & FLAG_TOMBSTONE) === 0
+    ? { editedSince, recreatedAt: since, ...pruned }
+    : { editedSince, emptySince: since, ...pruned }
 }
 
 /** A version that has a pruned dot also has a page, which contains that dot. */

@@ -66,9 +66,14 @@ export interface Version {
   readonly editedSince?: number
   /**
    * When the key last got a value after a deletion or expiry, unless the GC point has passed that.
-   * This and the next two fields need evaluation version 8.
+   * This, `pruned` and `prunedDot` need evaluation version 8.
    */
   readonly recreatedAt?: number
+  /**
+   * Only on a tombstone that removed nothing: the newest version that had or removed a value, or 0
+   * if the key had no version. Needs evaluation version 9.
+   */
+  readonly emptySince?: number
   /** The newest of the entries that were pruned from the key's clock (pruned-dots.ts). */
   readonly pruned?: PrunedPage
   /** The offline edit that created this version, if the clock was too full to keep it. */

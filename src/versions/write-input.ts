@@ -29,6 +29,8 @@ export interface IncomingWrite {
   readonly mergeRules?: readonly PathRule[] | undefined
   /** For an offline edit of a document: when it was made. Default: at its last own dot. */
   readonly editTimes?: EditTimes | undefined
+  /** For an offline put: when the writer deleted the value that it had read. */
+  readonly deletedAt?: number | undefined
 }
 
 export interface WriteInput {
@@ -64,4 +66,6 @@ export interface WriteInput {
   readonly base: Version | 'gone' | 'unfetched'
   /** Whether the head is the next version after the base. Default: false. */
   readonly headFollowsBase?: boolean
+  /** The timestamp of the next version after the base. Default: there is none. */
+  readonly baseSupersededAt?: number | undefined
 }

@@ -116,7 +116,11 @@ const someEditTimes = plain({
   }),
 })
 
+const aTime = fc.integer({ min: 1 })
+
 const aWrite = fc.oneof(
+  plain({ ...putFields, deletedAt: aTime }),
+  plain({ ...putFields, editTimes: someEditTimes, deletedAt: aTime, examinedAt: aTime }),
   plain({ ...putFields, editTimes: someEditTimes }),
   plain({
     ...putFields,

@@ -121,6 +121,16 @@ describe('a value with an expiry', () => {
     assert.equal(late.response.rejection.code, 'RETRY')
   })
 
+  it('is merged by a prepare only for a commit before its own expiry', () => {
+    run(increment('k'))
+    const { context } = shard.row('k')
+    run(increment('k'))
+    const merging = put('k', { type: 'int', value: 5n }, { context, expiry: EXPIRY })
+    const prepared = shard.one(prepare(operationId(++sequence), [merging]))
+    assert(prepared.kind === 'participant' && prepared.response.kind === 'prepared')
+    assert.equal(prepared.response.leastExpiry, EXPIRY)
+  })
+
   it('stays valid if it had already expired when it was read', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     expire()

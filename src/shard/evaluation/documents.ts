@@ -32,6 +32,8 @@ export function evaluationOf(
   operations: readonly TransactOperation[],
   compares: readonly Compare[] = [],
 ): number {
+  if (operations.some((operation) => 'deletedAt' in operation || 'examinedAt' in operation))
+    return FEATURES.actualDeletions.evaluation
   if (operations.some((operation) => 'ifExists' in operation))
     return FEATURES.patchIfExists.evaluation
   if (operations.some(hasEditTimes)) return FEATURES.fieldMerges.evaluation

@@ -91,11 +91,10 @@ export class EntryContext {
     return found.version
   }
 
-  /** Whether the head is the next version after the one at `at`, which `pastVersion` has found. */
-  headFollows(entry: HeadEntry, at: Timestamp): boolean {
-    if (entry.timestamp === at) return false
-    const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
-    return found?.supersededAt === entry.timestamp
+  /** The next version after the one at `at`, which `pastVersion` has found; undefined = none. */
+  supersededAt(entry: HeadEntry, at: Timestamp): number | undefined {
+    if (entry.timestamp === at) return undefined
+    return (versionInCache(entry, at) ?? this.fetchedVersion(entry, at))?.supersededAt
   }
 
   /** The page of pruned clock entries in the key's version at `at`, unless that was collected. */

@@ -16,7 +16,7 @@ import { truncateExplanation, SIDE_BOUNDS } from '../../versions/truncate-explan
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import type { EncodedEdit } from '../../versions/encoded-edit.ts'
 import type { EvaluationRules } from '../../versions/evaluation-rules.ts'
-import { endOfTtl } from '../../versions/expiry.ts'
+import { endOfTtl, hasPassed } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { asList, notAList, popList } from '../../versions/list-access.ts'
 import type { Value } from '../../versions/value.ts'
@@ -32,7 +32,7 @@ import type {
 import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
-import { successorOf } from './successor.ts'
+import { successorOf, withEmptySince } from './successor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 export type Evaluated =
@@ -145,7 +145,10 @@ export function evaluateCompared(
     const isSimple = tentative === undefined && entry.isSimple
     const head = isSimple ? undefined : (tentative ?? context.head(entry))
     const before = isSimple ? state.simplePredecessor(entry) : head
-    const version = blindVersion(before, value, expiry, writeTimestamp, state.incarnation, author)
+    const live =
+      evaluation.deletesExpiredPuts && hasPassed(expiry, writeTimestamp) ? undefined : value
+    const created = blindVersion(before, live, expiry, writeTimestamp, state.incarnation, author)
+    const version = withEmptySince(context, entry, created)
     return {
       kind: 'write',
       version: head
@@ -170,6 +173,7 @@ export function evaluateCompared(
     author,
     mergeRules: isPut ? write.mergeRules : undefined,
     editTimes: isPut ? write.editTimes : undefined,
+    deletedAt: isPut ? write.deletedAt : undefined,
   }
   const policy = write.policy ?? context.rules(keyspace)!.policy
   const input: WriteInput = {
@@ -196,15 +200,17 @@ export function evaluateCompared(
   if (result.kind === 'need-base') {
     const base = context.pastVersion(entry, result.timestamp)
     if (base !== 'gone' && base.expiry > writeTimestamp) builtOnExpiry = liveExpiry(base)
-    const headFollowsBase =
-      base !== 'gone' && tentative === undefined && context.headFollows(entry, base.timestamp)
-    result = evaluateWrite({ ...input, base, headFollowsBase })
+    const baseSupersededAt =
+      base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)
+    const headFollowsBase = tentative === undefined && baseSupersededAt === current!.timestamp
+    result = evaluateWrite({ ...input, base, headFollowsBase, baseSupersededAt })
   }
   switch (result.kind) {
     case 'write': {
       const { outcome, storeDot, conflict } = result
       const isTentative = tentative !== undefined
-      const version = successorOf(context, keyspace, current, result.version, isTentative)
+      const created = withEmptySince(context, entry, result.version)
+      const version = successorOf(context, keyspace, current, created, isTentative)
       if (conflict !== undefined) {
         context.parsedBytes += parsedBytesOf(conflict, policy)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
@@ -214,6 +220,14 @@ export function evaluateCompared(
       // conflicted with an expiry.
       if (outcome !== 'APPLIED' || keepExpiry || (policy !== 'lww' && evaluation.respectsDeletions))
         builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
+      // If its own expiry passes before the commit, the write must be merged as a delete.
+      if (
+        outcome === 'MERGED' &&
+        isPut &&
+        evaluation.deletesExpiredPuts &&
+        write.expiry > writeTimestamp
+      )
+        builtOnExpiry = lesserExpiry(builtOnExpiry, write.expiry)
       const returned = outcome === 'MERGED' ? version.value : undefined
       return { kind: 'write', version, outcome, storeDot, returned, builtOnExpiry }
     }
@@ -223,7 +237,8 @@ export function evaluateCompared(
       const { explanation } = result
       context.parsedBytes += parsedBytesOf(explanation, policy)
       const unresolved = { outcome: undefined, explanation, merged: undefined }
-      context.recordConflict({ keyspace, key, policy, ...unresolved })
+      if (!isPut || !isContention(write, explanation))
+        context.recordConflict({ keyspace, key, policy, ...unresolved })
       const conflict = truncateExplanation(explanation, SIDE_BOUNDS)
       return {
         kind: 'conflict',
@@ -235,6 +250,16 @@ export function evaluateCompared(
     case 'need-base':
       throw new Error('unreachable')
   }
+}
+
+/** Whether the writer only has to order its fields again, against a newer version. */
+function isContention(
+  { examinedAt }: OperationOf<'put'>,
+  { reason, theirs }: ConflictExplanation,
+): boolean {
+  return (
+    examinedAt !== undefined && reason === 'OVERLAPPING_EDITS' && theirs!.timestamp > examinedAt
+  )
 }
 
 /** The expiry that a put asks for if it is written at `at`. */

@@ -49,11 +49,14 @@ const TAGS = [
   // A prefix with the edit times of the put that follows, with or without merge rules.
   'edit-times',
   ...(['patch-if-exists', 'mergePatch-if-exists'] as const),
+  // A prefix with `deletedAt` and `examinedAt` of the put that follows, before its other prefixes.
+  'offline-times',
 ] as const
 const EDIT_TIMES = TAGS.indexOf('edit-times')
+const OFFLINE_TIMES = TAGS.indexOf('offline-times')
 const MERGE_RULES = TAGS.indexOf('merge-rules')
 const OMIT_VALUE = TAGS.indexOf('omit-value')
-type Prefix = 'omit-value' | 'merge-rules' | 'edit-times'
+type Prefix = 'omit-value' | 'merge-rules' | 'edit-times' | 'offline-times'
 type Tag = Exclude<(typeof TAGS)[number], Prefix>
 
 /** A key's value partway through the transaction; `lost` = it cannot be computed. */
@@ -223,6 +226,9 @@ export function writeOperation(
   if (operation.op === 'put') {
     if (operation.ttlMicros !== undefined) tag = 'put-with-ttl'
     else if (operation.keepExpiry === true) tag = 'put-keeping-expiry'
+    const { deletedAt = 0, examinedAt = 0 } = operation
+    if (deletedAt > 0 || examinedAt > 0)
+      writer.u8(OFFLINE_TIMES).varint(deletedAt).varint(examinedAt)
     if (operation.editTimes) writeEditTimes(writer.u8(EDIT_TIMES), operation.editTimes)
     if (operation.mergeRules) writeList(writer.u8(MERGE_RULES), operation.mergeRules, writeRule)
   } else if ('omitValue' in operation) writer.u8(OMIT_VALUE)
@@ -237,10 +243,20 @@ export function writeOperation(
 /** @throws MalformedBytes if the bytes are not an operation */
 export function readTransactOperation(reader: ByteReader): TransactOperation {
   const tag = readMember(reader, TAGS, 'operation')
+  return tag === 'offline-times' ? readOfflinePut(reader) : readTagged(reader, tag)
+}
+
+function readTagged(reader: ByteReader, tag: (typeof TAGS)[number]): TransactOperation {
   if (tag === 'omit-value') return readEditWithoutValue(reader)
   if (tag === 'merge-rules') return readPutWithRules(reader)
-  if (tag === 'edit-times') return readPutWithTimes(reader)
-  return CODECS[tag].decode(reader, readKeyspace(reader), readKey(reader), tag)
+  return tag === 'edit-times' ? readPutWithTimes(reader) : readAfterPrefix(reader, tag)
+}
+
+function readOfflinePut(reader: ByteReader): WriteOperation {
+  const [deletedAt, examinedAt] = [reader.varint(), reader.varint()]
+  const put = readTagged(reader, readMember(reader, TAGS, 'operation'))
+  if (put.op !== 'put') throw new MalformedBytes(`only a put can have offline times, not ${put.op}`)
+  return { ...put, ...(deletedAt > 0 && { deletedAt }), ...(examinedAt > 0 && { examinedAt }) }
 }
 
 function readEditWithoutValue(reader: ByteReader): WriteOperation {
@@ -270,7 +286,12 @@ function readAfterPrefix(
   reader: ByteReader,
   tag = readMember(reader, TAGS, 'operation'),
 ): TransactOperation {
-  if (tag === 'omit-value' || tag === 'merge-rules' || tag === 'edit-times') {
+  if (
+    tag === 'omit-value' ||
+    tag === 'merge-rules' ||
+    tag === 'edit-times' ||
+    tag === 'offline-times'
+  ) {
     throw new MalformedBytes('an operation has two prefixes')
   }
   return CODECS[tag].decode(reader, readKeyspace(reader), readKey(reader), tag)

@@ -7,6 +7,7 @@ import type { KeyspaceId } from '../../base/ids.ts'
 import { nextPage } from '../../versions/pruned-dots.ts'
 import { withOptionalFields } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
 
 /**
@@ -23,7 +24,10 @@ export function successorOf(
   const { respectsDeletions, keepsPrunedDots } = context.evaluation
   if (previous === undefined) return version
   const gcPoint = context.state.gcPoint(keyspace)
-  const since = previous.value === undefined ? version.timestamp : (previous.recreatedAt ?? 0)
+  const since =
+    previous.value === undefined
+      ? version.timestamp
+      : (version.recreatedAt ?? previous.recreatedAt ?? 0)
   // A page must stay with a version that is stored.
   const pageSize = isTentative ? Infinity : context.batch.limits.clockActors
   return withOptionalFields(version, {
@@ -32,4 +36,13 @@ export function successorOf(
     pruned: keepsPrunedDots ? nextPage(previous, version, gcPoint, pageSize) : undefined,
     prunedDot: version.prunedDot ?? (isTentative ? previous.prunedDot : undefined),
   })
+}
+
+/** Marks a tombstone that removes nothing. A transaction's own versions do not count. */
+export function withEmptySince(context: EntryContext, entry: HeadEntry, version: Version): Version {
+  if (version.value !== undefined || entry.isSimple || !context.evaluation.ignoresEmptyDeletes)
+    return version
+  const stored = context.head(entry)
+  if (stored?.value !== undefined) return version
+  return { ...version, emptySince: stored?.emptySince ?? stored?.timestamp ?? 0 }
 }

@@ -47,6 +47,10 @@ export type WriteOperation =
       readonly storedRuleCount?: number
       /** Only with own dots and a document. Needs evaluation version 6. */
       readonly editTimes?: EditTimes
+      /** See `PutRequest.deleted_at`. This and the next field need evaluation version 9. */
+      readonly deletedAt?: number
+      /** See `PutRequest.examined_at`. */
+      readonly examinedAt?: number
     }
   | {
       readonly op: 'delete'

@@ -210,6 +210,17 @@ export class Brief implements Workload {
     const { versions, loose } = this.known[which]!
     const certain = new Map(versions.map((version) => [version.at, version]))
     for (const { timestamp, value, expiry } of found) {
+      if (value === undefined && expiry === 0) {
+        // A put that arrived after its expiry is a delete.
+        const known = certain.get(timestamp)
+        const puts = known === undefined ? [...loose.values()] : [known]
+        assert(
+          puts.some((put) => !isAlive(put, timestamp)),
+          `${keyOf(which)} was deleted at ${timestamp}`,
+        )
+        certain.delete(timestamp)
+        continue
+      }
       const one =
         certain.get(timestamp) ??
         [...loose.values()].find((write) =>

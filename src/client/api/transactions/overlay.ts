@@ -194,7 +194,9 @@ export class Overlay {
       // The gateway attaches the stored rules in the same way.
       const mergeRules = [...(incoming.mergeRules ?? []), ...storedRules]
       const ruled = storedRules.length === 0 ? incoming : { ...incoming, mergeRules }
-      evaluation = evaluateWrite({ ...input, incoming: ruled, policy, base })
+      // Only the shard knows whether the base was renewed in time, and it rejects the write if not.
+      const baseSupersededAt = head.timestamp > seen.timestamp ? seen.timestamp + 1 : undefined
+      evaluation = evaluateWrite({ ...input, incoming: ruled, policy, base, baseSupersededAt })
       const withPolicy = { ...request, onConflict: encodePolicy(policy) }
       write.pinned = [
         operation.put ? { put: withPolicy } : { delete: withPolicy },
@@ -213,6 +215,8 @@ export class Overlay {
   private pin(request: Overwrite, evaluation: Evaluation, head: FetchedRow): Operation[] {
     const target = { keyspace: request.keyspace!, key: request.key! }
     if (evaluation.kind === 'conflict') {
+      // If the shard accepts a write on a missing value, it stores the write as it reads back.
+      if (evaluation.explanation.theirs?.value === undefined && !request.ownDots?.length) return []
       // This has no effect after a rejection, and conflicts if the shard has accepted the write.
       const guard = { ...target, context: head.context, onConflict: encodePolicy('abort') }
       return head.context.length > 0 ? [{ delete: guard }] : []

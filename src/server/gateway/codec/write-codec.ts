@@ -63,6 +63,7 @@ export function decodePut(
   if (request.editTimes && hasFeature(context.view, 'fieldMerges')) {
     put = { ...put, editTimes: decodeEditTimes(put, request.editTimes) }
   }
+  if (request.deletedAt || request.examinedAt) put = withOfflineTimes(context, put, request)
   const problem = expiryProblem(put.expiry)
   if (problem !== undefined) throw invalid(problem)
   const ttlMicros = request.ttlMicros ?? 0
@@ -71,6 +72,22 @@ export function decodePut(
     throw invalid('only an offline edit (with own dots) without a TTL can keep the expiry')
   }
   return hasFeature(context.view, 'relativeTtls') ? { ...put, keepExpiry: true } : put
+}
+
+function withOfflineTimes(
+  { view }: VersionedContext,
+  put: Put,
+  { deletedAt, examinedAt }: wire.PutRequest.$Properties,
+): Put {
+  if (put.ownDots.length === 0 || (deletedAt ?? 0) > put.ownDots.at(-1)!) {
+    throw invalid('deleted_at and examined_at need own dots, and deleted_at is at most the last')
+  }
+  if (!hasFeature(view, 'actualDeletions')) return put
+  return {
+    ...put,
+    ...(deletedAt ? { deletedAt } : undefined),
+    ...(examinedAt ? { examinedAt } : undefined),
+  }
 }
 
 /** An older cluster falls back on the absolute expiry that the client computed. */

@@ -13,6 +13,7 @@ import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Participant, ParticipantResponse, WriteResult } from '../../../txn/types.ts'
+import { hasPassed } from '../../../versions/expiry.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { keysByKeyspace, qualifiedKey, groupByShard } from '../shared/shard-fragments.ts'
@@ -218,7 +219,9 @@ function rebuildWriteResults(
     const name = qualifiedKey(operation.keyspace, operation.key)
     const found = intermediate.get(name) ?? valueIn(before.get(name), at)
     const { value, result } = WRITES[operation.op].rebuild(operation, found)
-    intermediate.set(name, value)
+    // What such a put leaves to the next operation depends on the evaluation version.
+    const isExpired = operation.op === 'put' && hasPassed(operation.expiry, at)
+    intermediate.set(name, isExpired ? 'lost' : value)
     if (result === 'lost') return undefined
     if (result !== undefined) {
       written.push({ outcome, timestamp: at, value: result })

@@ -3,13 +3,14 @@
  * participants' votes, or the error for an outcome other than commit. Pure functions.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { NEVER, timestamp, type Timestamp } from '../../../base/ids.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
 import { firstExpiry, requestedExpiry } from '../../../shard/evaluation/evaluate-operation.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { type Outcome } from '../../../txn/recovery-actions.ts'
 import type { RejectedWrite, WriteResult } from '../../../txn/types.ts'
+import { hasPassed } from '../../../versions/expiry.ts'
 import { asList, popList } from '../../../versions/list-access.ts'
 import { editValue } from '../../../versions/operations.ts'
 import type { Value } from '../../../versions/value.ts'
@@ -89,7 +90,12 @@ function rowAfter(
   if (result.outcome === 'LOST') return { ...before, timestamp: at, context: NO_CONTEXT }
   const value = valueAfter(operation, result.value, before.value)
   if (op === 'pop' && value === undefined) return before
-  const expiry = expiryAfter(operation, before, at)
+  const asked = expiryAfter(operation, before, at)
+  // A merge that has a value in spite of a past expiry has kept the stored one.
+  const isKept = result.outcome === 'MERGED' && result.value !== undefined && hasPassed(asked, at)
+  const expiry = isKept ? before.expiry : asked
+  if (hasPassed(expiry, at))
+    return { ...before, timestamp: at, value: undefined, expiry: NEVER, context: NO_CONTEXT }
   return { key, timestamp: at, value, expiry, author: '', context: NO_CONTEXT }
 }
 
