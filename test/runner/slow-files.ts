@@ -65,6 +65,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/admin/metrics.test.ts',
   'test/cluster/data-model/name-fences.test.ts',
   'test/cluster/recovery/node-health.test.ts',
+  'test/cluster/conflicts/conflict-laws.test.ts',
   'test/cluster/conflicts/offline-lww.test.ts',
   'test/cluster/conflicts/offline-session.test.ts',
   'test/cluster/placement/placement-group.test.ts',

@@ -26,6 +26,8 @@ interface Device {
   readonly saved: string
   readonly seen: Seen
   readonly edits: readonly { first: number; at: number; put?: Doc | undefined; add?: number }[]
+  /** The value that it has seen expired before an edit. */
+  readonly hasExpired?: boolean
 }
 
 let cluster: RigCluster
@@ -125,17 +127,22 @@ class History {
     const session = OfflineSession.import(device.saved, { wallMicros })
     const dates = { first: model.now, at: model.now }
     let { edits } = device
-    if (this.oneIn(4) || localValue(device) === undefined) {
-      const put = this.deletes && this.oneIn(4) ? undefined : this.changed(localValue(device))
+    const isUnreplaced = device.seen.value !== undefined && edits.every((edit) => 'add' in edit)
+    const expires = isUnreplaced && device.seen.expiresAt <= model.now
+    const local = expires ? undefined : localValue(device)
+    assert.deepEqual(session.get(key), local)
+    if (this.oneIn(4) || local === undefined) {
+      const put = this.deletes && this.oneIn(4) ? undefined : this.changed(local)
       if (put === undefined) session.delete(key)
       else session.put(key, put, { merge })
-      edits = [{ ...dates, put }]
+      edits = [...(put === undefined ? [] : edits.filter(isDelete)), { ...dates, put }]
     } else {
       const add = this.random.integer(-5, 5)
       session.patch(key, [{ op: 'increment', path: '/n', value: add }], { merge })
       edits = [...edits, { ...dates, add }]
     }
-    this.devices.set(actor, { ...device, saved: session.export(), edits })
+    const hasExpired = expires || device.hasExpired === true
+    this.devices.set(actor, { ...device, saved: session.export(), edits, hasExpired })
   }
 
   private async commitOrRedo(actor: number, device: Device): Promise<void> {
@@ -158,7 +165,12 @@ class History {
   }
 
   private async commit(actor: number, device: Device): Promise<boolean> {
-    const { saved, seen, edits } = device
+    const { saved, edits } = device
+    const deletion = edits.find(isDelete)
+    // A delete also applies to a value that was renewed, whereas a put creates the key.
+    const isRenewed = deletion !== undefined && this.model.hadValueAt(device.seen.expiresAt)
+    const seen =
+      device.hasExpired && !isRenewed ? { ...device.seen, value: undefined } : device.seen
     const isPatch = edits.every((edit) => 'add' in edit)
     const onConflict =
       isPatch || this.oneIn(2) ? this.pick(['auto', 'auto', 'text', 'abort'] as const) : 'lww'
@@ -168,6 +180,11 @@ class History {
       policy: onConflict,
       actor: `actor-${actor}`,
       editedAt: edits.at(-1)!.at,
+      recreates:
+        seen.value &&
+        localValue(device) &&
+        deletion &&
+        deletion.at > this.model.lastEditOf(`actor-${actor}`),
       ...(isPatch && { expiresAt: 'keep' }),
     })
     const outcome = await OfflineSession.import(saved, { wallMicros })
@@ -202,6 +219,10 @@ class History {
   private pick<One>(all: readonly One[]): One {
     return all[this.random.integer(0, all.length - 1)]!
   }
+}
+
+function isDelete(edit: Device['edits'][number]): boolean {
+  return edit.put === undefined && edit.add === undefined
 }
 
 function localValue({ seen, edits }: Device): Doc | undefined {

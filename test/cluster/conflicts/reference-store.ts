@@ -8,6 +8,7 @@ export type Doc = { n?: number; t?: string; x?: string }
 export interface Seen {
   readonly count: number
   readonly value: Doc | undefined
+  readonly expiresAt: number
 }
 
 export interface Write {
@@ -19,6 +20,8 @@ export interface Write {
   readonly actor?: string
   /** When an offline edit was made. */
   readonly editedAt?: number
+  /** An offline edit has deleted the value that it had seen, and then created this one. */
+  readonly recreates?: boolean
 }
 
 interface Stored {
@@ -43,7 +46,13 @@ export class ReferenceKey {
     return {
       count: this.versions.length,
       value: head !== undefined && head.expiresAt > this.now ? head.value : undefined,
+      expiresAt: head?.expiresAt ?? Infinity,
     }
+  }
+
+  hadValueAt(time: number): boolean {
+    const version = this.versions.findLast(({ at }) => at <= time)
+    return version?.value !== undefined && version.expiresAt > time
   }
 
   get expires(): boolean {
@@ -64,7 +73,8 @@ export class ReferenceKey {
       const keeps = outcome === 'LOST' || write.expiresAt === 'keep'
       const kept = current === undefined ? Infinity : this.versions.at(-1)!.expiresAt
       const expiresAt = keeps ? kept : (write.expiresAt ?? Infinity)
-      const followsGap = current === undefined || isReplacement
+      const isNew = isReplacement || (write.recreates === true && outcome !== 'LOST')
+      const followsGap = current === undefined || isNew
       this.versions.push({ value: result, at: this.now, expiresAt, madeAt, write, followsGap })
       return outcome
     }
@@ -75,7 +85,9 @@ export class ReferenceKey {
     if (editedAt !== undefined && (hasUnseenOwnEdit || editedAt < this.lastEditOf(actor))) {
       return 'CONFLICT'
     }
-    const missed = this.versions.slice(seen.count)
+    const later = this.versions.slice(seen.count)
+    const removedNothing = later.every((it) => it.value === undefined && it.followsGap)
+    const missed = removedNothing ? [] : later
     if (policy === 'lww') {
       if (missed.length === 0) return store('APPLIED', value, madeAt)
       const theirs = missed.at(-1)!.madeAt
@@ -86,12 +98,11 @@ export class ReferenceKey {
     if (missed.length === 0 && !wasDeleted) return store('APPLIED', value, madeAt)
     if (policy === 'abort') return 'CONFLICT'
     if (current === undefined && value === undefined) return store('MERGED', undefined, this.now)
+    if (current === undefined && write.recreates) return store('MERGED', value, this.now)
     if (wasDeleted || current === undefined || hasUnseenOwnEdit) return 'CONFLICT'
-    // A base whose time to live has ended is not used, even if it was replaced in time.
-    if (seen.value && this.versions[seen.count - 1]!.expiresAt <= this.now) return 'CONFLICT'
-    if (value === undefined) {
+    if (value === undefined || write.recreates) {
       const isUnchanged = seen.value && FIELDS.every((name) => seen.value![name] === current[name])
-      return isUnchanged ? store('MERGED', undefined, this.now) : 'CONFLICT'
+      return isUnchanged ? store('MERGED', value, this.now) : 'CONFLICT'
     }
     const merged = merge(seen.value ?? {}, current, value)
     return merged === undefined ? 'CONFLICT' : store('MERGED', merged, this.now)

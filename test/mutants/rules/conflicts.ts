@@ -6,6 +6,7 @@ const LOG = 'test/shard/state/conflict-log.test.ts'
 const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
 const TTL = 'test/cluster/data-model/ttl.test.ts'
 const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
+const ACTUAL = 'test/cluster/conflicts/actual-deletions.test.ts'
 const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
 const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
@@ -56,16 +57,16 @@ export const CONFLICTS: MutantGroup = {
       name: 'unchanged-put-merges-with-deletion',
       rule: 'a put conflicts with a deletion even if it repeats its base',
       where: 'src/versions/deletions.ts',
-      find: 'return head.value === undefined && input.incoming.value !== undefined',
-      put: 'return head.timestamp < 0',
+      find: 'return head.value === undefined && value !== undefined &&',
+      put: 'return head.timestamp < 0 && value !== undefined &&',
       caughtBy: { tests: [DELETIONS] },
     },
     {
       name: 'recreation-not-passed-on',
       rule: 'every later version tells that the key was deleted and created again',
       where: 'src/shard/evaluation/successor.ts',
-      find: '(previous.recreatedAt ?? 0)',
-      put: '0',
+      find: '?? previous.recreatedAt ?? 0',
+      put: '?? 0',
       caughtBy: { tests: [DELETIONS] },
     },
     {
@@ -75,6 +76,46 @@ export const CONFLICTS: MutantGroup = {
       find: 'respectsDeletions: FEATURES.seenDeletions',
       put: 'respectsDeletions: FEATURES.documents',
       caughtBy: { tests: [DELETIONS] },
+    },
+    {
+      name: 'expired-put-merged',
+      rule: 'a put whose expiry has passed conflicts as a delete does',
+      where: 'src/versions/deletions.ts',
+      find: 'if (isExpired && incoming.keepExpiry !== true) {',
+      put: 'if (isExpired && incoming.keepExpiry === true) {',
+      caughtBy: { tests: [ACTUAL] },
+    },
+    {
+      name: 'expired-put-deletes-in-old-entries',
+      rule: 'an entry below evaluation version 9 is evaluated as by release 0.12',
+      where: 'src/versions/evaluation-rules.ts',
+      find: 'deletesExpiredPuts: FEATURES.actualDeletions',
+      put: 'deletesExpiredPuts: FEATURES.seenDeletions',
+      caughtBy: { tests: [ACTUAL] },
+    },
+    {
+      name: 'merge-commits-after-its-expiry',
+      rule: 'a merged put commits before its own expiry',
+      where: 'src/shard/evaluation/evaluate-operation.ts',
+      find: 'lesserExpiry(builtOnExpiry, write.expiry)',
+      put: 'lesserExpiry(builtOnExpiry, NEVER)',
+      caughtBy: { tests: ['test/shard/time-to-live.test.ts'] },
+    },
+    {
+      name: 'real-delete-taken-as-empty',
+      rule: 'a creation conflicts with an unseen delete that removed a value',
+      where: 'src/versions/deletions.ts',
+      find: 'return context.timestamp >= since',
+      put: 'return context.timestamp >= 0',
+      caughtBy: { tests: [ACTUAL] },
+    },
+    {
+      name: 'offline-recreation-unmarked',
+      rule: 'an offline delete and put mark the key as created again',
+      where: 'src/versions/evaluate.ts',
+      find: 'tookEffect && incoming.deletedAt !== undefined',
+      put: 'tookEffect && incoming.deletedAt === 0',
+      caughtBy: { tests: [ACTUAL] },
     },
     {
       name: 'pruned-dot-not-recorded',

@@ -8,14 +8,16 @@
  * so their sum is constant. List elements are unique, and each one added and not removed appears
  * once. Each text line appears once. A register never holds a value that lost a conflict.
  * An online writer changes the TTL of one counter, which the devices' increments must keep. In half
- * of the runs, vector clocks are too small for all devices.
+ * of the runs, vector clocks are too small for all devices. Devices count in a document whose other
+ * field has the rule `lww`, and also while they commit. They delete an account or let it expire, and
+ * give it to a new owner, who must never get the role that a form has granted to an earlier one.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { OfflineSession } from '../../../src/client/api/client.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
-import type { ValueInput } from '../../../src/client/wire/values.ts'
+import type { AnyValueInput } from '../../../src/client/wire/values.ts'
 import type { Policy } from '../../../src/versions/version.ts'
 import { ClientCrashed, type ClientProcess } from '../client-process.ts'
 import { choose, exponential } from '../faults.ts'
@@ -34,7 +36,10 @@ const GUARDED = 'offline-guarded'
 const LISTS = ['offline-list-0', 'offline-list-1'] as const
 const TEXT = 'offline-text'
 const REGISTER = 'offline-register'
-const KEYS = [...COUNTERS, GUARDED, ...LISTS, TEXT, REGISTER]
+const GATE = 'offline-gate'
+const GATE_RULES = { '/visitors': 'counter', '/lastBy': 'lww' } as const
+const ACCOUNT = 'offline-account'
+const KEYS = [...COUNTERS, GUARDED, ...LISTS, TEXT, REGISTER, GATE, ACCOUNT]
 
 const POLICIES = new Map<string, Policy>([
   [GUARDED, 'abort'],
@@ -46,6 +51,7 @@ const POLICIES = new Map<string, Policy>([
 class Expected {
   readonly sums = new Map<string, bigint>(COUNTERS.map((key) => [key, 0n]))
   guarded = 0n
+  visitors = 0
   readonly inserted = new Map<string, Set<string>>(LISTS.map((key) => [key, new Set()]))
   readonly removed = new Map<string, Set<string>>(LISTS.map((key) => [key, new Set()]))
   readonly lines = new Set<string>()
@@ -67,12 +73,14 @@ export class Conflicts implements Workload {
   }
 
   async run(): Promise<void> {
-    const [auditor, writer] = await startWorkers(this.world, 2, 900)
+    const [auditor, writer, clerk] = await startWorkers(this.world, 3, 900)
     if (this.prunes) this.shrinkClocks()
     for (const key of [...COUNTERS, GUARDED]) await this.make(writer!, key, 0n)
     for (const key of LISTS) await this.make(writer!, key, [])
     await this.make(writer!, TEXT, 'top\nmiddle\nend')
+    await this.make(writer!, GATE, { visitors: 0, lastBy: '' })
     await Promise.all([
+      clerk!.loop(PAUSE_MS, () => this.grant(clerk!)),
       ...this.devices.map((device) => device.live()),
       auditor!.loop(PAUSE_MS, () => this.audit(auditor!)),
       writer!.loop(PAUSE_MS, () =>
@@ -85,10 +93,11 @@ export class Conflicts implements Workload {
     for (const device of this.devices) await device.commitAll()
     const { expected: books, world } = this
     const client = await world.newClient()
-    const read = (key: string): Promise<unknown> =>
+    const read = (key: string) =>
       retryUntilOk(world, async () => (await client.get(key, { timeoutMs: 5_000 }))?.value)
     for (const [key, sum] of books.sums) assert.equal(await read(key), sum, key)
     assert.equal(await read(GUARDED), books.guarded, GUARDED)
+    assert.equal(((await read(GATE)) as { visitors: number }).visitors, books.visitors, GATE)
     for (const key of LISTS) {
       const removed = books.removed.get(key)!
       const expected = [...books.inserted.get(key)!].filter((element) => !removed.has(element))
@@ -128,12 +137,30 @@ export class Conflicts implements Workload {
     await writer.ask(`renew ${key}`, timeoutMs, () => writer.client.put(key, value, options))
   }
 
+  /** A form that stays open for a while, and then grants a role to the owner that it has read. */
+  private async grant(clerk: Worker): Promise<void> {
+    const timeoutMs = clerk.timeoutMs()
+    const read = await clerk.ask(`read ${ACCOUNT}`, timeoutMs, () =>
+      clerk.client.get<{ owner: string; admin?: string }>(ACCOUNT, { timeoutMs }),
+    )
+    if (read.type !== 'ok' || read.response === undefined) return
+    const {
+      value: { owner, admin = owner },
+      context,
+    } = read.response
+    assert.equal(admin, owner, `${ACCOUNT} has the role of an earlier owner`)
+    await this.world.pause(exponential(clerk.random, 4 * PAUSE_MS))
+    await clerk.ask(`grant ${owner}`, timeoutMs, () =>
+      clerk.client.put(ACCOUNT, { owner, admin }, { context, timeoutMs }).catch(ignoreConflict),
+    )
+  }
+
   /** Creates a key if it does not exist. */
-  private async make(worker: Worker, key: string, value: ValueInput): Promise<void> {
+  private async make(worker: Worker, key: string, value: AnyValueInput): Promise<void> {
     for (;;) {
       const options = { ifAbsent: true, timeoutMs: 2_000 }
       const ended = await worker.ask(`make ${key}`, 2_000, () =>
-        worker.client.put(key, value, options).catch(ignoreExisting),
+        worker.client.put(key, value, options).catch(ignoreConflict),
       )
       if (ended.type === 'ok') return
       await this.world.pause(RETRY_MS)
@@ -218,7 +245,9 @@ class Device {
     const { session, random } = this
     const name = `${this.name}-${++this.edits}`
     const pick = random.float()
-    if (pick < 0.4) this.move()
+    if (pick < 0.1) this.count(name)
+    else if (pick < 0.17) this.handOver(name)
+    else if (pick < 0.4) this.move()
     else if (pick < 0.5) this.guard()
     else if (pick < 0.8) this.editList(choose(random, [...LISTS]), name)
     else if (pick < 0.9) this.addLine(name)
@@ -240,6 +269,25 @@ class Device {
       session.increment(key, by)
       expected.sums.set(key, expected.sums.get(key)! + by)
     }
+  }
+
+  private count(name: string): void {
+    if (this.session.get(GATE) === undefined) return
+    const patch = [
+      { op: 'increment', path: '/visitors', value: 1 },
+      { op: 'replace', path: '/lastBy', value: name },
+    ] as const
+    this.session.patch(GATE, patch, { merge: GATE_RULES })
+    this.expected.visitors++
+  }
+
+  private handOver(owner: string): void {
+    if (this.session.get(ACCOUNT) !== undefined) this.session.delete(ACCOUNT)
+    this.session.put(
+      ACCOUNT,
+      { owner },
+      choose(this.random, [{}, { ttlMs: 100 }, { ttlMs: 2_000 }]),
+    )
   }
 
   private guard(): void {
@@ -287,7 +335,12 @@ class Device {
       const timeoutMs = choose(this.random, [200, 1_000, 5_000])
       const register = session.get(REGISTER)
       const wasInDoubt = session.pending.some(({ inDoubt }) => inDoubt)
-      const results = await session.commit(clientProcess.client, { timeoutMs })
+      const committing = session.commit(clientProcess.client, { timeoutMs })
+      if (this.random.float() < 0.2) {
+        this.count(`${this.name}-${++this.edits}`)
+        this.saved = session.export()
+      }
+      const results = await committing
       for (const { key, outcome } of results) {
         if (key === REGISTER && outcome === 'LOST' && !wasInDoubt) {
           this.expected.lost.add(register as string)
@@ -303,6 +356,7 @@ class Device {
         assert(reason !== 'POLICY_ABORT' || policy === 'abort', `${key}: ${reason}`)
         assert(
           detail?.kind !== 'unknown' ||
+            key === ACCOUNT ||
             detail.cause === 'PREVIOUS_DOT_MISSING' ||
             detail.cause === 'OWN_DOT_OLD',
           `${key}: ${JSON.stringify(detail)}`,
@@ -324,8 +378,10 @@ class Device {
     keys: readonly string[],
   ): Promise<string> {
     const options = { timeoutMs: 2_000 }
-    const again = keys.filter((key) => key !== TEXT)
+    const again = keys.filter((key) => key !== TEXT && key !== ACCOUNT)
     if (again.length > 0) await this.session.redo(clientProcess.client, again, options)
+    if (keys.includes(ACCOUNT))
+      await this.session.takeTheirs(clientProcess.client, [ACCOUNT], options)
     if (keys.includes(TEXT)) {
       await this.session.takeTheirs(clientProcess.client, [TEXT], options)
       this.putLines()
@@ -369,7 +425,6 @@ class Device {
   }
 }
 
-/** Ignores the error for a key that already exists. */
-function ignoreExisting(error: unknown): void {
+function ignoreConflict(error: unknown): void {
   if (!isConflict(error)) throw error
 }

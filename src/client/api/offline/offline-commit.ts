@@ -1,5 +1,5 @@
 /** Sends the pending edits of an offline session as one transaction. */
-import { RingKvError } from '../../../base/errors.ts'
+import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
 import { fromUtf8 } from '../../../versions/json/text.ts'
 import type { Policy } from '../../../versions/version.ts'
@@ -7,18 +7,26 @@ import type { ClientCore } from '../client-core.ts'
 import { EDIT_TIMES, type EditTimesOption } from '../options/document-options.ts'
 import type { AnyOperation } from '../writes/operations.ts'
 import type { CallOptions, MergeRules } from '../options/options.ts'
+import { Reservation } from '../transactions/reservation.ts'
+import { pauseBeforeRetry, starvedOr } from '../transactions/transaction-retries.ts'
+import { forUpdate, merged } from '../transactions/wanted-keys.ts'
 import { transactOnce, type OneShotResult } from '../transactions/transact-once.ts'
 import { isConflict } from '../../wire/errors.ts'
 import { untypedValue } from '../../wire/values.ts'
-import { dotOf, idOf, keepsExpiry, trailOf, type OfflineKeyState } from './offline-key.ts'
+import {
+  baseOf,
+  deletedAtOf,
+  dotOf,
+  idOf,
+  keepsExpiry,
+  trailOf,
+  type OfflineKeyState,
+} from './offline-key.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
 import { readStoredRules } from './offline-rules.ts'
 
-/** Attempts of a commit, if other writes keep changing the fields whose order it has found. */
-const ATTEMPTS_MAX = 5
-
 /** The options for the edits that have none of their own. */
-interface Defaults {
+export interface CommitDefaults {
   readonly onConflict?: Policy
   readonly merge?: MergeRules
 }
@@ -26,7 +34,7 @@ interface Defaults {
 export async function sendEdits(
   core: ClientCore,
   states: readonly OfflineKeyState[],
-  defaults: Defaults,
+  defaults: CommitDefaults,
   options: CallOptions,
 ): Promise<OneShotResult> {
   const deadlineMs = core.deadline(options)
@@ -36,64 +44,85 @@ export async function sendEdits(
     throw new RingKvError('DEADLINE', 'the timeout ran out before the edits were sent')
   }
   const documents = states.filter(({ value }) => value?.type === 'json')
+  const age = core.dispatcher.clusterClock.now()
+  const context = { core, age, deadlineMs, signal: options.signal, returnsTimestamp: false }
+  /** The keys that other writes have changed after their order was found, by `idOf`. */
+  const contended = new Set<string>()
+  let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
-    const stored = await readStoredRules(core, documents, remaining())
-    const ruled = documents.map((state, at) => ({
-      state,
-      rules: rulesOf(state, defaults) ?? {},
-      stored: stored[at]!,
-    }))
-    const orders = await findOrders(core, ruled, remaining)
-    const then = states.map((state) => operationOf(state, defaults, orders.get(idOf(state))))
+    const sinceMs = core.dispatcher.nowMs()
+    // A retry takes its turn, or all writers of a key would find their orders again in every round.
+    const reservation = lost && new Reservation(context, () => false)
+    let orders = new Map<string, FoundOrder>()
     try {
-      return await transactOnce(core, { then }, remaining())
+      const stored = await readStoredRules(core, documents, remaining())
+      const ruled = documents.map((state, at) => ({
+        state,
+        rules: rulesOf(state, defaults) ?? {},
+        stored: stored[at]!,
+      }))
+      const wanted = states.filter((state) => contended.has(idOf(state))).map(forUpdate)
+      await reservation?.acquire(merged(wanted), 0)
+      orders = await findOrders(core, ruled, remaining)
+      const then = states.map((state) => operationOf(state, defaults, orders.get(idOf(state))))
+      return await transactOnce(core, { then }, remaining(), undefined, reservation)
     } catch (error) {
-      if (attempt === ATTEMPTS_MAX || !isOutdated(error, orders)) throw error
+      const outdated = outdatedKeys(error, orders)
+      const mayWaitAgain = lost && !reservation!.hasGivenUp && hasCode(error, 'RETRY')
+      if (outdated.length === 0 && mayWaitAgain !== true) throw starvedOr(error, lost, attempt)
+      for (const id of outdated) contended.add(id)
+      lost = new RingKvError('RETRY', 'other writes kept changing fields that have the rule lww')
+    } finally {
+      reservation?.end()
     }
+    await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
   }
 }
 
-/** Whether the commit failed only in fields of keys that changed after their order was found. */
-function isOutdated(error: unknown, orders: ReadonlyMap<string, FoundOrder>): boolean {
-  const conflicts = isConflict(error) ? error.details.conflicts : []
-  if (conflicts.length === 0) return false
-  return conflicts.every((conflict) => {
-    const order = orders.get(
-      idOf({ keyspace: conflict.keyspace, key: keyOfBytes(conflict.keyBytes) }),
-    )
+/** The `idOf` each key that failed only in its fields, and changed after their order was found. */
+function outdatedKeys(error: unknown, orders: ReadonlyMap<string, FoundOrder>): string[] {
+  return (isConflict(error) ? error.details.conflicts : []).flatMap((conflict) => {
+    const id = idOf({ keyspace: conflict.keyspace, key: keyOfBytes(conflict.keyBytes) })
+    const order = orders.get(id)
     const isNewer = order !== undefined && conflict.theirs?.timestamp !== order.timestamp
-    return isNewer && conflict.reason === 'OVERLAPPING_EDITS'
+    return isNewer && conflict.reason === 'OVERLAPPING_EDITS' ? [id] : []
   })
 }
 
-function rulesOf({ value, edit }: OfflineKeyState, defaults: Defaults): MergeRules | undefined {
+function rulesOf(
+  { value, edit }: OfflineKeyState,
+  defaults: CommitDefaults,
+): MergeRules | undefined {
   return value?.type === 'json' ? (edit!.merge ?? defaults.merge) : undefined
 }
 
 /** A write of the current local value with its dots, which the store checks for conflicts. */
 function operationOf(
   state: OfflineKeyState,
-  defaults: Defaults,
+  defaults: CommitDefaults,
   order: FoundOrder | undefined,
 ): AnyOperation & EditTimesOption {
-  const { keyspace, key, read, value, expiry, sent } = state
+  const { keyspace, key, value, expiry, sent } = state
+  const { context } = baseOf(state)
   const edit = state.edit!
   const onConflict = edit.onConflict ?? defaults.onConflict
   const compared = {
     keyspace,
     key: keyBytes(key),
     ownDots: sent,
-    ...(read.context.length === 0 ? {} : { context: read.context }),
+    ...(context.length === 0 ? {} : { context }),
     ...(onConflict === undefined ? {} : { onConflict }),
   }
   if (value === undefined) return { op: 'delete', ...compared }
   const keepExpiry = keepsExpiry(edit)
   const put = { op: 'put', value: untypedValue(value), expiry, keepExpiry, ...compared } as const
-  if (value.type !== 'json') return put
+  const deletedAt = deletedAtOf(state) ?? null
+  if (value.type !== 'json') return { ...put, [EDIT_TIMES]: { deletedAt } }
   const merge = order?.rules ?? rulesOf(state, defaults)
   const editTimes = {
     since: Math.min(trailOf(edit).since, dotOf(edit)),
     fields: order?.fields.map((field) => ({ ...field, location: fromUtf8(field.location) })) ?? [],
   }
-  return { ...put, [EDIT_TIMES]: editTimes, ...(merge && { merge }) }
+  const times = { editTimes, deletedAt, examinedAt: order?.timestamp ?? null }
+  return { ...put, [EDIT_TIMES]: times, ...(merge && { merge }) }
 }

@@ -23,14 +23,32 @@ export async function readVersions(
   options: CallOptions,
 ): Promise<FetchedVersion[]> {
   const deadlineMs = core.deadline(options)
-  const { signal } = options
   const begin = { floor: core.dispatcher.newestTimestamp }
   const at = await core.invoke(
     { kind: 'read', request: { begin } },
     deadlineMs,
-    signal,
+    options.signal,
     (response) => response.begin?.timestamp ?? 0,
   )
+  return readAt(core, targets, at, deadlineMs, options.signal)
+}
+
+export async function readVersionAt(
+  core: ClientCore,
+  target: KeyName,
+  at: number,
+  options: CallOptions,
+): Promise<OfflineVersion> {
+  return (await readAt(core, [target], at, core.deadline(options), options.signal))[0]!.read
+}
+
+async function readAt(
+  core: ClientCore,
+  targets: readonly KeyName[],
+  at: number,
+  deadlineMs: number,
+  signal: AbortSignal | undefined,
+): Promise<FetchedVersion[]> {
   const byKeyspace = new Map<string, KeyName[]>()
   for (const target of targets) {
     addTo(byKeyspace, target.keyspace, target)

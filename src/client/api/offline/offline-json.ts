@@ -65,6 +65,7 @@ function makeSchema() {
   const operation = z.discriminatedUnion('op', [
     z.strictObject({ op: z.literal('put'), value, expiry: count, ...dates }),
     z.strictObject({ op: z.literal('delete'), ...dates }),
+    z.strictObject({ op: z.literal('expire'), expiry: count, ...dates }),
     z.strictObject({
       op: z.literal('increment'),
       by: int.refine((by) => isWellFormedValue({ type: 'int', value: by })),
@@ -197,6 +198,7 @@ function operationJson(
     case 'mergePatch':
       return { ...each, patch: fromUtf8(each.patch.value) }
     case 'delete':
+    case 'expire':
       return each
     default:
       return { ...each, elements: each.elements.map(scalarJson) }

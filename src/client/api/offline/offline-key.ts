@@ -11,7 +11,7 @@
 import { keyText, type Key } from '../../../base/ids.ts'
 import { coversPointer } from '../../../base/rule-order.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
-import { peekContext } from '../../../versions/context.ts'
+import { markedAbsent, peekContext } from '../../../versions/context.ts'
 import type { Edit } from '../../../versions/edit.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { Policy, VectorClock } from '../../../versions/version.ts'
@@ -31,11 +31,14 @@ export interface OfflineVersion {
   readonly expiry: number
 }
 
+type Ending =
+  | { readonly op: 'delete' }
+  /** The stored value had expired when the next operation was made, unless it was renewed. */
+  | { readonly op: 'expire'; readonly expiry: number }
+
 /** A change of the key's value, without the key. */
 export type OfflineOperation =
-  | { readonly op: 'put'; readonly value: Value; readonly expiry: number }
-  | { readonly op: 'delete' }
-  | Edit
+  { readonly op: 'put'; readonly value: Value; readonly expiry: number } | Ending | Edit
 
 export type DatedOperation = OfflineOperation & {
   readonly date: number
@@ -50,7 +53,7 @@ export type DatedOperation = OfflineOperation & {
 interface OfflineEdit {
   /**
    * The operations since the key was read or last committed. A put or delete replaces those before
-   * it. There is at least one.
+   * it, except for an expiry, and for the last delete before a put. There is at least one.
    */
   readonly operations: readonly DatedOperation[]
   readonly onConflict: Policy | undefined
@@ -108,8 +111,8 @@ export function edited(
   { onConflict, merge }: Partial<Omit<OfflineEdit, 'operations'>>,
 ): OfflineKeyState {
   const { key, edit, value } = state
-  const begins = operation.op === 'put' || operation.op === 'delete'
-  const operations = begins ? [operation] : [...(edit?.operations ?? []), operation]
+  const kept = (edit?.operations ?? []).filter((earlier) => !replaces(operation, earlier))
+  const operations = [...kept, operation]
   const policy = onConflict ?? edit?.onConflict
   const next = valueAfter(keyText(key), value, operation)
   const expiry = expiryAfter(state, operation)
@@ -132,6 +135,32 @@ export function edited(
   }
 }
 
+function replaces({ op }: OfflineOperation, earlier: OfflineOperation): boolean {
+  if (earlier.op === 'expire') return false
+  return op === 'delete' || (op === 'put' && earlier.op !== 'delete')
+}
+
+function endsValue(operation: OfflineOperation): operation is Ending {
+  return operation.op === 'delete' || operation.op === 'expire'
+}
+
+/** The expiry of the stored value, if the edit was made after it. */
+export function expiryBefore({ operations }: OfflineEdit): { readonly expiry: number } | undefined {
+  return operations.find((each): each is DatedOperation & { op: 'expire' } => each.op === 'expire')
+}
+
+/** The version that the edit is based on. After its expiry, that is the absence of a value. */
+export function baseOf({ read, edit }: OfflineKeyState): OfflineVersion {
+  if (edit === undefined || expiryBefore(edit) === undefined) return read
+  return { ...read, value: undefined, context: markedAbsent(read.context) }
+}
+
+/** If the edit has ended a value that the store may have, and then created another: when. */
+export function deletedAtOf(state: OfflineKeyState): number | undefined {
+  const mayBeStored = baseOf(state).value !== undefined || state.sent.length > 1
+  return mayBeStored ? state.edit!.operations.findLast(endsValue)?.date : undefined
+}
+
 /** The first match applies, so the later rules come first. They replace those that they hide. */
 function combinedRules(later?: MergeRules, earlier?: MergeRules): MergeRules | undefined {
   if (later === undefined) return earlier
@@ -147,13 +176,13 @@ function valueAfter(
   operation: OfflineOperation,
 ): Value | undefined {
   if (operation.op === 'put') return operation.value
-  return operation.op === 'delete' ? undefined : editedValue(keyName, value, operation)
+  return endsValue(operation) ? undefined : editedValue(keyName, value, operation)
 }
 
 /** Increments, list edits and patches keep the value's expiry. */
 function expiryAfter({ value, expiry }: OfflineKeyState, operation: OfflineOperation): number {
   if (operation.op === 'put') return operation.expiry
-  return operation.op === 'delete' || value === undefined ? 0 : expiry
+  return endsValue(operation) || value === undefined ? 0 : expiry
 }
 
 /**
@@ -224,9 +253,9 @@ export function doubtfulDates(state: OfflineKeyState): readonly number[] {
     .filter((date) => date <= newest)
 }
 
-/** Whether the edit has no put or delete, and so leaves the expiry as it is. */
+/** Whether the edit has only increments, list edits and patches, and so leaves the expiry as it is. */
 export function keepsExpiry({ operations }: OfflineEdit): boolean {
-  return operations.every(({ op }) => op !== 'put' && op !== 'delete')
+  return operations.every((each) => each.op !== 'put' && !endsValue(each))
 }
 
 /** The pending operations that a version lacks if its newest dot of the actor is `known`. */
@@ -250,14 +279,14 @@ export function rebased(
   before: OfflineKeyState,
   read: OfflineVersion,
   operations: readonly DatedOperation[],
-  date: (minTimestamp: number) => number,
+  date: (minTimestamp: number, operation: DatedOperation) => number,
 ): OfflineKeyState {
   const { keyspace, key, edit } = before
   let state = freshKey(keyspace, key, read)
   for (const operation of operations) {
     const again = {
       ...operation,
-      date: date(greatestDot(state)),
+      date: date(greatestDot(state), operation),
       firstDate: firstDateOf(operation),
     }
     state = edited(state, again, edit ?? {})

@@ -26,6 +26,7 @@ import type { CallOptions, MergeRules } from '../options/options.ts'
 import { readVersions } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import {
+  baseOf,
   clockOf,
   dotOf,
   idOf,
@@ -131,7 +132,7 @@ async function findOrder(
 /** Runs the merge that the store will run, and notes the fields that it asks about. */
 function contestedFields({ state, rules, stored }: RuledEdit, head: OfflineVersion): Contested[] {
   const fields: Contested[] = []
-  mergeValues(state.read.value, head.value, state.value, {
+  mergeValues(baseOf(state).value, head.value, state.value, {
     text: false,
     mineIsHigher: true,
     evaluation: NEWEST_RULES,
@@ -160,7 +161,7 @@ function myChanges(state: OfflineKeyState, fields: readonly Contested[]): Map<Co
     // The last dates may have been moved back, because the device's clock was ahead.
     date = Math.min(date, earlier.date)
   }
-  changes.before({ from: Math.min(trail.since, date), to: date }, textOf(state.read.value))
+  changes.before({ from: Math.min(trail.since, date), to: date }, textOf(baseOf(state).value))
   return changes.spans
 }
 

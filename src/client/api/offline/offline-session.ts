@@ -43,6 +43,14 @@ import {
 } from '../../wire/values.ts'
 import { OfflineClock } from './offline-clock.ts'
 import { sendEdits } from './offline-commit.ts'
+import {
+  findRenewed,
+  revocableExpiry,
+  valueAt,
+  withExpiry,
+  withoutExpiredPut,
+  withoutExpiry,
+} from './offline-expiry.ts'
 import { readVersions } from './offline-fetch.ts'
 import { toJson, type OfflineState } from './offline-json.ts'
 import {
@@ -61,7 +69,9 @@ import {
   type OfflineOperation,
   type OfflineVersion,
 } from './offline-key.ts'
+import { onCommitted, readCommitted } from './offline-later-edits.ts'
 import { storedDot } from './offline-stored.ts'
+import { OfflineTurns } from './offline-turns.ts'
 
 /** Selects a keyspace. */
 interface KeyspaceOption {
@@ -175,6 +185,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private readonly hasKeyspace: boolean
   private readonly clock: OfflineClock
   private readonly keys: Map<string, OfflineKeyState>
+  private readonly turns = new OfflineTurns()
   private clusterId: string | undefined
 
   /**
@@ -214,8 +225,13 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * keeps both the edit and the version that it is based on.
    */
   async fetch(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
+    const keyspace = this.keyspaceOf(options)
+    const before = new Set(keys.map((key) => this.keys.get(idOf({ keyspace, key: toKey(key) }))))
     for (const { id, fresh } of await this.read(kv, keys, options)) {
-      if (this.keys.get(id)?.edit === undefined) this.keys.set(id, fresh)
+      const state = this.keys.get(id)
+      // A commit may have ended during the read, with a newer version.
+      const isOutdated = state && !before.has(state) && greatestDot(state) > greatestDot(fresh)
+      if (state?.edit === undefined && isOutdated !== true) this.keys.set(id, fresh)
     }
   }
 
@@ -225,7 +241,10 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     keys: readonly KeyInput[],
     options: FetchOptions = {},
   ): Promise<void> {
-    for (const { id, fresh } of await this.read(kv, keys, options)) this.keys.set(id, fresh)
+    await this.turns.run(kv.core, options, async (left) => {
+      for (const { id, fresh } of await this.read(kv, keys, { ...options, ...left }))
+        this.keys.set(id, fresh)
+    })
   }
 
   /**
@@ -238,6 +257,14 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    *   because the key's history no longer reaches back to it. That key is left unchanged.
    */
   async redo(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
+    await this.turns.run(kv.core, options, (left) => this.rebase(kv, keys, { ...options, ...left }))
+  }
+
+  private async rebase(
+    kv: Client,
+    keys: readonly KeyInput[],
+    options: FetchOptions,
+  ): Promise<void> {
     for (const { id, fresh } of await this.read(kv, keys, options)) {
       const before = this.keys.get(id) ?? fresh
       const known = await storedDot(kv.core, this.actor, before, fresh.read, callOptions(options))
@@ -245,7 +272,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       const state = this.keys.get(id)
       if (state?.edit === undefined) this.keys.set(id, fresh)
       else {
-        const missing = missingAfter(known, state)
+        const missing = missingAfter(known, state).filter(({ op }) => op !== 'expire')
         const date = (minTimestamp: number): number => this.clock.nextTimestamp(minTimestamp)
         this.keys.set(id, rebased(state, fresh.read, missing, date))
       }
@@ -255,14 +282,13 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   // ---- editing, without a connection ------------------------------------------------------------
 
   /**
-   * Returns the local value, including pending edits; `undefined` if the key has no value or was
-   * not fetched.
+   * Returns the local value, including pending edits; `undefined` if the key has no value, has
+   * expired or was not fetched.
    */
   get(key: KeyInput, options: KeyspaceOption = {}): Value | undefined {
     refuseTransaction(options)
-    return ownValue(
-      this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))?.value,
-    )
+    const state = this.keys.get(idOf({ keyspace: this.keyspaceOf(options), key: toKey(key) }))
+    return ownValue(state && valueAt(state, this.clock.now()))
   }
 
   /**
@@ -372,9 +398,10 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * Commits all pending edits atomically, and returns one result per edited key. Each edit is
    * applied, or resolved against concurrent changes by the conflict policy. Afterwards the session
    * has the newest versions and can be used further. `kv` must be connected with this session's
-   * `actor`.
+   * `actor`. A call waits for an earlier `commit`, `redo` or `takeTheirs` of the session.
    * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains each
    *   such key (see `isConflict`). Call `redo` or `takeTheirs` for them, then commit again.
+   * @throws `RETRY` if other writers kept the keys busy until the timeout; nothing is written.
    * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
    * @throws `CLOCK_AHEAD` if the device's clock had run ahead. The edits now have new timestamps,
    *   by which the store recognizes them, so export again if you persist the session, then commit
@@ -385,6 +412,21 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     if (options.merge !== undefined) encodeRules(options.merge)
     this.checkActor(kv)
     this.bindTo(kv)
+    return this.turns.run(kv.core, options, (left) => this.commitNow(kv, { ...options, ...left }))
+  }
+
+  private async commitNow(
+    kv: Client,
+    options: OfflineCommitOptions,
+  ): Promise<readonly OfflineResult[]> {
+    const now = kv.core.dispatcher.clusterClock.now()
+    for (const [id, state] of this.keys) this.keys.set(id, withoutExpiredPut(state, now))
+    const expired = [...this.keys.values()].filter((each) => revocableExpiry(each) !== undefined)
+    if (expired.length > 0) {
+      for (const id of await findRenewed(kv.core, expired, callOptions(options))) {
+        this.keys.set(id, withoutExpiry(this.keys.get(id)!))
+      }
+    }
     const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
     if (before.size === 0) return []
     if ([...before.values()].some(({ keyspace }) => keyspace === this.keyspace)) {
@@ -400,7 +442,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       const committedValue = isMerged ? typedValue(result.value) : state.value
       this.keys.set(id, afterCommit(this.keys.get(id)!, state, committedValue))
     })
-    await this.refresh(kv, batch, options)
+    await this.refresh(kv, batch, response, options)
     return batch.map(({ id, state }, at) => {
       const result = response.results?.[at]
       const { keyspace, key } = state
@@ -409,7 +451,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
         keyspace,
         key: keyString(key),
         outcome,
-        value: ownValue(this.keys.get(id)!.value),
+        value: ownValue(valueAt(this.keys.get(id)!, this.clock.now())),
       }
     })
   }
@@ -449,16 +491,26 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   private async refresh(
     kv: Client,
     batch: readonly BatchItem[],
-    options: CallOptions,
+    { results }: OneShotResult,
+    options: OfflineCommitOptions,
   ): Promise<void> {
     const targets = batch.map(({ state }) => state)
     try {
       for (const version of await readVersions(kv.core, targets, callOptions(options))) {
         const { keyspace, key, read } = version
         const id = idOf({ keyspace, key })
-        // Edits made during the read stay based on the previous version.
         if (this.keys.get(id)?.edit === undefined) this.keys.set(id, freshKey(keyspace, key, read))
       }
+      const rebases = batch.map(async ({ id, state }, at) => {
+        const result = results?.[at]
+        if (this.keys.get(id)!.edit === undefined || result?.kind !== 'written') return
+        if (this.keys.get(id)!.read !== state.read) return
+        const committed = await readCommitted(kv.core, state, result, callOptions(options))
+        this.keys.set(id, onCommitted(this.keys.get(id)!, committed, options, this.clock))
+      })
+      // No read may change the session after the commit has returned.
+      await Promise.allSettled(rebases)
+      await Promise.all(rebases)
     } catch (error) {
       // The commit succeeded, so an abort must not report it as failed.
       if (!(error instanceof RingKvError) && options.signal?.aborted !== true) throw error
@@ -492,7 +544,12 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     }
     const state = known ?? freshKey(keyspace, key, NO_VERSION)
     const date = this.clock.nextTimestamp(greatestDot(state))
-    const next = edited(state, { ...operation, date }, { onConflict, merge: merge && { ...merge } })
+    const current = withExpiry(state, this.clock.now(), date)
+    const next = edited(
+      current,
+      { ...operation, date },
+      { onConflict, merge: merge && { ...merge } },
+    )
     // Together with those of earlier edits, the rules may exceed the limit of a write.
     if (merge !== undefined) encodeRules(next.edit!.merge!)
     this.keys.set(id, next)

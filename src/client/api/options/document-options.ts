@@ -46,7 +46,10 @@ export interface PatchOptions extends WriteOptions {
 export const EDIT_TIMES = Symbol('edit times')
 
 export interface EditTimesOption {
-  readonly [EDIT_TIMES]?: wire.EditTimes.$Properties
+  readonly [EDIT_TIMES]?: Pick<
+    wire.PutRequest.$Properties,
+    'editTimes' | 'deletedAt' | 'examinedAt'
+  >
 }
 
 /** A patch of either kind, as a program gives it. */

@@ -2,6 +2,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
+import type { Header } from '../../dispatch/call.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../../wire/entries.ts'
 import { isOutcomeUnknown, type OperationKey, type UnresolvedOperation } from '../../wire/errors.ts'
@@ -17,6 +18,7 @@ import {
 } from '../writes/operations.ts'
 import type { AnyValueInput, ValueInput } from '../../wire/values.ts'
 import { actorField, flagOf, type ActorOption, type CallOptions } from '../options/options.ts'
+import type { Reservation } from './reservation.ts'
 import { abortedInDoubt, pauseBeforeRetry, resolveDoubt, starvedOr } from './transaction-retries.ts'
 
 /**
@@ -74,12 +76,14 @@ export interface OneShotResult {
 /**
  * See `RingKvClient.transactOnce`.
  * @param keyspaceId the id that the keyspace of every key must have
+ * @param reservation one that the caller holds for the first attempt
  */
 export async function transactOnce(
   core: ClientCore,
   oneShot: OneShot<AnyValueInput>,
   options: OneShotOptions,
   keyspaceId?: number,
+  reservation?: Reservation,
 ): Promise<OneShotResult> {
   const { signal } = options
   const deadlineMs = core.deadline(options)
@@ -101,8 +105,11 @@ export async function transactOnce(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     try {
-      return await attemptOnce(core, request, deadlineMs, signal, keyspaceId)
+      const header = reservation?.headerForCommit() ?? core.newHeader(deadlineMs)
+      if (keyspaceId !== undefined) header.keyspaceId = keyspaceId
+      return await attemptOnce(core, request, header, deadlineMs, signal)
     } catch (error) {
+      reservation?.end()
       if (isOutcomeUnknown(error)) Object.assign(error.details, writingBranchOf(request))
       if (!(error instanceof RingKvError) || error.retry !== 'new-id') {
         throw starvedOr(error, lost, attempt)
@@ -117,12 +124,10 @@ export async function transactOnce(
 async function attemptOnce(
   core: ClientCore,
   request: wire.TransactRequest.$Properties,
+  header: Header,
   deadlineMs: number,
   signal: AbortSignal | undefined,
-  keyspaceId: number | undefined,
 ): Promise<OneShotResult> {
-  const header = core.newHeader(deadlineMs)
-  if (keyspaceId !== undefined) header.keyspaceId = keyspaceId
   const keys = transactKeys(request)
   const first = keys[0]
   const invocation = {

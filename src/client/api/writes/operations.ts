@@ -175,8 +175,7 @@ export function putRequest(
     request.ttlMicros = Math.ceil(ttlMs * 1000)
   } else if (expiry !== undefined) request.expiry = expiryMicros(expiry)
   if (options.keepExpiry === true) request.keepExpiry = true
-  const editTimes = options[EDIT_TIMES]
-  if (editTimes !== undefined) request.editTimes = editTimes
+  if (options[EDIT_TIMES] !== undefined) Object.assign(request, options[EDIT_TIMES])
   if (options.ifAbsent === true) request.ifAbsent = true
   if (options.merge !== undefined) {
     if (typeof request.value?.json !== 'string')

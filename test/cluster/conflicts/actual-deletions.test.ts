@@ -1,0 +1,242 @@
+/** The limits of the laws in conflict-laws.test.ts, and the results of release 0.12. */
+import assert from 'node:assert/strict'
+import type { Client } from '../../../src/client/api/client.ts'
+import { EDIT_TIMES } from '../../../src/client/api/options/document-options.ts'
+import { isConflict } from '../../../src/client/wire/errors.ts'
+import { releaseAt } from '../rig/releases.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+const ttlMs = 1_000
+const LONG = { ttlMs: 600_000 }
+
+let cluster: RigCluster
+let sdk: RigSdk
+let home: Client
+let phone: Client
+let key: string
+let serial = 0
+const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
+const wallMicros = (): number => cluster.time.nowMs * 1000
+const stored = async () => (await run(home.get(key)))?.value
+
+async function start(version: number): Promise<void> {
+  cluster = await RigCluster.started({ nodes: 1, seed: 13, release: releaseAt(version) })
+  sdk = new RigSdk(cluster)
+  home = await sdk.connect('home')
+  phone = await sdk.connect('phone')
+}
+
+async function fetched(value, options = {}) {
+  await run(home.put(key, value, options))
+  const session = phone.offlineSession({ wallMicros })
+  await run(session.fetch(phone, [key]))
+  return session
+}
+
+function outcomeOf(write: Promise<any>): Promise<string> {
+  return run(
+    write.then(
+      (result) => (result[0] ?? result).outcome,
+      (error: unknown) => (isConflict(error) ? error.details.conflicts[0]!.reason : String(error)),
+    ),
+  )
+}
+
+for (const version of [12, 13]) {
+  describe(`at cluster version ${version}`, () => {
+    before(() => start(version))
+    beforeEach(() => (key = `key-${++serial}`))
+    afterEach(() => cluster.assertHealthy())
+    const since13 = (now: unknown, before: unknown) => (version >= 13 ? now : before)
+
+    it('a put whose expiry has passed erases a changed value only in release 0.12', async () => {
+      const { context } = await run(home.put(key, ['bread']))
+      await run(home.listAppend(key, ['tea']))
+      const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
+      assert.equal(await outcomeOf(late), since13('INCOMPATIBLE', 'MERGED'))
+    })
+
+    it('a put that repeats an expiry keeps the renewed one', async () => {
+      await run(home.put(key, ['bread'], { ttlMs }))
+      const { context, expiry } = (await run(phone.get(key)))!
+      await run(home.put(key, ['bread'], LONG))
+      await cluster.time.pass(ttlMs)
+      const edit = phone.put(key, ['bread', 'milk'], { context, expiry })
+      assert.equal(await outcomeOf(edit), since13('MERGED', 'BASE_GONE'))
+      assert.deepEqual(await stored(), since13(['bread', 'milk'], ['bread']))
+    })
+
+    it('a creation conflicts only with a delete that removed a value', async () => {
+      const { context } = await run(phone.read(key))
+      await run(home.delete(key))
+      assert.equal(
+        await outcomeOf(phone.put(key, 'a', { context })),
+        since13('APPLIED', 'INCOMPATIBLE'),
+      )
+      await run(home.put(key, 'b'))
+      for (let deletes = 0; deletes < 2; deletes++) {
+        await run(home.delete(key))
+        assert.equal(await outcomeOf(phone.put(key, 'a', { context })), 'INCOMPATIBLE')
+      }
+    })
+
+    it('an offline delete and put hide the old value from a form', async () => {
+      const session = await fetched({ owner: 'first', role: 'user' })
+      const { context } = await run(home.read(key))
+      session.delete(key)
+      session.put(key, { owner: 'second', role: 'user' })
+      await run(session.commit(phone))
+      const form = home.put(key, { owner: 'first', role: 'admin' }, { context })
+      assert.equal(await outcomeOf(form), since13('INCOMPATIBLE', 'MERGED'))
+    })
+
+    it('an offline session finds nothing after an expiry, and creates the key', async () => {
+      const EDITS = [
+        ['old', (session) => session.put(key, 'new'), 'new'],
+        [5n, (session) => session.increment(key), 1n],
+        [['a'], (session) => session.listAppend(key, ['b']), ['b']],
+        [{ a: 1 }, (session) => session.mergePatch(key, { b: 1 }), { b: 1 }],
+      ] as const
+      for (const [initial, edit, result] of EDITS) {
+        const session = await fetched(initial, { ttlMs })
+        await cluster.time.pass(ttlMs)
+        assert.equal(session.get(key), undefined)
+        edit(session)
+        assert.equal(await outcomeOf(session.commit(phone, { onConflict: 'abort' })), 'APPLIED')
+        const { value, expiry } = (await run(home.get(key)))!
+        assert.deepEqual([value, expiry], [result, 0])
+      }
+    })
+
+    it('an offline edit from before the expiry conflicts, even if it is edited again', async () => {
+      const session = await fetched('old', { ttlMs })
+      session.put(key, 'early')
+      await cluster.time.pass(ttlMs)
+      session.put(key, 'late')
+      assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
+    })
+
+    it('an offline put after an expiry removes nothing from a value that was renewed', async () => {
+      const session = await fetched(['bread'], { ttlMs })
+      await run(home.put(key, ['bread'], LONG))
+      await cluster.time.pass(ttlMs)
+      session.put(key, ['milk'])
+      await run(session.commit(phone))
+      assert.deepEqual(await stored(), ['milk', 'bread'])
+    })
+  })
+}
+
+describe('at the newest cluster version', () => {
+  before(() => start(13))
+  beforeEach(() => (key = `key-${++serial}`))
+  afterEach(() => cluster.assertHealthy())
+
+  it('the operations of a transaction see a put whose expiry has passed as a delete', async () => {
+    for (const other of Array.from({ length: 6 }, (_, at) => `other-${at}`)) {
+      const then = [
+        { op: 'put', key, value: 7n, expiry: 1 },
+        { op: 'get', key },
+        { op: 'increment', key, by: 1n },
+        { op: 'put', key: other, value: 0n },
+      ] as const
+      const { results } = (await run(home.transactOnce({ then }))) as any
+      assert.deepEqual([results[1].entry, results[2].value, await stored()], [undefined, 1n, 1n])
+    }
+  })
+
+  it('a transaction reads back and commits what the laws allow', async () => {
+    const renewed = await run(home.put(key, ['a'], { ttlMs }))
+    await run(home.put(key, ['b', 'a']))
+    const missing = await run(home.read(`no ${key}`))
+    await run(home.delete(`no ${key}`))
+    await cluster.time.pass(ttlMs)
+    const both = phone.transact(async (tx) => {
+      tx.put(key, ['a', 'c'], { context: renewed.context })
+      tx.put(`no ${key}`, 'new', { context: missing.context })
+      return [await tx.getList(key), await tx.getString(`no ${key}`)]
+    })
+    assert.deepEqual(await run(both), [['b', 'a', 'c'], 'new'])
+    assert.deepEqual(await stored(), ['b', 'a', 'c'])
+  })
+
+  it('an offline delete that a commit has stored does not hide the new value again', async () => {
+    const { context } = await run(home.put(key, { a: 0, b: 0 }))
+    const dot = phone.core.dispatcher.clusterClock.now() + 10
+    const write = (ownDots: number[], value) =>
+      run(
+        phone.transactOnce({
+          then: [{ op: 'put', key, value, context, ownDots, [EDIT_TIMES]: { deletedAt: dot } }],
+        }),
+      )
+    await write([dot], { a: 1, b: 0 })
+    const form = await run(home.read(key))
+    await write([dot, dot + 1], { a: 2, b: 0 })
+    assert.equal(
+      await outcomeOf(home.put(key, { a: 1, b: 1 }, { context: form.context })),
+      'MERGED',
+    )
+    assert.deepEqual(await stored(), { a: 2, b: 1 })
+  })
+
+  it('an offline session creates a key whose expired value was collected', async () => {
+    const unchanged = { name: 'default', id: 0, policy: undefined, quotaBytes: undefined }
+    const command = { kind: 'alter-keyspace', ...unchanged, retentionMs: 10_000 } as const
+    const { placement } = cluster.node(1).node.membership
+    await run(
+      placement.propose({ kind: 'set-settings', changes: { transactionLifetimeMs: 1_000 } }),
+    )
+    await run(placement.propose(command))
+    await cluster.time.pass(1_000)
+    const session = await fetched('garage')
+    session.put(key, 'depot', { ttlMs })
+    await run(session.commit(phone))
+    await cluster.time.pass(60_000)
+    assert.equal((await run(home.read(key))).timestamp, 0)
+    session.put(key, 'harbor')
+    assert.equal(await outcomeOf(session.commit(phone)), 'APPLIED')
+  })
+
+  it('a conflict of data is reported as one, although other fields keep changing', async () => {
+    const session = await fetched({ state: 'new', title: 'a', views: 0 })
+    session.mergePatch(key, { state: 'done', title: 'b' }, { merge: { '/state': 'lww' } })
+    await run(home.mergePatch(key, { title: 'c' }))
+    let isBusy = true
+    const writers = [1, 2, 3].map(async (views) => {
+      while (isBusy) await home.mergePatch(key, { views })
+    })
+    const [conflict] = await sdk.conflictsOf(session.commit(phone))
+    isBusy = false
+    await run(Promise.all(writers))
+    assert.deepEqual(
+      conflict!.fields.map(({ path }) => path),
+      ['/title'],
+    )
+    const { conflicts } = await run(home.conflicts(key))
+    assert.deepEqual(
+      conflicts.map(({ reason }) => reason),
+      ['OVERLAPPING_EDITS'],
+    )
+  })
+
+  it('the calls of a session take turns, and a waiting one keeps its timeout and signal', async () => {
+    const session = await fetched(0n)
+    session.increment(key, 100n)
+    const aborting = new AbortController()
+    const calls = Promise.allSettled([
+      session.commit(phone),
+      session.fetch(phone, [key]),
+      session.commit(phone, { timeoutMs: 1 }),
+      session.commit(phone, { signal: aborting.signal }),
+      session.redo(phone, [key]),
+      session.takeTheirs(phone, [key]),
+      session.commit(phone),
+    ])
+    aborting.abort(new Error('enough'))
+    const errors = (await run(calls)).map((each: any) => each.reason?.code ?? each.reason?.message)
+    const none = undefined
+    assert.deepEqual(errors, [none, none, 'DEADLINE', 'enough', none, none, none])
+    assert.deepEqual([session.get(key), await stored()], [100n, 100n])
+  })
+})
