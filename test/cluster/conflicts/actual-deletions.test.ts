@@ -34,7 +34,7 @@ async function fetched(value, options = {}) {
   return session
 }
 
-function outcomeOf(write: Promise<any>): Promise<string> {
+function outcomeOf(write): Promise<string> {
   return run(
     write.then(
       (result) => (result[0] ?? result).outcome,
@@ -141,7 +141,7 @@ describe('at the newest cluster version', () => {
         { op: 'increment', key, by: 1n },
         { op: 'put', key: other, value: 0n },
       ] as const
-      const { results } = (await run(home.transactOnce({ then }))) as any
+      const { results } = await run(home.transactOnce({ then }))
       assert.deepEqual([results[1].entry, results[2].value, await stored()], [undefined, 1n, 1n])
     }
   })
@@ -234,7 +234,7 @@ describe('at the newest cluster version', () => {
       session.commit(phone),
     ])
     aborting.abort(new Error('enough'))
-    const errors = (await run(calls)).map((each: any) => each.reason?.code ?? each.reason?.message)
+    const errors = (await run(calls)).map((each) => each.reason?.code ?? each.reason?.message)
     const none = undefined
     assert.deepEqual(errors, [none, none, 'DEADLINE', 'enough', none, none, none])
     assert.deepEqual([session.get(key), await stored()], [100n, 100n])

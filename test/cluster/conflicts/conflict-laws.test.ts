@@ -118,7 +118,7 @@ for (const shards of [1, 12]) {
         const sync = async () => {
           const first = session.commit(clients[at]!)
           if (!isTogether) await first
-          const stored = session.getJson<any>(gate)
+          const stored = session.getJson<{ visitors: number }>(gate)!
           if (again === 1) session.put(gate, { ...stored, visitors: stored.visitors + 1 })
           if (again === 2) session.increment(count, 100n)
           if (again === 3) session.listAppend(list, [100 + at])

@@ -15,19 +15,19 @@ export const WRITERS = 3
 
 export const TYPES = {
   int: {
-    changed: (from: any = 0n, n: number) => from + BigInt(n % 5),
+    changed: (from = 0n, n: number) => from + BigInt(n % 5),
     edit: (target, key, n) => target.increment(key, BigInt(n % 7)),
   },
   list: {
-    changed: (from: any = [], n: number) => (n % 4 === 0 ? from : [...from, `e${n}`]),
+    changed: (from: string[] = [], n: number) => (n % 4 === 0 ? from : [...from, `e${n}`]),
     edit: (target, key, n) => target.listAppend(key, [`a${n}`]),
   },
   json: {
-    changed: (from: any = {}, n: number) => (n % 4 === 0 ? from : { ...from, [`f${n % 3}`]: n }),
+    changed: (from = {}, n: number) => (n % 4 === 0 ? from : { ...from, [`f${n % 3}`]: n }),
     edit: (target, key, n) => target.mergePatch(key, { [`f${n % 5}`]: n }),
   },
   string: {
-    changed: (from: any = '', n: number) => (n % 2 === 0 ? from : `${from}line ${n}\n`),
+    changed: (from = '', n: number) => (n % 2 === 0 ? from : `${from}line ${n}\n`),
     edit: (target, key, n) => target.put(key, `text ${n}`),
   },
 }
@@ -36,7 +36,7 @@ export const TYPES = {
 export class Run {
   readonly random: SeededRandom
   readonly type: (typeof TYPES)[keyof typeof TYPES]
-  readonly forms: ({ value: any; context: Uint8Array } | undefined)[] = []
+  readonly forms: ({ value: unknown; context: Uint8Array } | undefined)[] = []
   readonly sessions: (OfflineSession | undefined)[] = []
   readonly seen: unknown[] = []
   readonly cluster: RigCluster
@@ -74,12 +74,12 @@ export class Run {
     return this.pick([{}, {}, { ttlMs: (this.random.integer(0, 5) + 0.5) * STEP_MS }])
   }
 
-  async value(): Promise<any> {
+  async value() {
     return (await this.kv.get(this.key))?.value
   }
 
   /** Notes a write's outcome, or the reason of its conflict. */
-  async note(write: Promise<any>): Promise<any> {
+  async note(write) {
     try {
       const result = await write
       this.seen.push(result.outcome)
@@ -93,7 +93,7 @@ export class Run {
   }
 
   /** Writes alone, or in a transaction with another key, which may be on another shard. */
-  write(kv: Client, { op, value, ...options }: any): Promise<any> {
+  write(kv: Client, { op, value, ...options }) {
     const { key } = this
     if (this.number() % 2 === 0) {
       return op === 'put' ? kv.put(key, value, options) : kv.delete(key, options)
@@ -107,7 +107,7 @@ export class Run {
     this.forms[writer] = await this.clients[writer]!.read(this.key)
   }
 
-  async save(writer: number, operation: any): Promise<void> {
+  async save(writer: number, operation): Promise<void> {
     const { context } = this.forms[writer]!
     const options = { ...operation, context, onConflict: this.policy() }
     const result = await this.note(this.write(this.clients[writer]!, options))
@@ -127,7 +127,7 @@ export class Run {
   }
 
   /** Returns the result for the key, and drops the session. */
-  async commit(writer: number, onConflict): Promise<any> {
+  async commit(writer: number, onConflict) {
     const session = this.session(writer)
     this.sessions[writer] = undefined
     if (this.number() % 2 === 0)

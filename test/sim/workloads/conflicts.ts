@@ -9,8 +9,8 @@
  * once. Each text line appears once. A register never holds a value that lost a conflict.
  * An online writer changes the TTL of one counter, which the devices' increments must keep. In half
  * of the runs, vector clocks are too small for all devices. Devices count in a document whose other
- * field has the rule `lww`, and also while they commit. They delete an account or let it expire, and
- * give it to a new owner, who must never get the role that a form has granted to an earlier one.
+ * field has the rule `lww`, and also while they commit. They delete an account or let it expire,
+ * and give it to a new owner, who must never get the role that a form granted to an earlier one.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'

@@ -22,7 +22,7 @@ export function valueAt({ value, expiry }: OfflineKeyState, now: number): Value 
   return hasPassed(expiry, now) ? undefined : value
 }
 
-/** Records that the value has expired by `now`, if it has, for an edit with the timestamp `date`. */
+/** If the value has expired by `now`, records that for an edit with the timestamp `date`. */
 export function withExpiry(state: OfflineKeyState, now: number, date: number): OfflineKeyState {
   const { value, expiry, edit } = state
   if (value === valueAt(state, now)) return state

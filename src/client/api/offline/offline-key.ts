@@ -253,7 +253,7 @@ export function doubtfulDates(state: OfflineKeyState): readonly number[] {
     .filter((date) => date <= newest)
 }
 
-/** Whether the edit has only increments, list edits and patches, and so leaves the expiry as it is. */
+/** Whether the edit has only increments, list edits and patches, which keep the expiry. */
 export function keepsExpiry({ operations }: OfflineEdit): boolean {
   return operations.every((each) => each.op !== 'put' && !endsValue(each))
 }
