@@ -86,7 +86,7 @@ import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
 import { stageRows } from './state/stage-rows.ts'
 import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
-import type { KeyspaceUse } from './state/usage.ts'
+import { clampedUsage, type KeyspaceUse } from './state/usage.ts'
 
 export type ApplyResult =
   | {
@@ -278,19 +278,17 @@ export class ShardMachine {
   /** The mean size of a key and its value in a keyspace, in bytes. */
   meanRowBytes(keyspace: KeyspaceId): number {
     const { keys = 0, bytes = 0 } = this.state.usage.get(keyspace) ?? {}
-    return bytes / Math.max(keys, 1)
+    return Math.max(bytes, 0) / Math.max(keys, 1)
   }
 
-  /** The usage of each keyspace in this shard, in no particular order. */
+  /** The usage of each keyspace in this shard, in no particular order. No count is negative. */
   *usage(): Generator<KeyspaceUse> {
-    for (const [keyspace, { keys, bytes, historyBytes }] of this.state.usage) {
-      yield { keyspace, keys, bytes, historyBytes }
-    }
+    for (const [keyspace, counts] of this.state.usage) yield { keyspace, ...clampedUsage(counts) }
   }
 
   /**
    * Like `usage`, but counts values that have expired by `now` as history. `changesAt` is when
-   * further values expire.
+   * further values expire. The counts are signed, so that their sum over all shards is exact.
    */
   liveUsage(now: number): { readonly usage: KeyspaceUse[]; readonly changesAt: number } {
     const usage: KeyspaceUse[] = []

@@ -313,7 +313,8 @@ describe('both halves of a split', () => {
       const [before] = [...shard.machine.usage()]
       const child = splitShard(shard, { shares: [{ keyspace: KEYSPACE, millionths }] })
       const sum = () => {
-        const [one, other] = [[...shard.machine.usage()][0]!, [...child.machine.usage()][0]!]
+        const one = shard.machine.liveUsage(0).usage[0]!
+        const other = child.machine.liveUsage(0).usage[0]!
         return {
           keys: one.keys + other.keys,
           bytes: one.bytes + other.bytes,

@@ -1,17 +1,20 @@
 /**
  * The only file that imports the generated protobuf code of src/gen; all others import `wire` from
- * here. It gives the generated reader and writer the exact 64-bit integers of protobuf-integers.ts.
+ * here. It gives the generated reader and writer the exact 64-bit integers of protobuf-integers.ts,
+ * and makes the encoders round the fields that estimates.ts lists.
  *
  * Decoded `bytes` fields are views into their frame: code that keeps one after the frame is handled
  * must copy it. Decoded messages have every field set (defaults included) and a oneof's name in its
  * own field.
  */
 import type protobuf from 'protobufjs/minimal.js'
-import { Reader, Writer } from '../../gen/ringkv.js'
+import { Reader, wire, Writer } from '../../gen/ringkv.js'
+import { roundEstimatesIn } from './estimates.ts'
 import { READER_METHODS, WRITER_METHODS } from './protobuf-integers.ts'
 
 Object.assign(Reader.prototype, READER_METHODS)
 Object.assign(Writer.prototype, WRITER_METHODS)
+roundEstimatesIn(wire)
 
 export { wire, Writer as WireWriter } from '../../gen/ringkv.js'
 

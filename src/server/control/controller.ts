@@ -27,7 +27,7 @@ import { commandProblem } from '../../placement/commands/command-check.ts'
 import { fullBytesOf } from '../../placement/state/keyspaces.ts'
 import type { Waiting } from '../../placement/scheduler/waiting.ts'
 import { DEFAULT_LIVENESS, LivenessTracker } from '../../placement/scheduler/liveness-tracker.ts'
-import { usesNothing, type KeyspaceUse } from '../../shard/state/usage.ts'
+import { clampedUsage, usesNothing, type KeyspaceUse } from '../../shard/state/usage.ts'
 import type { LeaderHint } from '../common/cluster/leader-table.ts'
 import { SchedulingLoop, type ShardLoadReport } from './scheduling-loop.ts'
 import type { Secrets } from '../../security/secrets.ts'
@@ -166,7 +166,8 @@ export class PlacementController {
     const shards = [...this.usage].map(([shard, { usage }]) => {
       // A shard that is small or not measured yet has at least the bytes of its latest versions.
       const measured = this.shardBytes.get(shard)
-      const approximateBytes = measured ?? usage.reduce((sum, { bytes }) => sum + bytes, 0)
+      const approximateBytes =
+        measured ?? usage.reduce((sum, use) => sum + clampedUsage(use).bytes, 0)
       return { shard, approximateBytes, usage }
     })
     const rejectedNodes = this.rejectedNodes.list(nowMs)
@@ -379,7 +380,8 @@ export class PlacementController {
     }
     for (const keyspace of limited) {
       const { id, name, fullBytes } = keyspace
-      const usedBytes = used.get(id) ?? 0
+      // The sum is exact only if all reports are current, and no shard was lost.
+      const usedBytes = Math.max(0, used.get(id) ?? 0)
       if ((fullBytesOf(keyspace, usedBytes) === 0) === (fullBytes === 0)) continue
       this.isProposingQuota = true
       const state = fullBytes === 0 ? 'has reached its quota' : 'is below its quota again'
@@ -493,7 +495,7 @@ export class PlacementController {
       // Unless the shard is empty, a size of 0 comes from a new leader that has not measured it
       // yet.
       if (approximateBytes > 0) this.shardBytes.set(shard, approximateBytes)
-      else if (usesNothing(usage)) this.shardBytes.delete(shard)
+      else if (usesNothing(usage.map(clampedUsage))) this.shardBytes.delete(shard)
       this.shardLoads.set(shard, report)
       if (known !== undefined) this.growth.record(known.usage, usage, nowMs)
       this.usage.set(shard, { term, usage })

@@ -117,5 +117,5 @@ export class ListedKeys {
  * E / `KEYS_MAX` times, whereas a scan reads each of the stored keys once.
  */
 export function listEntriesMax(storedKeys: number): number {
-  return KEYS_MAX + Math.sqrt(ENTRIES_PER_HEAD * KEYS_MAX * storedKeys)
+  return KEYS_MAX + Math.sqrt(ENTRIES_PER_HEAD * KEYS_MAX * Math.max(storedKeys, 0))
 }

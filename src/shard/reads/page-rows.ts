@@ -88,7 +88,8 @@ export function headsPerTrip({ limit, maxBytes }: PageLimits, source: HeadSource
 export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
   const { keys = 0, bytes = 0 } = state.usage.get(keyspace) ?? {}
   const { segment, incarnation } = state
-  return { segment, incarnation, gcPoint: state.gcPoint(keyspace), keys, bytes }
+  const gcPoint = state.gcPoint(keyspace)
+  return { segment, incarnation, gcPoint, keys: Math.max(keys, 0), bytes: Math.max(bytes, 0) }
 }
 
 /**

@@ -322,10 +322,23 @@ export class KeyspaceUsage {
   }
 }
 
-/** Whether a shard has neither heads nor history. */
-export function usesNothing(usage: Iterable<KeyspaceUse>): boolean {
+/** One shard's counts, or an incomplete sum, as amounts. Sum over shards before calling this. */
+export function clampedUsage({
+  keys,
+  bytes,
+  historyBytes,
+}: Omit<KeyspaceUse, 'keyspace'>): Omit<KeyspaceUse, 'keyspace'> {
+  return {
+    keys: Math.max(0, keys),
+    bytes: Math.max(0, bytes),
+    historyBytes: Math.max(0, historyBytes),
+  }
+}
+
+/** Whether a shard has neither heads nor history. One with a negative count may have both. */
+export function usesNothing(usage: Iterable<Omit<KeyspaceUse, 'keyspace'>>): boolean {
   for (const { keys, bytes, historyBytes } of usage) {
-    if (keys + bytes + historyBytes > 0) return false
+    if (keys !== 0 || bytes !== 0 || historyBytes !== 0) return false
   }
   return true
 }

@@ -17,7 +17,7 @@ import {
   type Keyspace,
   type KeyspaceSpec,
 } from '../../../placement/state/keyspaces.ts'
-import type { KeyspaceUse } from '../../../shard/state/usage.ts'
+import { clampedUsage, type KeyspaceUse } from '../../../shard/state/usage.ts'
 import type { Node } from '../../node/node.ts'
 import { completeNameChange } from './name-changes.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
@@ -82,18 +82,6 @@ function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse,
   }
   for (const [keyspace, total] of totals) totals.set(keyspace, clampedUsage(total))
   return totals
-}
-
-/**
- * A split divides its counts by estimate instead of scanning, so one shard's count can be too high
- * and the other's too low, even negative. Only the sum is exact.
- */
-function clampedUsage({ keys, bytes, historyBytes }: Omit<KeyspaceUse, 'keyspace'>) {
-  return {
-    keys: Math.max(0, keys),
-    bytes: Math.max(0, bytes),
-    historyBytes: Math.max(0, historyBytes),
-  }
 }
 
 /** @throws RingKvError ALREADY_EXISTS, INVALID_ARGUMENT */

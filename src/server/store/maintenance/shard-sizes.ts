@@ -84,7 +84,7 @@ export class ShardSizes {
         if (replica?.serving !== true) continue
         // A starting node may have thousands of empty shards, so the engine is not queried for
         // them.
-        if (!this.bytes.has(shard) && usesNothing(replica.machine.usage())) {
+        if (!this.bytes.has(shard) && usesNothing(replica.machine.liveUsage(0).usage)) {
           this.bytes.set(shard, 0)
           continue
         }
