@@ -33,6 +33,11 @@ const REPORTED: Readonly<Record<string, Explanation>> = {
     'This diagnosis is incomplete.',
     'Query a different node with --endpoints.',
   ],
+  'reports-failed': [
+    'error',
+    'This diagnosis is incomplete.',
+    'Check the log of the placement leader for the cause.',
+  ],
   'disk-full': [
     'error',
     'A shard rejects writes once most of its replicas are on full disks.',

@@ -35,7 +35,7 @@ export function addNodeServices(
   const unary =
     <Request>(respond: Respond<Request>): handleUnaryCall<Request, object> =>
     (call, callback) => {
-      Promise.resolve(respond(call.request))
+      new Promise<object>((resolve) => resolve(respond(call.request)))
         .then((response) => callback(null, response))
         .catch((error: unknown) => {
           options.log({ kind: 'handler-failed', where: call.getPath(), error })

@@ -1,16 +1,14 @@
 /** One row for each of the `PeerCalls`: its RPC, and the codecs of its request and its response. */
-import { status, type ServiceError } from '@grpc/grpc-js'
 import { RingKvError } from '../../base/errors.ts'
 import { shardId } from '../../base/ids.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { INTERNAL_SERVICE, type Method } from '../grpc/services.ts'
-import { ERROR_TRAILER } from '../wire/error-codec.ts'
 import * as check from './check-codec.ts'
 import { decodeMembersRequest, encodeMembersRequest } from './members-codec.ts'
 import { fromWire, toWire } from './mirrored.ts'
 import * as placement from './placement-codec.ts'
 import { decodeSurvivor, encodeSurvivor } from './survivor-codec.ts'
-import { InspectionFailed, type PeerCall, type RequestOf, type ResponseOf } from './transport.ts'
+import type { PeerCall, RequestOf, ResponseOf } from './transport.ts'
 
 type Codec<Value, Message> = readonly [
   encode: (value: Value) => Partial<Message> | object,
@@ -23,8 +21,8 @@ export interface PeerRpc<Name extends PeerCall, Request = object, Response = obj
   readonly response: Codec<ResponseOf<Name>, Response>
   /** The time that the request asks for beyond the usual timeout, in milliseconds. */
   readonly extraMs?: (request: RequestOf<Name>) => number
-  /** Returns a response for a failed call, or throws. */
-  readonly recover?: (error: Partial<ServiceError>) => ResponseOf<Name>
+  /** Stands for the response of a release that lacks the call. */
+  readonly unimplemented?: ResponseOf<Name>
 }
 
 /** Checks the codecs against the messages of the method. */
@@ -72,14 +70,7 @@ export const PEER_RPCS: { readonly [Name in PeerCall]: PeerRpc<Name> } = {
     request: [toWire, toWire],
     response: [toWire, toWire],
     extraMs: ({ profile }) => (profile?.seconds ?? 0) * 1000,
-    recover: (error) => {
-      const { code, message, metadata } = error
-      // A release without the call has no result.
-      if (code === status.UNIMPLEMENTED) return {}
-      const isFromHandler = (metadata?.get(ERROR_TRAILER).length ?? 0) > 0
-      if (isFromHandler || code === status.RESOURCE_EXHAUSTED) throw new InspectionFailed(message)
-      throw error as Error
-    },
+    unimplemented: {},
   }),
 }
 

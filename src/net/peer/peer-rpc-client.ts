@@ -9,12 +9,14 @@ import type { NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import type { Connection } from '../grpc/connection.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
+import { ERROR_TRAILER } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { fromWire } from './mirrored.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import { PEER_RPCS, type PeerRpc } from './peer-calls.ts'
 import type { Identity } from './peer-identity.ts'
 import {
+  CallFailed,
   RejectedByPeer,
   type MapUpdate,
   type PeerCall,
@@ -69,8 +71,11 @@ export class PeerRpcClient {
         // A connection keeps presenting the certificate that it was opened with, so redial.
         const isRevoked = failure instanceof RejectedByPeer && failure.isRevoked
         if (isRevoked || CONNECTION_FAILURES.has((error as ServiceError).code)) this.close()
-        if (rpc.recover === undefined) throw failure
-        return rpc.recover(failure)
+        const { code, details } = error as ServiceError
+        if (code === status.UNIMPLEMENTED && rpc.unimplemented !== undefined)
+          return rpc.unimplemented
+        if (failure instanceof RejectedByPeer || !isResponse(error as ServiceError)) throw failure
+        throw new CallFailed(details, { cause: error })
       })
   }
 
@@ -143,6 +148,14 @@ export class PeerRpcClient {
     this.client?.close()
     this.client = undefined
   }
+}
+
+/** Whether the error comes from the peer's handler or from its message, not from the connection. */
+function isResponse({ code, details, metadata }: Partial<ServiceError>): boolean {
+  if ((metadata?.get(ERROR_TRAILER).length ?? 0) > 0) return true
+  // grpc-js uses this code for a stream that was reset, and for a codec that throws.
+  if (code === status.INTERNAL) return details?.includes('RST_STREAM') !== true
+  return code === status.RESOURCE_EXHAUSTED
 }
 
 /**

@@ -500,8 +500,8 @@ export interface NodeHandlers extends PeerCalls {
   exchangeContacts(contacts: Contacts): Contacts
 }
 
-/** The node is running, but could not produce the result of an inspection. */
-export class InspectionFailed extends Error {}
+/** The node is running and has received the call, but could not produce a response. */
+export class CallFailed extends Error {}
 
 /** One subject of `Internal.Inspect`. Diagnostics pass wire messages through, up to the caller. */
 export type Inspection = Omit<wire.InspectRequest.$Properties, 'clusterId' | 'to'>
@@ -542,7 +542,10 @@ export interface Transport {
    */
   forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void
   fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource>
-  /** Rejects if the node does not respond in time. It may still have executed the call. */
+  /**
+   * Rejects if the node does not respond in time. It may still have executed the call.
+   * @throws CallFailed, RejectedByPeer if the node has responded with an error
+   */
   call<Name extends PeerCall>(
     to: NodeId,
     name: Name,

@@ -10,6 +10,7 @@ import type { Layout } from '../../../src/cli/kvctl/output/output.ts'
 import { nodeRowsOf } from '../../../src/console/server/cluster/nodes.ts'
 import { overviewOf } from '../../../src/console/server/cluster/overview.ts'
 import { readMap, snapshotOf } from '../../../src/console/server/cluster/snapshot.ts'
+import { CallFailed } from '../../../src/net/peer/transport.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 
 describe('the status of a cluster', () => {
@@ -37,6 +38,30 @@ describe('the status of a cluster', () => {
     })
     assert.equal((await cluster.waitFor(status)).nodesUp, 1)
     cluster.assertHealthy()
+  })
+
+  it('names the error of a placement leader instead of calling it missing', async () => {
+    const cluster = await RigCluster.started({ nodes: 3 })
+    const follower = cluster.running.find(({ node }) => !node.store.placement?.serving)!
+    const { transport } = follower.node
+    const call = transport.call.bind(transport)
+    transport.call = (to, name, ...request) =>
+      name === 'statusReport' ? call(to, name, ...request) : Promise.reject(new CallFailed('a bug'))
+    const admin = new RigAdmin(cluster, follower)
+    const { problems } = await cluster.waitFor(admin.call('Status'))
+    assert.deepEqual(
+      problems.map(({ kind }) => kind),
+      ['reports-failed'],
+    )
+    assert.match(problems[0]!.text!, /the placement leader, responded with an error: a bug$/)
+    for (const [name, request, code] of [
+      ['DrainNode', { node: 1, plan: true }, 'INTERNAL'],
+      ['FinalizeVersion', { plan: true }, 'INTERNAL'],
+      ['ListTasks', {}, 'INTERNAL'],
+      ['CreateKeyspace', { name: 'new' }, 'OUTCOME_UNKNOWN'],
+    ] as const) {
+      await assert.rejects(cluster.waitFor(admin.call(name, request)), { code, message: /a bug/ })
+    }
   })
 
   it('does not count a hibernating leader that has lost its quorum', async () => {

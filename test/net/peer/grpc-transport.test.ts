@@ -8,6 +8,7 @@ import {
   type Server,
   type ServerDuplexStream,
   type ServerWritableStream,
+  type ServiceError,
 } from '@grpc/grpc-js'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { systemClock, systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
@@ -34,6 +35,7 @@ import { EXCHANGE_PEERS_MIN } from '../../../src/net/peer/raft-links.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { INTERNAL_SERVICE, RAFT_SERVICE } from '../../../src/net/grpc/services.ts'
 import { SnapshotDamaged } from '../../../src/net/peer/snapshot-stream.ts'
+import { CallFailed } from '../../../src/net/peer/transport.ts'
 import type {
   ClusterReports,
   ForwardResponse,
@@ -1226,9 +1228,20 @@ describe('grpc transport', () => {
       }
       const response = await one.transport.call(two.id, 'proposePlacement', Buffer.from('add'))
       assert.equal(Buffer.from(response.reply).toString(), 'add')
-      await assert.rejects(one.transport.call(two.id, 'proposePlacement', Buffer.alloc(0)), {
-        code: status.INTERNAL,
+      await assert.rejects(one.transport.call(two.id, 'proposePlacement', Buffer.alloc(0)), (error) => {
+        return error instanceof CallFailed && (error.cause as ServiceError).code === status.INTERNAL
       })
+    })
+
+    it('tell a response that cannot be built or encoded from a node that is down', async () => {
+      const [one, two] = await pair()
+      const reports = () => one.transport.call(two.id, 'reports')
+      two.handlers.reports = () => assert.fail('a bug')
+      await assert.rejects(reports(), CallFailed)
+      two.handlers.reports = () => ({ ...REPORTS, nodes: [{ ...REPORTS.nodes[0]!, bootCounter: -1 }] })
+      await assert.rejects(reports(), CallFailed)
+      stop(two)
+      await assert.rejects(reports(), (error) => !(error instanceof CallFailed))
     })
 
     it('carry digest requests and the results of replica checks', async () => {

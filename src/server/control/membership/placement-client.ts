@@ -6,7 +6,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { inTime, sleep } from '../../../base/sleep.ts'
-import { RejectedByPeer, type ClusterReports } from '../../../net/peer/transport.ts'
+import { CallFailed, RejectedByPeer, type ClusterReports } from '../../../net/peer/transport.ts'
 import {
   decodeReply,
   encodeCommand,
@@ -35,6 +35,11 @@ export interface PlacementClientOptions extends NodeContext {
   /** The placement leader according to the response to the last status report. */
   readonly lastLeader: () => NodeId | undefined
   readonly peers: Pick<Peers, 'isReachable'>
+}
+
+export interface FetchedReports extends ClusterReports {
+  /** With `notLeader`: there is a leader, but it has responded with this error. */
+  readonly failure?: RingKvError | undefined
 }
 
 export class PlacementClient {
@@ -70,7 +75,7 @@ export class PlacementClient {
 
   /**
    * Placement's pending, running and recently finished tasks and operators.
-   * @throws RingKvError NO_QUORUM
+   * @throws RingKvError NO_QUORUM; INTERNAL if the leader cannot list them
    */
   async work(): Promise<PlacementWork> {
     const { self, service, transport } = this.options
@@ -79,7 +84,11 @@ export class PlacementClient {
       const { leader } = this
       if (!local.notLeader) return decodeWork(local.reply)
       if (leader === undefined || leader === self) return undefined
-      const response = await transport.call(leader, 'work').catch(() => local)
+      const response = await transport.call(leader, 'work').catch((error: unknown) => {
+        const failure = failureOf(leader, error)
+        if (failure !== undefined) throw failure
+        return local
+      })
       return response.notLeader ? undefined : decodeWork(response.reply)
     })
   }
@@ -115,7 +124,12 @@ export class PlacementClient {
     const response = await transport
       .call(target, 'proposePlacement', encodeCommand(command))
       .catch((error: unknown) => {
-        throw error instanceof RejectedByPeer ? noLeader() : noResponse(leader ?? target)
+        if (error instanceof RejectedByPeer) throw rejectedBy(target, error)
+        const cause =
+          error instanceof CallFailed
+            ? `node ${target} failed to handle the command: ${error.message}`
+            : `node ${leader ?? target}, the placement leader, did not respond`
+        throw unknownOutcome(cause)
       })
     return response.notLeader ? undefined : decodeReply(response.reply)
   }
@@ -150,15 +164,17 @@ export class PlacementClient {
   }
 
   /**
-   * The latest node and shard reports at the placement leader. If it does not respond in time, the
+   * The latest node and shard reports at the placement leader. If it does not send them in time, the
    * result is empty and has `notLeader` set.
    */
-  async reports(): Promise<ClusterReports> {
+  async reports(): Promise<FetchedReports> {
     const { self, service, transport, scheduler } = this.options
     const local = service.reports()
     const { leader } = this
     if (!local.notLeader || leader === undefined || leader === self) return local
-    const remote = transport.call(leader, 'reports').catch(() => local)
+    const remote = transport
+      .call(leader, 'reports')
+      .catch((error: unknown) => ({ ...local, failure: failureOf(leader, error) }))
     return (await inTime(scheduler, REPORTS_TIMEOUT_MS, remote)) ?? local
   }
 }
@@ -170,10 +186,23 @@ function noLeader(): RingKvError {
   )
 }
 
-/** The leader has failed or is slow: it may have logged the command, or may still receive it. */
-function noResponse(leader: NodeId): RingKvError {
+/** The error with which the leader has responded to a query; undefined = it did not respond. */
+function failureOf(leader: NodeId, error: unknown): RingKvError | undefined {
+  if (error instanceof RejectedByPeer) return rejectedBy(leader, error)
+  if (!(error instanceof CallFailed)) return undefined
+  const message = `node ${leader}, the placement leader, responded with an error: ${error.message}`
+  return new RingKvError('INTERNAL', message)
+}
+
+/** The code invites a retry, which succeeds once this node has a valid certificate or address. */
+function rejectedBy(node: NodeId, { message }: RejectedByPeer): RingKvError {
+  return new RingKvError('NO_QUORUM', `node ${node} rejects the calls of this node: ${message}`)
+}
+
+/** The leader may have logged the command, or may still receive it. */
+function unknownOutcome(cause: string): RingKvError {
   return new RingKvError(
     'OUTCOME_UNKNOWN',
-    `node ${leader}, the placement leader, did not respond. The change may still happen: check before you repeat it`,
+    `${cause}. The change may still happen: check before you repeat it`,
   )
 }

@@ -192,7 +192,7 @@ function unary(
     }
     const remainingMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
     const timeoutMs = Math.min(remainingMs - responseMarginMs(remainingMs), TIMEOUT_MS_MAX)
-    const timer = scheduler.after(Math.max(0, timeoutMs), () => fail(timeoutError(changes)))
+    const timer = scheduler.after(Math.max(0, timeoutMs), () => fail(timeoutError(node, changes)))
     Promise.resolve()
       .then(async () => {
         const { request } = call
@@ -213,8 +213,12 @@ function unknownChangeOutcome(): RingKvError {
   return new RingKvError('OUTCOME_UNKNOWN', message)
 }
 
-function timeoutError(changes: boolean): RingKvError {
-  const why = 'the placement group did not respond in time; it may have no leader'
+function timeoutError({ self, membership, peers }: Node, changes: boolean): RingKvError {
+  const { leader } = membership.placement
+  const why =
+    leader !== undefined && (leader === self || peers.isReachable(leader))
+      ? `node ${self} did not complete the call in time`
+      : 'the placement group did not respond in time; it may have no leader'
   return changes
     ? new RingKvError(
         'OUTCOME_UNKNOWN',

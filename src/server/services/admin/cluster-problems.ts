@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../../../base/ids.ts'
 import type { AlarmKind } from '../../../net/peer/check-codec.ts'
-import type { ClusterReports } from '../../../net/peer/transport.ts'
+import type { FetchedReports } from '../../control/membership/placement-client.ts'
 
 /**
  * The values appear in responses. `refused`: the cluster rejects this node; `stranger`: it rejects
@@ -15,6 +15,7 @@ type ProblemKind =
   | 'refused'
   | 'no-map'
   | 'no-reports'
+  | 'reports-failed'
   | 'disk-full'
   | 'disk-stalled'
   | 'memory'
@@ -38,7 +39,7 @@ export interface LocalStatus {
   /** Why the cluster rejects this node; undefined if it is accepted. */
   readonly rejection: string | undefined
   readonly knowsMap: boolean
-  readonly reports: ClusterReports
+  readonly reports: FetchedReports
   /** The nodes that are up; by default, all. */
   readonly up?: ReadonlySet<number>
 }
@@ -63,7 +64,10 @@ export function clusterProblems({
   if (rejection !== undefined)
     add('refused', self, `node ${self} is rejected by the cluster: ${rejection}`)
   else if (!knowsMap) add('no-map', self, `node ${self} has not received the shard map yet`)
-  else if (reports.notLeader) {
+  else if (reports.failure !== undefined) {
+    const text = `disk, clock and memory status are unknown: ${reports.failure.message}`
+    add('reports-failed', 0, text)
+  } else if (reports.notLeader) {
     add(
       'no-reports',
       0,

@@ -8,6 +8,7 @@ import {
   versionOutlook,
   type BlockingNode,
 } from '../../../placement/commands/cluster-version.ts'
+import type { FetchedReports } from '../../control/membership/placement-client.ts'
 import type { Node } from '../../node/node.ts'
 import { PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
 
@@ -28,6 +29,7 @@ export async function finalizeVersion(
   { hold, plan }: Pick<wire.FinalizeVersionRequest, 'hold' | 'plan'>,
 ): Promise<wire.VersionInfo.$Properties> {
   const reports = await waitForReports(node)
+  if (reports.failure !== undefined) throw reports.failure
   if (reports.notLeader)
     throw new RingKvError('NO_QUORUM', 'the placement group has no reachable leader')
   const { view } = node.cluster
@@ -57,7 +59,7 @@ export async function finalizeVersion(
  * The latest status reports, after waiting briefly for a placement leader and for nodes that have
  * not reported yet.
  */
-async function waitForReports(node: Node): Promise<ClusterReports> {
+async function waitForReports(node: Node): Promise<FetchedReports> {
   for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
     const reports = await node.membership.placement.reports()
     const { blockers } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)

@@ -42,6 +42,7 @@ export interface PlanningInput extends RemovalInput {
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
 export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
   const reports = await node.membership.placement.reports()
+  if (reports.failure !== undefined) throw reports.failure
   if (reports.notLeader) {
     throw new RingKvError(
       'NO_QUORUM',

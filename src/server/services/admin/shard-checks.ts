@@ -5,6 +5,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { shardId } from '../../../base/ids.ts'
 import { encodeReport } from '../../../net/peer/check-codec.ts'
+import { CallFailed } from '../../../net/peer/transport.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Node } from '../../node/node.ts'
 
@@ -26,7 +27,11 @@ export async function checkShard(
   if (leader === node.self) return encodeReport(node.maintenance.checks.startOrPoll(request))
   try {
     return encodeReport(await node.transport.call(leader, 'checkReplicas', request))
-  } catch {
+  } catch (error) {
+    if (error instanceof CallFailed) {
+      const message = `node ${leader} failed to check shard ${shard}: ${error.message}`
+      throw new RingKvError('INTERNAL', message)
+    }
     throw new RingKvError(
       'NO_QUORUM',
       `node ${leader}, the leader of shard ${shard}, is not responding`,

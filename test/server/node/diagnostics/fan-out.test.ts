@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId } from '../../../../src/base/ids.ts'
-import { InspectionFailed, type InspectionResult } from '../../../../src/net/peer/transport.ts'
+import { CallFailed, type InspectionResult } from '../../../../src/net/peer/transport.ts'
 import { fanOut } from '../../../../src/server/services/admin/diagnostics/fan-out.ts'
 import { NodeTime, RigTime } from '../../../cluster/rig/rig-time.ts'
 
@@ -22,7 +22,7 @@ async function run(behaviorOf: (node: NodeId) => Behavior) {
       scheduler.after(10, () => {
         inFlight--
         if (behavior === 'refuses') reject(new Error('connection refused'))
-        else if (behavior === 'throws') reject(new InspectionFailed('a bug'))
+        else if (behavior === 'throws') reject(new CallFailed('a bug'))
         else resolve(behavior === 'older' ? {} : { log: {} })
       })
     })

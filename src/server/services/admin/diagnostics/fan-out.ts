@@ -5,7 +5,7 @@
 import type { Scheduler } from '../../../../base/clock.ts'
 import type { NodeId } from '../../../../base/ids.ts'
 import { inParallel } from '../../../../base/parallel.ts'
-import { InspectionFailed, type InspectionResult } from '../../../../net/peer/transport.ts'
+import { CallFailed, type InspectionResult } from '../../../../net/peer/transport.ts'
 
 const IN_FLIGHT_MAX = 64
 /** How long one node may take, in milliseconds. */
@@ -48,7 +48,7 @@ export async function fanOut<Part>(
     // The first call after a restart of the node may fail on the old connection.
     const call = inspect(node).catch(async () => (own.hasPassed() ? 'timeout' : inspect(node)))
     const settled = call.catch((error: unknown) =>
-      error instanceof InspectionFailed ? ('failed' as const) : ('unreachable' as const),
+      error instanceof CallFailed ? ('failed' as const) : ('unreachable' as const),
     )
     const result = await Promise.race([settled, own.passed, overall.passed])
     own.end()

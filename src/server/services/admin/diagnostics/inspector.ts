@@ -5,7 +5,7 @@
 import { invalid, RingKvError } from '../../../../base/errors.ts'
 import { nodeId, type NodeId } from '../../../../base/ids.ts'
 import {
-  InspectionFailed,
+  CallFailed,
   type Inspection,
   type InspectionResult,
 } from '../../../../net/peer/transport.ts'
@@ -63,7 +63,7 @@ export class Inspector {
         if (id !== self) return transport.call(id, 'inspect', request)
         return diagnostics.inspect(request).catch((error: unknown) => {
           environment.log('error', 'a request failed with an unexpected error', { error })
-          throw new InspectionFailed(String(error))
+          throw new CallFailed(String(error))
         })
       },
       partOf: (result) => result[subject],
