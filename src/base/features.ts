@@ -86,6 +86,7 @@ export const FEATURES = {
   emptyRanges: applied(12, 'validating an empty scan within its own partition'),
   gatheredLeaders: gated(12, 'one leader for the shards of a replica set'),
   actualDeletions: applied(13, 'conflicts with exactly the deletions and expiries that took place'),
+  dialAlarms: gated(13, 'alarms for nodes that cannot dial a peer'),
   rangeReservations: gated(13, 'reservations of ranges'),
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),
 }

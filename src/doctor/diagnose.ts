@@ -81,11 +81,15 @@ export function findingsOf(seen: Cluster): Finding[] {
 
 /**
  * Omits removed nodes, whose last version and labels placement keeps. A node that has just failed
- * is still listed as up for a few seconds, so one that could not be called counts as suspect.
+ * is still listed as up for a few seconds, so one that could not be called counts as suspect,
+ * unless the caller is known to have failing dials.
  */
-function currentNodes({ nodes, observed }: Cluster): Cluster['nodes'] {
+function currentNodes({ status, nodes, observed }: Cluster): Cluster['nodes'] {
+  const cannotDial = status.problems?.some(
+    ({ kind, node }) => kind === 'cannot-dial' && node === status.nodeId,
+  )
   const failed = (observed?.missing ?? []).filter(({ reason }) => reason === 'unreachable')
-  const ids = new Set(failed.map(({ node }) => node))
+  const ids = new Set(cannotDial === true ? [] : failed.map(({ node }) => node))
   return nodes
     .filter(({ intent }) => intent !== 'removed')
     .map((node) =>

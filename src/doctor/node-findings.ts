@@ -78,6 +78,11 @@ const REPORTED: Readonly<Record<string, Explanation>> = {
     'Its replicas can neither vote nor acknowledge writes.',
     'Correct its --advertise and restart it, or open the firewall for connections to that address.',
   ],
+  'cannot-dial': [
+    'warning',
+    'Its requests for that node take a detour, and it cannot fetch snapshots from there.',
+    'Open the firewall between the two nodes, and check both for a shortage of open files.',
+  ],
   'catching-up': [
     'warning',
     'These replicas cannot acknowledge writes yet, so their shards tolerate one failure fewer.',

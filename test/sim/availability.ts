@@ -6,7 +6,14 @@
 import type { Fault } from './faults.ts'
 
 /** The faults of the seeds that check availability. */
-export const TOLERATED_FAULTS = ['link-down', 'disk-low', 'transfer', 'duplicate', 'reset'] as const
+export const TOLERATED_FAULTS = [
+  'link-down',
+  'dial-blocked',
+  'disk-low',
+  'transfer',
+  'duplicate',
+  'reset',
+] as const
 
 /** The time from which this fault, injected at `nowMs`, leaves every shard a connected majority. */
 export function toleratedFromMs(fault: Fault, nowMs: number): number {
@@ -17,6 +24,7 @@ export function toleratedFromMs(fault: Fault, nowMs: number): number {
     case 'client-crash':
       return 0
     case 'link-down':
+    case 'dial-blocked':
       return nowMs
     case 'disk-low':
       return nowMs + fault.downMs

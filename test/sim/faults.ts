@@ -9,6 +9,7 @@
  */
 import type { Random } from '../../src/base/random.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
+import type { DialBlock } from '../cluster/rig/rig-dials.ts'
 
 /** The target node of a fault. */
 export type Victim = { readonly node: number } | { readonly leaderOf: number }
@@ -45,6 +46,17 @@ type FaultAction =
    * to one of the other nodes.
    */
   | { readonly kind: 'link-down'; readonly victim: Victim | undefined; readonly other: number }
+  /**
+   * Until the end of the run, one of the other nodes can open no new connection to the victim, by
+   * default the placement leader. With `closes`, its idle connections end at once.
+   */
+  | {
+      readonly kind: 'dial-blocked'
+      readonly victim: Victim | undefined
+      readonly other: number
+      readonly block: DialBlock
+      readonly closes: boolean
+    }
   | { readonly kind: 'flap'; readonly victim: Victim; readonly periodMs: number }
   /** Links are cut one by one, then restored in a different order. */
   | { readonly kind: 'swizzle'; readonly cut: readonly Link[]; readonly mend: readonly Link[] }
@@ -211,6 +223,7 @@ export const FAULT_KINDS = [
   'lose-reservations',
   'link-down',
   'disk-low',
+  'dial-blocked',
 ] as const satisfies readonly FaultKind[]
 
 /** Relative probability of each kind. */
@@ -253,7 +266,11 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   'lose-reservations': 3,
   'link-down': 2,
   'disk-low': 1,
+  'dial-blocked': 2,
 }
+
+/** The faults that last. A run has one of each group, so that every path has a detour. */
+const LASTING: readonly (readonly FaultKind[])[] = [['link-down', 'dial-blocked'], ['disk-low']]
 
 interface PlanOptions {
   readonly nodes: number
@@ -289,8 +306,9 @@ export function makePlan(random: SeededRandom, options: PlanOptions): Fault[] {
     const needsPeace = kind === 'blackout' || kind === 'depose'
     const isInTheWay = needsPeace && atMs < scenarioEndsMs
     if (needsPeace && !isInTheWay) scenarioEndsMs = atMs + SCENARIO_MS
-    const isLasting = kind === 'link-down' || kind === 'disk-low'
-    const isRepeated = isLasting && faults.some((fault) => fault.kind === kind)
+    const group = LASTING.find((each) => each.includes(kind))
+    const isLasting = group !== undefined
+    const isRepeated = isLasting && faults.some((fault) => group.includes(fault.kind))
     if (!isInTheWay && !isRepeated && (!losesDisk || lostDisks++ === 0)) {
       const forMs = isLasting
         ? 2 * durationMs
@@ -332,6 +350,14 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
       return networkFault(random, kind, options)
     case 'link-down':
       return { kind, victim: perhapsVictim(random, options), other: random.integer(0, 1023) }
+    case 'dial-blocked':
+      return {
+        kind,
+        victim: perhapsVictim(random, options),
+        other: random.integer(0, 1023),
+        block: choose(random, ['refuse', 'drop'] as const),
+        closes: random.float() < 0.8,
+      }
     case 'disk-low':
       return { kind, victim: victim(random, options), downMs: downMs(random) }
     case 'disk-slow':

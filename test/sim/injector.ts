@@ -146,6 +146,9 @@ export class Injector {
       case 'link-down':
         this.cutOneLink(fault)
         break
+      case 'dial-blocked':
+        this.blockDials(fault)
+        break
       case 'disk-low':
       case 'disk-slow':
       case 'disk-stall':
@@ -377,12 +380,29 @@ export class Injector {
     }
   }
 
-  private cutOneLink({ victim, other, forMs }: Extract<Fault, { kind: 'link-down' }>): void {
+  private cutOneLink(fault: Extract<Fault, { kind: 'link-down' }>): void {
+    const [id, other] = this.pairOf(fault)
+    if (other !== undefined) this.cutFor(linksBetween(new Set([id]), [other]), fault.forMs)
+  }
+
+  private blockDials(fault: Extract<Fault, { kind: 'dial-blocked' }>): void {
+    const { network } = this.options.cluster
+    const [to, from] = this.pairOf(fault)
+    if (from === undefined) return
+    network.blockDials(from, to, fault.block)
+    if (fault.closes) network.closeConnections(from, to)
+    this.later(fault.forMs, () => network.unblockDials(from, to))
+  }
+
+  /** The victim, by default the placement leader, and another node if there is one. */
+  private pairOf({
+    victim,
+    other,
+  }: Extract<Fault, { other: number }>): [NodeId, NodeId | undefined] {
     const chosen = victim ? this.supervisedOf(victim).node : this.leaderOf(PLACEMENT_SHARD)
     const { id } = chosen ?? this.nodes[0]!.node
     const others = this.nodes.map(({ node }) => node.id).filter((each) => each !== id)
-    if (others.length > 0)
-      this.cutFor(linksBetween(new Set([id]), [others[other % others.length]!]), forMs)
+    return [id, others[other % others.length]]
   }
 
   private isolate(

@@ -108,6 +108,7 @@ export interface ReplicaAlarm {
  * `catching-up`: some of its voters need a snapshot. `key-index`: it rebuilds its damaged key
  * index. `building-index`: it builds that index for the first time, which is not a problem.
  * `index-paused`: it lacks the disk space to build an index of a collection.
+ * `cannot-dial`: it cannot open a new connection to a running peer.
  */
 const ALARM_KINDS = [
   'certificate',
@@ -119,6 +120,7 @@ const ALARM_KINDS = [
   'key-index',
   'building-index',
   'index-paused',
+  'cannot-dial',
 ] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 

@@ -7,7 +7,7 @@
  * the deadlines of all queues.
  */
 import type { ChannelCredentials, ClientDuplexStream } from '@grpc/grpc-js'
-import type { Clock, Scheduler } from '../../base/clock.ts'
+import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { decodeForwardResponse, encodeForwardRequest, localRejection } from './forward-codec.ts'
@@ -23,6 +23,12 @@ import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import type { ForwardResponse, ForwardRequest, NodeHandlers } from './transport.ts'
 
 const WINDOW_BYTES = 4 << 20
+
+/**
+ * How long requests wait for the first dial, in milliseconds. A firewall may drop it silently, and
+ * the requests need time left to take another way.
+ */
+export const FIRST_DIAL_WAIT_MS = 1_000
 
 const FRAME_CLOCK = 3
 const FRAME_REQUESTS = 4
@@ -46,6 +52,7 @@ export class ForwardClient {
   /** Undefined while the peer is not connected, unless requests wait for the first dial. */
   private queue: ForwardQueue | undefined
   private sender: FrameSender | undefined
+  private firstDialWait: Timer | undefined
   /** Whether a request has arrived since the last call of `takeIdle`. */
   private wasUsed = false
 
@@ -68,13 +75,18 @@ export class ForwardClient {
       },
       up: (call) => this.connected(call),
       data: (_call, frame) => this.received(wire.ForwardReplyFrame.decode(frame)),
-      down: (reason, wasUp) => this.disconnected(reason, wasUp),
+      down: (reason, wasUp) => (wasUp ? this.disconnected(reason, true) : this.dialFailed(reason)),
     })
   }
 
   /** @param isPeerUp whether requests wait for this first dial, instead of failing at once */
   start(isPeerUp: boolean): void {
-    if (isPeerUp) this.queue = this.newQueue()
+    if (isPeerUp) {
+      this.queue = this.newQueue()
+      this.firstDialWait = this.options.scheduler.after(FIRST_DIAL_WAIT_MS, () =>
+        this.dialFailed(`no connection within ${FIRST_DIAL_WAIT_MS} ms`),
+      )
+    }
     this.redialer.start()
   }
 
@@ -92,6 +104,10 @@ export class ForwardClient {
       // The caller does not expect a response before this call returns.
       this.options.scheduler.endOfTurn(() => done(rejection))
     }
+  }
+
+  get isConnected(): boolean {
+    return this.sender !== undefined
   }
 
   /** Whether any request is waiting for its response. */
@@ -122,6 +138,7 @@ export class ForwardClient {
   }
 
   private connected(call: Call): void {
+    this.firstDialWait?.cancel()
     this.options.log({ kind: 'peer-connected', node: this.peer, stream: 'forward' })
     const queue = (this.queue ??= this.newQueue())
     this.sender = new FrameSender(call, () => queue.flush())
@@ -153,7 +170,14 @@ export class ForwardClient {
     }
   }
 
+  private dialFailed(reason: string): void {
+    // First, so that the requests which now fail are not sent here again.
+    this.handlers.dialFailed(this.peer)
+    this.disconnected(reason, false)
+  }
+
   private disconnected(reason: string, wasUp: boolean): void {
+    this.firstDialWait?.cancel()
     const { queue } = this
     this.queue = this.sender = undefined
     if (wasUp) {

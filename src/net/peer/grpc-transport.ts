@@ -8,7 +8,7 @@
  * The caller injects the clock, timers and log. Nothing blocks, all queues are bounded, and this
  * layer never resends a request.
  */
-import { type ChannelCredentials, type Client, type Server } from '@grpc/grpc-js'
+import { type ChannelCredentials, type Client, type Server, type ServiceError } from '@grpc/grpc-js'
 import { assert } from '../../base/assert.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
@@ -20,13 +20,14 @@ import { exchangeContacts, probeNode } from './join-client.ts'
 import { addNodeServices } from './node-services.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 import type { PeerChecks } from './peer-identity.ts'
-import { PeerRpcClient } from './peer-rpc-client.ts'
+import { isConnectionFailure, PeerRpcClient } from './peer-rpc-client.ts'
 import { RaftLinks } from './raft-links.ts'
 import type { RaftListener } from './raft-streams.ts'
 import { RAFT_SERVICE } from '../grpc/services.ts'
 import { encodeSnapshotRequest, receiveSnapshot } from './snapshot-stream.ts'
 import { wire } from '../wire/protobuf.ts'
 import type {
+  ConnectionKind,
   ForwardResponse,
   ForwardRequest,
   MapUpdate,
@@ -128,6 +129,10 @@ export class GrpcTransport implements Transport {
     this.links.setNeighbors(nodes)
   }
 
+  isOpen(node: NodeId, kind: ConnectionKind): boolean {
+    return (kind === 'forward' ? this.forwards : this.calls).get(node)?.isConnected === true
+  }
+
   peerRemoved(node: NodeId): void {
     this.peers.get(node)?.listener.failures.mute()
   }
@@ -164,6 +169,9 @@ export class GrpcTransport implements Transport {
     this.snapshotClients.add(client)
     const message = new wire.SnapshotRequest(encodeSnapshotRequest(clusterId, node, from, request))
     const call = client.serverStream(RAFT_SERVICE.FetchSnapshot, message)
+    call.on('error', (error: ServiceError) => {
+      if (client.receivedBytes === 0 && isConnectionFailure(error)) this.handlers.dialFailed(from)
+    })
     call.on('close', () => {
       this.snapshotClients.delete(client)
       client.close()
@@ -192,8 +200,10 @@ export class GrpcTransport implements Transport {
     return exchangeContacts(address, this.options.clusterId, contacts, this.options)
   }
 
-  probe(node: NodeId, address: string): Promise<void> {
-    return probeNode(node, address, this.options.clusterId, this.options)
+  async probe(node: NodeId, address: string): Promise<void> {
+    await probeNode(node, address, this.options.clusterId, this.options)
+    // Requests now return to the node, and must not wait for the backoff of its stream.
+    this.forwards.get(node)?.redialer.redialNow()
   }
 
   close(): void {
@@ -227,7 +237,10 @@ export class GrpcTransport implements Transport {
 
   private rpcClient(node: NodeId): PeerRpcClient {
     const client =
-      this.calls.get(node) ?? new PeerRpcClient(node, this.peer(node).addresses, this.options)
+      this.calls.get(node) ??
+      new PeerRpcClient(node, this.peer(node).addresses, this.options, () =>
+        this.handlers.dialFailed(node),
+      )
     this.calls.set(node, client)
     return client
   }

@@ -44,14 +44,27 @@ export class PeerRpcClient {
   private readonly options: PeerRpcClientOptions
   private client: Connection | undefined
   private dialedAddress = ''
+  /** The last connection on which the peer has responded. */
+  private established: Connection | undefined
+  private readonly dialFailed: () => void
   /** The number of open calls, and whether one has ended since the last `takeIdle`. */
   private openCalls = 0
   private wasUsed = false
 
-  constructor(peer: NodeId, addresses: PeerAddresses, options: PeerRpcClientOptions) {
+  constructor(
+    peer: NodeId,
+    addresses: PeerAddresses,
+    options: PeerRpcClientOptions,
+    dialFailed: () => void,
+  ) {
+    this.dialFailed = dialFailed
     this.peer = peer
     this.addresses = addresses
     this.options = options
+  }
+
+  get isConnected(): boolean {
+    return this.client !== undefined && this.client === this.established
   }
 
   /** Rejects if the peer does not respond in time, or rejects the call. */
@@ -63,10 +76,16 @@ export class PeerRpcClient {
     const rpc: PeerRpc<Name> = PEER_RPCS[name]
     const message = { ...rpc.request[0](request), clusterId, to: this.peer }
     const deadlineMs = clock.wallMicros() / 1000 + CALL_TIMEOUT_MS + (rpc.extraMs?.(request) ?? 0)
-    return this.connection()
+    const connection = this.connection()
+    const decode = (response: object): ResponseOf<Name> => {
+      this.responded(connection)
+      return rpc.response[1](response)
+    }
+    return connection
       .unary(rpc.method, message, deadlineMs)
       .finally(this.callStarted())
-      .then(rpc.response[1], (error: unknown) => {
+      .then(decode, (error: unknown) => {
+        this.failed(connection, error as ServiceError)
         const failure = failureOf(error as ServiceError)
         // A connection keeps presenting the certificate that it was opened with, so redial.
         const isRevoked = failure instanceof RejectedByPeer && failure.isRevoked
@@ -87,11 +106,13 @@ export class PeerRpcClient {
   ): Promise<void> {
     const { clusterId, node } = this.options
     const request = new wire.WatchMapRequest({ clusterId, node, since, to: this.peer })
-    const call = this.connection().serverStream(INTERNAL_SERVICE.WatchMap, request)
+    const connection = this.connection()
+    const call = connection.serverStream(INTERNAL_SERVICE.WatchMap, request)
     return new Promise<void>((resolve, reject) => {
       const cancel = () => call.cancel()
       cancelled.addEventListener('abort', cancel)
       if (cancelled.aborted) cancel()
+      call.on('metadata', () => this.responded(connection))
       call.on('data', (update: wire.MapUpdate) => {
         if (cancelled.aborted) return
         try {
@@ -108,6 +129,7 @@ export class PeerRpcClient {
         cancelled.removeEventListener('abort', cancel)
         if (cancelled.aborted) resolve()
         else {
+          this.failed(connection, error as ServiceError)
           this.close()
           reject(error)
         }
@@ -135,6 +157,15 @@ export class PeerRpcClient {
     }
   }
 
+  private responded(connection: Connection): void {
+    if (connection === this.client) this.established = connection
+  }
+
+  private failed(connection: Connection, error: ServiceError): void {
+    if (isResponse(error)) this.responded(connection)
+    else if (connection !== this.established && isConnectionFailure(error)) this.dialFailed()
+  }
+
   private connection(): Connection {
     const { current } = this.addresses
     if (this.dialedAddress !== current) this.close()
@@ -148,6 +179,10 @@ export class PeerRpcClient {
     this.client?.close()
     this.client = undefined
   }
+}
+
+export function isConnectionFailure(error: ServiceError): boolean {
+  return CONNECTION_FAILURES.has(error.code) && !isResponse(error)
 }
 
 /** Whether the error comes from the peer's handler or from its message, not from the connection. */

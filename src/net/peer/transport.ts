@@ -487,6 +487,8 @@ export interface NodeHandlers extends PeerCalls {
   storedHeads(message: StoredHeadsMessage): void
   /** The stream from this peer broke or its boot id changed, so it may be dead. */
   peerLost(peer: NodeId): void
+  /** A connection that is dialed on demand could not be opened. */
+  dialFailed(peer: NodeId): void
   /** Calls `respond` exactly once, synchronously or later. */
   forward(from: NodeId, request: ForwardRequest, respond: (response: ForwardResponse) => void): void
   snapshot(request: SnapshotRequest): Promise<SnapshotSource>
@@ -508,6 +510,9 @@ export type Inspection = Omit<wire.InspectRequest.$Properties, 'clusterId' | 'to
 /** Empty if the node does not support the subject. */
 export type InspectionResult = wire.InspectResponse.$Properties
 
+/** The connections that are dialed on demand: for `forward`, and for `call` and `watchMap`. */
+export type ConnectionKind = 'forward' | 'call'
+
 /** Sends messages to other nodes. A peer's address may change. */
 export interface Transport {
   /**
@@ -522,6 +527,8 @@ export interface Transport {
    * connected to them, so that no request waits for a dial when one of them becomes a leader.
    */
   keepConnected?(nodes: ReadonlySet<NodeId>): void
+  /** Whether the connection is established, so that using it needs no dial. */
+  isOpen(node: NodeId, kind: ConnectionKind): boolean
   /** The connections that this node has dialed for Raft messages, requests and calls. */
   readonly dialedCount?: number
   /**
@@ -566,7 +573,7 @@ export interface Transport {
    * time.
    */
   exchangeContacts(address: string, contacts: Contacts): Promise<Contacts>
-  /** Rejects unless this specific node responds at `address`. */
+  /** Rejects unless this specific node responds at `address`, on a new connection. */
   probe(node: NodeId, address: string): Promise<void>
   /** Closes all streams, and fails the open requests. */
   close(): void

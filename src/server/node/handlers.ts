@@ -38,6 +38,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     },
     storedHeads: (message) => node.store.replica(message.shard)?.receiveStoredHeads(message),
     peerLost: (peer) => node.requests.router.peerLost(peer),
+    dialFailed: (peer) => node.peers.dials.dialFailed(peer),
     forward: (_from, request, respond) => node.requests.forwarded.handle(request, respond),
     snapshot: (request) => node.store.snapshots.send(request),
     statusReport: (report) => node.membership.placementService.handleStatusReport(report),

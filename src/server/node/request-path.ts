@@ -51,7 +51,7 @@ export class RequestPath {
       ...context,
       local: store,
       leaderChanged: (shard) => this.routes.leaderChanged(shard),
-      isReachable: (node) => peers.isReachable(node),
+      isReachable: (node) => peers.canSend(node, 'forward'),
       monitor: (node) => peers.heartbeats.monitor(node),
     })
     this.router = router
@@ -60,7 +60,7 @@ export class RequestPath {
       shards: store,
       reportFromMs: slowMs * REPORTED_SHARE,
       leaderOf: (shard) => router.leaderOf(shard),
-      isReachable: (node) => peers.isReachable(node),
+      isReachable: (node) => peers.canSend(node, 'forward'),
     })
     this.transactions = new TransactionRunner({
       ...context,

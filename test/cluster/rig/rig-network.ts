@@ -5,14 +5,19 @@
  * `tap` can inspect, hold or drop every packet; links can be cut and nodes can go down. As on a
  * stream, the packets of a link arrive in order after `latencyMs`, unless `behavior` overrides
  * that. A cut link delays forwarded requests and their responses until it is restored, as TCP does
- * (rig-forward.ts), and loses all other packets.
+ * (rig-forward.ts), and loses all other packets. A link can also block only new connections
+ * (rig-dials.ts).
  */
 import assert from 'node:assert/strict'
 import type { Contacts } from '../../../src/base/contacts.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { NodeId, Timestamp } from '../../../src/base/ids.ts'
 import { localRejection } from '../../../src/net/peer/forward-codec.ts'
+import { FIRST_DIAL_WAIT_MS } from '../../../src/net/peer/forward-client.ts'
+import { PEER_RPCS } from '../../../src/net/peer/peer-calls.ts'
 import type {
+  ClusterReports,
+  ConnectionKind,
   ForwardResponse,
   ForwardRequest,
   MapUpdate,
@@ -27,6 +32,7 @@ import type {
   StoredHeadsMessage,
   Transport,
 } from '../../../src/net/peer/transport.ts'
+import { RigDials, type DialBlock } from './rig-dials.ts'
 import { RigForwardConnection } from './rig-forward.ts'
 import type { NodeTime, RigTime } from './rig-time.ts'
 
@@ -112,6 +118,9 @@ export class RigNetwork {
   private readonly time: RigTime
   private readonly endpoints = new Map<NodeId, Endpoint>()
   private readonly cutLinks = new Set<number>()
+  private readonly dialBlocks = new Map<number, DialBlock>()
+  /** The connections of each node's latest boot. */
+  private readonly dials = new Map<NodeId, RigDials>()
   /** Arrival time of the last packet on each link. */
   private readonly linkClearMs = new Map<number, number>()
   private held: Sending[] = []
@@ -134,7 +143,8 @@ export class RigNetwork {
     handlers: NodeHandlers,
     clockReading: () => Timestamp,
   ): Transport {
-    const transport = new RigTransport(this, self, time, clockReading)
+    const transport = new RigTransport(this, self, time, clockReading, handlers)
+    this.dials.set(self, transport.dials)
     this.endpoints.set(self, { handlers, time, address, peers: transport.peers })
     return transport
   }
@@ -184,7 +194,26 @@ export class RigNetwork {
     this.retransmit()
   }
 
+  /** Like a stateful firewall: open connections stay, and the other direction is free. */
+  blockDials(from: NodeId, to: NodeId, block: DialBlock): void {
+    this.dialBlocks.set(linkBetween(from, to), block)
+  }
+
+  unblockDials(from: NodeId, to: NodeId): void {
+    this.dialBlocks.delete(linkBetween(from, to))
+  }
+
+  dialBlockOf(from: NodeId, to: NodeId): DialBlock | undefined {
+    return this.dialBlocks.get(linkBetween(from, to))
+  }
+
+  /** Closes the connections that `from` has dialed on demand. */
+  closeConnections(from: NodeId, to: NodeId): void {
+    this.dials.get(from)?.close(to)
+  }
+
   heal(): void {
+    this.dialBlocks.clear()
     this.cutLinks.clear()
     this.retransmit()
   }
@@ -347,6 +376,8 @@ class RigTransport implements Transport {
   private readonly self: NodeId
   private readonly time: NodeTime
   private readonly clockReading: () => Timestamp
+  private readonly handlers: NodeHandlers
+  readonly dials: RigDials
   readonly peers = new Map<NodeId, Set<string>>()
   private outbox = new Map<NodeId, RaftFrame>()
   /** Waiting for the next frame to each peer. */
@@ -354,11 +385,30 @@ class RigTransport implements Transport {
   /** Keyed by the peer's process. */
   private readonly connections = new Map<NodeTime, RigForwardConnection>()
 
-  constructor(network: RigNetwork, self: NodeId, time: NodeTime, clockReading: () => Timestamp) {
+  constructor(
+    network: RigNetwork,
+    self: NodeId,
+    time: NodeTime,
+    clockReading: () => Timestamp,
+    handlers: NodeHandlers,
+  ) {
     this.network = network
     this.self = self
     this.time = time
     this.clockReading = clockReading
+    this.handlers = handlers
+    this.dials = new RigDials(time, {
+      processOf: (peer) => network.processOf(peer),
+      blockOf: (peer) => network.dialBlockOf(self, peer),
+    })
+  }
+
+  keepConnected(nodes: ReadonlySet<NodeId>): void {
+    this.dials.keep(nodes)
+  }
+
+  isOpen(node: NodeId, kind: ConnectionKind): boolean {
+    return this.dials.isOpen(node, kind)
   }
 
   setPeer(node: NodeId, address: string): void {
@@ -384,10 +434,17 @@ class RigTransport implements Transport {
   ): void {
     const process = this.network.processOf(to)
     // A cut link does not fail the call: the connection looks healthy from this side.
-    if (process === undefined || !this.network.finds(this.self, to)) {
-      this.time.after(0, () =>
-        done(localRejection('NO_QUORUM', `node ${to} is not connected`, false)),
-      )
+    const block = this.network.finds(this.self, to) ? this.dials.use(to, 'forward') : 'refuse'
+    if (process === undefined || block !== undefined) {
+      const waitMs = block === 'drop' ? FIRST_DIAL_WAIT_MS : 0
+      const fail = (): void =>
+        done(localRejection('NO_QUORUM', `node ${to} is not connected`, false))
+      const expires = request.timeoutMs < waitMs
+      if (expires) this.time.after(request.timeoutMs, fail)
+      this.time.after(waitMs, () => {
+        this.handlers.dialFailed(to)
+        if (!expires) fail()
+      })
       return
     }
     const connection = this.connections.get(process) ?? this.connect(to, process)
@@ -395,6 +452,8 @@ class RigTransport implements Transport {
   }
 
   async fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource> {
+    const block = this.network.dialBlockOf(this.self, from)
+    if (block !== undefined) return this.failDial(from, block)
     const { header, chunks } = await this.unary(from, 'call', (handlers) =>
       handlers.snapshot(request),
     )
@@ -402,14 +461,20 @@ class RigTransport implements Transport {
   }
 
   call<Name extends PeerCall>(to: NodeId, name: Name, ...[request]: Parameters<PeerCalls[Name]>) {
-    return this.unary(to, 'call', (handlers) =>
-      Promise.resolve(handlers[name](request as never) as ResponseOf<Name>),
-    )
+    const block = this.dials.use(to, 'call')
+    if (block !== undefined) return this.failDial(to, block)
+    return this.unary(to, 'call', (handlers) => {
+      const response = handlers[name](request as never) as ResponseOf<Name>
+      if (name === 'reports') assertEncodable(response as ClusterReports)
+      return Promise.resolve(response)
+    })
   }
 
   async exchangeContacts(address: string, contacts: Contacts): Promise<Contacts> {
     const node = this.network.nodeAt(address)?.node
     if (node === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
+    const block = this.network.dialBlockOf(this.self, node)
+    if (block !== undefined) return this.failDial(node, block, false)
     // The node at that address identifies itself.
     this.setPeer(node, address)
     return this.unary(node, 'call', (handlers) =>
@@ -421,6 +486,8 @@ class RigTransport implements Transport {
     const found = this.network.nodeAt(address)?.node
     if (found === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
     if (found !== node) throw new Error(`this is node ${found}, not node ${node}`)
+    const block = this.network.dialBlockOf(this.self, node)
+    if (block !== undefined) return this.failDial(node, block, false)
     this.setPeer(node, address)
     await this.unary(node, 'call', () => Promise.resolve())
   }
@@ -431,6 +498,8 @@ class RigTransport implements Transport {
     onUpdate: (update: MapUpdate) => void,
     cancelled: AbortSignal,
   ): Promise<void> {
+    const block = this.dials.use(from, 'call')
+    if (block !== undefined) return this.failDial(from, block)
     return new Promise((_resolve, reject) => {
       const stop = new AbortController()
       const end = (): void => {
@@ -464,6 +533,16 @@ class RigTransport implements Transport {
 
   close(): void {
     // Streams break when the network learns that the node is down.
+  }
+
+  /** @param isReported false for a call by address, which may not be that of a peer */
+  private failDial(to: NodeId, block: DialBlock, isReported = true): Promise<never> {
+    return new Promise((_resolve, reject) => {
+      this.time.after(block === 'drop' ? CALL_TIMEOUT_MS : 0, () => {
+        if (isReported) this.handlers.dialFailed(to)
+        reject(new RingKvError('NO_QUORUM', `node ${to} does not respond`))
+      })
+    })
   }
 
   private connect(to: NodeId, process: NodeTime): RigForwardConnection {
@@ -616,6 +695,12 @@ class RigTransport implements Transport {
       lost,
     })
   }
+}
+
+/** The rig passes messages as objects, which would hide a figure that the wire cannot carry. */
+function assertEncodable(reports: ClusterReports): void {
+  const { method, response } = PEER_RPCS.reports
+  method.responseSerialize(response[0](reports))
 }
 
 function handlersOf({ handlers }: Endpoint): NodeHandlers {

@@ -59,6 +59,17 @@ export const LAGGING_NODES: MutantGroup = {
       caughtBy: { sim: LINK_DOWN, tests },
     },
     {
+      name: 'failed-dial-ignored',
+      rule: 'requests and placement commands bypass a leader that the node cannot dial',
+      where: 'src/server/common/peers/peers.ts',
+      find: '!this.dials.isFailing(peer) ||',
+      put: 'peer > 0 ||',
+      caughtBy: {
+        sim: { ...RUN, faults: ['dial-blocked'] },
+        tests: ['test/cluster/requests/blocked-dials.test.ts'],
+      },
+    },
+    {
       name: 'leader-lacks-index',
       rule: 'a node that lacks an index of its peers leads no shard',
       where: 'src/server/node/leader-fitness.ts',

@@ -224,6 +224,7 @@ class ScriptedNode implements NodeHandlers {
   readonly envelopes: { from: NodeId; envelope: RaftEnvelope }[] = []
   readonly heads: StoredHeadsMessage[] = []
   readonly lost: NodeId[] = []
+  readonly undialed: NodeId[] = []
   readonly requests: ForwardRequest[] = []
   onForward: (request: ForwardRequest, respond: Respond) => void = (request, respond) => {
     respond({ kind: 'reply', reply: request.command ?? request.read!, leaderTerm: 3 })
@@ -252,6 +253,10 @@ class ScriptedNode implements NodeHandlers {
 
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void {
     for (const envelope of envelopes) this.envelopes.push({ from, envelope })
+  }
+
+  dialFailed(peer: NodeId): void {
+    this.undialed.push(peer)
   }
 
   peerLost(peer: NodeId): void {
@@ -737,6 +742,49 @@ describe('grpc transport', () => {
       await one.transport.call(two.id, 'reports')
       assert.deepEqual([before.length, streamsUp(one)], [3, 2])
       assert.ok(before.every((socket) => sockets.has(socket)) && sockets.size === 3)
+    })
+
+    for (const block of ['refuses', 'ignores']) {
+      it(`is reported if it ${block} new connections, and is used again after a probe`, async () => {
+        const { one, two } = await distant()
+        const server = http2ServersOf(two.server)[0]!
+        const accept = server.listeners('connection') as ((socket: Socket) => void)[]
+        const held: Socket[] = []
+        server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+          if (block === 'refuses') socket.destroy()
+          else held.push(socket)
+        })
+        const open = () =>
+          (['forward', 'call'] as const).map((it) => one.transport.isOpen(two.id, it))
+        const response = await ask(one, two, { timeoutMs: 2_500 })
+        assert.ok(response.kind === 'error' && !response.maybeLogged)
+        assert.equal(response.code, ERROR_TABLE.NO_QUORUM.wire)
+        assert.deepEqual([one.handlers.undialed[0], open()], [two.id, [false, false]])
+
+        server.removeAllListeners('connection')
+        for (const listener of accept) server.on('connection', listener)
+        await one.transport.probe(two.id, two.address)
+        await one.transport.call(two.id, 'reports')
+        await until(() => open().every(Boolean))
+        assert.equal((await ask(one, two)).kind, 'reply')
+        assert.deepEqual(one.handlers.lost, [])
+        for (const socket of held) socket.destroy()
+      })
+    }
+
+    it('is reported if a call or a snapshot cannot connect, but not if it responds with an error', async () => {
+      const { one, two } = await distant()
+      await assert.rejects(one.transport.call(two.id, 'proposePlacement', Buffer.alloc(0)))
+      assert.deepEqual([one.handlers.undialed, one.transport.isOpen(two.id, 'call')], [[], true])
+      stop(two)
+      // This one may still use the old connection.
+      await assert.rejects(one.transport.call(two.id, 'reports'))
+      await until(() => one.handlers.lost.length > 0)
+      one.handlers.undialed.length = 0
+      await assert.rejects(one.transport.call(two.id, 'reports'))
+      const snapshot = { shard: shardId(1), replica: replicaId(1), resume: undefined }
+      await assert.rejects(one.transport.fetchSnapshot(two.id, snapshot))
+      assert.deepEqual(one.handlers.undialed, [two.id, two.id])
     })
 
     it('gets no request if the dial fails, and the sender learns that', async () => {
@@ -1228,9 +1276,14 @@ describe('grpc transport', () => {
       }
       const response = await one.transport.call(two.id, 'proposePlacement', Buffer.from('add'))
       assert.equal(Buffer.from(response.reply).toString(), 'add')
-      await assert.rejects(one.transport.call(two.id, 'proposePlacement', Buffer.alloc(0)), (error) => {
-        return error instanceof CallFailed && (error.cause as ServiceError).code === status.INTERNAL
-      })
+      await assert.rejects(
+        one.transport.call(two.id, 'proposePlacement', Buffer.alloc(0)),
+        (error) => {
+          return (
+            error instanceof CallFailed && (error.cause as ServiceError).code === status.INTERNAL
+          )
+        },
+      )
     })
 
     it('tell a response that cannot be built or encoded from a node that is down', async () => {
@@ -1238,7 +1291,10 @@ describe('grpc transport', () => {
       const reports = () => one.transport.call(two.id, 'reports')
       two.handlers.reports = () => assert.fail('a bug')
       await assert.rejects(reports(), CallFailed)
-      two.handlers.reports = () => ({ ...REPORTS, nodes: [{ ...REPORTS.nodes[0]!, bootCounter: -1 }] })
+      two.handlers.reports = () => ({
+        ...REPORTS,
+        nodes: [{ ...REPORTS.nodes[0]!, bootCounter: -1 }],
+      })
       await assert.rejects(reports(), CallFailed)
       stop(two)
       await assert.rejects(reports(), (error) => !(error instanceof CallFailed))

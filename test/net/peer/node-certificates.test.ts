@@ -161,14 +161,19 @@ describe('the node-to-node API of a secure cluster', () => {
     const revoked = materialOf('node-127.0.0.1')
     revoke(revoked)
     let credentials = channelCredentials(revoked)
-    const client = new PeerRpcClient(nodeId(1), new PeerAddresses(address), {
-      clusterId: 'b',
-      node: nodeId(2),
-      clock: systemClock,
-      get credentials() {
-        return credentials
+    const client = new PeerRpcClient(
+      nodeId(1),
+      new PeerAddresses(address),
+      {
+        clusterId: 'b',
+        node: nodeId(2),
+        clock: systemClock,
+        get credentials() {
+          return credentials
+        },
       },
-    })
+      () => undefined,
+    )
     await assert.rejects(client.call('reports', undefined), { message: REVOKED })
     credentials = channelCredentials(materialOf('node-localhost'))
     await assert.rejects(client.call('reports', undefined), /belongs to cluster a, not to b/)

@@ -24,7 +24,10 @@ export interface PeerMapFeedOptions extends Pick<
   MapFeedOptions,
   'cluster' | 'transport' | 'scheduler' | 'isMember'
 > {
-  readonly peers: { readonly nodes: ReadonlySet<NodeId>; isReachable(peer: NodeId): boolean }
+  readonly peers: {
+    readonly nodes: ReadonlySet<NodeId>
+    canSend(peer: NodeId, kind: 'call'): boolean
+  }
 }
 
 export class PeerMapFeed {
@@ -65,7 +68,7 @@ export class PeerMapFeed {
       const own = cluster.view.version
       this.wait = undefined
       for (const [peer, version] of this.ahead)
-        if (version <= own || !peers.isReachable(peer)) this.ahead.delete(peer)
+        if (version <= own || !peers.canSend(peer, 'call')) this.ahead.delete(peer)
       if (this.ahead.size === 0) return
       const source = own > before || this.isConnecting ? undefined : this.chooseSource(round)
       if (source === undefined) this.awaitProgress(own > before ? 1 : round + 1)

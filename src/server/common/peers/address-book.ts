@@ -54,6 +54,10 @@ export class AddressBook {
     return this.placement
   }
 
+  addressOf(node: NodeId): string | undefined {
+    return this.nodes.get(node)?.address
+  }
+
   everySecond(): void {
     this.writtenEntries = 0
     this.save()

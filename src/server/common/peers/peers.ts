@@ -6,7 +6,7 @@
 import { HybridClock } from '../../../base/hybrid-clock.ts'
 import { nodeId, type NodeId, type ShardId, type Timestamp } from '../../../base/ids.ts'
 import { SuspendDetector } from '../../../base/suspend-detector.ts'
-import type { HealthFlags } from '../../../net/peer/transport.ts'
+import type { ConnectionKind, HealthFlags } from '../../../net/peer/transport.ts'
 import { recoveryEpochOf } from '../../../placement/state/recovery-epoch.ts'
 import { placementNodesOf, type MapDelta } from '../../../placement/map/cluster-view.ts'
 import type { NodeContext } from '../context/node-context.ts'
@@ -14,6 +14,7 @@ import { raftTicks } from '../context/raft-ticks.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import { ClockMonitor } from './clock-monitor.ts'
 import { AddressBook } from './address-book.ts'
+import { DialMonitor } from './dial-monitor.ts'
 import { LeaderAnnouncer } from './leader-announcer.ts'
 import { PeerDiscovery } from './peer-discovery.ts'
 import { ownClockAfterMs } from './own-clock.ts'
@@ -50,6 +51,7 @@ export class Peers {
   readonly suspends: SuspendDetector
   readonly announcements: LeaderAnnouncer
   readonly heartbeats: PeerHeartbeats
+  readonly dials: DialMonitor
   private readonly context: NodeContext
   private readonly listener: PeersListener
   private readonly clockMonitor: ClockMonitor
@@ -102,6 +104,13 @@ export class Peers {
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
       mapVersion: () => cluster.view.version,
     })
+    this.dials = new DialMonitor({
+      log,
+      isReachable: (peer) => this.isReachable(peer),
+      isStopping: (peer) => this.healthOf(peer).stopping,
+      addressOf: (peer) => this.addressBook.addressOf(peer),
+      probe: (peer, address) => context.transport.probe(peer, address),
+    })
     context.load.onTick((lateMs) => {
       this.heartbeats.missTicks(Math.floor(lateMs / config.raftTick))
     })
@@ -133,6 +142,12 @@ export class Peers {
   /** Whether the link to the peer works in both directions. */
   isReachable(peer: NodeId): boolean {
     return this.heartbeats.failureDetector.isReachable(peer)
+  }
+
+  /** Whether the peer is reachable, and this connection to it is open or can be dialed. */
+  canSend(peer: NodeId, kind: ConnectionKind): boolean {
+    if (!this.isReachable(peer)) return false
+    return !this.dials.isFailing(peer) || this.context.transport.isOpen(peer, kind)
   }
 
   /** Whether the peer has been silent for several election timeouts: long enough to report it. */
@@ -178,6 +193,7 @@ export class Peers {
   everySecond(): void {
     this.addressBook.everySecond()
     this.discovery.tick()
+    this.dials.everySecond()
   }
 
   /** Learns new addresses from the cluster map, and forgets removed nodes. */

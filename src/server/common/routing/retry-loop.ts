@@ -87,7 +87,7 @@ export interface RoutingOptions {
   readonly cluster: ClusterState
   readonly local: LocalShards
   readonly self: NodeId
-  /** Whether the node is reachable, as far as the failure detector knows. */
+  /** Whether the node's heartbeats pass, and it is connected or can be dialed. */
   readonly isReachable: (node: NodeId) => boolean
   /** Exchanges heartbeats with the node at the full rate for a while. */
   readonly monitor: (node: NodeId) => void

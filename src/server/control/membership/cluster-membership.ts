@@ -4,7 +4,7 @@
  * cluster map, and gives the other subsystems a client for placement commands. On a node that holds
  * a placement replica, it also serves the placement RPCs.
  */
-import { FEATURES } from '../../../base/features.ts'
+import { FEATURES, hasFeature } from '../../../base/features.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { StatusReportResponse } from '../../../net/peer/transport.ts'
 import type { LeaderHint } from '../../common/cluster/leader-table.ts'
@@ -25,6 +25,7 @@ import { MapFreshness } from './map-freshness.ts'
 import { JoinService } from './join-service.ts'
 import { PlacementClient } from './placement-client.ts'
 import { PlacementService } from './placement-service.ts'
+import { dialAlarms } from './dial-alarms.ts'
 import { processAlarms } from './process-alarms.ts'
 import { Registration } from './registration.ts'
 import { StatusReporter } from './status-reporter.ts'
@@ -262,6 +263,7 @@ export class ClusterMembership {
           (shard) => this.context.raftLog.shard(shard).firstIndex(),
           cluster.view.clusterVersion.number,
         ),
+        ...(hasFeature(cluster.view, 'dialAlarms') ? dialAlarms(self, peers.dials.faults) : []),
         ...processAlarms(this.context, self),
       ],
     })

@@ -34,7 +34,7 @@ export interface PlacementClientOptions extends NodeContext {
   readonly service: PlacementService
   /** The placement leader according to the response to the last status report. */
   readonly lastLeader: () => NodeId | undefined
-  readonly peers: Pick<Peers, 'isReachable'>
+  readonly peers: Pick<Peers, 'canSend'>
 }
 
 export interface FetchedReports extends ClusterReports {
@@ -137,7 +137,7 @@ export class PlacementClient {
   /** Sending to an unreachable node would leave the outcome unknown, so none is chosen. */
   private targetOf(leader: NodeId | undefined, mayRelay: boolean): NodeId | undefined {
     const { self, members, peers } = this.options
-    const isUsable = (node: NodeId): boolean => node !== self && peers.isReachable(node)
+    const isUsable = (node: NodeId): boolean => node !== self && peers.canSend(node, 'call')
     if (leader !== undefined && isUsable(leader)) return leader
     if (mayRelay) {
       const usable = members().filter(isUsable)
@@ -164,8 +164,8 @@ export class PlacementClient {
   }
 
   /**
-   * The latest node and shard reports at the placement leader. If it does not send them in time, the
-   * result is empty and has `notLeader` set.
+   * The latest node and shard reports at the placement leader. If it does not send them in time,
+   * the result is empty and has `notLeader` set.
    */
   async reports(): Promise<FetchedReports> {
     const { self, service, transport, scheduler } = this.options

@@ -35,7 +35,7 @@ const SPLIT_TIMEOUT_MS = 4_000
 export interface PlacementServiceOptions extends NodeContext {
   readonly peers: Pick<
     Peers,
-    'clock' | 'time' | 'suspends' | 'isLive' | 'isReachable' | 'isUnresponsive'
+    'clock' | 'time' | 'suspends' | 'isLive' | 'canSend' | 'isUnresponsive'
   >
   readonly store: Store
   readonly router: ShardRouter
@@ -186,7 +186,7 @@ export class PlacementService {
     const { store, self, peers, transport } = this.options
     const { placement } = store
     const leader = placement?.leaderNode ?? self
-    if (leader !== self && peers.isLive(leader) && peers.isReachable(leader)) {
+    if (leader !== self && peers.isLive(leader) && peers.canSend(leader, 'call')) {
       return transport.call(leader, 'proposePlacement', command).catch(() => {
         throw new RingKvError('OUTCOME_UNKNOWN', `node ${leader} did not respond`)
       })

@@ -1,10 +1,10 @@
 /**
  * The cluster problems that `kvctl status` lists. They are derived from the nodes' status reports
- * to placement, so every node returns the same list, apart from its own registration problems.
+ * to placement, so every node returns the same list, apart from its own registration and dials.
  * admin-service.ts counts dead nodes and leaderless shards, and clocks.ts finds clock skew.
  */
 import type { NodeId } from '../../../base/ids.ts'
-import type { AlarmKind } from '../../../net/peer/check-codec.ts'
+import type { AlarmKind, ReplicaAlarm } from '../../../net/peer/check-codec.ts'
 import type { FetchedReports } from '../../control/membership/placement-client.ts'
 
 /**
@@ -40,6 +40,8 @@ export interface LocalStatus {
   readonly rejection: string | undefined
   readonly knowsMap: boolean
   readonly reports: FetchedReports
+  /** This node's alarm for failed dials, which may keep its own report from arriving. */
+  readonly dialAlarms?: readonly ReplicaAlarm[]
   /** The nodes that are up; by default, all. */
   readonly up?: ReadonlySet<number>
 }
@@ -54,6 +56,7 @@ export function clusterProblems({
   rejection,
   knowsMap,
   reports,
+  dialAlarms = [],
   up,
 }: LocalStatus): ClusterProblem[] {
   const problems: ClusterProblem[] = []
@@ -74,6 +77,7 @@ export function clusterProblems({
       'the placement group is not responding: disk, clock and memory status are unknown',
     )
   }
+  for (const { text } of dialAlarms) add('cannot-dial', self, text)
   for (const report of reports.nodes) {
     const { node, healthFlags } = report
     const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`
@@ -91,6 +95,7 @@ export function clusterProblems({
       // A dead leader's report is outdated, and a dead follower is already counted.
       const isOfDeadNode = up !== undefined && !(up.has(node) && up.has(alarm.node))
       if (alarm.kind === 'catching-up' && isOfDeadNode) continue
+      if (alarm.kind === 'cannot-dial' && (isOfDeadNode || node === self)) continue
       add(alarm.kind ?? 'replicas-differ', alarm.node, alarm.text)
     }
     if (healthFlags.stopping) add('stopping', node, `node ${node} is stopping`)

@@ -4,6 +4,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../../net/peer/transport.ts'
 import { isEvictingLeaders, type NodeRecord } from '../../../placement/state/nodes.ts'
 import { isVoting } from '../../../shard/descriptor.ts'
+import { dialAlarms } from '../../control/membership/dial-alarms.ts'
 import { furthestLogAhead, clockOf, skewedClocks } from './clocks.ts'
 import { clusterProblems, isNotice } from './cluster-problems.ts'
 import { domainStatus } from './failure-domains.ts'
@@ -35,6 +36,7 @@ export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Pr
     rejection: node.membership.registration.rejection,
     knowsMap: view.shards.size > 0,
     reports,
+    dialAlarms: dialAlarms(node.self, node.peers.dials.faults),
     up: isUp,
   })
   return {

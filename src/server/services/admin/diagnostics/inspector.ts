@@ -54,10 +54,12 @@ export class Inspector {
   ): Promise<MissingNode[]> {
     const { self, peers, transport, diagnostics, environment } = this.node
     const { timeoutMs } = this
+    const cannotDial = (id: NodeId): boolean =>
+      peers.dials.faults.some(({ peer }) => peer === id) && !transport.isOpen(id, 'call')
     return fanOut(nodes, {
       scheduler: environment.scheduler,
       isLive: (id) => id === self || peers.isLive(id),
-      isUnresponsive: (id) => id !== self && peers.isUnresponsive(id),
+      isUnresponsive: (id) => id !== self && (peers.isUnresponsive(id) || cannotDial(id)),
       inspect: async (id) => {
         const request = { [subject]: requestFor(id) }
         if (id !== self) return transport.call(id, 'inspect', request)
