@@ -69,7 +69,7 @@ describe('the systemd unit', () => {
     try {
       const file = join(folder, 'ringkv@.service')
       // systemd checks that the program exists, and it is not installed here.
-      writeFileSync(file, UNIT.replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true'))
+      writeFileSync(file, UNIT.replace(/^(ExecStart\w*=\+?)\S+/gm, '$1/bin/true'))
       mkdirSync(join(folder, 'ringkv@7400.service.d'))
       const own = unitOf(TOPOLOGY, TOPOLOGY.hosts[0]!.nodes[0]!)
       writeFileSync(join(folder, 'ringkv@7400.service.d', 'node.conf'), own)
