@@ -31,7 +31,7 @@ describe('an upgrade from the previous release', function () {
     }
     older = build
     cleanups.push(() => older.remove())
-    cluster = await Cluster.start({ program: older.kvd })
+    cluster = await Cluster.start({ program: older.kvd, spreadLeaders: true })
     cleanups.unshift(() => cluster.destroy())
   })
   afterEach(function () {
@@ -121,6 +121,7 @@ describe('an upgrade from the previous release', function () {
     await cluster.waitUntilHealthy()
 
     for (const workload of workloads) await workload.stop()
+    assert.equal((await kvctl(kvctlProgram(), 'config', 'set', 'spreadLeaders=0')).code, 0)
     await eventually(
       'one node leads every shard',
       async () => (await leaders()).size === 1,

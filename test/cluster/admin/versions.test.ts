@@ -286,7 +286,10 @@ describe('a command that a node does not know', () => {
     const before = others.map(({ node }) => node.store.replica(shard!)!.appliedIndex)
     // Simulate a bug: the leader does not check which rules the others support.
     const { shardSettings } = leader.node.cluster
-    leader.node.cluster.shardSettings = { ...shardSettings, evaluationVersion: 9 }
+    leader.node.cluster.shardSettings = {
+      ...shardSettings,
+      evaluationVersion: EVALUATION_VERSION + 1,
+    }
     void cluster
       .client(leader.id)
       .put(key!, 'by unknown rules')
@@ -295,7 +298,12 @@ describe('a command that a node does not know', () => {
     const stopped = others.find(({ isUp }) => !isUp)!
     const [failure] = stopped.failures
     assert(failure instanceof FatalError && failure.kind === 'format-unsupported', String(failure))
-    assert.match(failure.message, /install a RingKV release that supports evaluation version 9/)
+    assert.match(
+      failure.message,
+      new RegExp(
+        `install a RingKV release that supports evaluation version ${EVALUATION_VERSION + 1}`,
+      ),
+    )
     assert(replica.appliedIndex >= Math.min(...before))
   })
 

@@ -59,8 +59,14 @@ const LAWS: Record<string, Law> = {
   'a delete that removed nothing causes no conflict': {
     // Under lww, an offline edit that has missed a real write competes with every later one.
     offlinePolicies: ['auto', 'text', 'abort'],
-    async step({ isVariant, kv, key }) {
-      if (isVariant && (await kv.get(key)) === undefined) await kv.delete(key)
+    async step(run, writer) {
+      const { isVariant, kv, key, type } = run
+      const n = run.number()
+      if ((await run.value()) !== undefined) await kv.delete(key)
+      await Promise.all([run.open(writer), run.fetch(writer)])
+      if (isVariant) await kv.delete(key)
+      if (n % 2 === 0) await run.save(writer, { op: 'put', value: type.changed(undefined, n + 1) })
+      else type.edit(run.session(writer), key, n)
     },
   },
 }

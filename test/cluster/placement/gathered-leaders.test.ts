@@ -1,7 +1,7 @@
 /** One leader for the shards of a replica set: at bootstrap, under load and after failures. */
 import assert from 'node:assert/strict'
 import { RELEASE } from '../../../src/base/release.ts'
-import { BEFORE } from '../rig/releases.ts'
+import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { keysOfShards, RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
@@ -153,7 +153,7 @@ describe('the shards of three nodes', () => {
   })
 
   it('stay spread until every node is upgraded, whichever leads placement', async () => {
-    await start({ release: BEFORE })
+    await start({ release: releaseAt(11) })
     for (const id of [1, 2]) {
       await cluster.install(id, RELEASE)
       await reach('4,4,4', 80_000)

@@ -5,7 +5,7 @@ import { isConflict, json } from '../../../src/client/index.ts'
 import type { AnyValueInput, PutOptions, Transaction } from '../../../src/client/index.ts'
 import { alterKeyspace, createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { BEFORE } from '../rig/releases.ts'
+import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -147,7 +147,7 @@ describe('reading back a write in a transaction', () => {
   })
 
   it('commits what it has read back in a cluster that merges by earlier rules', async () => {
-    const older = await RigCluster.started({ nodes: 1, seed: 63, release: BEFORE })
+    const older = await RigCluster.started({ nodes: 1, seed: 63, release: releaseAt(11) })
     const client = await new RigSdk(older).connect('ada')
     for (const [name, edits] of Object.entries<Edits>({
       ...EDITS,
