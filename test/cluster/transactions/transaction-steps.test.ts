@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Client } from '../../../src/client/api/client.ts'
-import type { Transaction } from '../../../src/client/index.ts'
+import { Overlay } from '../../../src/client/api/transactions/overlay.ts'
+import type { Collection, Transaction } from '../../../src/client/index.ts'
 import { typeOf } from '../../../src/versions/types/index.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -63,6 +64,75 @@ describe('the steps of a transaction', () => {
       }
     })
   }
+
+  it('take turns if they pop one list at once', async () => {
+    const elements = Array.from({ length: STEPS }, (_, at) => BigInt(at))
+    await cluster.waitFor(kv.listAppend('popped', elements))
+    const reads = sinon.spy(Overlay.prototype, 'readList')
+    const popped = await transact((tx) => Promise.all(elements.map(() => tx.listPop('popped'))))
+    assert.deepEqual(popped, elements)
+    assert(reads.callCount <= 2 * STEPS, `${reads.callCount} reads`)
+  })
+
+  describe('that update one document at once', () => {
+    interface Log {
+      seen: number[]
+    }
+    let logs: Collection<Log>
+    const numbers = Array.from({ length: STEPS }, (_, at) => at)
+    const add = (log: Log | undefined, at: number): Log => ({ seen: [...(log?.seen ?? []), at] })
+    const stored = async (id: string) => (await cluster.waitFor(logs.get(id)))?.value.seen
+
+    before(async () => {
+      logs = await cluster.waitFor(kv.defineCollection<Log>('logs', { prefix: 'log:' }))
+    })
+
+    const functions: [string, number, (log: Log) => Log | Promise<Log>][] = [
+      ['returns at once', 1, (log) => log],
+      ['is asynchronous', 2, (log) => Promise.resolve(log)],
+      ['waits', 2, (log) => kv.core.pause(1, undefined).then(() => log)],
+    ]
+    for (const [what, runsMax, finish] of functions) {
+      it(`run a function that ${what} at most ${runsMax} times each, in order`, async () => {
+        const change = sinon.spy((log: Log | undefined, at: number) => finish(add(log, at)))
+        await transact((tx) =>
+          Promise.all(numbers.map((at) => logs.update(what, (log) => change(log, at), { tx }))),
+        )
+        assert.deepEqual(await stored(what), numbers)
+        assert(change.callCount <= runsMax * STEPS, `${change.callCount} runs`)
+      })
+    }
+
+    it('go on after a function has thrown in its turn', async () => {
+      const addEven = (at: number) => (log: Log | undefined) => {
+        if (at % 2 === 1) throw new Error('odd')
+        return add(log, at)
+      }
+      await transact((tx) =>
+        Promise.allSettled(numbers.map((at) => logs.update('even', addEven(at), { tx }))),
+      )
+      assert.deepEqual(
+        await stored('even'),
+        numbers.filter((at) => at % 2 === 0),
+      )
+    })
+
+    it('do not deadlock if a function in its turn awaits updates of either document', async () => {
+      await transact((tx) => {
+        const append = (id: string, at: number) => logs.update(id, (log) => add(log, at), { tx })
+        const nest = (id: string) => {
+          let inner: Promise<unknown> | undefined
+          const change = async (log: Log | undefined) => {
+            await (inner ??= Promise.all([2, 3].flatMap((n) => [append('a', n), append('b', n)])))
+            return add(log, 1)
+          }
+          return logs.update(id, change, { tx })
+        }
+        return Promise.all([append('a', 0), append('b', 0), nest('a'), nest('b')])
+      })
+      for (const id of ['a', 'b']) assert.deepEqual((await stored(id))!.sort(), [0, 1, 2, 2, 3, 3])
+    })
+  })
 
   it('start again at a put, and repeat the error of an edit until then', async () => {
     const { context } = await cluster.waitFor(kv.put('again', 1))

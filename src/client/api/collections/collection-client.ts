@@ -18,7 +18,7 @@ export interface DocumentClient {
   mergePatch(key: string, changes: object, options: PatchOptions): unknown
   update<V>(
     key: string,
-    change: (value: V | undefined) => Promise<V>,
+    change: (value: V | undefined) => V | Promise<V>,
     options: UpdateOptions & { readonly keyspace: string },
   ): Promise<V>
   delete(key: string, options: OverwriteOptions): unknown

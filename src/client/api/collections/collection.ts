@@ -29,7 +29,7 @@ import {
 import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
-import type { Reading, UpdateOptions } from '../writes/edit-loop.ts'
+import { withResult, type Reading, type UpdateOptions } from '../writes/edit-loop.ts'
 import type { CollectionClient, DocumentClient, SelectionClient } from './collection-client.ts'
 import type { ChangesOf, IndexesOf, MergeRulesOf, PatchOperationOf } from './document-types.ts'
 import type {
@@ -270,7 +270,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     change: (document: T | undefined) => T | Promise<T>,
     options: object = {},
   ): Promise<T> {
-    const next = async (document: T | undefined): Promise<T> => checked(await change(document))
+    const next = (document: T | undefined): T | Promise<T> => withResult(change(document), checked)
     return this.call(options, (client, own) => client.update<T>(this.key(id), next, own))
   }
 

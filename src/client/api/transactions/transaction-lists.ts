@@ -20,6 +20,8 @@ import {
 } from '../options/list-options.ts'
 import type { ListPart } from '../writes/lists.ts'
 import type { AnyWriteOperation } from '../writes/operations.ts'
+import type { EditTry } from './key-edits.ts'
+import type { KeyName } from './wanted-keys.ts'
 
 interface InKeyspace {
   readonly keyspace?: string
@@ -45,6 +47,7 @@ export interface ListHost {
   readRange(keyspace: string, key: Key, range: wire.ListRangeRequest.$Properties): Promise<ListPart>
   /** Reads the whole list once, and applies the buffered writes to it. */
   readOverlaid(keyspace: string, key: Key, bounds: ListBounds): Promise<ListPart>
+  edit<Result>(name: KeyName, tryOnce: EditTry<Result>): Promise<Result>
   write(operation: AnyWriteOperation): void
 }
 
@@ -76,20 +79,18 @@ export async function popIn(
   const keyspace = host.keyspaceOf(options)
   const key = toKey(keyInput)
   const { back, count } = popOf(options, wanted)
-  for (;;) {
-    const writes = host.writesOf(keyspace, key)
+  return host.edit({ keyspace, key }, async (isOvertaken) => {
     const { elements } = await readPart(
       host,
       keyspace,
       key,
       back ? { start: -count } : { end: count },
     )
-    // A concurrent step of the same transaction, such as another pop, has changed the list.
-    if (host.writesOf(keyspace, key) !== writes) continue
+    if (isOvertaken()) return undefined
     const from = back ? 'back' : 'front'
     if (elements.length > 0) host.write({ op: 'pop', keyspace, key: keyBytes(key), from, count })
-    return back ? elements.toReversed() : [...elements]
-  }
+    return { result: back ? elements.toReversed() : [...elements] }
+  })
 }
 
 async function readPart(

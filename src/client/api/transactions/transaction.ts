@@ -39,6 +39,7 @@ import {
   type OverwriteOptions,
   type PutOptions,
 } from '../options/options.ts'
+import { KeyEdits, type EditTry } from './key-edits.ts'
 import { Overlay, type BufferedWrite } from './overlay.ts'
 import type { FetchedRow } from './reservation.ts'
 import type { TransactionCalls } from './transaction-calls.ts'
@@ -133,6 +134,7 @@ export class Transaction {
   private readonly overlays = new Map<string, Overlay>()
   private readonly writtenKeys = new WrittenKeys()
   private readonly writes: BufferedWrite[] = []
+  private readonly edits = new Map<string, KeyEdits>()
   /** The `pointId` of each context that `readWithContext` has returned for a missing key. */
   private readonly missingKeys = new WeakMap<Uint8Array, string>()
 
@@ -393,6 +395,14 @@ export class Transaction {
     return this.overlays.get(pointId(name))?.writes.length ?? 0
   }
 
+  /** @internal Runs a step that reads a key and then writes it; see key-edits.ts. */
+  edit<Result>(name: KeyName, tryOnce: EditTry<Result>): Promise<Result> {
+    const id = pointId({ keyspace: this.core.keyspaceOf(name), key: name.key })
+    const edits = this.edits.get(id) ?? new KeyEdits()
+    this.edits.set(id, edits)
+    return edits.run(tryOnce)
+  }
+
   /**
    * @internal Whether it writes a contended key without a reservation. It must write all keys that
    * it has read, or a retry would wait for reservations that do not stop this commit.
@@ -481,13 +491,13 @@ export class Transaction {
       operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock),
     }))
     this.writes.push(write)
-    this.overlayOf({ keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }).writes.push(
-      write,
-    )
+    const name = { keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }
+    const id = pointId(name)
+    this.overlayOf(name, id).writes.push(write)
+    this.edits.get(id)?.written()
   }
 
-  private overlayOf(name: KeyName): Overlay {
-    const id = pointId(name)
+  private overlayOf(name: KeyName, id: string): Overlay {
     let overlay = this.overlays.get(id)
     if (overlay === undefined) {
       overlay = new Overlay(name, this.reads, this.actor || this.core.defaults.actor)
@@ -509,6 +519,7 @@ export class Transaction {
         const overlay = this.overlays.get(pointId(name)) ?? new Overlay(name, this.reads, '')
         return overlay.readList(bounds)
       },
+      edit: (name, tryOnce) => this.edit(name, tryOnce),
       write: (operation) => this.write(operation),
     }
   }

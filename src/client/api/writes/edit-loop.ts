@@ -70,22 +70,36 @@ export function update<V>(
 }
 
 /** Starts again if another step of the transaction writes the key in between. */
-export async function updateIn<V>(
+export function updateIn<V>(
   tx: Transaction,
   key: KeyInput,
   change: (value: V | undefined) => V | Promise<V>,
   keyspace: string,
   ttlMs: number | undefined,
 ): Promise<V> {
-  for (let run = 0; run < UPDATE_RUNS_MAX; run++) {
-    const writes = tx.writesOf(key, { keyspace })
+  let runs = 0
+  return tx.edit({ keyspace, key: toKey(key) }, async (isOvertaken) => {
+    if (runs++ === UPDATE_RUNS_MAX)
+      throw invalid(
+        'the function of update must return the new value, and not write the key itself',
+      )
     const entry = await tx.get<V>(key, { keyspace })
-    const value = await change(entry?.value)
-    if (value === undefined) throw invalid('the function of update must return the new value')
-    if (tx.writesOf(key, { keyspace }) !== writes) continue
-    const expiry = ttlMs === undefined ? { expiry: entry?.expiry ?? 0 } : { ttlMs }
-    tx.put(key, value as AnyValueInput, { keyspace, ...expiry })
-    return value
-  }
-  throw invalid('the function of update must return the new value, and not write the key itself')
+    if (isOvertaken()) return undefined
+    return withResult(change(entry?.value), (value) => {
+      if (value === undefined) throw invalid('the function of update must return the new value')
+      if (isOvertaken()) return undefined
+      const expiry = ttlMs === undefined ? { expiry: entry?.expiry ?? 0 } : { ttlMs }
+      tx.put(key, value as AnyValueInput, { keyspace, ...expiry })
+      return { result: value }
+    })
+  })
+}
+
+/** Calls `use` at once unless `result` is a promise, so that no other step can come between. */
+export function withResult<Result, Used>(
+  result: Result | Promise<Result>,
+  use: (result: Result) => Used,
+): Used | Promise<Used> {
+  const isPending = typeof (result as { then?: unknown } | null | undefined)?.then === 'function'
+  return isPending ? Promise.resolve(result).then(use) : use(result as Result)
 }
