@@ -123,9 +123,9 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'read-back-is-not-pinned',
       rule: 'a transaction commits the merge that it has read back, whatever rules the cluster has',
-      where: 'src/client/api/transactions/transaction.ts',
-      find: 'each.pinned ?? each.operation',
-      put: 'each.operation',
+      where: 'src/client/api/transactions/overlay.ts',
+      find: 'pinned ?? [operation]',
+      put: '[operation]',
       caughtBy: { tests: [READ_BACK] },
     },
     {

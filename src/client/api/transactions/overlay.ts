@@ -7,9 +7,12 @@
  * operation that makes the result the one that was read. The shard still evaluates the write
  * itself, and logs or rejects the conflict. The key is in the read set, so the result cannot hide a
  * later version.
+ *
+ * A put whose expiry has passed is a delete. The client decides that by its estimate of cluster
+ * time, and commits the delete, so that the shard's clock cannot give another result.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { keyText, NEVER, timestamp, type Timestamp } from '../../../base/ids.ts'
+import { keyBytes, keyText, NEVER, timestamp, type Timestamp } from '../../../base/ids.ts'
 import { patchOf } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CONTEXT_OF_NOTHING, peekContext } from '../../../versions/context.ts'
@@ -31,6 +34,7 @@ import { LIST, listLength } from '../../../versions/types/list.ts'
 import type { Scalar, Value } from '../../../versions/value.ts'
 import type { Version } from '../../../versions/version.ts'
 import type { IncomingWrite, WriteInput } from '../../../versions/write-input.ts'
+import type { ClusterClock } from '../../dispatch/cluster-clock.ts'
 import { copyValue, decodeValue, encodeValue, typedValue, untypedValue } from '../../wire/values.ts'
 import { expectList, type Entry } from '../../wire/entries.ts'
 import type { ListPart } from '../writes/lists.ts'
@@ -51,6 +55,24 @@ export interface BufferedWrite {
   result?: Promise<Version | undefined>
   /** The operations to commit in its place. */
   pinned?: readonly Operation[]
+  /** A read has found that its result had expired. This follows it in the commit. */
+  deletion?: Operation
+}
+
+/** A put with `ifAbsent` or `keepExpiry` has no equivalent delete, so only a read can end it. */
+export function bufferedWrite(operation: Operation, clock: ClusterClock): BufferedWrite {
+  const { put } = operation
+  if (!put || put.ifAbsent || put.keepExpiry || !hasPassed(fixedExpiry(put), clock))
+    return { operation }
+  const { keyspace, key, context = null, ownDots = null, onConflict = null } = put
+  const request = { keyspace: keyspace!, key: key!, context, ownDots, onConflict }
+  return { operation: { delete: request } }
+}
+
+/** What the commit sends for a write. */
+export function operationsOf({ operation, pinned, deletion }: BufferedWrite): readonly Operation[] {
+  const operations = pinned ?? [operation]
+  return deletion === undefined ? operations : [...operations, deletion]
 }
 
 /** The progress of applying a key's writes, which all its reads share. */
@@ -62,6 +84,8 @@ interface Replay {
   /** The index of the first write that `version` lacks. */
   next: number
   version: Version | undefined
+  /** The `fixedExpiry` of the last put so far. */
+  expiry: number
 }
 
 /** The buffered writes of one key. */
@@ -107,6 +131,7 @@ export class Overlay {
       const row = await this.reads.point(this.name)
       if (replay.next === replay.start) replay.version = versionOf(row)
     }
+    this.expire(replay)
     while (replay.next < count) {
       const { next, version } = replay
       const write = writes[next]!
@@ -115,11 +140,28 @@ export class Overlay {
         : this.apply(write.operation, version)
       // A concurrent read may have passed this write.
       if (replay.next !== next) continue
-      replay.version = result
+      replay.version = write.deletion ? this.apply(write.deletion, result) : result
+      if (write.operation.put) replay.expiry = fixedExpiry(write.operation.put)
       replay.next++
+      this.expire(replay)
     }
     // The program may have written the key while a read was in flight.
     return writes.length > count ? this.version() : replay.version
+  }
+
+  /** The expiry of a stored version is not evaluated here, but at the snapshot and the commit. */
+  private expire(replay: Replay): void {
+    const { version, expiry, next } = replay
+    if (version?.value === undefined || version.expiry !== expiry) return
+    // The result of the next write is pinned to this version.
+    if (this.writes[next]?.result !== undefined) return
+    if (!hasPassed(expiry, this.reads.context.core.dispatcher.clusterClock)) return
+    const { keyspace, key } = this.name
+    const deletion = { delete: { keyspace, key: keyBytes(key) } }
+    this.writes[next - 1]!.deletion = deletion
+    // A shard would not commit the edits of a value that has expired.
+    for (let at = next - 1; !this.writes[at]!.operation.put; at--) this.writes[at]!.pinned = []
+    replay.version = this.apply(deletion, version)
   }
 
   /** A blind write makes the stored version irrelevant, unless a later write compares with it. */
@@ -251,7 +293,16 @@ export class Overlay {
 }
 
 function replayFrom(start: number, needsRow: boolean): Replay {
-  return { start, needsRow, next: start, version: undefined }
+  return { start, needsRow, next: start, version: undefined, expiry: 0 }
+}
+
+/** 0 if the value never expires, or has a time to live, which starts with the commit. */
+function fixedExpiry({ expiry, ttlMicros }: Overwrite): number {
+  return ttlMicros ? 0 : (expiry ?? 0)
+}
+
+function hasPassed(expiry: number, clock: ClusterClock): boolean {
+  return expiry !== 0 && expiry <= clock.now()
 }
 
 /** Whether another policy than `abort` could accept the write. */

@@ -40,7 +40,7 @@ import {
   type PutOptions,
 } from '../options/options.ts'
 import { KeyEdits, type EditTry } from './key-edits.ts'
-import { Overlay, type BufferedWrite } from './overlay.ts'
+import { bufferedWrite, operationsOf, Overlay, type BufferedWrite } from './overlay.ts'
 import type { FetchedRow } from './reservation.ts'
 import type { TransactionCalls } from './transaction-calls.ts'
 import {
@@ -415,7 +415,7 @@ export class Transaction {
 
   /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
-    const writes = withWrites ? this.writes.flatMap((each) => each.pinned ?? each.operation) : []
+    const writes = withWrites ? this.writes.flatMap(operationsOf) : []
     const { keys, ranges } = this.reads.readSet
     const request = { reads: [...keys], ranges: [...ranges], writes }
     return this.actor === '' ? request : { ...request, actor: this.actor }
@@ -487,9 +487,10 @@ export class Transaction {
     this.intendsToWrite = true
     const given = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
-    const write = this.calls.trackWrite(() => ({
-      operation: encodeOperation(given, defaults.keyspace, dispatcher.clusterClock),
-    }))
+    const { clusterClock } = dispatcher
+    const write = this.calls.trackWrite(() =>
+      bufferedWrite(encodeOperation(given, defaults.keyspace, clusterClock), clusterClock),
+    )
     this.writes.push(write)
     const name = { keyspace: this.core.keyspaceOf(given), key: toKey(given.key) }
     const id = pointId(name)
