@@ -74,6 +74,58 @@ describe('the commit of a transaction', () => {
     }
   }
 
+  const refusal = new Error('insufficient funds')
+  const refuse = (): never => {
+    throw refusal
+  }
+  const chains: Record<string, (tx: Transaction) => Promise<unknown>> = {
+    then: (tx) => tx.get('x').then(refuse),
+    'then with two handlers': (tx) => tx.get('x').then(refuse, ignore),
+    'a longer chain': (tx) => tx.get('x').then(ignore, ignore).then(refuse).finally(ignore),
+    finally: (tx) => tx.scan({ partitionOf: 'x' }).finally(refuse),
+    catch: (tx) =>
+      tx
+        .get('x')
+        .then(JSON.parse as never)
+        .catch(refuse),
+    'an async function': (tx) => tx.get('x').then(async () => (await tx.get('y'), refuse())),
+    'a nested chain': (tx) => tx.get('x').then(() => tx.get('y').then(refuse)),
+    'one of two branches': (tx) => {
+      const read = tx.get('x')
+      void read.then(ignore).catch(ignore)
+      return read.then(refuse)
+    },
+  }
+  for (const [what, chain] of Object.entries(chains)) {
+    it(`fails if a callback in ${what} throws, unless the error is handled`, async () => {
+      for (const go of Object.values(afterwards)) {
+        const attempt = kv.transact((tx) => (tx.put('half', 1n), void chain(tx), go(tx)))
+        await assert.rejects(run(attempt), (error) => error === refusal)
+        assert.equal(await run(kv.get('half')), undefined)
+      }
+      await run(
+        kv.transact(async (tx) => {
+          chain(tx).catch(ignore)
+          const late = chain(tx)
+          await sleep(100)
+          await assert.rejects(late)
+          tx.put(what, 1n)
+        }),
+      )
+      assert.equal(await run(kv.getInt(what)), 1n)
+    })
+  }
+
+  it('runs the function again if a callback has thrown because of an outdated read', async () => {
+    await run(
+      kv.transact(async (tx) => {
+        if ((await tx.get('funds')) === undefined) await kv.put('funds', 7n)
+        void tx.getInt('funds').then((funds) => tx.put('spent', funds ?? refuse()))
+      }),
+    )
+    assert.equal(await run(kv.getInt('spent')), 7n)
+  })
+
   it('rejects the promise of a helper whose failure it has reported', async () => {
     let helper: Promise<unknown> | undefined
     const attempt = kv.transact((tx) => {
@@ -125,6 +177,17 @@ describe('the commit of a transaction', () => {
       const attempt = kv.transact((tx) => (tx.put('order', 1n), void tx.get('x').then(release)))
       await run(attempt).finally(() => process.off('newListener', onListener))
       assert.deepEqual([await run(kv.getInt('order')), logged, events], [1n, [declined], []])
+    })
+
+    it('leaves the program an error that a callback throws after the commit', async () => {
+      const late = (tx: Transaction) =>
+        tx
+          .get('x')
+          .then(() => sleep(500))
+          .then(() => Promise.reject(declined))
+      await run(kv.transact((tx) => (void late(tx), void late(tx).catch(ignore))))
+      await run(sleep(600))
+      assert.deepEqual(logged, [declined])
     })
 
     it('hides only its own error when a call of a helper fails', async () => {

@@ -99,9 +99,17 @@ export const CLIENTS: MutantGroup = {
     {
       name: 'commit-ignores-early-failure',
       rule: 'a call that has failed without await fails the commit',
+      where: 'src/client/api/transactions/call-promise.ts',
+      find: 'if (onValue && onError) call.isAwaited',
+      put: 'if (onValue || onError) call.isAwaited',
+      caughtBy: { tests: [CALLS] },
+    },
+    {
+      name: 'commit-ignores-failed-chain',
+      rule: 'an unhandled error in a callback of a call fails the commit',
       where: 'src/client/api/transactions/transaction-calls.ts',
-      find: 'if (onValue && onError) this.#call',
-      put: 'if (onValue || onError) this.#call',
+      find: '!it.promise.hasHandler',
+      put: '!it.promise',
       caughtBy: { tests: [CALLS] },
     },
     {

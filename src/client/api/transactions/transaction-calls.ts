@@ -7,18 +7,15 @@
  * A helper that the body forgot to await also awaits its calls, and must not count. A failure is
  * therefore held back until no read is in flight and all continuations have run. If the body
  * returns before that, it was not waiting for the failure.
+ *
+ * A callback of `then`, `catch` or `finally` on a call is part of the transaction too. If it throws
+ * and nothing handles that, the attempt fails.
  */
 import type { Scheduler } from '../../../base/clock.ts'
 import { afterMicrotasks } from '../../../base/real-time.ts'
 import { failedCall } from '../caller-stack.ts'
-import { markHandled, rethrown, withoutUnhandledRejections } from './unhandled-rejections.ts'
-
-interface Call {
-  /** The program has awaited the call's promise, or one derived from it. */
-  isAwaited: boolean
-  /** The call's promise, and those derived from it. */
-  readonly promises: CallPromise<unknown>[]
-}
+import { CallPromise, newCall, type Call } from './call-promise.ts'
+import { rethrown, withoutUnhandledRejections } from './unhandled-rejections.ts'
 
 export interface Failure {
   readonly thrown: unknown
@@ -29,44 +26,8 @@ interface FailedCall extends Failure {
   readonly settle: (rejected: Promise<never>) => void
 }
 
-/** A promise that records whether it is awaited. `await` calls `then` only on a subclass. */
-class CallPromise<Result> extends Promise<Result> {
-  #call: Call | undefined
-  #hasHandler = false
-
-  belongTo(call: Call): this {
-    this.#call = call
-    call.promises.push(this)
-    return this
-  }
-
-  /** `await` passes both handlers. `catch` alone only derives a promise, which may be dropped. */
-  override then<Value = Result, Recovered = never>(
-    onValue?: ((value: Result) => Value | PromiseLike<Value>) | null,
-    onError?: ((error: unknown) => Recovered | PromiseLike<Recovered>) | null,
-  ): Promise<Value | Recovered> {
-    const derived = super.then(onValue, onError)
-    this.#hasHandler = true
-    if (this.#call === undefined || !(derived instanceof CallPromise)) return derived
-    if (onValue && onError) this.#call.isAwaited = true
-    else void derived.belongTo(this.#call)
-    return derived
-  }
-
-  /** The built-in method passes both handlers to `then`, but does not handle the failure. */
-  override finally(onSettled?: (() => void) | null): Promise<Result> {
-    const call = this.#call
-    if (call === undefined) return super.finally(onSettled)
-    const { isAwaited } = call
-    const derived = super.finally(onSettled)
-    call.isAwaited = isAwaited
-    return derived instanceof CallPromise ? derived.belongTo(call) : derived
-  }
-
-  /** Keeps a rejection that the transaction reports from being reported as unhandled too. */
-  silence(): void {
-    if (!this.#hasHandler) markHandled(this)
-  }
+interface FailedChain extends Failure {
+  readonly promise: CallPromise<unknown>
 }
 
 export class TransactionCalls {
@@ -81,6 +42,10 @@ export class TransactionCalls {
   private onDrained: (() => void) | undefined
   /** The first write that has thrown after the body has returned. */
   private failedWrite: Failure | undefined
+  /** The derived promises that were rejected, other than by the failure of their own call. */
+  private readonly failedChains: FailedChain[] = []
+  /** The errors of the calls that failed after the end, or caused it. */
+  private readonly lateErrors: unknown[] = []
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
@@ -88,7 +53,7 @@ export class TransactionCalls {
 
   /** @param kind a `read` must not wait for other tracked calls; a `step` may */
   track<Result>(kind: 'read' | 'step', running: Promise<Result>): Promise<Result> {
-    const call: Call = { isAwaited: false, promises: [] }
+    const call = newCall(this)
     this.open[kind]++
     return new CallPromise<Result>((settle) => {
       running.then(
@@ -97,11 +62,22 @@ export class TransactionCalls {
           this.closed(kind)
         },
         (thrown: unknown) => {
+          call.failure = { thrown }
           this.held.push({ thrown, call, settle })
           this.closed(kind)
         },
       )
     }).belongTo(call)
+  }
+
+  /** After the end, an error that the transaction has not reported is the program's own. */
+  chainRejected(promise: CallPromise<unknown>, { failure }: Call, thrown: unknown): void {
+    if (!this.hasEnded) {
+      const isOwn = failure === undefined || failure.thrown !== thrown
+      if (isOwn) this.failedChains.push({ thrown, promise })
+    } else if (failure === undefined && !this.lateErrors.includes(thrown)) {
+      afterMicrotasks(() => void (promise.hasHandler || rethrown(thrown)))
+    }
   }
 
   /** Runs a synchronous write. Once the body has returned, it cannot have caught the failure. */
@@ -125,7 +101,7 @@ export class TransactionCalls {
     })
     const missed = this.delivered.find(({ call }) => !call.isAwaited) ?? this.held[0]
     this.end()
-    return missed ?? this.failedWrite
+    return missed ?? this.failedWrite ?? this.failedChains.find((it) => !it.promise.hasHandler)
   }
 
   /** Ends the attempt at once. Calls that fail from now on have nothing left to fail. */
@@ -134,6 +110,7 @@ export class TransactionCalls {
     const failures = this.held.splice(0)
     const reject = (): void => failures.forEach((each) => deliver(each, rethrown))
     const errors = failures.map(({ thrown }) => thrown)
+    this.lateErrors.push(...errors)
     if (!failures.some(({ call }) => call.isAwaited)) reject()
     else withoutUnhandledRejections(this.scheduler, errors, reject)
   }
