@@ -237,3 +237,8 @@ function older(a: LockHolder | undefined, b: LockHolder): LockHolder {
 export function insideRange(range: Pick<LockRange, 'start' | 'end'>, key: Key): boolean {
   return key >= range.start && (range.end === '' || key < range.end)
 }
+
+export function overlaps(one: LockRange, other: LockRange): boolean {
+  if (one.keyspace !== other.keyspace || one.token !== other.token) return false
+  return insideRange(one, other.start) || insideRange(other, one.start)
+}

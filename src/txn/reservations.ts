@@ -22,7 +22,7 @@
 export type ReservationMode = 'read' | 'write' | 'update'
 
 export interface Claim {
-  /** Identifies the key across keyspaces. */
+  /** Identifies the key across keyspaces. The table treats a range as one more key. */
   readonly name: string
   readonly mode: ReservationMode
 }
@@ -115,6 +115,11 @@ export class ReservationTable<Request extends ReservationRequest> {
     return this.keys.keys()
   }
 
+  /** Whether the owner holds or awaits a key. */
+  isActive(owner: string): boolean {
+    return this.owners.has(owner)
+  }
+
   isHolder(owner: string): boolean {
     return (this.owners.get(owner)?.held.length ?? 0) > 0
   }
@@ -132,6 +137,13 @@ export class ReservationTable<Request extends ReservationRequest> {
     let oldest: number | undefined
     for (const { id, age } of key.holders) if (id !== owner) oldest = Math.min(oldest ?? age, age)
     return oldest
+  }
+
+  /** Whether the key has a holder that is older than this active owner, and is not waiting. */
+  hasOlderRunningHolder(id: string, name: string): boolean {
+    const owner = this.owners.get(id)!
+    const holders = [...(this.keys.get(name)?.holders ?? [])]
+    return holders.some((holder) => holder.waiters.size === 0 && isOlder(holder, owner))
   }
 
   /**

@@ -375,6 +375,8 @@ const ORDERED_READ = {
   shards: few(fc.nat(1000)),
 }
 
+const aReservationMode = fc.constantFrom('read', 'write', 'update')
+
 export const aRead = fc.oneof(
   plain(ORDERED_READ),
   plain({ ...ORDERED_READ, query: aQuery }),
@@ -436,7 +438,14 @@ export const aRead = fc.oneof(
     isOrdered: fc.boolean(),
     isLast: fc.boolean(),
     keys: few(
-      plain({ ...keyed, mode: fc.constantFrom('read', 'write', 'update'), withRow: fc.boolean() }),
+      fc.oneof(
+        plain({ ...keyed, mode: aReservationMode, withRow: fc.boolean() }),
+        plain({ ...keyed, mode: aReservationMode, token: aToken, start: aKey, end: aKey }).map(
+          ({ keyspace, key, mode, ...bounds }) => {
+            return { keyspace, key, mode, withRow: false, range: { keyspace, ...bounds } }
+          },
+        ),
+      ),
     ),
   }),
   plain({ kind: fc.constant('conflicts'), ...keyed, at: aTimestamp, limit: fc.nat() }),

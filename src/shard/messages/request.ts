@@ -19,6 +19,7 @@ import type {
   RequestFacts,
   WriteResult,
 } from '../../txn/types.ts'
+import type { LockRange } from '../../txn/locks.ts'
 import type { ReservationMode } from '../../txn/reservations.ts'
 import type { IndexQuery } from '../../versions/indexes/types.ts'
 import type { Value } from '../../versions/value.ts'
@@ -94,6 +95,8 @@ export interface ReservedKey extends KeyRef {
   readonly mode: ReservationMode
   /** The reply includes the key's newest row. */
   readonly withRow: boolean
+  /** Reserved in place of the key, whose partition it is in. Needs cluster version 13. */
+  readonly range?: LockRange
 }
 
 /** Reserves keys of one shard for the transaction `id`; see txn/reservations.ts. */

@@ -1,6 +1,6 @@
 /** The wire encoding of the reservation requests that a gateway sends to a leader. */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import type { Timestamp } from '../../base/ids.ts'
+import { token, type Timestamp } from '../../base/ids.ts'
 import type { ReservationMode } from '../../txn/reservations.ts'
 import {
   readKey,
@@ -16,14 +16,21 @@ import type { ReservationRead, ReservedKey } from './request.ts'
 
 /** The index is the wire value, so only append to this list. */
 const MODES = ['update', 'read', 'write'] as const satisfies readonly ReservationMode[]
+/** What is wanted besides the key. Likewise only append. */
+const EXTENTS = ['key', 'row', 'range'] as const
 
 export function writeReservationRead(writer: ByteWriter, read: ReservationRead): void {
   writeOperationId(writer, read.id)
   if (read.kind !== 'reserve') return
   writer.varint(read.age).bool(read.isOrdered).bool(read.isLast).varint(read.waitMs)
-  writeList(writer, read.keys, (to, { keyspace, key, mode, withRow }) =>
-    to.varint(keyspace).latin1(key).u8(MODES.indexOf(mode)).bool(withRow),
-  )
+  writeList(writer, read.keys, writeReservedKey)
+}
+
+function writeReservedKey(writer: ByteWriter, reserved: ReservedKey): void {
+  const { keyspace, key, mode, withRow, range } = reserved
+  writer.varint(keyspace).latin1(key).u8(MODES.indexOf(mode))
+  writer.u8(EXTENTS.indexOf(range ? 'range' : withRow ? 'row' : 'key'))
+  if (range) writer.u32be(range.token).latin1(range.start).latin1(range.end)
 }
 
 export function readReservationRead(
@@ -46,10 +53,11 @@ export function readReservationRead(
 }
 
 function readReservedKey(reader: ByteReader): ReservedKey {
-  return {
-    keyspace: readKeyspace(reader),
-    key: readKey(reader),
-    mode: readMember(reader, MODES, 'reservation mode'),
-    withRow: reader.bool(),
-  }
+  const [keyspace, key] = [readKeyspace(reader), readKey(reader)]
+  const mode = readMember(reader, MODES, 'reservation mode')
+  const extent = readMember(reader, EXTENTS, 'reservation extent')
+  const reserved = { keyspace, key, mode, withRow: extent === 'row' }
+  if (extent !== 'range') return reserved
+  const bounds = { token: token(reader.u32be()), start: readKey(reader), end: readKey(reader) }
+  return { ...reserved, range: { keyspace, ...bounds } }
 }

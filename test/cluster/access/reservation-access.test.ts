@@ -58,6 +58,27 @@ describe('reservations in a secure cluster', () => {
     )
   })
 
+  it('of a range need the write permission on all of it', async () => {
+    const id = ada.header().id!
+    const rangeOf = (start: string, end: string) => {
+      return { ...keyOf('{tag}'), range: { start: Buffer.from(start), end: Buffer.from(end) } }
+    }
+    const denied = ada.ask({ reserve: { id, keys: [rangeOf('both', 'c')] } })
+    await assert.rejects(cluster.waitFor(denied), { code: 'PERMISSION_DENIED' })
+    const keys = [rangeOf('both', 'boti'), rangeOf('r', 's')].map((it) => ({
+      ...it,
+      optional: true,
+    }))
+    const { reserve } = await cluster.waitFor(ada.ask({ reserve: { id, keys } }))
+    assert.deepEqual(
+      reserve!.keys!.map(({ reserved }) => reserved),
+      [true, false],
+    )
+    await cluster.waitFor(ada.ask({ release: { id, keys } }))
+    await cluster.time.pass(50)
+    assert.equal(reservationOwners(cluster).length, 0)
+  })
+
   it('of a one-shot transaction leave out the keys that it may only read', async () => {
     const read = [...keysOfShards(cluster, 'r').values()]
     const held = { id: { ...admin.header().id!, sequence: 900 }, keys: read.map(keyOf) }

@@ -164,6 +164,22 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: ['test/cluster/access/reservation-access.test.ts'] },
     },
     {
+      name: 'range-reserved-without-write-permission',
+      rule: 'a caller reserves only ranges that it may write',
+      where: 'src/server/gateway/txn/reservations.ts',
+      find: "permissions.coversRange('write',",
+      put: "permissions.coversRange('read',",
+      caughtBy: { tests: ['test/cluster/access/reservation-access.test.ts'] },
+    },
+    {
+      name: 'range-turns-away-older-holder',
+      rule: 'a reserved range turns away the commit of another holder only if that is younger',
+      where: 'src/txn/reservations.ts',
+      find: 'holder.waiters.size === 0 && isOlder(holder, owner)',
+      put: 'holder.waiters.size === 0 && holder !== owner',
+      caughtBy: { tests: [LEADER] },
+    },
+    {
       name: 'grant-without-read-permission',
       rule: 'a grant carries only rows that the caller may read',
       where: 'src/server/gateway/txn/reservations.ts',

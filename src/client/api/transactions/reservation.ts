@@ -6,7 +6,7 @@
 import type { Timer } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { describeValue } from '../../../base/describe-value.ts'
-import { keyBytes, keyOfBytes, keyText } from '../../../base/ids.ts'
+import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS, RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Header } from '../../dispatch/call.ts'
@@ -14,7 +14,14 @@ import type { WireResponse } from '../../dispatch/session.ts'
 import { decodeRow, type Entry } from '../../wire/entries.ts'
 import type { OperationKey } from '../../wire/errors.ts'
 import type { ClientCore } from '../client-core.ts'
-import { encodeKeyUse, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
+import {
+  encodeKeyUse,
+  encodeTarget,
+  pointId,
+  useId,
+  type KeyName,
+  type KeyUse,
+} from './wanted-keys.ts'
 
 /** After a node has refused reservations, the client does without for this many milliseconds. */
 const UNSUPPORTED_MS = 10_000
@@ -72,8 +79,8 @@ export class Reservation {
   private readonly context: TransactionContext
   private readonly takeSkippedCommit: () => boolean
   private readonly header: Header
-  /** By `pointId`: the keys that were asked for, and those that were granted. */
-  private readonly requested = new Map<string, KeyName>()
+  /** By `useId`: the keys that were asked for, and those that were granted. */
+  private readonly requested = new Map<string, KeyUse>()
   private readonly held = new Map<string, KeyUse>()
   private renewal: Timer | undefined
   private leaseMs = RESERVATION_LEASE_MS
@@ -110,7 +117,7 @@ export class Reservation {
     const reserve = { id: this.header.id, keys, age, floor, holdsOthers: this.held.size > 0 }
     for (let hasWaited = false; canReserve(core) && !this.hasEnded; hasWaited = true) {
       if (hasWaited && deadlineMs - core.dispatcher.nowMs() < WAIT_MS_MIN) throw this.giveUp(uses)
-      for (const use of uses) this.requested.set(pointId(use), use)
+      for (const use of uses) this.requested.set(useId(use), use)
       try {
         const grant = await this.request(reserve, uses, hasWaited)
         if (grant !== undefined) return grant
@@ -132,11 +139,12 @@ export class Reservation {
     return this.hasEnded ? undefined : this.header
   }
 
-  /** Records that the commit has ended the reservations of its keys. */
+  /** Records that the commit has ended the reservations of its keys, and in their partitions. */
   committed(keys: readonly OperationKey[]): void {
-    for (const { keyspace, key } of keys) {
-      this.requested.delete(pointId({ keyspace, key: keyOfBytes(key) }))
-    }
+    const ids = new Set(
+      keys.map(({ keyspace, key }) => pointId({ keyspace, key: keyOfBytes(key) })),
+    )
+    for (const [id, use] of this.requested) if (ids.has(pointId(use))) this.requested.delete(id)
   }
 
   end(): void {
@@ -157,7 +165,7 @@ export class Reservation {
 
   /** A release that names a rejected key would be rejected too. */
   private forgetRequests(uses: readonly KeyUse[]): void {
-    for (const id of uses.map(pointId)) if (!this.held.has(id)) this.requested.delete(id)
+    for (const id of uses.map(useId)) if (!this.held.has(id)) this.requested.delete(id)
   }
 
   private request(
@@ -179,7 +187,7 @@ export class Reservation {
   private accept(response: wire.ReserveResponse.$Properties, uses: readonly KeyUse[]): Grant {
     const rows = new Map<string, FetchedRow>()
     response.keys?.forEach((granted, i) => {
-      const id = pointId(uses[i]!)
+      const id = useId(uses[i]!)
       if (granted.reserved === true) this.held.set(id, uses[i]!)
       if (granted.row) rows.set(id, fetchedRow(granted))
     })
@@ -202,10 +210,10 @@ export class Reservation {
   }
 
   /** A failure only lets the lease run out. */
-  private send(kind: 'renew' | 'release', names: ReadonlyMap<string, KeyName>): void {
+  private send(kind: 'renew' | 'release', names: ReadonlyMap<string, KeyUse>): void {
     const { core } = this.context
     const named = [...names.values()].slice(0, RESERVED_KEYS_MAX)
-    const keys = named.map(({ keyspace, key }) => ({ keyspace, key: keyBytes(key) }))
+    const keys = named.map(encodeTarget)
     const { keyspace, key } = named[0]!
     const request = { [kind]: { id: this.header.id, keys } }
     const deadlineMs = core.dispatcher.nowMs() + RESERVATION_LEASE_MS

@@ -1,6 +1,7 @@
 /**
  * The retry loop of an interactive transaction. The first attempt is optimistic, unless the program
- * names keys to lock. Each later one first reserves the keys that the lost attempts used.
+ * names keys to lock. Each later one first reserves the keys and ranges that the lost
+ * attempts used.
  */
 import { hasCode, RingKvError, type ErrorCode } from '../../../base/errors.ts'
 import { FEATURES } from '../../../base/features.ts'

@@ -6,7 +6,9 @@
  * transaction needs no cleanup.
  */
 import { invalid } from '../../../base/errors.ts'
-import { keyspaceId, keyText } from '../../../base/ids.ts'
+import { FEATURES } from '../../../base/features.ts'
+import { keyOfBytes, keyspaceId, keyText } from '../../../base/ids.ts'
+import { partitionOf } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { absentContext } from '../../../versions/context.ts'
 import type { ClientCore } from '../client-core.ts'
@@ -421,18 +423,33 @@ export class Transaction {
     return this.actor === '' ? request : { ...request, actor: this.actor }
   }
 
-  /** @internal The keys that this attempt has used, for the next one to reserve. */
+  /** @internal The keys and ranges that this attempt has used, for the next one to reserve. */
   uses(): KeyUse[] {
     const written = [...this.overlays.values()].map(({ name }) => {
       return { ...name, reads: false, writes: true, isExplicit: false }
     })
-    return [...written, ...this.reads.uses()]
+    return [...written, ...this.rangeUses(), ...this.reads.uses()]
   }
 
   // ---- details ----------------------------------------------------------------------------------
 
   private call<Result>(read: () => Promise<Result>): Promise<Result> {
     return this.calls.hasEnded ? Promise.reject(ended()) : this.calls.track('read', read())
+  }
+
+  private rangeUses(): KeyUse[] {
+    const { routes } = this.core.dispatcher
+    if (routes.clusterVersion < FEATURES.rangeReservations.since) return []
+    return this.reads.readSet.ranges.flatMap((read) => {
+      const [keyspace, key] = [read.keyspace!, keyOfBytes(read.partitionOf!)]
+      const range = { start: keyOfBytes(read.start!), end: keyOfBytes(read.end!) }
+      if (range.end !== '' && range.start >= range.end) return []
+      const rule = routes.ruleOf(keyspace)
+      const writes = this.writtenKeys
+        .inside(keyspace, range)
+        .some((written) => !rule || partitionOf(written, rule) === partitionOf(key, rule))
+      return { keyspace, key, range, reads: true, writes, isExplicit: false }
+    })
   }
 
   private async scanning(options: RangeOptions): Promise<ScannedRange> {

@@ -1,5 +1,6 @@
 /**
- * The keys that a transaction reserves before an attempt: those of `lock`, and those it has used.
+ * What a transaction reserves before an attempt: the keys of `lock`, and the keys and ranges that
+ * it has used.
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
@@ -19,6 +20,8 @@ export interface KeyName {
 
 /** How a transaction uses a key. */
 export interface KeyUse extends KeyName {
+  /** The use is of these keys in the partition of `key`. */
+  readonly range?: { readonly start: Key; readonly end: Key }
   readonly reads: boolean
   readonly writes: boolean
   /** The program has asked for the reservation, so a missing permission is an error. */
@@ -32,6 +35,12 @@ const LOCKED_KEY = new KnownKeys<Exclude<LockedKey, KeyInput>>('a key to lock', 
 
 export function pointId({ keyspace, key }: KeyName): string {
   return `${keyspace}\0${key}`
+}
+
+/** The `pointId` of a key. That of a range differs from all of those. */
+export function useId(use: KeyName & Pick<KeyUse, 'range'>): string {
+  const { keyspace, key, range } = use
+  return range ? JSON.stringify([keyspace, key, range.start, range.end]) : pointId(use)
 }
 
 export function forUpdate({ keyspace, key }: KeyName): KeyUse {
@@ -67,7 +76,7 @@ function isNamed(locked: LockedKey): locked is Exclude<LockedKey, KeyInput> {
 export function merged(uses: readonly KeyUse[]): KeyUse[] {
   const byKey = new Map<string, KeyUse>()
   for (const use of uses) {
-    const id = pointId(use)
+    const id = useId(use)
     const known = byKey.get(id)
     if (known !== undefined) {
       const { reads, writes, isExplicit } = use
@@ -85,5 +94,10 @@ export function merged(uses: readonly KeyUse[]): KeyUse[] {
 export function encodeKeyUse(use: KeyUse): wire.ReserveKey.$Properties {
   const { MODE_READ, MODE_UPDATE, MODE_WRITE } = wire.ReserveKey.Mode
   const mode = !use.writes ? MODE_READ : use.reads ? MODE_UPDATE : MODE_WRITE
-  return { keyspace: use.keyspace, key: keyBytes(use.key), mode, optional: !use.isExplicit }
+  return { ...encodeTarget(use), mode, optional: !use.isExplicit }
+}
+
+export function encodeTarget({ keyspace, key, range }: KeyUse): wire.ReserveKey.$Properties {
+  const bounds = range && { range: { start: keyBytes(range.start), end: keyBytes(range.end) } }
+  return { keyspace, key: keyBytes(key), ...bounds }
 }

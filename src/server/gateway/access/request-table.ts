@@ -146,8 +146,14 @@ export const REQUESTS: {
     metric: 'reserve',
     firstKey: firstOfKeys,
     authorize: (authorizer, { keys }) => {
-      for (const { keyspace, key, optional } of keys ?? []) {
-        if (optional === true) authorizer.readOrWrite(keyspace, key)
+      for (const { keyspace, key, optional, range } of keys ?? []) {
+        if (range)
+          authorizer.range(optional === true ? 'read' : 'write', {
+            keyspace,
+            start: range.start,
+            end: range.end,
+          })
+        else if (optional === true) authorizer.readOrWrite(keyspace, key)
         else authorizer.key('write', keyspace, key)
       }
     },
@@ -202,8 +208,9 @@ function checkQuery(
 }
 
 /** The caller's own operation may have read some of its keys and written others. */
-function checkOwnKeys(authorizer: Authorizer, { keys }: wire.ResolveRequest.$Properties): void {
-  for (const { keyspace, key } of keys ?? []) authorizer.readOrWrite(keyspace, key)
+function checkOwnKeys(authorizer: Authorizer, { keys }: wire.ReservationRequest.$Properties): void {
+  for (const { keyspace, key, range } of keys ?? [])
+    authorizer.readOrWrite(keyspace, range ? range.start : key)
 }
 
 function checkEdit(authorizer: Authorizer, { keyspace, key }: KeyRef): void {

@@ -1,10 +1,16 @@
 /** Decodes the keys of the requests that reserve, renew and release. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
+import { tokenOf } from '../../../base/token.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { ReservationMode } from '../../../txn/reservations.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
-import { keyOf, keyspaceOf, type RequestContext } from '../../../net/wire/request-context.ts'
+import {
+  boundOf,
+  keyOf,
+  keyspaceOf,
+  type RequestContext,
+} from '../../../net/wire/request-context.ts'
 
 const MODES: Readonly<Record<number, ReservationMode>> = {
   [wire.ReserveKey.Mode.MODE_UPDATE]: 'update',
@@ -29,7 +35,11 @@ export function decodeReservedKeys(
   }
   return keys.map((named) => {
     const mode = MODES[named.mode ?? 0]!
-    const keyspace = keyspaceOf(context, named.keyspace).id
-    return { keyspace, key: keyOf(context, named.key), mode, withRow: mode !== 'write' }
+    const { id: keyspace, partition } = keyspaceOf(context, named.keyspace)
+    const key = keyOf(context, named.key)
+    if (!named.range) return { keyspace, key, mode, withRow: mode !== 'write' }
+    const [start, end] = [boundOf(context, named.range.start), boundOf(context, named.range.end)]
+    const range = { keyspace, token: tokenOf(keyspace, key, partition), start, end }
+    return { keyspace, key, mode, withRow: false, range }
   })
 }

@@ -122,7 +122,11 @@ export class KeyAcquisition {
     }
     const isLast = index === shards.length - 1
     const keys = isLast ? shard.keys : shard.keys.map((key) => ({ ...key, withRow: false }))
-    this.send(shard, { keys, isOrdered, isLast, at: floor }, () => this.acquire(index + 1))
+    this.send(shard, { keys, isOrdered, isLast, at: floor }, (readAt) => {
+      // A range has no row that tells when it last changed.
+      if (keys.some(({ range }) => range)) this.floor = Math.max(this.floor, readAt)
+      this.acquire(index + 1)
+    })
   }
 
   private makeConsistent(): void {
@@ -161,7 +165,7 @@ export class KeyAcquisition {
   private send(
     shard: ShardKeys,
     terms: Pick<ReserveRead, 'keys' | 'isOrdered' | 'isLast' | 'at'>,
-    onGranted: () => void,
+    onGranted: (readAt: Timestamp) => void,
   ): void {
     const { context } = this
     const { id, age, deadlineMs } = this.request
@@ -175,7 +179,8 @@ export class KeyAcquisition {
       onSplit: () => this.finish({ kind: 'waiting' }),
     }
     const done = (reply: ResultOf<'reserve'>): void => {
-      if (this.accept(shard, terms.keys.filter(isRead), reply)) onGranted()
+      if (reply instanceof RingKvError) this.finish({ kind: 'failed', error: reply })
+      else if (this.accept(shard, terms.keys.filter(isRead), reply)) onGranted(reply.readAt)
     }
     context.router.read(shard.tokens[0]!, read, deadlineMs, done, { span })
   }
@@ -184,10 +189,9 @@ export class KeyAcquisition {
   private accept(
     shard: ShardKeys,
     keys: readonly ReservedKey[],
-    reply: ResultOf<'reserve'>,
+    reply: Exclude<ResultOf<'reserve'>, RingKvError>,
   ): boolean {
-    if (reply instanceof RingKvError) this.finish({ kind: 'failed', error: reply })
-    else if (!reply.isHeld) this.finish({ kind: 'waiting' })
+    if (!reply.isHeld) this.finish({ kind: 'waiting' })
     else if (keys.length > 0) this.addRows(shard, { keys, rows: reply.rows, readAt: reply.readAt })
     return this.done !== undefined
   }

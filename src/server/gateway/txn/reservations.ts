@@ -3,6 +3,7 @@
  * only to release them when the session ends. A reservation that it forgets ends with its lease.
  */
 import { RingKvError } from '../../../base/errors.ts'
+import { featureProblem } from '../../../base/features.ts'
 import { operationKey, timestamp, type OperationId, type Token } from '../../../base/ids.ts'
 import { RESERVATION_LEASE_MS, RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -49,7 +50,7 @@ export class GatewayReservations {
     const named = decodeReservedKeys(context.cluster, body.keys)
     const floor = timestamp(body.floor ?? 0)
     context.checkReadTime(floor)
-    const keys = this.permitted(from, body.keys!, named)
+    const keys = this.supported(body.keys!, this.permitted(from, body.keys!, named))
     const shards = keysByShard(
       context,
       keys.filter((key) => key !== undefined),
@@ -127,10 +128,27 @@ export class GatewayReservations {
     const { permissions } = access.authorizerFor(identity)
     return keys.map((key, i) => {
       const keyspace = named[i]!.keyspace || DEFAULT_KEYSPACE_NAME
+      const { range } = named[i]!
+      if (range) {
+        const [start, end] = [bytesOf(range.start), bytesOf(range.end)]
+        return permissions.coversRange('write', keyspace, start, end) ? key : undefined
+      }
       const bytes = bytesOf(named[i]!.key)
       if (!permissions.coversKey('write', keyspace, bytes)) return undefined
       return permissions.coversKey('read', keyspace, bytes) ? key : { ...key, withRow: false }
     })
+  }
+
+  /** Leaves out the optional ranges while a leader may not know them. */
+  private supported(
+    named: readonly wire.ReserveKey.$Properties[],
+    keys: readonly (ReservedKey | undefined)[],
+  ): readonly (ReservedKey | undefined)[] {
+    const problem = featureProblem(this.context.cluster.view, 'rangeReservations')
+    if (problem === undefined) return keys
+    if (named.some(({ range, optional }) => range && optional !== true))
+      throw new RingKvError('UNIMPLEMENTED', problem)
+    return keys.map((key) => (key?.range ? undefined : key))
   }
 
   private remember(from: Requester, id: OperationId, added: readonly Token[]): void {

@@ -57,6 +57,17 @@ export function writtenKeys(command: Command): readonly KeyRef[] {
   return visitor.found
 }
 
+/** What the command may write, with each key as a range of its own. */
+export function writtenRanges(command: Command, rules: RulesLookup): readonly LockRange[] {
+  if (command.kind === 'delete-range') return [command]
+  return writtenKeys(command).flatMap(({ keyspace, key }) => {
+    const partition = rules.get(keyspace)?.partition
+    if (partition === undefined) return []
+    const token = tokenOf(keyspace, key, partition)
+    return { keyspace, token, start: key, end: `${key}\0` as Key }
+  })
+}
+
 export function nameOf({ keyspace, key }: KeyRef): string {
   return `${keyspace}/${key}`
 }

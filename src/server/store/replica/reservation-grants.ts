@@ -1,7 +1,8 @@
 /**
  * Responds to the reservation requests that have acquired all their keys. A grant first waits for
- * the writes of those keys that were proposed before it, because they would invalidate the holder's
- * reads. It then reads the rows as an ordinary MVCC read, at a timestamp that needs no other wait.
+ * the writes of those keys and ranges that were proposed before it, because they would invalidate
+ * the holder's reads. It then reads the rows as an ordinary MVCC read, at a timestamp that needs no
+ * other wait.
  *
  * The second phase of a commit is not waited for. The transaction is committed already, so its
  * intents are the newest rows, and the holder's prepare can share the commit's log entry.
@@ -10,10 +11,10 @@ import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../../b
 import { runInScope, type RequestScope } from '../../../base/request-scope.ts'
 import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../../shard/messages/request.ts'
-import type { LockHolder } from '../../../txn/locks.ts'
+import { overlaps, type LockHolder, type LockRange } from '../../../txn/locks.ts'
 import type { CallRejection, ReadCall, ReadOutcome } from '../../common/calls/calls.ts'
 import { rowBytes } from '../../common/calls/row-bytes.ts'
-import { nameOf, writtenNames } from './command-keys.ts'
+import { nameOf, writtenNames, writtenRanges } from './command-keys.ts'
 import type { LeaderReads } from './leader-reads.ts'
 import type { Proposals } from './proposals.ts'
 import type { ReplicaContext } from './replica-context.ts'
@@ -72,12 +73,24 @@ export class ReservationGrants {
 
   /** Blind writers share their keys with other writes, so they wait for none. */
   private isBeingWritten(read: ReserveRead): boolean {
-    const keys = read.keys.filter(({ mode }) => mode !== 'write')
+    const reading = read.keys.filter(({ mode }) => mode !== 'write')
+    if (reading.some(({ range }) => range && this.isRangeBeingWritten(range))) return true
+    const keys = reading.filter(({ range }) => range === undefined)
     if (keys.some((key) => this.isLocked(key, read.at))) return true
     const names = new Set(keys.map(nameOf))
     const { keyspaces } = this.replica.environment.conditions.settings
     return this.proposals.hasPending(({ command }) =>
       writtenNames(command, names, keyspaces).some((name) => names.has(name)),
+    )
+  }
+
+  /** A grant has no rows of a range, so it also waits until a commit is applied. */
+  private isRangeBeingWritten(range: LockRange): boolean {
+    const { machine, environment } = this.replica
+    if (machine.locks.rangeBlocker(range, Infinity) !== undefined) return true
+    const { keyspaces } = environment.conditions.settings
+    return this.proposals.hasPending(({ command }) =>
+      writtenRanges(command, keyspaces).some((written) => overlaps(written, range)),
     )
   }
 

@@ -1,6 +1,6 @@
 /**
  * Connects a leader's reservation table (txn/reservations.ts) to its calls: the requests that
- * reserve, renew and release keys, and the commands that would write a reserved key.
+ * reserve, renew and release keys and ranges, and the commands that would write a reserved one.
  *
  * A reservation belongs to an operation id, so the commit with that id passes it and ends it.
  */
@@ -22,11 +22,12 @@ import {
   type CommandCall,
   type ReadCall,
 } from '../../common/calls/calls.ts'
-import { keyOfName, nameOf, writtenNames } from './command-keys.ts'
+import { nameOf, writtenNames, writtenRanges } from './command-keys.ts'
 import type { LeaderReads } from './leader-reads.ts'
 import type { Proposals } from './proposals.ts'
 import type { ReplicaContext } from './replica-context.ts'
 import { ReservationGrants, reservedReply, type Grant } from './reservation-grants.ts'
+import { isRangeName, keyOfClaim, ReservedRanges } from './reserved-ranges.ts'
 
 const LIMITS = { leaseMs: RESERVATION_LEASE_MS, waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 /** Estimated memory of one claim besides its name, in bytes. */
@@ -50,6 +51,7 @@ export class ShardReservations {
   private readonly replica: ReplicaContext
   private readonly proposals: Proposals
   private readonly table: ReservationTable<Request>
+  private readonly ranges = new ReservedRanges()
   private readonly grants: ReservationGrants
   private readonly retry: (call: CommandCall) => void
   private readonly onWait: (call: CommandCall | ReadCall, reserved: KeyRef) => void
@@ -104,12 +106,9 @@ export class ShardReservations {
     const owner = operationKey(command.id)
     const claims = this.claimsOf(command)
     const age = command.kind === 'prepare' ? command.age : (call.age ?? Infinity)
-    const blocked = claims.filter((claim) => {
-      const blockerAge = this.table.blockerAge(owner, claim)
-      return blockerAge !== undefined && blockerAge <= age + STARVATION_MICROS
-    })
+    const blocked = claims.filter((claim) => this.isBlocked(owner, age, claim))
     if (blocked.length === 0) return false
-    if (!this.table.isHolder(owner) && isWorthWaiting(command, blocked)) {
+    if (!this.table.isHolder(owner) && this.isWorthWaiting(command, blocked)) {
       return this.enqueue(call, owner, claims)
     }
     // An earlier copy may be in the log, so only the log can reject the command.
@@ -142,6 +141,7 @@ export class ShardReservations {
     const { conditions, meters } = this.replica.environment
     meters.expiredReservations += this.table.expire(conditions.settings.reservationMaxMs)
     this.deliver()
+    this.ranges.prune((owner) => this.table.isActive(owner))
     this.grants.retry()
   }
 
@@ -162,12 +162,51 @@ export class ShardReservations {
       return
     }
     const { age, isOrdered, isLast } = read
-    const claims = sorted(read.keys.map((key) => ({ name: nameOf(key), mode: key.mode })))
+    const claims = this.claimsOfRequest(owner, read)
+    if (claims === undefined) {
+      call.onReadOutcome(QUEUES_FULL)
+      return
+    }
     const untilMs = environment.monotonic.monotonicMs() + read.waitMs
     const terms = { owner, age, claims, isOrdered, isLast, untilMs, bytes: bytesOf(claims) }
     if (!this.submit(call, { ...terms, call, read, scope: currentScope() })) {
       call.onReadOutcome(QUEUES_FULL)
     }
+  }
+
+  /** Ranges can share a name, which is then claimed once. Undefined = there are too many. */
+  private claimsOfRequest(owner: string, { keys }: ReserveRead): Claim[] | undefined {
+    const claims = new Map<string, Claim>()
+    for (const key of keys) {
+      const name = key.range ? this.ranges.add(owner, key, key.range) : nameOf(key)
+      if (name === undefined) return undefined
+      const isMixed = (claims.get(name) ?? key).mode !== key.mode
+      claims.set(name, { name, mode: isMixed ? 'update' : key.mode })
+    }
+    return sorted([...claims.values()])
+  }
+
+  /**
+   * A holder has not queued for the ranges that its keys are in. It yields only to an older one, or
+   * two holders could turn each other away, and not to one that may be waiting for its keys.
+   */
+  private isBlocked(owner: string, age: number, claim: Claim): boolean {
+    const { table } = this
+    const blockerAge = table.blockerAge(owner, claim)
+    if (blockerAge === undefined || blockerAge > age + STARVATION_MICROS) return false
+    if (!isRangeName(claim.name) || !table.isHolder(owner)) return true
+    return table.hasOlderRunningHolder(owner, claim.name)
+  }
+
+  /**
+   * A commit that has read a reserved key or range would probably fail its validation after the
+   * wait. A prepare must not wait, because it holds locks on other shards.
+   */
+  private isWorthWaiting(command: RecordedCommand, blocked: readonly Claim[]): boolean {
+    if (command.kind === 'prepare') return false
+    if (command.kind !== 'transact') return true
+    const read = new Set([...command.reads.map(nameOf), ...this.ranges.namesIn(command.ranges)])
+    return !blocked.some(({ name }) => read.has(name))
   }
 
   /** A write waits for its keys in order, like a transaction that starts now. */
@@ -192,15 +231,20 @@ export class ShardReservations {
   private submit(call: CommandCall | ReadCall, request: Request): boolean {
     const state = this.table.request(request)
     if (state === 'full') return false
-    if (state.waitsFor !== undefined) this.onWait(call, keyOfName(state.waitsFor))
+    if (state.waitsFor !== undefined) this.onWait(call, keyOfClaim(state.waitsFor))
     this.deliver()
     return true
   }
 
   private claimsOf(command: RecordedCommand): Claim[] {
     const { keyspaces } = this.replica.environment.conditions.settings
-    const names = writtenNames(command, this.table.names(), keyspaces)
+    const names = writtenNames(command, this.reservedKeys(), keyspaces)
+    if (!this.ranges.isEmpty) names.push(...this.ranges.namesIn(writtenRanges(command, keyspaces)))
     return names.map((name) => ({ name, mode: 'write' }))
+  }
+
+  private *reservedKeys(): Iterable<string> {
+    for (const name of this.table.names()) if (!isRangeName(name)) yield name
   }
 
   /** A delivery can release keys and so finish more requests. They join the same loop. */
@@ -226,17 +270,6 @@ export class ShardReservations {
     else if (verdict === 'timed-out') request.call.onReadOutcome(reservedReply(false))
     else request.call.onReadOutcome(verdict === 'died' ? DIED : ENDED)
   }
-}
-
-/**
- * A commit that has read a reserved key would probably fail its validation after the wait. A
- * prepare must not wait, because it holds locks on other shards.
- */
-function isWorthWaiting(command: RecordedCommand, blocked: readonly Claim[]): boolean {
-  if (command.kind === 'prepare') return false
-  if (command.kind !== 'transact') return true
-  const read = new Set(command.reads.map(nameOf))
-  return !blocked.some(({ name }) => read.has(name))
 }
 
 function sorted(claims: readonly Claim[]): Claim[] {

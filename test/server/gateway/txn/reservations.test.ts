@@ -270,6 +270,69 @@ describe('contending transactions', () => {
   })
 })
 
+describe('transactions that scan a contended range', () => {
+  const CALLERS = 30
+  const prefix = '{team}:'
+  const scans: Record<string, (caller: number) => Parameters<Transaction['scan']>[0]> = {
+    'the same range': () => ({ partitionOf: prefix, prefix }),
+    'overlapping ranges': (caller) => ({ partitionOf: prefix, start: `${prefix}!${caller}` }),
+  }
+  for (const [what, scanOf] of Object.entries(scans)) {
+    for (const isAcrossShards of [false, true]) {
+      it(`take turns for ${what}${isAcrossShards ? ', across shards' : ''}`, async () => {
+        const rig = await Rig.started()
+        const seen = new Set<number>()
+        const latencies = await rig.callers(CALLERS, 1, async (caller) => {
+          const join = async (tx: Transaction) => {
+            rig.attempts++
+            const { length } = await tx.scan(scanOf(caller))
+            tx.put(`${prefix}${caller}`, 'member')
+            if (isAcrossShards) for (const key of rig.keys) tx.increment(key)
+            return length
+          }
+          seen.add(await rig.kv.transact(join))
+        })
+        assert.equal(seen.size, CALLERS)
+        assert(Math.max(...latencies) < RESERVATION_LEASE_MS, `latencies of ${latencies.join()} ms`)
+        assert(rig.attempts > CALLERS && rig.attempts <= 2 * CALLERS, `${rig.attempts} attempts`)
+        await rig.assertReleased()
+      })
+    }
+  }
+
+  it('commit at the second attempt although they are slow and keys keep appearing', async () => {
+    const rig = await Rig.started()
+    const report = rig.kv.transact(async (tx) => {
+      rig.attempts++
+      const { length } = await tx.scan({ prefix })
+      await rig.sleep(200)
+      tx.put('total', length)
+    })
+    let keys = 0
+    await rig.callers(1, 60, () => rig.kv.put(`${prefix}${keys++}`, 1n).then(() => rig.sleep(20)))
+    await rig.run(report)
+    assert.equal(rig.attempts, 2)
+    await rig.assertReleased()
+  })
+
+  it('reserve only keys before cluster version 13', async () => {
+    const rig = await Rig.started({ release: releaseAt(12) })
+    await rig.callers(5, 1, (caller) =>
+      rig.kv.transact(async (tx) =>
+        tx.put(`${prefix}${caller}`, (await tx.scan({ prefix })).length),
+      ),
+    )
+    const client = rig.cluster.client(1)
+    const reserve = (optional: boolean) => {
+      const keys = [{ key: Buffer.from(prefix), range: {}, optional }]
+      return rig.run(client.ask({ reserve: { id: client.header().id!, keys } }))
+    }
+    await assert.rejects(reserve(false), { code: 'UNIMPLEMENTED' })
+    assert.equal((await reserve(true)).reserve!.keys![0]!.reserved, false)
+    await rig.assertReleased()
+  })
+})
+
 describe('a first attempt that reads a reserved key', () => {
   let rig: Rig
   let key: string

@@ -73,6 +73,96 @@ function votedAt(call: TestCall) {
   return prepareTimestampOf(outcome.reply)
 }
 
+describe('reservations of ranges on a leader', () => {
+  const partition = keyOfText('{p}')
+  const token = tokenOf(KEYSPACE, partition, { kind: 'key' })
+  const rangeOf = (start: string, end: string) => {
+    return {
+      keyspace: KEYSPACE,
+      token,
+      start: keyOfText(`{p}${start}`),
+      end: keyOfText(`{p}${end}`),
+    }
+  }
+  const reserveRange = (
+    led: TestLeader,
+    sequence: number,
+    [start, end]: string,
+    mode: ReservedKey['mode'] = 'update',
+  ) =>
+    reserve(led, sequence, { key: partition, mode, withRow: false, range: rangeOf(start!, end!) })
+  const insert = (sequence: number, key: string) => transact(sequence, [], put(key, 'x'))
+
+  it('queue if they overlap, unless both only read', () => {
+    const led = new TestLeader()
+    const calls = [
+      reserveRange(led, 10, 'ad'),
+      reserveRange(led, 11, 'ce'),
+      reserveRange(led, 12, 'mo', 'read'),
+      reserveRange(led, 13, 'np', 'read'),
+      reserveRange(led, 14, 'op'),
+      reserveRange(led, 15, 'pz'),
+    ]
+    const waits = () => calls.map((call) => outcomeOf(call) === 'open')
+    assert.deepEqual(waits(), [false, true, false, false, true, false])
+    led.submit(insert(10, '{p}c'))
+    led.turn()
+    assert.equal(outcomeOf(calls[1]!), 'open', "granted before the holder's write is applied")
+    const { writeTimestamp } = led.raft.entries[0]!.batch
+    led.commit()
+    assert(replyOf(calls[1]!).readAt >= writeTimestamp)
+  })
+
+  it('make writes into the range wait, and no others', async () => {
+    const led = new TestLeader()
+    reserveRange(led, 10, 'bd', 'read')
+    const calls = ['{p}b', '{p}a', '{p}d', '{q}c'].map((key, at) =>
+      led.submit(insert(20 + at, key)),
+    )
+    settle(led)
+    assert.deepEqual(calls.map(outcomeOf), ['open', 'transacted', 'transacted', 'transacted'])
+    await pass(led, RESERVATION_LEASE_MS)
+    assert.equal(outcomeOf(calls[0]!), 'transacted')
+  })
+
+  it('turn away a commit that has scanned the range and writes into it', () => {
+    const led = new TestLeader()
+    const { readAt } = replyOf(reserveRange(led, 10, 'bd'))
+    const ranges = [{ ...rangeOf('a', 'z'), readAt, rows: [] }]
+    assert.equal(outcomeOf(led.submit({ ...insert(11, '{p}c'), ranges } as Command)), 'RETRY')
+  })
+
+  it('turn away only the younger holder of a key, and none that they wait for', () => {
+    const led = new TestLeader()
+    reserve(led, 10, { key: keyOfText('older') })
+    reserveRange(led, 11, 'bd')
+    reserve(led, 12, { key: keyOfText('younger') })
+    reserve(led, 13)
+    const turnedAway = led.submit(insert(12, '{p}c'))
+    const older = led.submit(insert(10, '{p}c'))
+    reserve(led, 11)
+    const awaited = led.submit(insert(13, '{p}c'))
+    settle(led)
+    assert.deepEqual([turnedAway, older, awaited].map(outcomeOf), [
+      'RETRY',
+      'transacted',
+      'transacted',
+    ])
+  })
+
+  it('are granted only after a prepared write into the range is committed', () => {
+    const led = new TestLeader()
+    const prepared = led.submit(prepare(operationId(10), [put('{p}c', 'x')]))
+    settle(led)
+    const granted = reserveRange(led, 11, 'bd')
+    assert.equal(outcomeOf(granted), 'open')
+    const at = timestamp(votedAt(prepared) + 50)
+    led.submit(commit(operationId(10), at))
+    settle(led)
+    assert(replyOf(granted).readAt >= at)
+  })
+})
+
 describe('reservations on a leader', () => {
   it("pass to the next transaction, with the new row, once the holder's commit is applied", () => {
     const led = new TestLeader()
