@@ -46,6 +46,8 @@ const INTRODUCED_BY = {
   keepsRenewedBases: FEATURES.actualDeletions,
   /** A creation does not conflict with deletes that removed nothing. */
   ignoresEmptyDeletes: FEATURES.actualDeletions,
+  /** Such a row may also be live, and its expiry does not matter. */
+  validatesFilteredRanges: FEATURES.filteredRanges,
 }
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }

@@ -7,7 +7,7 @@
  * - A read of an absent key is valid only while the GC point has not passed the read timestamp.
  *   Otherwise the key could have been created, deleted and collected in between (the ABA problem).
  * - A range read is valid if the range contains exactly the same live rows and nothing in it has
- *   been written since, which rules out phantoms.
+ *   been written since, which rules out phantoms. A row that is listed with timestamp 0 may expire.
  */
 import { NEVER, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { partitionOf, type PartitionRule } from '../../base/token.ts'
@@ -65,7 +65,11 @@ export function validateRange(
   fetched: RowFetch | undefined,
   at: Timestamp,
   rule: PartitionRule | undefined,
-  { validatesByPartition, validatesEmptyRanges }: EvaluationRules = NEWEST_RULES,
+  {
+    validatesByPartition,
+    validatesEmptyRanges,
+    validatesFilteredRanges,
+  }: EvaluationRules = NEWEST_RULES,
 ): Validity {
   const { keyspace } = check
   const gcPoint = state.gcPoint(keyspace)
@@ -75,12 +79,14 @@ export function validateRange(
       .filter((row) => !validatesEmptyRanges || row.timestamp !== 0)
       .map((row) => [row.key, row.timestamp]),
   )
+  const mayExpire = new Set(check.rows.flatMap((row) => (row.timestamp === 0 ? row.key : [])))
   let leastExpiry = NEVER
   const isScanned = partitionFilter(check, validatesByPartition ? rule : undefined)
   for (const [key, head] of headsInRange(state, check, fetched)) {
     if (!isScanned(key)) continue
     // This includes a key that has been deleted again, because the range changed in between.
     if (head.timestamp > check.readAt) return changed(keyspace, key)
+    if (validatesFilteredRanges && mayExpire.has(key)) continue
     const version = versionAt(head, at, gcPoint)
     if (version?.value === undefined) continue
     if (unseen.get(key) !== version.timestamp) return changed(keyspace, key)

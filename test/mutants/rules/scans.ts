@@ -75,6 +75,14 @@ export const SCANS: MutantGroup = {
       caughtBy: VALIDATION_TESTS,
     },
     {
+      name: 'filtered-range-ignores-matches',
+      rule: 'a transaction runs again if a document expires that its query has returned',
+      where: 'src/client/api/transactions/read-set.ts',
+      find: 'read.matches?.add(key)',
+      put: 'read.matches?.has(key)',
+      caughtBy: { tests: ['test/client/api/collections/partitions.test.ts'] },
+    },
+    {
       name: 'empty-range-validates-nothing',
       rule: 'a range without rows is validated against every key with its token',
       where: 'src/shard/reads/validation.ts',

@@ -187,7 +187,8 @@ export class TransactionSelections implements SelectionClient {
     wanted: number,
   ): Promise<Matches> {
     const { prefix, tx } = this
-    const { rows, range } = await this.scan(request, { prefix: keyBytes(prefix), keysOnly: true })
+    const keys = { prefix: keyBytes(prefix), keysOnly: true, isFiltered: true }
+    const { rows, range, addMatches } = await this.scan(request, keys)
     const unwritten = new Set(
       rows.flatMap((row) => (row.timestamp ? keyOfBytes(row.keyBytes) : [])),
     )
@@ -197,6 +198,7 @@ export class TransactionSelections implements SelectionClient {
         const index = response.query!.index!
         if (keyOfBytes(index.prefix!) !== prefix) throw redefinedError(request.collection!)
         query = storedQuery(prefix, decodeIndexInfo(index), request.filter!)
+        addMatches((response.query!.rows ?? []).map((row) => keyOfBytes(row.key!)))
         return decode(response)
       })
     const ofPartition = { ...request, partitionOf: range.partitionOf! }

@@ -1,9 +1,18 @@
 /** What a transaction attempt remembers of its reads, for the commit to validate. */
 import { RingKvError } from '../../../base/errors.ts'
-import { keyBytes, keyOfBytes } from '../../../base/ids.ts'
+import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { FetchedRow } from './reservation.ts'
 import { pointId, type KeyName } from './wanted-keys.ts'
+
+/** Names rows of a range that the result of a filter contains, so that they must not expire. */
+export type AddMatches = (keys: readonly Key[]) => void
+
+interface RangeRead {
+  readonly range: wire.ReadRange.$Properties
+  /** The only rows whose expiry matters; undefined = all. */
+  matches: Set<Key> | undefined
+}
 
 export interface ReadSet {
   readonly keys: readonly wire.ReadKey.$Properties[]
@@ -14,7 +23,7 @@ export interface ReadSet {
   point(id: string, fetch: () => Promise<FetchedRow>): Promise<FetchedRow>
   has(name: KeyName): boolean
   addKey(name: KeyName, timestamp: number, readAt: number, keyspaceId: number): void
-  addRange(range: wire.ReadRange.$Properties): void
+  addRange(range: wire.ReadRange.$Properties, isFiltered: boolean): AddMatches
   /** What the program is told when the snapshot can no longer be read. */
   lostSnapshot(cause: RingKvError): RingKvError
 }
@@ -27,18 +36,27 @@ export const NO_READ_SET: ReadSet = {
   point: (_id, fetch) => fetch(),
   has: () => false,
   addKey: () => undefined,
-  addRange: () => undefined,
+  addRange: () => () => undefined,
   lostSnapshot: (cause) => cause,
 }
 
 export class ValidatedReadSet implements ReadSet {
   readonly keys: wire.ReadKey.$Properties[] = []
-  readonly ranges: wire.ReadRange.$Properties[] = []
   readonly rangeRowsMax = 1000
   private readonly points = new Map<string, Promise<FetchedRow>>()
   /** The `pointId` of each of `keys`. */
   private readonly keyIds = new Set<string>()
-  private readonly rangeIds = new Set<string>()
+  private readonly rangeReads = new Map<string, RangeRead>()
+
+  get ranges(): wire.ReadRange.$Properties[] {
+    return [...this.rangeReads.values()].map(({ range, matches }) => {
+      if (matches === undefined) return range
+      const rows = range.rows!.map((row) =>
+        matches.has(keyOfBytes(row.key!)) ? row : { ...row, timestamp: 0 },
+      )
+      return { ...range, rows }
+    })
+  }
 
   point(id: string, fetch: () => Promise<FetchedRow>): Promise<FetchedRow> {
     let read = this.points.get(id)
@@ -56,11 +74,13 @@ export class ValidatedReadSet implements ReadSet {
   }
 
   /** Every page of a query covers the same range, which the commit needs only once. */
-  addRange(range: wire.ReadRange.$Properties): void {
+  addRange(range: wire.ReadRange.$Properties, isFiltered: boolean): AddMatches {
     const { keyspace, partitionOf, start, end } = range
     const id = JSON.stringify([keyspace, ...[partitionOf!, start!, end!].map(keyOfBytes)])
-    if (!this.rangeIds.has(id)) this.ranges.push(range)
-    this.rangeIds.add(id)
+    const read = this.rangeReads.get(id) ?? { range, matches: new Set<Key>() }
+    this.rangeReads.set(id, read)
+    if (!isFiltered) read.matches = undefined
+    return (keys) => keys.forEach((key) => read.matches?.add(key))
   }
 
   /** The next attempt reads at a later timestamp. */

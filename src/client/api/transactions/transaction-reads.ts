@@ -4,6 +4,7 @@
  * but only after the earlier reads have been validated at the new timestamp.
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
+import { FEATURES } from '../../../base/features.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { WireRequest, WireResponse } from '../../dispatch/session.ts'
@@ -11,7 +12,7 @@ import { shownKeyspace } from '../../wire/keys.ts'
 import type { ReadRoute, SendRead } from '../reads/query.ts'
 import { decodeListPart, type ListPart } from '../writes/lists.ts'
 import type { AttemptMode } from './attempt-mode.ts'
-import { readKeyOf, type ReadSet } from './read-set.ts'
+import { readKeyOf, type AddMatches, type ReadSet } from './read-set.ts'
 import {
   canReserve,
   fetchedRow,
@@ -96,11 +97,17 @@ export class TransactionReads {
     )
   }
 
-  /** Runs a scan of the partition of `name`, and adds the range that it covered to the read set. */
+  /**
+   * Runs a scan of the partition of `name`, and adds the range that it covered to the read set.
+   * @param isFiltered rows may expire, except those that are passed to `addMatches`
+   */
   scan<Result extends { readonly range: wire.ReadRange.$Properties }>(
     name: KeyName,
+    isFiltered: boolean,
     run: (readPage: ReadPage) => Promise<Result>,
-  ): Promise<Result> {
+  ): Promise<Result & { readonly addMatches: AddMatches }> {
+    const { clusterVersion } = this.context.core.dispatcher.routes
+    const mayExpire = isFiltered && clusterVersion >= FEATURES.filteredRanges.since
     const { keyspace } = name
     const decode = ({ scan }: WireResponse): wire.ScanResponse.$Properties => {
       this.sameKeyspace(keyspace, scan?.keyspaceId)
@@ -110,8 +117,8 @@ export class TransactionReads {
       const result = await run((request) =>
         this.snapshot.range((time) => ({ scan: { ...request, keyspace, ...time } }), name, decode),
       )
-      this.readSet.addRange({ ...result.range, keyspace })
-      return result
+      const addMatches = this.readSet.addRange({ ...result.range, keyspace }, mayExpire)
+      return { ...result, addMatches }
     })
   }
 

@@ -16,6 +16,7 @@ import { checkOrder, isReverse } from '../reads/scan-request.ts'
 import { isElsewhere, sharedPrefix } from '../reads/partition-bounds.ts'
 import { warnOfPartition } from '../reads/scan-warnings.ts'
 import type { ScanOptions } from '../reads/scan.ts'
+import type { AddMatches } from './read-set.ts'
 
 /** Maximum number of stored rows in a page. */
 const PAGE_ROWS_MAX = 1000
@@ -29,13 +30,17 @@ type Page = wire.ScanResponse.$Properties
 export type RangeOptions = Pick<
   ScanOptions,
   'keyspace' | 'prefix' | 'start' | 'end' | 'partitionOf' | 'limit' | 'reverse' | 'keysOnly'
->
+> & {
+  /** Only the rows that are passed to `addMatches` must not expire. */
+  readonly isFiltered?: boolean
+}
 
 export interface ScannedRange {
   /** Those that the transaction has written have the timestamp 0, and always their values. */
   readonly rows: KeyedEntry[]
   /** For the commit to validate. */
   readonly range: wire.ReadRange.$Properties
+  readonly addMatches: AddMatches
 }
 
 /** The transaction's view of the scanned keyspace. */
@@ -89,7 +94,7 @@ export async function scanInTransaction(
   partitionKey: Key,
   options: RangeOptions,
   source: Source,
-): Promise<ScannedRange> {
+): Promise<Omit<ScannedRange, 'addMatches'>> {
   const range = { partitionKey, ...boundsOf(options), reverse: isReverse(options) }
   const limit = limitOf(options, Math.min(source.rowsMax, Number.MAX_SAFE_INTEGER))
   // Each own write may hide one stored row, but only deletions do.

@@ -455,7 +455,7 @@ export class Transaction {
   private async scanning(options: RangeOptions): Promise<ScannedRange> {
     const key = partitionKeyOf(options)
     const keyspace = this.core.keyspaceOf(options)
-    return this.reads.scan({ keyspace, key }, (readPage) =>
+    return this.reads.scan({ keyspace, key }, options.isFiltered === true, (readPage) =>
       scanInTransaction(key, options, {
         readPage,
         rowsMax: this.rangeRowsMax,

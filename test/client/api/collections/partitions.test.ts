@@ -11,7 +11,7 @@ import {
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { OrderedMerge } from '../../../../src/server/gateway/read/ordered-merge.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
-import { BEFORE } from '../../../cluster/rig/releases.ts'
+import { releaseAt } from '../../../cluster/rig/releases.ts'
 import { RigAdmin } from '../../../cluster/rig/rig-admin.ts'
 import { splitShard } from '../../../cluster/rig/split-shard.ts'
 
@@ -245,7 +245,7 @@ describe('the option partition', () => {
   })
 
   it('is refused below cluster version 12, as are queries in transactions', async () => {
-    await start({ release: BEFORE })
+    await start({ release: releaseAt(11) })
     const reads: Promise<unknown>[] = [
       orders.query('byN', { partition }),
       orders.count({ partition }),
@@ -356,6 +356,57 @@ describe('queries, counts and lists in a transaction', () => {
     }
     await run(data.kv.transact(body))
     assert.deepEqual(counts, [1, 0])
+  })
+
+  it('commit although documents outside the filter keep expiring', async () => {
+    const then = Array.from({ length: 200 }, (_, n) => {
+      return { op: 'put', key: `order:{ada}${n}`, value: { n }, ttlMs: 100 + 20 * n } as const
+    })
+    await run(data.kv.transactOnce({ then }))
+    let attempts = 0
+    for (const writes of [false, true]) {
+      const body = async (tx: Transaction) => {
+        attempts++
+        const taken = await orders.count('byN', { tx, partition, equals: [-1] })
+        const { rows } = await orders.query('byN', { tx, partition, reverse: true, limit: 1 })
+        await data.kv.core.pause(200, undefined)
+        if (writes) await orders.put('{ada}new', { n: -1 }, { tx })
+        return [taken, rows[0]?.value.n]
+      }
+      assert.deepEqual(await run(data.kv.transact(body)), [0, 199])
+    }
+    assert.equal(attempts, 2)
+  })
+
+  it('run again if a document expires that any read of the range has returned', async () => {
+    const reads = [
+      (tx: Transaction) => orders.count({ tx, partition }),
+      (tx: Transaction) => orders.count('byN', { tx, partition, gte: 1 }),
+      async (tx: Transaction) => (await orders.list({ tx, partition })).rows.length,
+    ]
+    for (const read of reads) {
+      await run(orders.put('{ada}1', { n: 1 }, { ttlMs: 500 }))
+      const body = async (tx: Transaction) => {
+        await orders.count('byN', { tx, partition, equals: [0] })
+        const found = await read(tx)
+        await orders.count('byN', { tx, partition, equals: [0] })
+        await data.kv.core.pause(600, undefined)
+        return found
+      }
+      assert.equal(await run(data.kv.transact(body)), 0)
+    }
+  })
+
+  it('run again if a document outside the filter is changed to match it', async () => {
+    await run(orders.put('{ada}1', { n: 1 }, { ttlMs: 60_000 }))
+    let attempts = 0
+    const body = async (tx: Transaction) => {
+      const found = await orders.count('byN', { tx, partition, equals: [2] })
+      if (attempts++ === 0) await orders.patch('{ada}1', { n: 2 })
+      tx.put('found', found)
+      return found
+    }
+    assert.equal(await run(data.kv.transact(body)), 1)
   })
 
   it('name the remedy without a partition or with too large a one', async () => {
