@@ -4,6 +4,7 @@
  */
 import { collectionDigest } from '../../net/wire/collection-digest.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { DEFAULT_KEYSPACE_NAME } from '../wire/keys.ts'
 import type { WireRoutes } from './session.ts'
 
 /** The prefix of one handle. */
@@ -20,6 +21,8 @@ interface Known {
   prefix: number
   /** The version of the cluster map that had it. Nodes receive a map at different times. */
   mapVersion: number
+  /** The prefix itself, once a definition has had it. */
+  bytes?: Uint8Array | undefined
   listeners?: Set<() => void>
 }
 
@@ -39,6 +42,14 @@ export class CollectionPrefixes {
     const id = idOf(info.keyspace ?? '', name)
     // A node before release 0.12.0 reports no version, so its answer counts as the newest so far.
     this.learn(id, prefix, info.mapVersion || (this.known.get(id)?.mapVersion ?? 0))
+    const known = this.known.get(id)!
+    if (known.prefix === prefix) known.bytes = new Uint8Array(info.prefix ?? [])
+  }
+
+  /** Undefined unless the current definition has been applied. */
+  prefixOf(keyspace: string, collection: string): Uint8Array | undefined {
+    const { name } = collectionDigest(collection, new Uint8Array(0))
+    return this.known.get(idOf(keyspace || DEFAULT_KEYSPACE_NAME, name))?.bytes
   }
 
   /** For a definition that has been applied. */
@@ -68,7 +79,9 @@ export class CollectionPrefixes {
     if (mapVersion < known.mapVersion) return
     const isChanged = known.prefix !== prefix
     this.known.set(id, Object.assign(known, { prefix, mapVersion }))
-    if (isChanged) for (const listener of known.listeners ?? []) listener()
+    if (!isChanged) return
+    known.bytes = undefined
+    for (const listener of known.listeners ?? []) listener()
   }
 }
 

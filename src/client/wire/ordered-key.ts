@@ -2,6 +2,7 @@
 import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
+import { DIGITS_MAX, orderedInteger, orderedText } from '../../base/ordered-parts.ts'
 import { checkText } from './texts.ts'
 
 /**
@@ -12,10 +13,6 @@ export type KeyPart = string | number | bigint | Date | { readonly tag: string |
 
 /** Ends every part. It sorts below everything that a part can contain, so `a` precedes `ab`. */
 export const END = '#'
-/** The characters up to `$`, which include `END`, and those around the braces of a tag. */
-const ESCAPED = /[^%-z~-\u{10ffff}]/gu
-/** A letter gives the number of digits. */
-const DIGITS_MAX = 26
 const YEAR_MAX = 9999
 
 /**
@@ -56,33 +53,15 @@ function encodePart(part: unknown, what: string): string {
 function encodeScalar(part: unknown, what: string): string {
   if (typeof part === 'string') {
     checkText(part, what, 'KEY_INVALID', 'encode binary data as hex, which keeps its order')
-    return part.replace(ESCAPED, escape)
+    return orderedText(part)
   }
   if (typeof part === 'bigint' || Number.isSafeInteger(part)) {
-    return encodeInteger(BigInt(part as number | bigint), what)
+    const encoded = orderedInteger(BigInt(part as number | bigint))
+    if (encoded !== undefined) return encoded
+    throw new RingKvError('KEY_INVALID', `${what} has more than ${DIGITS_MAX} digits`)
   }
   throw new RingKvError(
     'KEY_INVALID',
     `${what} must be a string, a safe integer, a bigint, a Date or { tag }, not ${describeTyped(part)}`,
   )
-}
-
-/** An escape starts with a character of the group that it stands for, so it sorts in its place. */
-function escape(character: string): string {
-  const hex = character.charCodeAt(0).toString(16).padStart(2, '0')
-  return (character <= '$' ? '$' : '|') + hex
-}
-
-/**
- * `a` to `z` precede 1 to 26 digits. For a negative number, `Z` to `A` precede the nines'
- * complement of its digits.
- */
-function encodeInteger(value: bigint, what: string): string {
-  const digits = String(value < 0n ? -value : value)
-  const { length } = digits
-  if (length > DIGITS_MAX)
-    throw new RingKvError('KEY_INVALID', `${what} has more than ${DIGITS_MAX} digits`)
-  if (value >= 0n) return String.fromCharCode(0x60 + length) + digits
-  const complement = digits.replace(/\d/g, (digit) => String(9 - Number(digit)))
-  return String.fromCharCode(0x5b - length) + complement
 }

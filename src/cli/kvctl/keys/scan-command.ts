@@ -11,6 +11,7 @@ import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Column, Output } from '../output/output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
 import { partitionField } from '../../../client/api/options/partition-option.ts'
+import { checkEmptyPartition } from '../../../client/api/reads/empty-partition.ts'
 import { partitionFlag, partitionOption, type PartitionFlag } from './partition-flag.ts'
 import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
@@ -74,7 +75,8 @@ Examples:
       if (keys.prefix !== undefined) checkBounds(options, keys.prefix)
       const partition = partitionField(kv.core, partitionOption(flags))
       const rows = kv.scan({ ...options, ...keys, ...partition, ...readOptions(kv, flags) })
-      await printRows(session.output, rows, flags.keysOnly === true)
+      if (!(await printRows(session.output, rows, flags.keysOnly === true)))
+        await checkEmptyPartition(kv.core, { ...options, ...keys, ...partitionOption(flags) })
     })
 }
 
@@ -111,13 +113,16 @@ export function dumpRow(row: KeyedEntry, keysOnly: boolean): object {
   }
 }
 
-/** @param fields JSON Pointers, each of which gets a column */
+/**
+ * Returns whether there were any rows.
+ * @param fields JSON Pointers, each of which gets a column
+ */
 export async function printRows(
   output: Output,
   rows: AsyncIterable<KeyedEntry>,
   keysOnly: boolean,
   fields: readonly string[] = [],
-): Promise<void> {
+): Promise<boolean> {
   let batch: KeyedEntry[] = []
   let any = false
   for await (const row of rows) {
@@ -135,6 +140,7 @@ export async function printRows(
   if (!output.structured && output.format !== 'name' && (batch.length > 0 || !any)) {
     printTable(output, batch, keysOnly, fields)
   }
+  return any
 }
 
 export function printTable(

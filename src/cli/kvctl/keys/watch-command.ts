@@ -12,6 +12,7 @@ import { usageError } from '../../../base/exit.ts'
 import { keyOfArgument, nameOfKey } from '../../../syntax/key-names.ts'
 import type { Output } from '../output/output.ts'
 import { partitionField } from '../../../client/api/options/partition-option.ts'
+import { checkingPartition } from '../../../client/api/reads/empty-partition.ts'
 import { partitionFlag, partitionOption, type PartitionFlag } from './partition-flag.ts'
 import { keysOfCollection } from './stored-collections.ts'
 import { formatTimestamp, parseTime } from '../../../syntax/times.ts'
@@ -72,13 +73,20 @@ Examples:
       const kv = await session.kv()
       const options = watchOptions(key, flags, kv.dispatcher.clusterClock.now())
       const keys = await keysOfCollection(session, flags.collection, key ?? flags.prefix)
-      let printed = 0
-      for await (const event of kv.watch({
+      const events = kv.watch({
         ...options,
         ...keys,
         ...partitionField(kv.core, partitionOption(flags)),
         initial: flags.initial === true,
-      })) {
+      })
+      const selection = { ...options, ...keys, ...partitionOption(flags) }
+      let printed = 0
+      for await (const event of checkingPartition(
+        kv.core,
+        selection,
+        events,
+        (it) => 'key' in it,
+      )) {
         printEvent(session.output, event)
         if ('key' in event && ++printed >= limit) return
       }

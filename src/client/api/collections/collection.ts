@@ -16,6 +16,7 @@ import type { PatchOperation, PatchOptions } from '../options/document-options.t
 import { KnownKeys } from '../options/known-keys.ts'
 import type { CallOptions, OverwriteOptions, ReadOptions } from '../options/options.ts'
 import {
+  namedPartition,
   partitionField,
   refuseLateOptions,
   type PartitionOption,
@@ -26,6 +27,7 @@ import {
   stepOf,
   transactionOf,
 } from '../options/transaction-option.ts'
+import { checkEmptyPartition, checkingPartition } from '../reads/empty-partition.ts'
 import type { CountOptions, QueryOptions, QueryPage } from '../reads/query.ts'
 import type { WatchChange, WatchOptions, WatchProgress, WatchSynced } from '../reads/watch.ts'
 import type { Transaction, TransactionRead } from '../transactions/transaction.ts'
@@ -311,6 +313,7 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
         ...('partition' in own && this.partitionField(partition!)),
       }
       const page = await this.whileCurrent(client.scanPage<T>({ ...rest, ...range }))
+      if (page.rows.length === 0) await checkEmptyPartition(this.kv.core, { ...own, ...range })
       return { ...page, rows: page.rows.map((row) => this.withId(row)) }
     })
   }
@@ -366,7 +369,9 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
       if (step.done === true || !('key' in step.value)) return step
       return { done: false, value: this.withId(step.value) }
     }
-    return events as AsyncGenerator<CollectionEvent<T>, void, undefined>
+    const selection = { ...this.own(options), prefix: this.prefixBytes }
+    const items = checkingPartition(this.kv.core, selection, events, (event) => 'key' in event)
+    return items as AsyncGenerator<CollectionEvent<T>, void, undefined>
   }
 
   /**
@@ -383,7 +388,10 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   ): AsyncGenerator<WatchQueryResult<CollectionRow<T>>, void, undefined> {
     const { name, keyspace } = this
     const target = { name, keyspace, index, prefix: keyOfBytes(this.prefixBytes) }
-    return watchQuery(this.kv.core, target, options, (row) => this.withId(row as KeyedEntry<T>))
+    const { core } = this.kv
+    const results = watchQuery(core, target, options, (row) => this.withId(row as KeyedEntry<T>))
+    const selection = { ...(options as WatchQueryOptions), keyspace, prefix: this.prefixBytes }
+    return checkingPartition(core, selection, results, ({ rows }) => rows.length > 0)
   }
 
   /** Makes a call for one document, in the transaction of `options` if there is one. */
@@ -400,9 +408,14 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
     run: (client: SelectionClient, own: Options & { keyspace: string }) => Promise<Result>,
   ): Promise<Result> {
     const { kv, prefixBytes } = this
-    return this.join(options, (tx, own) =>
-      run(tx ? new TransactionSelections(tx, kv.core, prefixBytes) : kv, own),
-    )
+    return this.join(options, async (tx, own) => {
+      if (tx === undefined) return run(kv, own)
+      const result = await run(new TransactionSelections(tx, kv.core, prefixBytes), own)
+      const { keyspace, partition } = own as PartitionOption & { keyspace: string }
+      if (partition !== undefined)
+        tx.named(own, namedPartition(kv.core, keyspace, partition, keyOfBytes(prefixBytes)))
+      return result
+    })
   }
 
   private join<Options extends object, Result>(

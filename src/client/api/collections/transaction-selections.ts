@@ -35,6 +35,7 @@ import type { ClientCore } from '../client-core.ts'
 import { storedDocument, storedQuery } from '../live/stored-form.ts'
 import { OPTIONS } from '../options/option-keys.ts'
 import { partitionField } from '../options/partition-option.ts'
+import { checkEmptyPartition } from '../reads/empty-partition.ts'
 import {
   checkLimit,
   count,
@@ -44,6 +45,7 @@ import {
   routeOf,
   type CountOptions,
   type CountPrefixOptions,
+  type IndexName,
   type QueryOptions,
   type QueryPage,
   type QueryRequest,
@@ -90,6 +92,12 @@ export class TransactionSelections implements SelectionClient {
 
   query<V>(collection: string, index: string, options: QueryOptions): Promise<QueryPage<V>>
   async query(collection: string, index: string, options: QueryOptions): Promise<QueryPage> {
+    const page = await this.page(collection, index, options)
+    if (page.rows.length === 0) await checkEmptyPartition(this.core, { ...options, collection })
+    return page
+  }
+
+  private async page(collection: string, index: string, options: QueryOptions): Promise<QueryPage> {
     OPTIONS.query.require(withoutCallOptions(options))
     const [limit, { cursor }] = [pageLimit(options), options]
     const request = queryRequest(this.core, { collection, index }, options)
@@ -115,6 +123,16 @@ export class TransactionSelections implements SelectionClient {
     const name = typeof of === 'string' ? { collection: of, index: index! } : undefined
     ;(name ? OPTIONS.count : OPTIONS.countPrefix).require(withoutCallOptions(options))
     if (this.isSnapshot) return count(this.core, name, options, this.tx.readStored)
+    const counted = await this.validatedCount(name, options)
+    if (counted === 0)
+      await checkEmptyPartition(this.core, { ...options, prefix: keyBytes(this.prefix) })
+    return counted
+  }
+
+  private async validatedCount(
+    name: IndexName | undefined,
+    options: CountOptions,
+  ): Promise<number> {
     const limit = checkLimit(options.limit)
     if (name === undefined) {
       const keys = { keyspace: options.keyspace!, ...partitionField(this.core, options) }

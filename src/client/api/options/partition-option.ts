@@ -1,6 +1,7 @@
 /** The option `partition` of queries, counts, lists and watches. */
 import { invalid } from '../../../base/errors.ts'
-import { keyBytes } from '../../../base/ids.ts'
+import { keyBytes, type Key } from '../../../base/ids.ts'
+import type { NamedPartition } from '../../../base/misnamed-partition.ts'
 import { keyOfPartition } from '../../../base/partition-name.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { orderedKey } from '../../wire/ordered-key.ts'
@@ -16,6 +17,8 @@ export interface PartitionOption {
   readonly partition?: KeyInput | { readonly tag: string | number | bigint }
 }
 
+type Partition = Required<PartitionOption>['partition']
+
 /** The same choice as the option of a scan, or the field of a request. */
 export function partitionField(
   core: ClientCore,
@@ -27,9 +30,29 @@ export function partitionField(
     // An owner that is undefined by mistake must not select the documents of every owner.
     throw invalid('the partition is undefined: give a tag, or omit the option for all partitions')
   }
-  const name = toKey(isTag(partition) ? orderedKey(partition).slice(1, -2) : partition, 'partition')
   const rule = core.dispatcher.routes.ruleOf(core.keyspaceOf(options))
-  return { partitionOf: keyBytes(keyOfPartition(name, rule)) }
+  return { partitionOf: keyBytes(keyOfPartition(nameOf(partition), rule)) }
+}
+
+/** For a partition that `partitionField` accepts. */
+export function namedPartition(
+  core: ClientCore,
+  keyspace: string,
+  partition: Partition,
+  prefix: Key,
+): NamedPartition {
+  const selected = nameOf(partition)
+  const given = isTag(partition) ? toKey(String(partition.tag)) : selected
+  return {
+    selected,
+    given,
+    prefix,
+    rule: core.dispatcher.routes.ruleOf(keyspace) ?? { kind: 'key' },
+  }
+}
+
+function nameOf(partition: Partition): Key {
+  return toKey(isTag(partition) ? orderedKey(partition).slice(1, -2) : partition, 'partition')
 }
 
 /** In JavaScript, options in a further argument would select all partitions, or no transaction. */

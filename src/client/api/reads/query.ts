@@ -13,6 +13,7 @@ import type { CallOptions, KeyspaceOptions } from '../options/options.ts'
 import { partitionField, type PartitionOption } from '../options/partition-option.ts'
 import { relayWarning } from '../warn-once.ts'
 import { getMany } from '../writes/batch.ts'
+import { checkEmptyPartition } from './empty-partition.ts'
 import { interruptible, type Interruption } from './interruptible.ts'
 import { QueryIteration } from './query-iteration.ts'
 import { fillPage } from './scan-page.ts'
@@ -149,14 +150,16 @@ function asQuery(query: QueryRequest): WireRequest {
 }
 
 /** See `RingKvClient.query`. */
-export function query(
+export async function query(
   core: ClientCore,
   name: IndexName,
   options: QueryOptions,
 ): Promise<QueryPage> {
   const limit = pageLimit(options)
   const request = queryRequest(core, name, options)
-  return readPage(sendNow(core, options), request, options.cursor, limit)
+  const page = await readPage(sendNow(core, options), request, options.cursor, limit)
+  if (page.rows.length === 0) await checkEmptyPartition(core, { ...options, ...name })
+  return page
 }
 
 /** See `RingKvClient.queryAll`. */
@@ -180,6 +183,7 @@ export function queryAll(
     })
     try {
       interruption.follow(options.signal)
+      let isEmpty = true
       for (let left = limit; left > 0 && !iteration.isDone;) {
         const rows = await iteration.next(Math.min(pageRows, left))
         for (const row of rows.slice(0, left)) {
@@ -187,7 +191,9 @@ export function queryAll(
           yield row
         }
         left -= rows.length
+        isEmpty &&= rows.length === 0
       }
+      if (isEmpty) await checkEmptyPartition(core, { ...call, ...name })
     } catch (error) {
       if (!interruption.isClosedByConsumer(error)) throw withCallerStack(error)
     } finally {
@@ -198,7 +204,7 @@ export function queryAll(
 }
 
 /** See `RingKvClient.count`. */
-export function count(
+export async function count(
   core: ClientCore,
   name: IndexName | undefined,
   options: CountOptions & CountPrefixOptions,
@@ -212,7 +218,7 @@ export function count(
     limit: limit === Infinity ? 0 : limit,
     ...partitionField(core, options),
   }
-  return send(
+  const counted = await send(
     (time) => ({ [request.partitionOf ? 'countPartition' : 'count']: { ...request, ...time } }),
     routeOf(request),
     (response) => {
@@ -220,6 +226,8 @@ export function count(
       return response.count?.count ?? 0
     },
   )
+  if (counted === 0) await checkEmptyPartition(core, { ...options, ...name })
+  return counted
 }
 
 export async function readPage(

@@ -213,6 +213,7 @@ async function runBody<Result>(
   try {
     const result = await body(transaction)
     const error = await calls.drain()
+    if (error === undefined) transaction.checkPartitions()
     withCallerStack(error?.thrown)
     return { result, error }
   } catch (thrown) {

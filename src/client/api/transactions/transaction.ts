@@ -8,6 +8,7 @@
 import { invalid } from '../../../base/errors.ts'
 import { FEATURES } from '../../../base/features.ts'
 import { keyOfBytes, keyspaceId, keyText } from '../../../base/ids.ts'
+import type { NamedPartition } from '../../../base/misnamed-partition.ts'
 import { partitionOf } from '../../../base/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { absentContext } from '../../../versions/context.ts'
@@ -42,6 +43,7 @@ import {
   type PutOptions,
 } from '../options/options.ts'
 import { KeyEdits, type EditTry } from './key-edits.ts'
+import { NamedPartitions } from './named-partitions.ts'
 import { bufferedWrite, operationsOf, Overlay, type BufferedWrite } from './overlay.ts'
 import type { FetchedRow } from './reservation.ts'
 import type { TransactionCalls } from './transaction-calls.ts'
@@ -136,6 +138,7 @@ export class Transaction {
   private readonly overlays = new Map<string, Overlay>()
   private readonly writtenKeys = new WrittenKeys()
   private readonly writes: BufferedWrite[] = []
+  private readonly partitions = new NamedPartitions()
   private readonly edits = new Map<string, KeyEdits>()
   /** The `pointId` of each context that `readWithContext` has returned for a missing key. */
   private readonly missingKeys = new WeakMap<Uint8Array, string>()
@@ -358,6 +361,16 @@ export class Transaction {
   /** @internal Like `scan`, but may leave out the stored values. */
   scanRange(options: RangeOptions): Promise<ScannedRange> {
     return this.call(() => this.scanning(options))
+  }
+
+  /** @internal Records the `partition` of a query, count or list. */
+  named(options: KeyspaceOption, partition: NamedPartition): void {
+    this.partitions.add(this.core.keyspaceOf(options), partition)
+  }
+
+  /** @internal Throws if the writes show that such a partition was misnamed. */
+  checkPartitions(): void {
+    this.partitions.check(this.reads.readSet, this.writtenKeys)
   }
 
   /** @internal Reads stored rows from the snapshot. The commit does not validate them. */

@@ -1,7 +1,9 @@
 /** Lets a route take the name of a collection in place of a prefix, and that of a partition. */
-import { invalid } from '../../../base/errors.ts'
-import { keyBytes, type Key } from '../../../base/ids.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
+import { findMisnaming, PARTITION_CHECK_MS } from '../../../base/misnamed-partition.ts'
 import { keyOfPartition } from '../../../base/partition-name.ts'
+import { collectionNamed } from '../../../placement/state/collections.ts'
 import type { ApiRequest } from './route.ts'
 import { bytesOfParameter } from './target.ts'
 
@@ -16,6 +18,30 @@ export function partitionKeyOf(request: ApiRequest<Partition>): Uint8Array | nul
   if (query.partitionOf !== undefined) throw invalid('send partition or partitionOf, not both')
   const rule = exchange.options.cluster.view.keyspaceNamed(keyspace)?.partition
   return keyBytes(keyOfPartition(query.partition as Key, rule))
+}
+
+/** The warning if the keys spell the request's `partition` differently. It never fails. */
+export async function partitionWarning(
+  request: ApiRequest<Partition & Selection>,
+): Promise<string | undefined> {
+  const { exchange, keyspace, query } = request
+  const stored = exchange.options.cluster.view.keyspaceNamed(keyspace)
+  if (query.partition === undefined || stored === undefined) return undefined
+  const collection = collectionNamed(stored, query.collection ?? '')
+  const prefix = collection?.prefix ?? keyOfBytes(bytesOfParameter(query.prefix) ?? Buffer.of())
+  const name = query.partition as Key
+  const untilLeftMs = Math.max(exchange.leftMs - PARTITION_CHECK_MS, exchange.leftMs / 2)
+  const hasKeys = async (key: Key): Promise<boolean> => {
+    const timeoutMs = Math.floor(exchange.leftMs - untilLeftMs)
+    if (timeoutMs <= 0) throw new RingKvError('DEADLINE', 'no time is left for the check')
+    const keys = { keyspace, prefix: keyBytes(prefix), partitionOf: keyBytes(key), limit: 1 }
+    return exchange.ask('countPartition', keys, ({ count }) => Boolean(count!.count), timeoutMs)
+  }
+  const named = { selected: name, given: name, prefix, rule: stored.partition }
+  return findMisnaming(named, hasKeys).catch((error: unknown) => {
+    if (error instanceof RingKvError) return undefined
+    throw error
+  })
 }
 
 /** @throws RingKvError INVALID_ARGUMENT, NOT_FOUND, PERMISSION_DENIED */

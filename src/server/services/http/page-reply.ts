@@ -2,11 +2,12 @@
 import type { FilterReader } from '../../../base/filter-reader.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
-import type { Exchange } from './exchange.ts'
+import { partitionWarning } from './collection-prefix.ts'
 import { jsonText, RawJson } from './json-writer.ts'
 import { opaqueText } from './notation.ts'
 import { jsonReply, warningsOf, type Reply } from './replies.ts'
 import { rowOf } from './results.ts'
+import type { ApiRequest } from './route.ts'
 
 const PAGE_ROWS_DEFAULT = 100
 /**
@@ -17,16 +18,18 @@ const PAGE_BYTES = 4 << 20
 interface PageParameters {
   readonly limit?: number | undefined
   readonly cursor?: string | undefined
+  readonly partition?: string | undefined
 }
 
 /** The gateway may return fewer rows than it is asked for, so a page can take several requests. */
 export async function pageReply(
-  exchange: Exchange,
+  call: ApiRequest<PageParameters>,
   kind: 'scan' | 'query' | 'queryPartition',
   request: wire.ScanRequest.$Properties | wire.QueryRequest.$Properties,
-  { limit = PAGE_ROWS_DEFAULT, cursor: start = '' }: PageParameters,
   filter?: FilterReader,
 ): Promise<Reply> {
+  const { exchange } = call
+  const { limit = PAGE_ROWS_DEFAULT, cursor: start = '' } = call.query
   const rows: RawJson[] = []
   const warnings = [filter?.warning]
   let cursor = bytesOfBase64(filter?.cursor ?? start, 'cursor')
@@ -58,6 +61,7 @@ export async function pageReply(
       exchange.reserve(bytes)
     )
       continue
+    if (rows.length === 0) warnings.push(await partitionWarning(call))
     const next = opaqueText(cursor)
     return jsonReply({
       rows,

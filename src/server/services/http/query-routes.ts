@@ -7,7 +7,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'
 import { JsonReader } from '../../../versions/json/reader.ts'
 import { canonicalValue } from '../../gateway/codec/query-codec.ts'
-import { partitionKeyOf, prefixOf } from './collection-prefix.ts'
+import { partitionKeyOf, partitionWarning, prefixOf } from './collection-prefix.ts'
 import type { Exchange } from './exchange.ts'
 import { pageReply } from './page-reply.ts'
 import { JSON_TYPE, jsonReply, warningsOf } from './replies.ts'
@@ -34,7 +34,7 @@ export const queryRoute: Route<z.infer<typeof indexQuery>> = {
     const reader = readerOf(exchange, keyspace, query)
     const selection = await exchange.sliced(selectionOf(query, reader))
     const request = { keyspace, ...selection, partitionOf, reverse, keysOnly }
-    return pageReply(exchange, partitionOf ? 'queryPartition' : 'query', request, query, reader)
+    return pageReply(call, partitionOf ? 'queryPartition' : 'query', request, reader)
   },
 }
 
@@ -58,13 +58,13 @@ export const countRoute: Route<CountQuery> = {
         : { prefix: bytesOfParameter(prefix) }
     const partitionOf = partitionKeyOf(call)
     const request = { keyspace, ...selection, ...keys, partitionOf, limit }
-    return exchange.ask(partitionOf ? 'countPartition' : 'count', request, ({ count }) =>
-      jsonReply({
-        count: count!.count ?? 0,
-        readAt: count!.readAt ?? 0,
-        ...warningsOf([reader.warning, count!.warning]),
-      }),
-    )
+    const kind = partitionOf ? 'countPartition' : 'count'
+    const { count, readAt, warning } = await exchange.ask(kind, request, (reply) => reply.count!)
+    return jsonReply({
+      count: count ?? 0,
+      readAt: readAt ?? 0,
+      ...warningsOf([reader.warning, warning, count ? undefined : await partitionWarning(call)]),
+    })
   },
 }
 

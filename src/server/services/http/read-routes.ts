@@ -157,7 +157,7 @@ function get({
 }
 
 async function scan(request: ApiRequest<ScanQuery>): Promise<Reply> {
-  const { exchange, keyspace, query } = request
+  const { keyspace, query } = request
   const { reverse = false, keysOnly = false } = query
   const range = {
     keyspace,
@@ -171,5 +171,5 @@ async function scan(request: ApiRequest<ScanQuery>): Promise<Reply> {
     after: bytesOfParameter(query.after),
     partitionOf: partitionKeyOf(request),
   }
-  return pageReply(exchange, 'scan', range, query)
+  return pageReply(request, 'scan', range)
 }

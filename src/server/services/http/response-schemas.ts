@@ -69,6 +69,7 @@ export const page = z.object({
     .nullable()
     .describe('Continues the scan in the same snapshot; null at its end.'),
   readAt: timestamp,
+  warnings,
 })
 
 export const queryPage = page.extend({
@@ -76,7 +77,6 @@ export const queryPage = page.extend({
     .string()
     .nullable()
     .describe('Continues the query at a new timestamp; null at its end.'),
-  warnings,
 })
 
 export const counted = z.object({ count, readAt: timestamp, warnings })

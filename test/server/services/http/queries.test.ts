@@ -75,6 +75,20 @@ describe('queries and counts over HTTP', () => {
     assert.equal(raw.received.match(/event: put/g)?.length, 1)
   })
 
+  it('warn of an empty partition that the keys spell differently', async () => {
+    await api.ok(`PUT /keys/issue:${encodeURIComponent('{A$20B}#1')}`, { owner: 'ada' })
+    for (const route of [`query?${MINE}`, `count?${MINE}`, 'count?prefix=is', 'scan?prefix=is']) {
+      const warningsFor = async (name: string) =>
+        (await api.ok(`GET /${route}&partition=${name}`)).json.warnings as string[] | undefined
+      assert.match(String(await warningsFor('A%20B')), /are in the partition "A\$20B"/, route)
+      for (const name of ['A$20B', 'B%20C']) assert.equal(await warningsFor(name), undefined)
+    }
+    const raw = await api.connect()
+    raw.socket.write(`GET ${BASE}/watch?collection=issues&partition=A%20B HTTP/1.0\r\n\r\n`)
+    await api.until(() => raw.received.includes('retry:'))
+    assert.match(raw.received, /^: warning: .*"A\$20B"/m)
+  })
+
   it('reject bad parameters', async () => {
     const cases = {
       [`query?${MINE}&equals=ada`]: /must be a JSON array/,

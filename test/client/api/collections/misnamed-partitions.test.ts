@@ -1,0 +1,162 @@
+/** A `partition` that selects nothing, because the keys spell it differently. */
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import {
+  orderedKey,
+  type Collection,
+  type PartitionOption,
+  type Transaction,
+} from '../../../../src/client/index.ts'
+import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { OrderedData } from '../../../cluster/rig/ordered-data.ts'
+import { RigAdmin } from '../../../cluster/rig/rig-admin.ts'
+
+type Partition = Required<PartitionOption>['partition']
+type Seats = Collection<{ n: number }>
+
+interface Spelling {
+  readonly keyspace?: string
+  readonly id: (n: number) => string
+  readonly wrong: Partition
+  /** Given the collection's prefix. */
+  readonly right: (prefix: string) => Partition
+}
+
+const tagged = (tag: string | number) => (n: number) => orderedKey({ tag }, n)
+const SPELLINGS: Record<string, Spelling> = {
+  'an escaped tag': { id: tagged('Café #1'), wrong: 'Café #1', right: () => ({ tag: 'Café #1' }) },
+  'an integer tag': { id: tagged(-17), wrong: '-17', right: () => 'Y82' },
+  'a literal tag': { id: (n) => `{A B}:${n}`, wrong: { tag: 'A B' }, right: () => 'A B' },
+  'a literal number': { id: (n) => `{7}:${n}`, wrong: { tag: 7 }, right: () => '7' },
+  'the rule first': {
+    keyspace: 'first',
+    id: (n) => `acme:${n}`,
+    wrong: 'acme',
+    right: (prefix) => `${prefix}acme`,
+  },
+  'the rule first, with a separator': {
+    keyspace: 'first',
+    id: (n) => `acme:${n}`,
+    wrong: 'acme:',
+    right: (prefix) => `${prefix}acme`,
+  },
+}
+
+describe('a misnamed partition', () => {
+  let data: OrderedData
+  let emitWarning: sinon.SinonStub
+  let collections = 0
+
+  const run = <Value>(promise: Promise<Value>) => data.run(promise)
+  const inTransaction = (read: (tx: Transaction) => Promise<unknown>, isSnapshot = false) =>
+    data.kv.transact(read, isSnapshot ? { consistency: 'snapshot' } : {})
+  const warnings = () => emitWarning.args.map(([, { code }]) => code as string)
+
+  /** A warning is emitted once for each prefix. */
+  function define(keyspace = 'default'): Promise<Seats> {
+    const name = `seat${collections++}`
+    const definition = { keyspace, prefix: `${name}:`, indexes: { byN: ['/n'] } } as const
+    return run(data.kv.defineCollection<{ n: number }>(name, definition))
+  }
+
+  async function watchFor(items: AsyncGenerator<unknown, void>): Promise<void> {
+    const consumed = (async () => {
+      while ((await items.next()).done !== true);
+    })()
+    await data.kv.core.pause(3000, undefined)
+    await Promise.all([items.return(), consumed])
+  }
+
+  const READS: Record<string, (seats: Seats, partition: Partition) => Promise<unknown>> = {
+    query: (seats, partition) => seats.query('byN', { partition }),
+    queryAll: ({ name, keyspace }, partition) =>
+      data.kv.queryAll(name, 'byN', { keyspace, partition }).next(),
+    count: (seats, partition) => seats.count({ partition }),
+    'count by index': (seats, partition) => seats.count('byN', { partition }),
+    list: (seats, partition) => seats.list({ partition }),
+    watch: (seats, partition) => watchFor(seats.watch({ partition })),
+    watchQuery: (seats, partition) => watchFor(seats.watchQuery('byN', { partition })),
+    'strict query': (seats, partition) =>
+      inTransaction((tx) => seats.query('byN', { tx, partition })),
+    'strict count': (seats, partition) => inTransaction((tx) => seats.count({ tx, partition })),
+    'snapshot count': (seats, partition) =>
+      inTransaction((tx) => seats.count({ tx, partition }), true),
+  }
+
+  before(async () => {
+    data = await OrderedData.started({ nodes: 1, settings: { initialShards: 2 } })
+    const partition = { kind: wire.PartitionRule.Kind.KIND_FIRST, parts: 2, separator: ':' }
+    await run(new RigAdmin(data.cluster).call('CreateKeyspace', { name: 'first', partition }))
+  })
+  beforeEach(() => {
+    emitWarning = sinon.stub(process, 'emitWarning')
+  })
+  afterEach(() => {
+    sinon.restore()
+    data.cluster.assertHealthy()
+  })
+
+  for (const [what, { keyspace, id, wrong, right }] of Object.entries(SPELLINGS)) {
+    it(`fails a transaction that checks a limit and writes keys with ${what}`, async () => {
+      const seats = await define(keyspace)
+      const take = (partition: Partition, n: number) =>
+        inTransaction(async (tx) => {
+          if ((await seats.count({ tx, partition })) < 2) await seats.put(id(n), { n }, { tx })
+        })
+      const refusal = { code: 'INVALID_ARGUMENT', message: /as the keys spell it/ }
+      await assert.rejects(run(take(wrong, 0)), refusal)
+      for (const n of [1, 2, 3]) await run(take(right(seats.prefix), n))
+      assert.deepEqual([await run(seats.count()), warnings()], [2, []])
+    })
+
+    it(`causes a warning in every read of keys with ${what}`, async () => {
+      for (const [name, read] of Object.entries(READS)) {
+        const seats = await define(keyspace)
+        emitWarning.resetHistory()
+        await run(read(seats, wrong))
+        await run(seats.put(id(1), { n: 1 }))
+        await run(read(seats, right(seats.prefix)))
+        assert.deepEqual(warnings(), [], name)
+        await run(read(seats, wrong))
+        assert.deepEqual(warnings(), ['RINGKV_PARTITION_MISMATCH'], name)
+      }
+    })
+  }
+
+  it('is noticed by a client without the definition, and by a watch that starts early', async () => {
+    const [queried, watched] = [await define('first'), await define()]
+    await run(queried.put('acme:1', { n: 1 }))
+    const other = await data.sdk.connect('bob')
+    await run(other.query(queried.name, 'byN', { keyspace: 'first', partition: 'acme' }))
+    const watching = watchFor(watched.watch({ partition: 'A B' }))
+    await data.cluster.time.pass(1000)
+    await run(Promise.all([watching, watched.put(tagged('A B')(1), { n: 1 })]))
+    assert.match(emitWarning.args.join(), /"seat\d+:acme".*"A\$20B"/)
+  })
+
+  it('is not suspected if both spellings are partitions in use', async () => {
+    const seats = await define()
+    await run(seats.put('{a7}1', { n: 1 }))
+    const move = async (tx: Transaction) => {
+      await seats.count({ tx, partition: '8' })
+      await seats.count({ tx, partition: 'a8' })
+      await seats.put('{a8}1', { n: 1 }, { tx })
+    }
+    await run(inTransaction(move))
+    await run(seats.put('{7}1', { n: 2 }))
+    assert.equal(await run(seats.count('byN', { partition: '7', equals: [1] })), 0)
+    assert.deepEqual([await run(seats.count({ partition: '7' })), warnings()], [1, []])
+  })
+
+  it('causes a warning if a transaction writes the name without braces', async () => {
+    const seats = await define()
+    const take = (id: string) => async (tx: Transaction) => {
+      await seats.count({ tx, partition: 'acme' })
+      await seats.put(id, { n: 1 }, { tx })
+    }
+    await run(inTransaction(take('acmes')))
+    assert.deepEqual(warnings(), [])
+    await run(inTransaction(take('acme:1')))
+    assert.deepEqual(warnings(), ['RINGKV_PARTITION_MISMATCH'])
+  })
+})
