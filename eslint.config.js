@@ -96,7 +96,7 @@ export default tseslint.config(
     files: ['src/client/api/{client,transactions/transaction,collections/collection}.ts'],
     rules: {
       '@typescript-eslint/no-unnecessary-type-parameters': 'off',
-      '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_(V|Erased)$' }],
+      '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_V$' }],
     },
   },
   {

@@ -250,9 +250,7 @@ class SdkWriter {
       const [signature] = this.typeOf(symbol).getCallSignatures()
       return this.checker.signatureToString(signature!).replaceAll(' | undefined', '')
     }
-    const generics = (node.typeParameters ?? [])
-      .filter(({ name }) => name.text !== '_Erased')
-      .map((each) => each.getText())
+    const generics = (node.typeParameters ?? []).map((each) => each.getText())
     const start = generics.length === 0 ? '(' : `<${generics.join(', ')}>(`
     const end = node.type === undefined ? ')' : `): ${node.type.getText()}`
     const parameters = node.parameters.map(parameterText)
@@ -361,5 +359,5 @@ function parameterText(parameter: ts.ParameterDeclaration): string {
   const name = ts.isIdentifier(parameter.name) ? parameter.name.text : 'options'
   const dots = parameter.dotDotDotToken === undefined ? '' : '...'
   const text = dots + name + parameter.getText().slice(parameter.name.end - parameter.getStart())
-  return text.replace(/^(\w+)(: [^]*) = \{\}$/, '$1?$2').replace(' | _Erased', '')
+  return text.replace(/^(\w+)(: [^]*) = \{\}$/, '$1?$2')
 }

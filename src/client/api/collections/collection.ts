@@ -203,23 +203,12 @@ export class Collection<T extends object = JsonObject, Indexes extends AnyIndexe
   }
 
   /** Writes a document. With a `context`, it merges under the collection's rules. */
-  // The compiler reads `_Erased` as `any` when it compares a fake with these overloads. A fake then
-  // need fit only the last. The overloads share their type parameter, as in client.ts.
-  put<_Erased extends never = never>(
-    id: string,
-    document: T,
-    options: OnlyAny<PutOptionsOf<T>> | _Erased,
-  ): Promise<WriteResult<T>>
-  put<_Erased extends never = never>(
-    id: string,
-    document: T,
-    options: InTransaction<PutOptionsOf<T>> | _Erased,
-  ): Promise<unknown>
-  put<_Erased extends never = never>(
-    id: string,
-    document: T,
-    options?: PutOptionsOf<T>,
-  ): Promise<WriteResult<T>>
+  // A generic overload could not be called on a union of handles. The second also takes the options
+  // of the first, so that a fake without `tx` fits it. `Parameters` and wrappers use the last.
+  put(id: string, document: T, options?: PutOptionsOf<T>): Promise<WriteResult<T>>
+  put(id: string, document: T, options?: OptionallyInTransaction<PutOptionsOf<T>>): Promise<unknown>
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the signature of release 0.10
+  put(id: string, document: T, options?: PutOptionsOf<T>): Promise<WriteResult<T>>
   put(id: string, document: T, options: object = {}): Promise<unknown> {
     return this.call(options, (client, own) => client.put(this.key(id), checked(document), own))
   }
