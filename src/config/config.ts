@@ -173,7 +173,7 @@ const shape = {
     [1, REPLICATION_FACTOR_MAX],
   ),
   initialShards: derivedCount(
-    'The initial number of shards. Defaults to the fewest that spread the data evenly: one on three nodes, two on six. Fixed at bootstrap.',
+    'The initial number of shards. Defaults to the fewest that spread the data evenly: one on three nodes, two on six. Fixed at bootstrap. The JSON of --print-config has the default for members of equal capacity and without labels.',
     [1, 65_536],
   ),
 

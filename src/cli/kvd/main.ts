@@ -6,6 +6,7 @@ import type { Config } from '../../config/config.ts'
 import { resolveConfig, type Source } from '../../config/load.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
+import { shardsOfEqualMembers } from '../../server/control/cluster-bootstrap.ts'
 import { StartCancelled } from '../../server/control/membership/join.ts'
 import { fitToHeap, startHeapTuning } from '../../server/process/heap-tuning.ts'
 import { FORMATS } from '../../server/process/formats.ts'
@@ -63,8 +64,14 @@ async function run(flags: Flags): Promise<void> {
     const sources = sourcesOf(flags)
     const config = resolveConfig(...sources)
     if (flags.printConfig === true) {
-      const printed = flags.output === 'json' ? printedConfigJson : printedConfig
-      print(printed(config, sources))
+      // Programs read a number from the JSON. The YAML file leaves the choice to the cluster.
+      const initialShards = config.initialShards ?? shardsOfEqualMembers(config)
+      const isJson = flags.output === 'json'
+      print(
+        isJson
+          ? printedConfigJson({ ...config, initialShards }, sources)
+          : printedConfig(config, sources),
+      )
     } else if (flags.check === true) print('the configuration is valid\n')
     else await serve(config)
   } catch (error) {

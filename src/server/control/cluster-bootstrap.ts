@@ -27,6 +27,16 @@ export interface ClusterBootstrapOptions extends BootstrapConfig {
   readonly log: NodeLog
 }
 
+/** The default of `initialShards`, unless the members' labels or capacities make them unequal. */
+export function shardsOfEqualMembers({
+  members,
+  replicas,
+}: Pick<BootstrapConfig, 'members' | 'replicas'>): number {
+  if (members.length <= replicas) return 1
+  const nodes = members.map(({ node }) => ({ id: nodeId(node), labels: {}, capacity: 1 }))
+  return fewestShards(ringShares(nodes, replicas, undefined))
+}
+
 export class ClusterBootstrap {
   private readonly options: ClusterBootstrapOptions
   private isProposing = false
