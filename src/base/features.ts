@@ -14,7 +14,7 @@ interface FeatureRow {
 }
 
 /** A feature that changes what a shard computes when it applies an entry. */
-interface AppliedFeatureRow extends FeatureRow {
+export interface AppliedFeatureRow extends FeatureRow {
   /** Apply knows only the entry's evaluation version (versions/evaluation-rules.ts). */
   readonly evaluation: number
 }

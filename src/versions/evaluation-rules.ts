@@ -3,7 +3,7 @@
  * and each is evaluated by the rules of its own version, so a released row never changes. Any
  * change to a result needs a new rule, even one caused by a dependency or to a stored message.
  */
-import { FEATURES } from '../base/features.ts'
+import { FEATURES, type AppliedFeatureRow } from '../base/features.ts'
 import { RELEASE } from '../base/release.ts'
 
 /** For each rule, the feature that introduced it. */
@@ -48,7 +48,7 @@ const INTRODUCED_BY = {
   ignoresEmptyDeletes: FEATURES.actualDeletions,
   /** Such a row may also be live, and its expiry does not matter. */
   validatesFilteredRanges: FEATURES.filteredRanges,
-}
+} satisfies Record<string, AppliedFeatureRow>
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }
 
