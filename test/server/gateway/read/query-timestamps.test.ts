@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Client } from '../../../../src/client/api/client.ts'
+import { QueryTimestamps } from '../../../../src/server/gateway/read/query-timestamps.ts'
 import { KeyspaceUsage } from '../../../../src/shard/state/usage.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
@@ -41,9 +42,9 @@ describe('repeated queries', () => {
   }
 
   /** Passes the time with a query just before its end, whose timestamp the next can use. */
-  async function passQuerying(ms: number, node = 1): Promise<void> {
+  async function passQuerying(ms: number): Promise<void> {
     await data.cluster.time.pass(ms - 300)
-    await query(node)
+    await query()
     await data.cluster.time.pass(300)
   }
 
@@ -165,15 +166,30 @@ describe('repeated queries', () => {
     }
   })
 
-  it('get no page from a leader without a lease that has been cut off', async () => {
-    await start({ settings: { initialShards: 1, reads: 'read-index' } })
-    const { cluster } = data
-    const { id } = cluster.leader(cluster.shards[0]!).node
-    await passQuerying(3_000, id)
-    cluster.network.isolate(id)
-    const response = await data.run(cluster.client(id).exchange({ query: BY_N, timeoutMs: 500 }))
-    assert(response.error, 'the leader cannot know that the collection is unchanged')
-  })
+  const cutOff = [
+    { what: 'without a lease', settings: { reads: 'read-index' }, isolatedMs: 0 },
+    { what: 'that hibernates', settings: { raftHibernateAfter: '100ms' }, isolatedMs: 0 },
+    { what: 'whose lease has expired', settings: { raftHibernateAfter: '0ms' }, isolatedMs: 450 },
+  ]
+  for (const { what, settings, isolatedMs } of cutOff) {
+    it(`get no page from a cut-off leader ${what}`, async () => {
+      await start({ settings: { initialShards: 1, ...settings } })
+      const { cluster } = data
+      const { node, replica } = cluster.leader(cluster.shards[0]!)
+      await cluster.time.pass(3_000)
+      await query(node.id)
+      await cluster.time.pass(700)
+      // The placement group is always awake.
+      assert.equal(node.node.driver.awakeCount === 1, what === 'that hibernates')
+      cluster.network.isolate(node.id)
+      await cluster.time.pass(isolatedMs)
+      assert(replica.raft.isLeader)
+      const earlier = sinon.spy(QueryTimestamps.prototype, 'earlier')
+      const asking = cluster.client(node.id).ask({ query: BY_N, timeoutMs: 500 })
+      await assert.rejects(data.run(asking), { code: 'DEADLINE' })
+      assert(earlier.firstCall.returnValue, 'the query asked for an earlier timestamp')
+    })
+  }
 
   it('read at or above the floor, and well within the retention', async () => {
     await start()
