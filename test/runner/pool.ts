@@ -4,16 +4,16 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import type { Job, Result } from './job.ts'
 import type { Report } from './report.ts'
+import { LARGE_YOUNG_HEAP, UNIT_TEST_OPTIONS } from './v8-options.ts'
 
 /** A worker that is still alive this long after its last file has leaked a handle. */
 const EXIT_LIMIT_MS = 60_000
-const EXEC_ARGV = [
-  ...['--import', new URL('typescript.mjs', import.meta.url).href],
-  // Simulated clusters allocate many short-lived objects.
-  '--max-semi-space-size=64',
-]
+const LOADER = ['--import', new URL('typescript.mjs', import.meta.url).href]
 /** Unlike `os.setPriority` on Linux, this applies to every thread of the process. */
-const LOW_PRIORITY = { execPath: 'nice', execArgv: ['-n', '19', process.execPath, ...EXEC_ARGV] }
+const atLowPriority = (execArgv: string[]) => ({
+  execPath: 'nice',
+  execArgv: ['-n', '19', process.execPath, ...execArgv],
+})
 /** A worker at low priority may be starved for minutes, so its limits are multiplied. */
 const LOW_PRIORITY_PATIENCE = 10
 
@@ -31,9 +31,10 @@ class Worker {
   /** What the current file has printed. */
   output = ''
 
-  constructor(hasLowPriority: boolean) {
+  constructor({ isolated }: Job, hasLowPriority: boolean) {
+    const execArgv = [...LOADER, ...(isolated ? [LARGE_YOUNG_HEAP] : UNIT_TEST_OPTIONS)]
     this.child = fork(join(import.meta.dirname, 'worker.ts'), {
-      ...(hasLowPriority ? LOW_PRIORITY : { execArgv: EXEC_ARGV }),
+      ...(hasLowPriority ? atLowPriority(execArgv) : { execArgv }),
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     })
     this.exited = once(this.child, 'exit').then(([code, signal]) => `${code ?? signal}`)
@@ -85,7 +86,7 @@ export async function runJobs(
     const patience = hasLowPriority ? LOW_PRIORITY_PATIENCE : 1
     let worker: Worker | undefined
     for (let job = take(); job !== undefined;) {
-      const current = (worker ??= new Worker(hasLowPriority))
+      const current = (worker ??= new Worker(job, hasLowPriority))
       report.started(job.file)
       const result = await current.run({ ...job, testTimeoutMs: patience * job.testTimeoutMs })
       const next = take()
