@@ -6,6 +6,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
+import { UNIT_TEST_OPTIONS } from '../runner/v8-options.ts'
 import { runNode, type Ended } from './child.ts'
 import type { Mutant, SimOptions } from './mutant.ts'
 import type { Workspace } from './workspace.ts'
@@ -31,8 +32,12 @@ const DEFAULT_SEEDS = 100
 const DEFAULT_SECONDS = 10
 /** It caches by content, so a new workspace compiles only the mutated file. */
 const LOADER = './test/runner/typescript.mjs'
-/** Simulated clusters allocate many short-lived objects. */
-const YOUNG_HEAP = 'max-semi-space-size=64'
+const NODE_OPTIONS = [`--import=${LOADER}`, ...UNIT_TEST_OPTIONS]
+/**
+ * Mocha must import the test files, or modules would be loaded twice. It also requires ES modules
+ * of its own, which tsx then compiles.
+ */
+const MOCHA_NODE_OPTIONS = [...NODE_OPTIONS, '--no-experimental-require-module', '--import=tsx/cjs']
 
 /** Matches errors that show that the mutated code is not a valid program. */
 const BROKEN =
@@ -140,7 +145,7 @@ export class Trials {
     return runNode(
       this.workspace.directory,
       [
-        ...['--import', LOADER, `--${YOUNG_HEAP}`, 'test/sim/main.ts', '--trace', '0', ...args],
+        ...[...NODE_OPTIONS, 'test/sim/main.ts', '--trace', '0', ...args],
         ...['--first', String(first), '--seeds', String(seeds)],
         ...['--seconds', String(seconds), '--real-minutes', String(SIM_MINUTES)],
       ],
@@ -159,7 +164,7 @@ export class Trials {
         [
           ...['node_modules/mocha/bin/mocha.js', '--no-config', '--bail', '--exit'],
           ...['--timeout', String(TEST_TIMEOUT_MS), '--require', 'test/properties.ts'],
-          ...['--node-option', `import=tsx,${YOUNG_HEAP},no-experimental-require-module`],
+          ...['--node-option', MOCHA_NODE_OPTIONS.map((option) => option.slice(2)).join()],
           ...['--reporter', 'json', '--reporter-option', `output=${report}`],
           ...files,
         ],
