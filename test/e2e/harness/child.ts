@@ -1,6 +1,7 @@
 /** A child process with captured output. No child outlives the test process. */
 import { spawn, type ChildProcess } from 'node:child_process'
-import { eventually } from './eventually.ts'
+import { fileURLToPath } from 'node:url'
+import { countProgramStart, eventually } from './eventually.ts'
 
 export interface Exit {
   readonly code: number | null
@@ -20,12 +21,18 @@ export interface ChildOptions {
   readonly wrapper?: readonly string[]
 }
 
+/** Benchmarks run without Mocha, and measure the programs with their defaults. */
+const IS_TEST = 'describe' in globalThis
 const ENVIRONMENT = {
   PATH: process.env['PATH'] ?? '',
   NO_COLOR: '1',
-  // A node zero-fills its log files, which takes 128 MiB of writes at the default size. Benchmarks,
-  // which run without Mocha, keep the default.
-  ...('describe' in globalThis ? { RINGKV_LOG_FILE_SIZE: '4MiB' } : {}),
+  // A node zero-fills its log files, which takes 128 MiB of writes at the default size.
+  ...(IS_TEST ? { RINGKV_LOG_FILE_SIZE: '4MiB' } : {}),
+}
+const CACHE_PRELOAD = fileURLToPath(new URL('kvctl-cache.cjs', import.meta.url))
+const KVCTL_ENVIRONMENT = {
+  ...ENVIRONMENT,
+  ...(IS_TEST ? { NODE_OPTIONS: `--require ${JSON.stringify(CACHE_PRELOAD)}` } : {}),
 }
 const OUTPUT_CHARS_MAX = 1 << 26
 const liveChildren = new Set<Child>()
@@ -47,9 +54,11 @@ export class Child {
       options.node ?? process.execPath,
       ...[program, ...args],
     ]
+    const defaults = program.endsWith('/kvctl.js') ? KVCTL_ENVIRONMENT : ENVIRONMENT
+    countProgramStart()
     const child = spawn(command!, rest, {
       stdio: ['pipe', 'pipe', 'pipe'],
-      env: { ...ENVIRONMENT, ...options.environment },
+      env: { ...defaults, ...options.environment },
       detached: options.ownGroup === true,
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     })
