@@ -1,6 +1,6 @@
 /** The limits of the laws in conflict-laws.test.ts, and the results of release 0.12. */
 import assert from 'node:assert/strict'
-import type { Client } from '../../../src/client/api/client.ts'
+import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { EDIT_TIMES } from '../../../src/client/api/options/document-options.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import { releaseAt } from '../rig/releases.ts'
@@ -18,6 +18,7 @@ let key: string
 let serial = 0
 const run = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 const wallMicros = (): number => cluster.time.nowMs * 1000
+const restarted = (session) => OfflineSession.import(session.export(), { wallMicros })
 const stored = async () => (await run(home.get(key)))?.value
 
 async function start(version: number): Promise<void> {
@@ -196,6 +197,98 @@ describe('at the newest cluster version', () => {
     assert.equal((await run(home.read(key))).timestamp, 0)
     session.put(key, 'harbor')
     assert.equal(await outcomeOf(session.commit(phone)), 'APPLIED')
+  })
+
+  it('an edit counts once, at whichever moment of a merging commit it is made', async () => {
+    for (let delayMs = 0, wasOver = false; !wasOver; delayMs += 0.1) {
+      let isOver = false
+      const session = await fetched(0n)
+      session.increment(key, 1n)
+      await run(home.increment(key, 10n))
+      const committing = session.commit(phone).then(() => (isOver = true))
+      await cluster.time.pass(delayMs)
+      wasOver = isOver
+      session.put(key, (session.get(key) as bigint) + 1n)
+      await run(committing.then(() => session.commit(phone)))
+      assert.equal(await stored(), 12n, `after ${delayMs} ms`)
+    }
+  })
+
+  it('a transaction that repeats an expiry keeps the renewed one', async () => {
+    await run(home.put(key, ['bread'], { ttlMs }))
+    const { context, expiry } = (await run(phone.get(key)))!
+    await run(home.put(key, ['bread'], LONG))
+    await cluster.time.pass(ttlMs)
+    const readBack = phone.transact((tx) => {
+      tx.put(key, ['bread', 'milk'], { context, expiry })
+      return tx.getList(key)
+    })
+    assert.deepEqual(
+      [await run(readBack), await stored()],
+      [
+        ['bread', 'milk'],
+        ['bread', 'milk'],
+      ],
+    )
+  })
+
+  it('an offline creation that ends again does not erase a renewed value', async () => {
+    for (const end of [(session) => session.delete(key), () => cluster.time.pass(ttlMs)]) {
+      const session = await fetched('holder', { ttlMs })
+      await run(home.put(key, 'holder', LONG))
+      await cluster.time.pass(ttlMs)
+      session.put(key, 'phone', { ttlMs })
+      await end(session)
+      assert.equal(await outcomeOf(restarted(session).commit(phone)), 'INCOMPATIBLE')
+    }
+  })
+
+  it('an offline edit is no creation if the history of a renewal was collected', async () => {
+    const session = await fetched(['a'], { ttlMs })
+    await run(home.put(key, ['a'], LONG))
+    await cluster.time.pass(60_000)
+    session.listAppend(key, ['b'])
+    assert.equal(await outcomeOf(session.commit(phone)), 'BASE_GONE')
+  })
+
+  it('an offline increment from before the expiry conflicts, even if another follows', async () => {
+    const session = await fetched(0n, { ttlMs })
+    session.increment(key, 100n)
+    await cluster.time.pass(ttlMs)
+    session.increment(key, 1n)
+    assert.equal(await outcomeOf(session.commit(phone)), 'BASE_GONE')
+  })
+
+  it('a clock that jumps ahead loses no edit and no stored value', async () => {
+    const outcomeAfterJump = async (before, after) => {
+      let aheadMicros = 0
+      await run(home.put(key, ['a'], LONG))
+      const session = phone.offlineSession({ wallMicros: () => wallMicros() + aheadMicros })
+      await run(session.fetch(phone, [key]))
+      before(session)
+      aheadMicros = 3.6e9
+      after(session)
+      assert.equal((await sdk.errorOf(session.commit(phone))).code, 'CLOCK_AHEAD')
+      return [await outcomeOf(session.commit(phone)), await stored()]
+    }
+    const put = (session) => session.put(key, ['b'], LONG)
+    const append = (session) => session.listAppend(key, ['c'])
+    assert.deepEqual(await outcomeAfterJump(put, append), ['APPLIED', ['b', 'c']])
+    assert.deepEqual(await outcomeAfterJump(() => undefined, append), ['APPLIED', ['a', 'c']])
+    assert.deepEqual(await outcomeAfterJump(() => undefined, put), ['EXISTS', ['a']])
+  })
+
+  it('redo after a crash keeps a value that was stored and then renewed', async () => {
+    const session = await fetched(0n)
+    session.put(key, 100n, { ttlMs })
+    const restored = restarted(session)
+    await run(session.commit(phone))
+    await run(home.put(key, 100n, LONG))
+    await cluster.time.pass(ttlMs)
+    restored.increment(key, 1n)
+    await sdk.conflictsOf(restored.commit(phone))
+    await run(restored.redo(phone, [key]).then(() => restored.commit(phone)))
+    assert.equal(await stored(), 101n)
   })
 
   it('a conflict of data is reported as one, although other fields keep changing', async () => {

@@ -18,6 +18,8 @@ const LAWS: Record<string, Law> = {
       return isVariant ? put : { op: 'delete' }
     },
     removeOffline({ isVariant, type, key }, session) {
+      // After an expiry, a put is a creation, whereas a delete also removes a renewed value.
+      if (session.get(key) === undefined) return
       if (isVariant) session.put(key, type.changed(undefined, 1), { ttlMs: 1 })
       else session.delete(key)
     },

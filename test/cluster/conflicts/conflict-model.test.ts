@@ -28,6 +28,8 @@ interface Device {
   readonly edits: readonly { first: number; at: number; put?: Doc | undefined; add?: number }[]
   /** The value that it has seen expired before an edit. */
   readonly hasExpired?: boolean
+  /** Its first edit after that was a delete. */
+  readonly deletesFirst?: boolean
 }
 
 let cluster: RigCluster
@@ -142,7 +144,13 @@ class History {
       edits = [...edits, { ...dates, add }]
     }
     const hasExpired = expires || device.hasExpired === true
-    this.devices.set(actor, { ...device, saved: session.export(), edits, hasExpired })
+    this.devices.set(actor, {
+      ...device,
+      saved: session.export(),
+      edits,
+      hasExpired,
+      ...(expires && { deletesFirst: isDelete(edits[0]!) }),
+    })
   }
 
   private async commitOrRedo(actor: number, device: Device): Promise<void> {
@@ -168,7 +176,7 @@ class History {
     const { saved, edits } = device
     const deletion = edits.find(isDelete)
     // A delete also applies to a value that was renewed, whereas a put creates the key.
-    const isRenewed = deletion !== undefined && this.model.hadValueAt(device.seen.expiresAt)
+    const isRenewed = device.deletesFirst && this.model.hadValueAt(device.seen.expiresAt)
     const seen =
       device.hasExpired && !isRenewed ? { ...device.seen, value: undefined } : device.seen
     const isPatch = edits.every((edit) => 'add' in edit)

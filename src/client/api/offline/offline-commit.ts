@@ -17,6 +17,7 @@ import {
   baseOf,
   deletedAtOf,
   dotOf,
+  expiryBefore,
   idOf,
   keepsExpiry,
   trailOf,
@@ -64,7 +65,7 @@ export async function sendEdits(
       const wanted = states.filter((state) => contended.has(idOf(state))).map(forUpdate)
       await reservation?.acquire(merged(wanted), 0)
       orders = await findOrders(core, ruled, remaining)
-      const then = states.map((state) => operationOf(state, defaults, orders.get(idOf(state))))
+      const then = states.map((state) => operationOf(state, defaults, orders.get(idOf(state)), age))
       return await transactOnce(core, { then }, remaining(), undefined, reservation)
     } catch (error) {
       const outdated = outdatedKeys(error, orders)
@@ -101,6 +102,7 @@ function operationOf(
   state: OfflineKeyState,
   defaults: CommitDefaults,
   order: FoundOrder | undefined,
+  now: number,
 ): AnyOperation & EditTimesOption {
   const { keyspace, key, value, expiry, sent } = state
   const { context } = baseOf(state)
@@ -115,7 +117,16 @@ function operationOf(
   }
   if (value === undefined) return { op: 'delete', ...compared }
   const keepExpiry = keepsExpiry(edit)
-  const put = { op: 'put', value: untypedValue(value), expiry, keepExpiry, ...compared } as const
+  // A clock that was ahead has taken the stored value for expired.
+  const ifAbsent = (expiryBefore(edit) ?? 0) > now
+  const put = {
+    op: 'put',
+    value: untypedValue(value),
+    expiry,
+    keepExpiry,
+    ifAbsent,
+    ...compared,
+  } as const
   const deletedAt = deletedAtOf(state) ?? null
   if (value.type !== 'json') return { ...put, [EDIT_TIMES]: { deletedAt } }
   const merge = order?.rules ?? rulesOf(state, defaults)

@@ -65,7 +65,12 @@ function makeSchema() {
   const operation = z.discriminatedUnion('op', [
     z.strictObject({ op: z.literal('put'), value, expiry: count, ...dates }),
     z.strictObject({ op: z.literal('delete'), ...dates }),
-    z.strictObject({ op: z.literal('expire'), expiry: count, ...dates }),
+    z.strictObject({
+      op: z.literal('expire'),
+      expiry: count,
+      isFinal: z.literal(true).optional(),
+      ...dates,
+    }),
     z.strictObject({
       op: z.literal('increment'),
       by: int.refine((by) => isWellFormedValue({ type: 'int', value: by })),

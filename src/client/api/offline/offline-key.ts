@@ -33,8 +33,11 @@ export interface OfflineVersion {
 
 type Ending =
   | { readonly op: 'delete' }
-  /** The stored value had expired when the next operation was made, unless it was renewed. */
-  | { readonly op: 'expire'; readonly expiry: number }
+  /**
+   * The value seemed to have expired when the next operation was made. A put makes that final: it
+   * creates the key, and must not remove what a renewed value holds.
+   */
+  | { readonly op: 'expire'; readonly expiry: number; readonly isFinal?: true | undefined }
 
 /** A change of the key's value, without the key. */
 export type OfflineOperation =
@@ -111,8 +114,11 @@ export function edited(
   { onConflict, merge }: Partial<Omit<OfflineEdit, 'operations'>>,
 ): OfflineKeyState {
   const { key, edit, value } = state
-  const kept = (edit?.operations ?? []).filter((earlier) => !replaces(operation, earlier))
-  const operations = [...kept, operation]
+  const earlier = edit?.operations ?? []
+  const operations = [
+    ...(isOverwrite(operation) ? endingsBefore(operation, earlier) : earlier),
+    operation,
+  ]
   const policy = onConflict ?? edit?.onConflict
   const next = valueAfter(keyText(key), value, operation)
   const expiry = expiryAfter(state, operation)
@@ -135,9 +141,25 @@ export function edited(
   }
 }
 
-function replaces({ op }: OfflineOperation, earlier: OfflineOperation): boolean {
-  if (earlier.op === 'expire') return false
-  return op === 'delete' || (op === 'put' && earlier.op !== 'delete')
+/** What must remain of the operations before a put or delete: how the value that was read ended. */
+function endingsBefore(
+  { op }: OfflineOperation,
+  earlier: readonly DatedOperation[],
+): DatedOperation[] {
+  const replaced = earlier.findIndex(isOverwrite)
+  const ofStored = earlier
+    .slice(0, replaced < 0 ? undefined : replaced)
+    .find(({ op }) => op === 'expire')
+  const last = earlier.findLast((each) => each !== ofStored && endsValue(each))
+  const kept: DatedOperation[] = []
+  if (ofStored?.op === 'expire')
+    kept.push(op === 'put' && !last ? { ...ofStored, isFinal: true } : ofStored)
+  if (op === 'put' && last) kept.push({ op: 'delete', date: last.date, firstDate: last.firstDate })
+  return kept
+}
+
+export function isOverwrite({ op }: OfflineOperation): boolean {
+  return op === 'put' || op === 'delete'
 }
 
 function endsValue(operation: OfflineOperation): operation is Ending {
@@ -145,8 +167,8 @@ function endsValue(operation: OfflineOperation): operation is Ending {
 }
 
 /** The expiry of the stored value, if the edit was made after it. */
-export function expiryBefore({ operations }: OfflineEdit): { readonly expiry: number } | undefined {
-  return operations.find((each): each is DatedOperation & { op: 'expire' } => each.op === 'expire')
+export function expiryBefore({ operations: [first] }: OfflineEdit): number | undefined {
+  return first?.op === 'expire' ? first.expiry : undefined
 }
 
 /** The version that the edit is based on. After its expiry, that is the absence of a value. */
@@ -260,7 +282,9 @@ export function keepsExpiry({ operations }: OfflineEdit): boolean {
 
 /** The pending operations that a version lacks if its newest dot of the actor is `known`. */
 export function missingAfter(known: number, { edit }: OfflineKeyState): readonly DatedOperation[] {
-  return (edit?.operations ?? []).filter((operation) => firstDateOf(operation) > known)
+  const missing = (edit?.operations ?? []).filter((operation) => firstDateOf(operation) > known)
+  // The version itself tells whether a stored value has expired.
+  return missing[0]?.op === 'expire' ? missing.slice(1) : missing
 }
 
 /**

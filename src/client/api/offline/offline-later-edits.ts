@@ -26,8 +26,8 @@ import {
 import { readStoredRules } from './offline-rules.ts'
 
 export interface CommittedEdit {
-  /** The value that the commit sent. */
-  readonly sent: Value | undefined
+  /** The value that the later edits start from. */
+  readonly start: Value | undefined
   readonly version: OfflineVersion
   readonly isMerged: boolean
   /** The rules of the key's collection. */
@@ -36,16 +36,16 @@ export interface CommittedEdit {
 
 export async function readCommitted(
   core: ClientCore,
-  sent: OfflineKeyState,
+  state: OfflineKeyState,
   { outcome, timestamp }: WriteResult,
   options: CallOptions,
 ): Promise<CommittedEdit> {
   const isMerged = outcome === 'MERGED'
   const [version, [stored = {}]] = await Promise.all([
-    readVersionAt(core, sent, timestamp, options),
-    readStoredRules(core, isMerged ? [sent] : [], options),
+    readVersionAt(core, state, timestamp, options),
+    readStoredRules(core, isMerged ? [state] : [], options),
   ])
-  return { sent: sent.value, version, isMerged, stored }
+  return { start: state.value, version, isMerged, stored }
 }
 
 /** Returns `state` itself if its edits conflict with the version. Their commit will say so. */
@@ -70,16 +70,16 @@ export function onCommitted(
 
 function operationsOn(
   { value, expiry, edit }: OfflineKeyState,
-  { sent, version, isMerged, stored }: CommittedEdit,
+  { start, version, isMerged, stored }: CommittedEdit,
   defaults: CommitDefaults,
 ): readonly DatedOperation[] | undefined {
   const { operations, merge = defaults.merge ?? {}, onConflict = defaults.onConflict } = edit!
   const theirs = version.value
-  if (sent && theirs ? valuesEqual(sent, theirs) : sent === theirs) return operations
+  if (start && theirs ? valuesEqual(start, theirs) : start === theirs) return operations
   if (!isMerged || onConflict === 'abort' || onConflict === 'lww') return undefined
   if (keepsExpiry(edit!)) return operations
   if (operations[0]!.op !== 'put') return undefined
-  const result = mergeValues(sent, theirs, value, {
+  const result = mergeValues(start, theirs, value, {
     text: onConflict === 'text',
     mineIsHigher: true,
     evaluation: NEWEST_RULES,

@@ -30,6 +30,7 @@ import { refuseTransaction } from '../options/transaction-option.ts'
 import { expiryAfter } from '../writes/operations.ts'
 import { encodePolicy, type CallOptions, type MergeRules } from '../options/options.ts'
 import type { OneShotResult } from '../transactions/transact-once.ts'
+import type { KeyName } from '../transactions/wanted-keys.ts'
 import {
   checkElements,
   checkTexts,
@@ -44,11 +45,10 @@ import {
 import { OfflineClock } from './offline-clock.ts'
 import { sendEdits } from './offline-commit.ts'
 import {
-  findRenewed,
+  findUnexpired,
   revocableExpiry,
   valueAt,
   withExpiry,
-  withoutExpiredPut,
   withoutExpiry,
 } from './offline-expiry.ts'
 import { readVersions } from './offline-fetch.ts'
@@ -225,8 +225,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * keeps both the edit and the version that it is based on.
    */
   async fetch(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
-    const keyspace = this.keyspaceOf(options)
-    const before = new Set(keys.map((key) => this.keys.get(idOf({ keyspace, key: toKey(key) }))))
+    const before = new Set(this.namesOf(keys, options).map((name) => this.keys.get(idOf(name))))
     for (const { id, fresh } of await this.read(kv, keys, options)) {
       const state = this.keys.get(id)
       // A commit may have ended during the read, with a newer version.
@@ -272,7 +271,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       const state = this.keys.get(id)
       if (state?.edit === undefined) this.keys.set(id, fresh)
       else {
-        const missing = missingAfter(known, state).filter(({ op }) => op !== 'expire')
+        const missing = missingAfter(known, state)
         const date = (minTimestamp: number): number => this.clock.nextTimestamp(minTimestamp)
         this.keys.set(id, rebased(state, fresh.read, missing, date))
       }
@@ -419,11 +418,9 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     kv: Client,
     options: OfflineCommitOptions,
   ): Promise<readonly OfflineResult[]> {
-    const now = kv.core.dispatcher.clusterClock.now()
-    for (const [id, state] of this.keys) this.keys.set(id, withoutExpiredPut(state, now))
     const expired = [...this.keys.values()].filter((each) => revocableExpiry(each) !== undefined)
     if (expired.length > 0) {
-      for (const id of await findRenewed(kv.core, expired, callOptions(options))) {
+      for (const id of await findUnexpired(kv.core, expired, callOptions(options))) {
         this.keys.set(id, withoutExpiry(this.keys.get(id)!))
       }
     }
@@ -436,13 +433,16 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     const batch = [...before].map(([id, state]) => ({ id, state: markSent(state) }))
     for (const { id, state } of batch) this.keys.set(id, state)
     const response = await this.send(kv, batch, before, options)
-    batch.forEach(({ id, state }, at) => {
+    const committed = batch.map(({ id, state }, at) => {
       const result = response.results?.[at]
       const isMerged = result?.kind === 'written' && result.outcome === 'MERGED'
       const committedValue = isMerged ? typedValue(result.value) : state.value
-      this.keys.set(id, afterCommit(this.keys.get(id)!, state, committedValue))
+      const after = afterCommit(this.keys.get(id)!, state, committedValue)
+      this.keys.set(id, after)
+      // Later edits start from this value.
+      return { id, state: after.edit === undefined ? after : state }
     })
-    await this.refresh(kv, batch, response, options)
+    await this.refresh(kv, committed, response, options)
     return batch.map(({ id, state }, at) => {
       const result = response.results?.[at]
       const { keyspace, key } = state
@@ -544,7 +544,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     }
     const state = known ?? freshKey(keyspace, key, NO_VERSION)
     const date = this.clock.nextTimestamp(greatestDot(state))
-    const current = withExpiry(state, this.clock.now(), date)
+    const current = withExpiry(state, this.clock.now(), { ...operation, date })
     const next = edited(
       current,
       { ...operation, date },
@@ -564,12 +564,18 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
     this.bindTo(kv)
     if (options.keyspace === undefined) this.checkKeyspace(kv)
     const keyspace = this.keyspaceOf(options)
-    const targets = keys.map((key) => ({ keyspace, key: toKey(key) }))
-    const versions = await readVersions(kv.core, targets, callOptions(options))
+    const versions = await readVersions(kv.core, this.namesOf(keys, options), callOptions(options))
     this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
     return versions.map(({ key, read }) => {
       return { id: idOf({ keyspace, key }), fresh: freshKey(keyspace, key, read) }
     })
+  }
+
+  private namesOf(keys: readonly KeyInput[], options: KeyspaceOption): KeyName[] {
+    const given: unknown = keys
+    if (!Array.isArray(given)) throw invalid('keys must be an array')
+    const keyspace = this.keyspaceOf(options)
+    return keys.map((key) => ({ keyspace, key: toKey(key) }))
   }
 
   private keyspaceOf({ keyspace }: KeyspaceOption): string {

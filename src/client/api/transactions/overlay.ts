@@ -59,14 +59,11 @@ export interface BufferedWrite {
   deletion?: Operation
 }
 
-/** A put with `ifAbsent` or `keepExpiry` has no equivalent delete, so only a read can end it. */
+/** Only a blind put has an equivalent delete. With a context, it may repeat a renewed expiry. */
 export function bufferedWrite(operation: Operation, clock: ClusterClock): BufferedWrite {
   const { put } = operation
-  if (!put || put.ifAbsent || put.keepExpiry || !hasPassed(fixedExpiry(put), clock))
-    return { operation }
-  const { keyspace, key, context = null, ownDots = null, onConflict = null } = put
-  const request = { keyspace: keyspace!, key: key!, context, ownDots, onConflict }
-  return { operation: { delete: request } }
+  if (!put || !isBlind(operation) || !hasPassed(fixedExpiry(put), clock)) return { operation }
+  return { operation: { delete: { keyspace: put.keyspace!, key: put.key! } } }
 }
 
 /** What the commit sends for a write. */
