@@ -66,3 +66,11 @@ export function defaultMemory(): number {
   const machine = constrained > 0 ? Math.min(constrained, totalmem()) : totalmem()
   return Math.max(MEMORY_MIN_BYTES, Math.min(DEFAULT_BYTES_MAX, Math.floor(machine / MACHINE_PART)))
 }
+
+/**
+ * The stored bytes that a transaction may rewrite: an eighth of `memory`. They are in memory
+ * several times while their batch is written.
+ */
+export function rewriteBytesOf(memory: number): number {
+  return Math.floor(memory / 8)
+}

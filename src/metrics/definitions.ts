@@ -238,6 +238,16 @@ const STORAGE = [
     'Reads of keys by replicas on this node. A miss needs the storage engine.',
     by('result', ({ meters }) => meters.cacheReads),
   ),
+  counter(
+    'ringkv_apply_loaded_bytes_total',
+    'Bytes that replicas on this node have read from the storage engine to apply log entries.',
+    ({ meters }) => meters.apply.loadedBytes,
+  ),
+  counter(
+    'ringkv_apply_work_bytes_total',
+    'Bytes of values that they have parsed, searched or compared, plus a fixed amount per operation.',
+    ({ meters }) => meters.apply.work,
+  ),
   gauge(
     'ringkv_cache_bytes',
     "Memory used by the cache of the keys' latest versions.",

@@ -3,6 +3,7 @@
  * clock, so they cost an increment, and work in the simulator too. definitions.ts names them for
  * Prometheus. Durations are in milliseconds.
  */
+import { ApplyMeters } from './apply-meters.ts'
 import { ELECTION_CAUSES } from '../base/election-cause.ts'
 import { WRITE_STAGES } from '../base/request-timing.ts'
 import { COUNT_SCALE, Histogram } from './histogram.ts'
@@ -62,6 +63,7 @@ export class Meters {
   readonly rejectedConflicts = counters(REJECTION_REASONS)
   /** Point reads that were served from memory, and those that needed the engine. */
   readonly cacheReads = counters(['hit', 'miss'])
+  readonly apply = new ApplyMeters()
   failedLogins = 0
 
   httpResponded(status: number): void {

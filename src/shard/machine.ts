@@ -6,14 +6,14 @@
  *
  * The server drives it as follows:
  *
- * - Call `apply` for each entry. If it returns `needs`, nothing has changed: read the listed rows,
- *   `fill` them and call `apply` again. `missingHeads` reports early which heads an entry will
- *   need, so that they can be prefetched for many shards at once.
+ * - Call `apply` for each entry, and again until it returns `applied`. While `isMidEntry`, do not
+ *   read or stage. `missingHeads` reports early which heads an entry will need, so that they can be
+ *   prefetched for many shards at once.
  * - `stage` adds all rows that changed since its last call to an engine write batch: each head
  *   once, however often it changed, and always the `meta` row with the applied index. When the
  *   engine has written the batch, call `cleanUpTo` with its sequence number. Until then the changed
  *   rows stay in memory, where reads find them.
- * - Serve reads with `getNewest`, `getAt`, `planScan` and `confirm`.
+ * - Serve reads with `getNewest`, `getAt` and `confirm`, and the others while `isScannable`.
  *
  * The file is long because this class is the server's only interface to a shard. Most methods
  * delegate to a subdirectory.
@@ -35,8 +35,6 @@ import type { WriteBatch } from '../storage/write-batch.ts'
 import type { LockBlock, LockTable } from '../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
 import type { Version } from '../versions/version.ts'
-import { definitionOf } from './commands/index.ts'
-import { STALE_EPOCH } from './evaluation/replies.ts'
 import {
   nothingSince,
   planChanges,
@@ -54,20 +52,21 @@ import { EntryContext, type ReleasedLocks } from './evaluation/entry-context.ts'
 import type { Garbage } from './state/garbage.ts'
 import type { HeadEntry } from './state/head-entry.ts'
 import type { HeadCacheBudget } from './state/head-cache-budget.ts'
-import { newestAtOrBelow } from './rows/history-rows.ts'
-import { decodeHeadKey, shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
+import { shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
 import { decodeMeta, encodeMeta, type MetaRow, type NewShard } from './state/meta-row.ts'
 import type { NameFences } from './state/name-fences.ts'
-import { missingHeads, missingRows } from './entries/needed-rows.ts'
+import { NO_LIMITS, type ApplyLimits } from './entries/apply-limits.ts'
+import { EntryRows } from './entries/entry-rows.ts'
+import { EntryRun } from './entries/entry-run.ts'
+import { missingHeads, missingRows, needsOmittedValue } from './entries/needed-rows.ts'
+import { confirmReads, type ConfirmResult } from './reads/confirm.ts'
 import { HeadsToSend, type StoredHeads } from './entries/stored-heads.ts'
 import type { UnforgottenCommit } from './state/outcomes.ts'
 import {
   committedIntent,
-  confirmReads,
   newestPoints,
   pointsAt,
-  type ConfirmResult,
   type GetRead,
   type PointsResult,
   type ReadLocked,
@@ -81,7 +80,7 @@ import type { IndexWriter } from './rows/index-writer.ts'
 import type { QueryPlan } from './reads/query-page.ts'
 import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
-import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
+import { decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
 import { stageRows } from './state/stage-rows.ts'
 import { ShardState } from './state/shard-state.ts'
@@ -102,21 +101,41 @@ export type ApplyResult =
        * segment's rows in that token range belong to the child.
        */
       readonly child?: ShardMachine | undefined
-      /** Bytes of JSON that the entry has parsed. */
-      readonly parsedBytes?: number
     }
-  /** Nothing has changed. `fill` this fetch, then apply the entry again. */
+  /** Fill this fetch, then call `apply` again. */
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
+  /** A step has ended. Call `apply` again in a later event-loop turn. */
+  | { readonly kind: 'paused' }
+  /** The entry cannot begin until the engine has written the earlier ones. */
+  | { readonly kind: 'blocked' }
+
+export interface ApplyOptions {
+  /** False if no caller waits for the replies, which then omit the rows that were read. */
+  readonly needsReplies?: boolean
+  readonly limits?: ApplyLimits
+  /** The earlier entries must be staged before this one may pause. */
+  readonly mustStage?: boolean
+}
 
 const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [], conflicts: [] }
+
+const PAUSED: ApplyResult = { kind: 'paused' }
+const BLOCKED: ApplyResult = { kind: 'blocked' }
 
 /** Tables whose rows a replica loads at startup. */
 const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const
 
 export class ShardMachine {
   private readonly state: ShardState
-  /** The rows that the next entry needs. */
+  /** The work of the last call of `apply` (entries/apply-limits.ts). */
+  lastWork = 0
+  /** The last fetch for the next entry, and the last one that was filled. */
   private fetch: RowFetch | undefined
+  private fetched: RowFetch | undefined
+  /** Bytes of the large values that have been fetched for entries since the last one. */
+  private fetchedBytes = 0
+  /** The entry that has paused. */
+  private run: EntryRun | undefined
 
   private constructor(state: ShardState) {
     this.state = state
@@ -277,8 +296,7 @@ export class ShardMachine {
 
   /** The mean size of a key and its value in a keyspace, in bytes. */
   meanRowBytes(keyspace: KeyspaceId): number {
-    const { keys = 0, bytes = 0 } = this.state.usage.get(keyspace) ?? {}
-    return Math.max(bytes, 0) / Math.max(keys, 1)
+    return this.state.meanRowBytes(keyspace)
   }
 
   /** The usage of each keyspace in this shard, in no particular order. No count is negative. */
@@ -393,8 +411,8 @@ export class ShardMachine {
    * yet.
    * @param received heads that need no read
    */
-  missingHeads(batch: Batch, received?: StoredHeads): RowFetch | undefined {
-    return missingHeads(this.state, batch, received)
+  missingHeads(batch: Batch, received?: StoredHeads, limits = NO_LIMITS): RowFetch | undefined {
+    return missingHeads(this.state, batch, (bytes) => this.keeps(bytes, limits), received)
   }
 
   /** On a leader: takes the heads for its followers. Call immediately before `apply`. */
@@ -407,104 +425,91 @@ export class ShardMachine {
     for (const head of all) this.state.heads.adopt(head)
   }
 
-  /**
-   * Supplies the rows of a fetch: `values` for its `keys` and `ranges` for its `ranges`. After
-   * filling the fetch of a read, retry the read in the same event-loop turn, because the cache pins
-   * rows only for the next entry.
-   * @throws MalformedBytes if a row is corrupt
-   */
-  fill(
-    fetch: RowFetch,
-    values: readonly (Buffer | undefined)[],
-    ranges: readonly (readonly Row[])[],
-  ): void {
-    const { heads, incarnation, gcPoints } = this.state
-    assert(
-      values.length === fetch.keys.length,
-      'a fetch was filled with the wrong number of values',
-    )
-    assert(
-      ranges.length === fetch.ranges.length,
-      'a fetch was filled with the wrong number of ranges',
-    )
-    fetch.heads.forEach((place, i) => {
-      const value = values[i]
-      const version = value && decodeHead(value, incarnation)
-      heads.fill(place, version, fetch.madeAt, fetch.pins)
-    })
-    const { versions, checks } = fetch
-    fetch.fill(
-      versions.map(({ keyspace, at }, i) => {
-        // A merge base may be collected, and the keyspace may have been dropped during the read.
-        const ignoredUpTo = Math.max(at, gcPoints.get(keyspace) ?? Infinity)
-        return newestAtOrBelow(ranges[i]![0]?.value, at, incarnation, ignoredUpTo)
-      }),
-      ranges.slice(versions.length, versions.length + checks.length).map((rows) =>
-        rows.map(({ key, value }) => ({
-          key: decodeHeadKey(key).key,
-          version: decodeHead(value, incarnation),
-        })),
-      ),
-      fetch.conflicts && ranges[ranges.length - 1],
-    )
+  /** Whether an entry has begun and not ended. */
+  get isMidEntry(): boolean {
+    return this.run !== undefined
+  }
+
+  /** Whether scans wait for the next batch, which should therefore be written at once. */
+  get awaitsStage(): boolean {
+    return this.state.heads.hasPendingOutlines
+  }
+
+  /** Approximate bytes of the large values that are in memory for entries that have not ended. */
+  get heldBytes(): number {
+    const context = this.run?.context
+    return this.fetchedBytes + (context ? context.rows.loadedBytes + context.producedBytes : 0)
   }
 
   /**
-   * Applies one committed entry atomically. Its effects stay in memory until `stage`. `batch` is
-   * undefined for an entry without commands, such as a new leader's first.
-   * @param needsReplies false if no caller waits for the replies, which then omit the rows that
-   *   were read
+   * Applies one committed entry, or its next step. Its effects stay in memory until `stage`.
+   * `batch` is undefined for an entry without commands, such as a new leader's first.
    */
-  apply(index: number, term: number, batch: Batch | undefined, needsReplies = true): ApplyResult {
-    const { state } = this
+  apply(
+    index: number,
+    term: number,
+    batch: Batch | undefined,
+    { needsReplies = true, limits = NO_LIMITS, mustStage = false }: ApplyOptions = {},
+  ): ApplyResult {
     this.checkPosition(index, term)
+    this.lastWork = 0
     if (batch === undefined) {
       this.advance(index, term)
       return NOTHING_APPLIED
     }
-    if (this.isCurrent(batch)) {
-      const fetched = this.fetch?.filled === true ? this.fetch : undefined
-      const fetch = missingRows(state, batch, fetched)
-      if (fetch !== undefined) {
-        this.fetch = fetch
-        return { kind: 'needs', fetch }
-      }
+    const run = this.run ?? this.begin(index, batch, limits, mustStage)
+    if (!(run instanceof EntryRun)) return run
+    const { context, replies } = run
+    if (this.run === undefined) context.needsReplies = needsReplies
+    context.work = 0
+    context.stepWork = mustStage ? Infinity : limits.stepWork
+    const pause = run.step()
+    this.lastWork = context.work
+    if (pause !== undefined) {
+      assert(!mustStage, 'an entry has paused before the earlier ones were staged')
+      this.run = run
+      return pause === 'turn' ? PAUSED : { kind: 'needs', fetch: pause }
     }
-    this.checkBatch(batch)
-    const context = new EntryContext(state, batch, index, this.fetch)
-    context.needsReplies = needsReplies
-    state.storesDeltas = context.evaluation.storesDeltas
-    const replies: CommandReply[] = []
-    for (let i = 0; i < batch.commands.length; i++) {
-      const writeTimestamp = timestamp(batch.writeTimestamp + i)
-      state.lastTimestamp = writeTimestamp
-      context.writeTimestamp = writeTimestamp
-      // Check for each command, because an earlier command of the entry may have split the shard.
-      if (!this.isCurrent(batch)) {
-        replies.push(STALE_EPOCH)
-        continue
-      }
-      assert(
-        writeTimestamp > state.maxCommitTimestamp,
-        () =>
-          `write timestamp ${writeTimestamp} is not above commit timestamp ${state.maxCommitTimestamp}`,
-      )
-      const command = batch.commands[i]!
-      replies.push(definitionOf(command).apply(context, command))
-      context.logConflicts(command)
-    }
+    const { state } = this
     if (batch.commands.length === 0) state.lastTimestamp = batch.writeTimestamp
     if (batch.readBound > state.readBound) state.readBound = batch.readBound
     this.advance(index, term)
     const child = context.split && new ShardMachine(splitOff(context, context.split))
-    return {
-      kind: 'applied',
-      replies,
-      released: context.released,
-      conflicts: context.logged,
-      child,
-      parsedBytes: context.parsedBytes,
+    const { released, logged: conflicts } = context
+    return { kind: 'applied', replies, released, conflicts, child }
+  }
+
+  /** Changes nothing unless it returns the run. */
+  private begin(
+    index: number,
+    batch: Batch,
+    limits: ApplyLimits,
+    mustStage: boolean,
+  ): EntryRun | ApplyResult {
+    const { state } = this
+    const { hasOutlines } = state.heads
+    // The right-hand shard must not inherit outlines.
+    const splits = batch.commands.some(isSplit)
+    if (hasOutlines && (splits || needsOmittedValue(state, batch))) return BLOCKED
+    if (this.fetch?.filled === true) this.fetched = this.fetch
+    if (this.isCurrent(batch)) {
+      const keeps = splits ? undefined : (bytes: number) => this.keeps(bytes, limits)
+      this.fetch = missingRows(state, batch, keeps, this.fetched)
+      if (this.fetch !== undefined) return { kind: 'needs', fetch: this.fetch }
     }
+    // One entry at a time has outlines, so that scans get their turn in between.
+    const needsAllRows = mustStage || hasOutlines
+    if (needsAllRows && this.fetched?.isPartial === true) return BLOCKED
+    this.checkBatch(batch)
+    const keptBytes = needsAllRows || splits ? Infinity : limits.keptBytes
+    const rows = new EntryRows(state, batch, this.fetched, keptBytes)
+    return new EntryRun(new EntryContext(state, batch, index, rows))
+  }
+
+  private keeps(bytes: number, { keptBytes }: ApplyLimits): boolean {
+    if (this.fetchedBytes + bytes > keptBytes) return false
+    this.fetchedBytes += bytes
+    return true
   }
 
   /** Whether the batch was proposed under the shard's current range epoch. */
@@ -546,7 +551,8 @@ export class ShardMachine {
     state.outcomes.sweep(state.lastTimestamp)
     state.heads.unpin()
     state.heads.budget.enforce()
-    this.fetch = undefined
+    this.fetch = this.fetched = this.run = undefined
+    this.fetchedBytes = 0
   }
 
   // ---- the engine -------------------------------------------------------------------------------
@@ -573,6 +579,7 @@ export class ShardMachine {
    * and must increase.
    */
   stage(sequence: number, batch: WriteBatch, index?: IndexWriter): void {
+    assert(this.run === undefined, 'a part of an entry was staged')
     stageRows(this.state, sequence, batch, index)
   }
 
@@ -603,13 +610,28 @@ export class ShardMachine {
 
   // ---- reading ----------------------------------------------------------------------------------
 
+  /** Whether the dirty versions may be frozen: no entry has paused, and all have their values. */
+  get isScannable(): boolean {
+    return this.run === undefined && !this.state.heads.hasOutlines
+  }
+
+  private readable(): ShardState {
+    assert(this.run === undefined, 'a part of an entry was read')
+    return this.state
+  }
+
+  private scannable(): ShardState {
+    assert(this.isScannable, 'a scan has met a part of an entry, or a version without its value')
+    return this.state
+  }
+
   /**
    * Reads the newest versions, evaluating expiry at `now`. Any exclusive lock on one of the keys
    * blocks the read.
    * @param fetched the filled fetch that an earlier call requested
    */
   getNewest(read: GetRead, rules: KeyspaceRules, now: Timestamp, fetched?: RowFetch): PointsResult {
-    return newestPoints(this.state, read, rules, now, fetched)
+    return newestPoints(this.readable(), read, rules, now, fetched)
   }
 
   /**
@@ -618,7 +640,7 @@ export class ShardMachine {
    * @param fetched the filled fetch that an earlier call requested
    */
   getAt(read: GetRead, rules: KeyspaceRules, fetched?: RowFetch): PointsResult {
-    return pointsAt(this.state, read, rules, fetched)
+    return pointsAt(this.readable(), read, rules, fetched)
   }
 
   /** Reads a locked key whose commit is decided, but not applied. */
@@ -631,7 +653,7 @@ export class ShardMachine {
    * @param denseRanges pass it if the key index has all keys of the keyspace
    */
   planScan(read: ScanRead, at: Timestamp, denseRanges?: DenseRanges): ScanPlanResult {
-    return planScan(this.state, read, at, denseRanges)
+    return planScan(this.scannable(), read, at, denseRanges)
   }
 
   /** See `ShardState.lastChangeBy`. */
@@ -649,7 +671,8 @@ export class ShardMachine {
    * dropped the keyspace. Take the engine snapshot in the same event-loop turn.
    */
   freezeForOrderedScan(read: OrderedRead, query?: QueryPlan): FrozenShard | undefined {
-    if (this.wasDropped(read.keyspace) || this.orderedScanObstacle(read)) return undefined
+    if (!this.isScannable || this.wasDropped(read.keyspace)) return undefined
+    if (this.orderedScanObstacle(read)) return undefined
     return query === undefined ? freezeShard(this.state, read) : query.add(this.state)
   }
 
@@ -675,7 +698,7 @@ export class ShardMachine {
     since: Timestamp,
     position: ChangesPosition | undefined,
   ): ChangesPlan | ReadTooOld {
-    return planChanges(this.state, filter, since, position)
+    return planChanges(this.scannable(), filter, since, position)
   }
 
   /** Calls `watcher` for every version that apply makes a head. Pass undefined to unsubscribe. */
@@ -695,12 +718,12 @@ export class ShardMachine {
     now: Timestamp,
     fetched?: RowFetch,
   ): ConfirmResult {
-    return confirmReads(this.state, { reads, ranges }, rules, now, fetched)
+    return confirmReads(this.readable(), { reads, ranges }, rules, now, fetched)
   }
 
   /** Plans a read of a key's recent conflicts. */
   planConflicts(read: ConflictsRead, rules: KeyspaceRules): ConflictsPlan {
-    return planConflicts(this.state, read, rules)
+    return planConflicts(this.readable(), read, rules)
   }
 
   /**
@@ -724,4 +747,8 @@ export class ShardMachine {
     const { closed, appliedIndex } = this.state
     closed.add(at, index, appliedIndex)
   }
+}
+
+function isSplit({ kind }: Command): boolean {
+  return kind === 'split'
 }

@@ -48,6 +48,12 @@ const INTRODUCED_BY = {
   ignoresEmptyDeletes: FEATURES.actualDeletions,
   /** Such a row may also be live, and its expiry does not matter. */
   validatesFilteredRanges: FEATURES.filteredRanges,
+  /** Rewritten bytes are limited (shard/evaluation/rewrites.ts). Before: only parsed JSON. */
+  limitsRewrites: FEATURES.rewriteLimit,
+  /** A version that is over twice the size of its successor is never stored as a delta. */
+  boundsDeltas: FEATURES.rewriteLimit,
+  /** A prepare record has its conflicts as the conflict log does, and bounded results. */
+  boundsPrepares: FEATURES.rewriteLimit,
 } satisfies Record<string, AppliedFeatureRow>
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }

@@ -128,7 +128,8 @@ describe('documents in a shard', () => {
     assert.deepEqual(follower.row('doc'), shard.row('doc'))
   })
 
-  it('may be parsed by one transaction up to its size limit', () => {
+  it('may be parsed by one transaction up to its size limit, before evaluation version 9', () => {
+    shard.batchFields = { ...shard.batchFields, evaluationVersion: 8 }
     shard.one(single(put('doc', doc(MILLION))))
     assert.equal(kindOf(shard.one(transact(...times(9, () => patch())))), 'TXN_TOO_LARGE')
     assert.equal(count(), 0)

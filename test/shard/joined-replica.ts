@@ -1,10 +1,14 @@
 /** A test replica that reads as the server does: from a real engine, through the joined engine. */
 import assert from 'node:assert/strict'
 import { segment, timestamp, type Key } from '../../src/base/ids.ts'
+import { writeBatch } from '../../src/server/common/indexes/batch-writer.ts'
+import { loadInSlices } from '../../src/server/store/replica/engine-rows.ts'
 import { joinedEngine } from '../../src/server/store/engine/joined-engine.ts'
 import { readChangePage } from '../../src/server/store/replica/changes-page.ts'
 import { ExportSearches } from '../../src/server/store/replica/export-searches.ts'
-import { ShardMachine } from '../../src/shard/machine.ts'
+import { NO_LIMITS } from '../../src/shard/entries/apply-limits.ts'
+import type { IndexWriter } from '../../src/shard/rows/index-writer.ts'
+import { ShardMachine, type ApplyResult } from '../../src/shard/machine.ts'
 import type { Batch } from '../../src/shard/messages/command.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
 import {
@@ -32,8 +36,13 @@ export class JoinedReplica {
   readonly stored: Engine = new MemoryStore().open()
   readonly engine = joinedEngine(this.stored)
   machine: ShardMachine
+  limits = NO_LIMITS
+  index: IndexWriter | undefined
+  /** Called with the result of each call of the machine's `apply`. */
+  onStep: (result: ApplyResult) => Promise<void> | void = () => undefined
   private readonly cacheBytes: number
   private sequence = 0
+  private writing: WriteBatch | undefined
 
   /** @param largeBytes the size from which a value gets a row of its own */
   constructor(cacheBytes: number, largeBytes: number) {
@@ -47,23 +56,55 @@ export class JoinedReplica {
 
   async apply(batch: Batch): Promise<readonly CommandReply[]> {
     for (;;) {
-      const result = this.machine.apply(this.machine.appliedIndex + 1, 1, batch)
+      const { machine, limits } = this
+      const result = machine.apply(machine.appliedIndex + 1, 1, batch, { limits })
+      await this.onStep(result)
       if (result.kind === 'applied') return result.replies
-      await this.fill(result.fetch)
+      if (result.kind === 'needs') await this.fill(result.fetch)
+      else if (result.kind === 'blocked') await this.flush()
     }
   }
 
   /** Returns the bytes written. */
   async flush(): Promise<number> {
-    const batch = new WriteBatch()
-    this.machine.stage(++this.sequence, batch)
-    await this.engine.write(batch)
+    const bytes = await this.beginWrite()
+    await this.finishWrite()
+    return bytes
+  }
+
+  /** Stages a batch, which the engine gets only with `finishWrite`. Returns its bytes. */
+  async beginWrite(): Promise<number> {
+    await this.finishWrite()
+    this.writing = new WriteBatch()
+    this.machine.stage(++this.sequence, this.writing, this.index)
+    return this.writing.byteSize
+  }
+
+  async finishWrite(): Promise<void> {
+    if (this.writing === undefined) return
+    await writeBatch(this.stored, this.writing)
+    this.writing = undefined
     this.machine.cleanUpTo(this.sequence)
-    return batch.byteSize
   }
 
   async restart(): Promise<void> {
     await this.flush()
+    await this.load()
+  }
+
+  /** Writes only what precedes the next batch, and restarts. */
+  async crashBeforeBatch(): Promise<void> {
+    await this.beginWrite()
+    const { stored, writing } = this
+    const write = (batch: WriteBatch): Promise<void> =>
+      batch === writing ? Promise.reject(new Error('crash')) : stored.write(batch)
+    const failing = { ...joinedEngine(stored), snapshot: () => stored.snapshot(), write }
+    await assert.rejects(writeBatch(failing, writing!), /crash/)
+    this.writing = undefined
+    await this.load()
+  }
+
+  private async load(): Promise<void> {
     const bounds = ShardMachine.loadBounds(SHARD, SEGMENT)
     const tables = await Promise.all(bounds.map((range) => this.engine.iterate(range)))
     const meta = (await this.engine.get(metaKey(SHARD)))!
@@ -85,13 +126,13 @@ export class JoinedReplica {
     await this.flush()
   }
 
-  async rowAt(key: Key, at: number): Promise<ReadRow> {
+  async rowAt(key: Key, at: number, rules = RULES): Promise<ReadRow> {
     const read = { kind: 'get', keyspace: KEYSPACE, keys: [key], at: timestamp(at) } as const
-    let result = this.machine.getAt(read, RULES)
+    let result = this.machine.getAt(read, rules)
     while (result.kind === 'needs') {
       const { fetch } = result
       await this.fill(fetch)
-      result = this.machine.getAt(read, RULES, fetch)
+      result = this.machine.getAt(read, rules, fetch)
     }
     assert(result.kind === 'rows', `read of ${key} at ${at}: ${result.kind}`)
     return result.rows[0]!
@@ -150,7 +191,6 @@ export class JoinedReplica {
   }
 
   private async fill(fetch: RowFetch): Promise<void> {
-    const ranges = await Promise.all(fetch.ranges.map((range) => this.engine.iterate(range)))
-    this.machine.fill(fetch, await this.engine.multiGet(fetch.keys), ranges)
+    await loadInSlices(this.engine, fetch, this.limits, () => true)
   }
 }

@@ -575,7 +575,7 @@ describe('shard machine', () => {
       const early = shard.machine.missingHeads(decodeBatch(second))!
       const values = early.keys.map((key) => shard.replica.engine.get(key))
       shard.replica.apply(first)
-      shard.machine.fill(early, values, [])
+      early.fill(values, [])
       shard.replica.apply(second)
       assert.equal(shard.value('n'), '2')
     })

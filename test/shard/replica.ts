@@ -36,7 +36,8 @@ import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { metaKey, type KeyBounds } from '../../src/shard/rows/keys.ts'
 import { joined, targetOf } from '../../src/shard/rows/large-rows.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
-import type { ConfirmResult, PointsResult } from '../../src/shard/reads/reads.ts'
+import type { ConfirmResult } from '../../src/shard/reads/confirm.ts'
+import type { PointsResult } from '../../src/shard/reads/reads.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
 import type { FetchRange, RowFetch } from '../../src/shard/reads/row-fetch.ts'
 import type { EngineReads } from '../../src/shard/reads/page-rows.ts'
@@ -232,22 +233,25 @@ export class TestReplica {
   /** Applies an encoded log entry, serving its fetches from the engine. */
   apply(entry: Buffer | undefined, term = 1): readonly CommandReply[] {
     const index = this.machine.appliedIndex + 1
+    const batch = entry && decodeBatch(entry)
     for (let tries = 0; tries < 4; tries++) {
-      const batch = entry && decodeBatch(entry)
-      const result = this.machine.apply(index, term, batch, this.needsReplies)
+      const result = this.machine.apply(index, term, batch, { needsReplies: this.needsReplies })
       if (result.kind === 'applied') {
         this.released = result.released
         this.child = result.child
         return result.replies
       }
+      assert(result.kind === 'needs')
       this.fill(result.fetch)
     }
     assert.fail('apply asks for rows again and again')
   }
 
   fill(fetch: RowFetch): void {
-    const values = fetch.keys.map((key) => this.engine.get(key))
-    this.machine.fill(fetch, values, this.engine.readAll(fetch.ranges))
+    while (!fetch.filled) {
+      const values = fetch.keys.map((key) => this.engine.get(key))
+      fetch.fill(values, this.engine.readAll(fetch.ranges))
+    }
   }
 
   stage(): WriteBatch {

@@ -318,9 +318,9 @@ function wrapReplicas(): void {
     if (rows === undefined) watching?.applied(this, entry)
     return rows
   }
-  ShardMachine.prototype.apply = function (index, term, batch, needsReplies) {
+  ShardMachine.prototype.apply = function (index, term, batch, options) {
     // A simulation compares the replies of all replicas, so its followers build them too.
-    const withReplies = watching === undefined ? needsReplies : true
+    const withReplies = watching === undefined ? options : { ...options, needsReplies: true }
     const result = machineApply.call(this, index, term, batch, withReplies)
     watching?.replied(result)
     return result

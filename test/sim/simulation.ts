@@ -22,6 +22,7 @@ import { decodeWork } from '../../src/placement/scheduler/placement-work.ts'
 import { changeSettings } from '../../src/server/services/admin/settings.ts'
 import { RELEASE } from '../../src/base/release.ts'
 import { withLargeFrom } from '../cluster/rig/releases.ts'
+import { randomLimits } from '../shard/random-limits.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import { TOLERATED_FAULTS, toleratedFromMs } from './availability.ts'
@@ -52,6 +53,8 @@ export interface SimulationOptions {
   readonly pace?: number | undefined
   /** Whether most values are stored like large ones. Default: for every third seed. */
   readonly largeValues?: boolean | undefined
+  /** Whether two of three nodes apply entries in steps and slices of random sizes. Default: yes. */
+  readonly randomSteps?: boolean | undefined
   /** The cluster setting. Default: for half of the seeds, and if `plan` is given. */
   readonly spreadLeaders?: boolean | undefined
   /**
@@ -106,6 +109,8 @@ const DRAIN_MS = 3_000
 const DIGEST_EVERY = 32
 /** A large-value threshold low enough for the workloads' small values. */
 const MOSTLY_LARGE = withLargeFrom(4)
+/** Apply may omit values above 4 bytes, although most are stored in their head rows. */
+const MOSTLY_OMITTED = withLargeFrom(128)
 const CLOCK_FAULTS: readonly FaultKind[] = ['clock-jump', 'clock-drift', 'blackout', 'suspend']
 const CHECK_EVERY_MS = 100
 /** Time allowed to quiesce after healing, including the longest request deadline. */
@@ -164,13 +169,18 @@ class Simulation implements World {
     const random = new SeededRandom(options.seed)
     this.setup = setUp(random.fork(), options)
     const { nodes, hosts, settings } = this.setup
-    const release = this.setup.largeValues ? MOSTLY_LARGE : RELEASE
+    const { seed, randomSteps = true } = options
+    const usual = randomSteps && seed % 3 === 1 ? MOSTLY_OMITTED : RELEASE
+    const release = this.setup.largeValues ? MOSTLY_LARGE : usual
     const labels = hosts === 0 ? undefined : (node: number) => hostLabels(node, hosts)
     this.cluster = new RigCluster({ nodes, seed: options.seed, settings, release, labels })
     const { time, network } = this.cluster
     this.trace = new Trace(() => time.nowMs)
     this.weather = new NetworkWeather(random.fork(), network)
     for (const node of this.cluster.all) node.hasIdleProcessor = this.weather.isSlow
+    const forSteps = new SeededRandom(~seed >>> 0)
+    for (const node of randomSteps ? this.cluster.all : [])
+      if ((node.id + (seed >> 2)) % 3 !== 0) node.applyLimits = randomLimits(forSteps.fork())
     this.clients = new ClientFactory(this.cluster, random.fork())
     this.random = random.fork()
     const names = options.workloads ?? this.setup.workloads

@@ -20,6 +20,8 @@ import { NodeLoad } from '../common/memory/node-load.ts'
 import { Pacer } from '../common/memory/pacer.ts'
 import { Ticker } from '../common/context/ticker.ts'
 import { Diagnostics } from './diagnostics/diagnostics.ts'
+import { APPLY_LIMITS } from '../../shard/entries/apply-limits.ts'
+import { limitsWithin } from '../store/multiraft/apply-memory.ts'
 import { createPools, type Pools } from '../common/memory/pools.ts'
 import { KeyIndex } from '../common/indexes/key-index.ts'
 import { indexBuilds } from '../store/maintenance/index-builds.ts'
@@ -98,6 +100,7 @@ export class ComposedNode implements Subsystems {
       engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
       meters,
       pools: this.pools,
+      applyLimits: limitsWithin(environment.applyLimits ?? APPLY_LIMITS, this.pools.apply),
     }
 
     const peers = new Peers(context, {

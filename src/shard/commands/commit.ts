@@ -9,6 +9,8 @@ import type { WriteOutcome } from '../../versions/version.ts'
 import { committedVersion } from '../state/committed-version.ts'
 import { APPLIED_ONCE, DONE } from '../evaluation/replies.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
+import type { Steps } from '../entries/apply-limits.ts'
+import { writeHeads } from '../evaluation/write-heads.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readOperationId, readTimestamp, writeOperationId } from '../rows/field-codecs.ts'
@@ -34,7 +36,7 @@ export const commit: CommandDefinition<Commit> = {
   apply: applyCommit,
 }
 
-function applyCommit(context: EntryContext, command: Commit): CommandReply {
+function* applyCommit(context: EntryContext, command: Commit): Steps<CommandReply> {
   const { state, index, writeTimestamp } = context
   const { id, at } = command
   // Advance this even if nothing is prepared here: another participant may already have served
@@ -54,13 +56,14 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
     () =>
       `commit timestamp ${at} is not below ${prepared.leastExpiry}, when a value that was read expires`,
   )
-  for (const intent of prepared.intents) {
+  const writes = prepared.intents.map((intent) => {
     const entry = state.heads.get(intent.keyspace, intent.key)
     assert(entry !== undefined, () => `head of ${keyText(intent.key)} was not fetched`)
     const before = entry.timestamp ?? 0
     assert(before < at, () => `commit timestamp ${at} is not above the head's timestamp ${before}`)
-    state.writeHead(entry, committedVersion(intent, at, state.incarnation))
-  }
+    return { entry, version: committedVersion(intent, at, state.incarnation) }
+  })
+  yield* writeHeads(context, writes)
   for (const conflict of prepared.conflicts)
     context.recordConflict(withCommitTimestamp(conflict, at))
   const { participants, succeeded, results } = prepared

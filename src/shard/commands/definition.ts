@@ -7,6 +7,7 @@
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
 import type { LockRange } from '../../txn/locks.ts'
+import type { Steps } from '../entries/apply-limits.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import type { Command, RecordedCommand, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -29,7 +30,7 @@ export interface CommandDefinition<C extends Command = Command> {
    */
   visit(command: C, visitor: CommandVisitor): void
   /** Applies the command to the state and returns the reply. Must be deterministic. */
-  apply(context: EntryContext, command: C): CommandReply
+  apply(context: EntryContext, command: C): CommandReply | Steps<CommandReply>
 }
 
 /** Receives the keys, ranges and other state that a command accesses. */

@@ -9,17 +9,20 @@
  */
 import { NEVER, token, type Key } from '../../base/ids.ts'
 import { partitionOf } from '../../base/token.ts'
+import type { LockBlock } from '../../txn/locks.ts'
 import { blindVersion } from '../../versions/evaluate.ts'
 import { knownReply, lockedReply, record, reject } from '../evaluation/replies.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import { successorOf } from '../evaluation/successor.ts'
+import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import { writeHead } from '../evaluation/write-heads.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readKey, readKeyspace, readOperationId } from '../rows/field-codecs.ts'
 import { versionAt } from '../state/shard-state.ts'
-import { headsInRange } from '../reads/validation.ts'
+import type { RangeRow } from '../reads/row-fetch.ts'
 import type { CommandDefinition } from './definition.ts'
 
 type DeleteRange = CommandOf<'delete-range'>
@@ -49,7 +52,7 @@ export const deleteRange: CommandDefinition<DeleteRange> = {
   apply: applyDeleteRange,
 }
 
-function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandReply {
+function* applyDeleteRange(context: EntryContext, command: DeleteRange): Steps<CommandReply> {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
   const { state, writeTimestamp, batch } = context
@@ -61,25 +64,26 @@ function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandR
   const inside = locks.rangeBlocker(command, Infinity)
   if (inside !== undefined) return lockedReply(inside)
   const gcPoint = state.gcPoint(keyspace)
-  const heads = headsInRange(state, command, context.fetched)
-  const toDelete: Key[] = []
-  for (const key of [...heads.keys()].sort()) {
-    if (versionAt(heads.get(key)!, writeTimestamp, gcPoint)?.value === undefined) continue
-    if (partitionOf(key, rules.partition) !== command.partition) continue
-    const block = locks.writeBlocker(keyspace, key, command.token)
-    if (block !== undefined) return lockedReply(block)
-    toDelete.push(key)
-  }
   const limit = batch.limits.transactionOperations
-  if (toDelete.length > limit) {
-    return reject(
-      context,
-      command,
-      makeRejection('TXN_TOO_LARGE', rangeTooLargeMessage(toDelete.length, limit)),
-    )
+  const toDelete: RangeRow[] = []
+  let count = 0
+  let first: { readonly key: Key; readonly block: LockBlock } | undefined
+  yield* context.rows.visitRange(command, true, (key, version) => {
+    context.work += ITEM_WORK
+    if (versionAt(version, writeTimestamp, gcPoint)?.value === undefined) return true
+    if (partitionOf(key, rules.partition) !== command.partition) return true
+    const block = locks.writeBlocker(keyspace, key, command.token)
+    if (block !== undefined && (first === undefined || key < first.key)) first = { key, block }
+    if (++count <= limit) toDelete.push({ key, version })
+    return true
+  })
+  if (first !== undefined) return lockedReply(first.block)
+  if (count > limit) {
+    const rejection = makeRejection('TXN_TOO_LARGE', rangeTooLargeMessage(count, limit))
+    return reject(context, command, rejection)
   }
-  for (const key of toDelete) {
-    const entry = state.heads.ensure({ keyspace, key, token: command.token }, heads.get(key)!)
+  for (const { key, version: found } of toDelete.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+    const entry = state.heads.ensure({ keyspace, key, token: command.token }, found)
     const { incarnation } = state
     const current = context.head(entry)
     const version = blindVersion(
@@ -90,7 +94,7 @@ function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandR
       incarnation,
       command.author,
     )
-    state.writeHead(entry, successorOf(context, keyspace, current, version))
+    writeHead(context, entry, successorOf(context, keyspace, current, version))
   }
   record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes: [] })
   return { kind: 'range-deleted', deleted: toDelete.length, timestamp: writeTimestamp }

@@ -10,6 +10,7 @@ import { knownVote, participantReply } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
+import type { Steps } from '../entries/apply-limits.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -72,16 +73,18 @@ export const prepare: CommandDefinition<Prepare> = {
   apply: applyPrepare,
 }
 
-function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
+function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandReply> {
   const known = knownVote(context, command.id, command.participants)
   if (known !== undefined) return known
   if (isDeferred(context, command.writes)) return DEFERRED
-  const work = new TransactionWork(context, command.author)
+  const work = new TransactionWork(context, command)
+  context.keepsWholeConflicts = !context.evaluation.boundsPrepares
   const stop =
     work.checkParticipants(command.participants.length) ??
     work.checkSize(command.writes.length, command.writes) ??
-    work.read(command.reads, command.ranges) ??
-    work.run(command.writes)
+    (yield* work.read(command.reads, command.ranges)) ??
+    (yield* work.run(command.writes))
+  context.keepsWholeConflicts = false
   if (stop !== undefined) {
     const reply = stopReply(context, command, stop)
     return reply.kind === 'rejected'

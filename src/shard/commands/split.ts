@@ -154,10 +154,10 @@ function notSplit(reason: string): CommandReply {
  * completely.
  */
 export function splitOff(context: EntryContext, planned: PlannedSplit): ShardState {
-  const { state, fetched } = context
+  const { state, rows } = context
   const { descriptor, confState, shares } = planned
   const { shard, range } = descriptor
-  const conflicts = fetched?.conflicts
+  const conflicts = rows.fetched?.conflicts
   assert(conflicts?.found !== undefined, 'the conflict log was not fetched before the split')
   const meta: MetaRow = {
     ...state.meta(),

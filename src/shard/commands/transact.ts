@@ -7,6 +7,8 @@ import { knownReply, record } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
+import type { Steps } from '../entries/apply-limits.ts'
+import { writeHeads } from '../evaluation/write-heads.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readCompare, writeCompare, writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -57,21 +59,21 @@ export const transact: CommandDefinition<Transact> = {
   apply: applyTransact,
 }
 
-function applyTransact(context: EntryContext, command: Transact): CommandReply {
+function* applyTransact(context: EntryContext, command: Transact): Steps<CommandReply> {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
   const operations = [...command.then, ...command.otherwise]
   if (isDeferred(context, operations)) return DEFERRED
-  const work = new TransactionWork(context, command.author)
+  const work = new TransactionWork(context, command)
   const stop =
     work.checkSize(operations.length, operations) ??
-    work.read(command.reads, command.ranges) ??
+    (yield* work.read(command.reads, command.ranges)) ??
     work.lockCompares(command.compares)
   if (stop !== undefined) return stopReply(context, command, stop)
-  const succeeded = command.compares.every((compare) => work.evaluateCondition(compare))
-  const stopped = work.run(succeeded ? command.then : command.otherwise)
+  const succeeded = yield* work.evaluateConditions(command.compares)
+  const stopped = yield* work.run(succeeded ? command.then : command.otherwise)
   if (stopped !== undefined) return stopReply(context, command, stopped)
-  work.writeHeads()
+  yield* writeHeads(context, work.writes())
   const at = context.writeTimestamp
   const outcomes = work.writeResults.map(({ outcome }) => outcome)
   const outcome = { kind: 'applied', at, succeeded, outcomes } as const

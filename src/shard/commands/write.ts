@@ -11,7 +11,13 @@ import {
 import { conflictRejection } from '../evaluation/conflict-rejection.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
+import type { Steps } from '../entries/apply-limits.ts'
+import type { Evaluated } from '../evaluation/evaluate-operation.ts'
+import { loadFor, workOf } from '../evaluation/operation-costs.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
+import { countRewrite } from '../evaluation/rewrites.ts'
+import { loadForDelta, writeHead } from '../evaluation/write-heads.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -47,21 +53,48 @@ export const write: CommandDefinition<Write> = {
   apply: applyWrite,
 }
 
-function applyWrite(context: EntryContext, command: Write): CommandReply {
+function applyWrite(context: EntryContext, command: Write): CommandReply | Steps<CommandReply> {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
   const { write } = command
-  if (context.parsedBytes > 0 && isDeferred(context, [write])) return DEFERRED
+  if (context.parsedBytes + context.producedBytes > 0 && isDeferred(context, [write]))
+    return DEFERRED
   const entry = context.locate(write.keyspace, write.key)
   if (entry === 'elsewhere') return STALE_EPOCH
   if ('code' in entry) return reject(context, command, entry)
-  const { state, writeTimestamp } = context
-  const { locks } = state.prepared
+  const { locks } = context.state.prepared
   if (!locks.isEmpty) {
     const block = locks.writeBlocker(write.keyspace, write.key, entry.token)
     if (block !== undefined) return lockedReply(block)
   }
-  const evaluated = WRITES[write.op].evaluate(context, write, command.author, entry, undefined)
+  if (context.rows.mayLack) return loadAndWrite(context, command, entry)
+  return finish(context, command, entry, evaluate(context, command, entry))
+}
+
+function* loadAndWrite(
+  context: EntryContext,
+  command: Write,
+  entry: HeadEntry,
+): Steps<CommandReply> {
+  yield* loadFor(context, command.write, entry, false)
+  const evaluated = evaluate(context, command, entry)
+  if (evaluated.kind === 'write') yield* loadForDelta(context, entry, evaluated.version)
+  return finish(context, command, entry, evaluated)
+}
+
+function evaluate(context: EntryContext, { write, author }: Write, entry: HeadEntry): Evaluated {
+  context.work += workOf(write, entry.valueBytes)
+  return WRITES[write.op].evaluate(context, write, author, entry, undefined)
+}
+
+function finish(
+  context: EntryContext,
+  command: Write,
+  entry: HeadEntry,
+  evaluated: Evaluated,
+): CommandReply {
+  const { state, writeTimestamp } = context
+  const { write } = command
   switch (evaluated.kind) {
     case 'write': {
       const { version, outcome } = evaluated
@@ -70,7 +103,8 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
         context.dropResolved()
         return reject(context, command, full)
       }
-      state.writeHead(entry, version)
+      countRewrite(context, write, entry, evaluated, undefined)
+      writeHead(context, entry, version)
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
       const result = { outcome, timestamp: writeTimestamp, value: evaluated.returned }

@@ -17,6 +17,7 @@ import {
   type Limits,
   type RecordedCommand,
 } from '../messages/command.ts'
+import { rulesOf } from '../../versions/evaluation-rules.ts'
 import {
   policyNumber,
   policyOfNumber,
@@ -71,6 +72,7 @@ export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]
     .varint(header.rangeEpoch)
     .varint(header.evaluationVersion)
   writeLimits(writer, header.limits)
+  if (rulesOf(header.evaluationVersion).limitsRewrites) writer.varint(header.rewriteBytes ?? 0)
   writeList(writer, header.keyspaces, writeKeyspaceRules)
   writer.varint(commands.length)
   for (const command of commands) writer.bytes(command)
@@ -98,10 +100,20 @@ export function decodeBatch(bytes: Uint8Array, newest = EVALUATION_VERSION): Bat
     throw newerReleaseError('evaluation version', evaluationVersion, newest)
   }
   const limits = readLimits(reader)
+  const rewriteBytes = rulesOf(evaluationVersion).limitsRewrites ? reader.varint() : 0
   const keyspaces = readList(reader, readKeyspaceRules)
   const commands = readList(reader, readDelimitedCommand)
   reader.expectEnd()
-  return { writeTimestamp, readBound, rangeEpoch, evaluationVersion, limits, keyspaces, commands }
+  const batch = {
+    writeTimestamp,
+    readBound,
+    rangeEpoch,
+    evaluationVersion,
+    limits,
+    keyspaces,
+    commands,
+  }
+  return rewriteBytes === 0 ? batch : Object.assign(batch, { rewriteBytes })
 }
 
 function newerReleaseError(what: string, found: number, known: number): FatalError {

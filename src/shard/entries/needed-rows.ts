@@ -1,7 +1,8 @@
 /**
  * Determines which rows an entry will read before any of it is evaluated, so that apply never has
  * to roll back. The result may include too much (a merge base that turns out not to matter) but
- * never too little, which evaluation asserts.
+ * never too little, which evaluation asserts. If a fetch has no room for it all, the operations load
+ * the rest as they need it (entry-rows.ts).
  *
  * Earlier commands of the same entry never make additional rows necessary. A context refers either
  * to the version that was newest before the entry, which is cached and stays in the cache when the
@@ -15,9 +16,11 @@ import { pagesSince } from '../../versions/pruned-dots.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
 import { rangeContains } from '../descriptor.ts'
+import { isConditional } from '../evaluation/operation-costs.ts'
 import type { Batch, KeyspaceRules, TransactOperation } from '../messages/command.ts'
 import { dirtyInRange, prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
-import { RowFetch } from '../reads/row-fetch.ts'
+import { RowFetch, type FetchOptions } from '../reads/row-fetch.ts'
+import { isOutline } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { StoredHeads } from './stored-heads.ts'
@@ -30,9 +33,10 @@ import type { StoredHeads } from './stored-heads.ts'
 export function missingHeads(
   state: ShardState,
   batch: Batch,
+  keeps: Keeps,
   received?: StoredHeads,
 ): RowFetch | undefined {
-  const search = new RowSearch(state, batch, undefined)
+  const search = new RowSearch(state, batch, { purpose: 'prefetch', keeps })
   search.received = received
   search.searchFor('heads')
   return search.fetch
@@ -45,18 +49,69 @@ export function missingHeads(
 export function missingRows(
   state: ShardState,
   batch: Batch,
+  keeps: Keeps,
   fetched: RowFetch | undefined,
 ): RowFetch | undefined {
-  const search = new RowSearch(state, batch, fetched)
+  const search = new RowSearch(state, batch, { purpose: 'entry', keeps, earlier: fetched })
   search.searchFor('heads')
   // The missing versions can be determined only once all heads are cached.
   if (search.fetch !== undefined || search.needsOnlyHeads) return search.fetch
+  if (fetched?.isPartial === true) return undefined
   if (search.lacksPages()) return search.fetch
   search.searchFor('versions')
   search.searchFor('ranges')
   search.searchFor('conflicts')
   return search.isMissing ? search.fetch : undefined
 }
+
+/** The merge base and the pages of pruned clock entries that one operation lacks now. */
+export function missingHistory(
+  state: ShardState,
+  batch: Batch,
+  operation: TransactOperation,
+  fetched: RowFetch | undefined,
+): RowFetch | undefined {
+  const search = new RowSearch(state, batch, { purpose: 'entry', earlier: fetched }, operation)
+  if (!search.lacksPages()) search.searchFor('versions')
+  return search.isMissing ? search.fetch : undefined
+}
+
+/** Keeps the cached heads that the entry uses until it is applied. */
+export function pinHeads(state: ShardState, batch: Batch): void {
+  visitKeys(state, batch, ({ keyspace, key }) => {
+    const entry = state.heads.peek(keyspace, key)
+    if (entry !== undefined) state.heads.pin(entry)
+  })
+}
+
+/** Whether the entry may need a superseded version of which only the outline is in memory. */
+export function needsOmittedValue(state: ShardState, batch: Batch): boolean {
+  let needs = false
+  visitKeys(state, batch, ({ keyspace, key }, operation) => {
+    if (operation === undefined || !isConditional(operation)) return
+    needs ||= isOutline(state.heads.peek(keyspace, key)?.history?.[0]?.packed)
+  })
+  return needs
+}
+
+function visitKeys(
+  { prepared }: ShardState,
+  { commands }: Batch,
+  visit: (place: KeyRef, operation?: TransactOperation) => void,
+): void {
+  const ignore = (): void => undefined
+  const visitor: CommandVisitor = {
+    read: (place) => visit(place),
+    operation: (operation) => visit(operation, operation),
+    prepared: (id) => prepared.find(id)?.intents.forEach((intent) => visit(intent)),
+    keyspace: ignore,
+    range: ignore,
+    conflictLog: ignore,
+  }
+  for (const command of commands) definitionOf(command).visit(command, visitor)
+}
+
+type Keeps = FetchOptions['keeps']
 
 /**
  * The kind of row that one pass over the commands searches for. A fetch lists rows in this order.
@@ -82,16 +137,22 @@ class RowSearch implements CommandVisitor {
   private readonly batch: Batch
   /** The filled fetch of an earlier search, if any. */
   private readonly fetched: RowFetch | undefined
+  private readonly options: FetchOptions
+  private readonly only: TransactOperation | undefined
 
-  constructor(state: ShardState, batch: Batch, fetched: RowFetch | undefined) {
+  /** @param only the operation to search for; by default all commands */
+  constructor(state: ShardState, batch: Batch, options: FetchOptions, only?: TransactOperation) {
     this.state = state
     this.batch = batch
-    this.fetched = fetched
+    this.fetched = options.earlier
+    this.options = options
+    this.only = only
   }
 
   searchFor(rowKind: RowKind): void {
     this.rowKind = rowKind
-    for (const command of this.batch.commands) definitionOf(command).visit(command, this)
+    if (this.only !== undefined) this.operation(this.only)
+    else for (const command of this.batch.commands) definitionOf(command).visit(command, this)
   }
 
   /**
@@ -104,7 +165,7 @@ class RowSearch implements CommandVisitor {
       pagesSince(entry.version!, since, (at) => {
         const page = prunedPageAt(this.state, entry, at, this.fetched)
         if (page !== 'missing') return page
-        this.wanted().wantPage(entry.keyspace, entry.key, entry.token, at)
+        this.wanted().wantVersion(entry.keyspace, entry.key, entry.token, at, true)
         this.isMissing = true
         return undefined
       })
@@ -136,8 +197,10 @@ class RowSearch implements CommandVisitor {
     const { state } = this
     if (this.rules(range.keyspace) === undefined) return
     if (!rangeContains(state.descriptor.range, range.token)) return
-    this.wanted().wantRange(range, dirtyInRange(state, range))
-    if (this.fetched?.foundRange(range) === undefined) this.isMissing = true
+    // Only a range delete supersedes the heads. Any other range is one that was read.
+    const needsValues = !('readAt' in range)
+    this.wanted().wantRange(range, () => dirtyInRange(state, range), needsValues)
+    if (this.fetched?.foundRange(range, needsValues) === undefined) this.isMissing = true
   }
 
   /**
@@ -148,7 +211,9 @@ class RowSearch implements CommandVisitor {
     if (this.rowKind !== 'heads') return
     const { prepared, heads } = this.state
     for (const { keyspace, key, token } of prepared.find(id)?.intents ?? []) {
-      if (heads.get(keyspace, key) === undefined) this.wanted().wantHead(keyspace, key, token)
+      if (heads.get(keyspace, key) !== undefined) continue
+      if (this.fetched?.heldHead({ keyspace, key }) === undefined)
+        this.wanted().wantHead(keyspace, key, token)
     }
   }
 
@@ -166,6 +231,7 @@ class RowSearch implements CommandVisitor {
   private head(keyspace: KeyspaceId, key: Key): void {
     if (this.state.heads.get(keyspace, key) !== undefined) return
     if (this.received?.has(keyspace, key) === true) return
+    if (this.fetched?.heldHead({ keyspace, key }) !== undefined) return
     const rules = this.rules(keyspace)
     if (rules === undefined || key.length < 1 || key.length > this.batch.limits.keyBytes) return
     const token = tokenOf(keyspace, key, rules.partition)
@@ -201,8 +267,7 @@ class RowSearch implements CommandVisitor {
   }
 
   private wanted(): RowFetch {
-    const { heads, segment } = this.state
-    this.fetch ??= new RowFetch(segment, heads.changeCounter, true, this.fetched)
+    this.fetch ??= new RowFetch(this.state, this.options)
     return this.fetch
   }
 }

@@ -7,6 +7,7 @@ import { FEATURES } from '../../base/features.ts'
 import type { Compare, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { EntryContext } from './entry-context.ts'
+import { exceedsEntry } from './rewrites.ts'
 
 /** Once an entry has parsed this many bytes, its further document commands are deferred. */
 const ENTRY_PARSED_BYTES_MAX = 1 << 20
@@ -15,10 +16,11 @@ export const DEFERRED: CommandReply = { kind: 'deferred' }
 
 /** Whether a command with these operations must wait for a later entry. */
 export function isDeferred(
-  { parsedBytes }: EntryContext,
+  context: EntryContext,
   operations: readonly TransactOperation[],
 ): boolean {
-  return parsedBytes >= ENTRY_PARSED_BYTES_MAX && operations.some(mayParse)
+  if (context.parsedBytes >= ENTRY_PARSED_BYTES_MAX && operations.some(mayParse)) return true
+  return exceedsEntry(context, operations)
 }
 
 function mayParse(operation: TransactOperation): boolean {

@@ -20,10 +20,11 @@ import type { PrunedPage, Version } from '../../versions/version.ts'
 import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
+import { truncateConflict } from '../rows/conflict-codec.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
-import type { RowFetch } from '../reads/row-fetch.ts'
-import { isCollected, type ShardState } from '../state/shard-state.ts'
+import type { EntryRows } from '../entries/entry-rows.ts'
+import { isCollected, versionAt, type ShardState } from '../state/shard-state.ts'
 
 /** Locks that an entry released. Commands that wait for them can be retried. */
 export interface ReleasedLocks {
@@ -47,7 +48,7 @@ export class EntryContext {
   /** The rules of the entry's evaluation version. */
   readonly evaluation: EvaluationRules
   readonly index: number
-  readonly fetched: RowFetch | undefined
+  readonly rows: EntryRows
   readonly released: ReleasedLocks[] = []
   /** The conflicts that this entry has added to the conflict log. */
   readonly logged: DetectedConflict[] = []
@@ -58,21 +59,33 @@ export class EntryContext {
   needsReplies = true
   /** Bytes of JSON that the entry has parsed. No cache reduces the count, so replicas agree. */
   parsedBytes = 0
+  /** Bytes of stored values that the entry has rewritten or returned. Replicas agree on them too. */
+  producedBytes = 0
+  /** The work of the current step (entries/apply-limits.ts), and the work at which it ends. */
+  work = 0
+  stepWork = Infinity
+  /** Whether the current command stores its conflicts with whole values, as old prepares do. */
+  keepsWholeConflicts = false
   /** Set once a command has split the shard. */
   split: PlannedSplit | undefined = undefined
   /** Write timestamp of the current command. */
   writeTimestamp: Timestamp = timestamp(0)
   private conflicts: DetectedConflict[] = []
+  private edited: Set<HeadEntry> | undefined = undefined
   /** The head cache's change counter at the start of the entry. */
   private readonly changeCounterAtStart: number
 
-  constructor(state: ShardState, batch: Batch, index: number, fetched: RowFetch | undefined) {
+  constructor(state: ShardState, batch: Batch, index: number, rows: EntryRows) {
     this.state = state
     this.batch = batch
     this.evaluation = rulesOf(batch.evaluationVersion)
     this.index = index
-    this.fetched = fetched
+    this.rows = rows
     this.changeCounterAtStart = state.heads.changeCounter
+  }
+
+  get isStepOver(): boolean {
+    return this.work >= this.stepWork
   }
 
   /**
@@ -84,11 +97,12 @@ export class EntryContext {
     const gcPoint = this.state.gcPoint(keyspace)
     const head = entry.timestamp === at ? entry.version : undefined
     // Treat a collected head as gone, because other replicas may already have deleted it.
-    if (head !== undefined) return isCollected(head, gcPoint) ? 'gone' : head
+    if (head !== undefined)
+      return isCollected(head, gcPoint) ? 'gone' : this.rows.whole(entry, head)
     const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
     // If the version's own row was deleted, the row found in its place differs between replicas.
     if (found?.version.timestamp !== at || found.supersededAt <= gcPoint) return 'gone'
-    return found.version
+    return this.rows.whole(entry, found.version)
   }
 
   /** The next version after the one at `at`, which `pastVersion` has found; undefined = none. */
@@ -99,14 +113,15 @@ export class EntryContext {
 
   /** The page of pruned clock entries in the key's version at `at`, unless that was collected. */
   prunedPage(entry: HeadEntry, at: Timestamp): PrunedPage | undefined {
-    const page = prunedPageAt(this.state, entry, at, this.fetched)
+    const page = prunedPageAt(this.state, entry, at, this.rows.history)
     assert(page !== 'missing', () => `version ${at} of ${keyText(entry.key)} was not fetched`)
     return page
   }
 
   private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion | undefined {
     const { keyspace, key, hasHead, changed } = entry
-    const found = this.fetched === undefined ? 'missing' : this.fetched.found(keyspace, key, at)
+    const { history } = this.rows
+    const found = history === undefined ? 'missing' : history.found(keyspace, key, at)
     if (found !== 'missing') return found
     // The row search skips keys without a head, because all of their history has been collected.
     const hadHead = hasHead && changed <= this.changeCounterAtStart
@@ -135,9 +150,23 @@ export class EntryContext {
     return 'elsewhere'
   }
 
-  /** The head as the current command sees it. */
+  /** The head as the current command sees it. It is an outline if its value was not loaded. */
   head(entry: HeadEntry): Version | undefined {
-    return this.state.headAt(entry, this.writeTimestamp)
+    const { version } = entry
+    if (version === undefined) return undefined
+    const gcPoint = this.state.gcPoint(entry.keyspace)
+    return versionAt(this.rows.whole(entry, version), this.writeTimestamp, gcPoint)
+  }
+
+  /** The size of the value that the current command sees; 0 if there is none. */
+  liveBytes(entry: HeadEntry): number {
+    return entry.isSimple || this.head(entry)?.value !== undefined ? entry.valueBytes : 0
+  }
+
+  /** True only for the first call with this key. */
+  isFirstEditOf(entry: HeadEntry): boolean {
+    this.edited ??= new Set()
+    return this.edited.size < this.edited.add(entry).size
   }
 
   /** Removes the prepare record of a finished transaction and releases its locks. */
@@ -148,7 +177,7 @@ export class EntryContext {
 
   /** Records a conflict that the current command encountered. */
   recordConflict(conflict: DetectedConflict): void {
-    this.conflicts.push(conflict)
+    this.conflicts.push(this.keepsWholeConflicts ? conflict : truncateConflict(conflict))
   }
 
   /**

@@ -9,14 +9,18 @@
  */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { Rejection } from '../../txn/types.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
+import { storedBytes } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 /** Bytes of a key and its value that count toward the quota; 0 if there is no value. */
 function liveBytes(entry: HeadEntry, version: Version | undefined): number {
-  return version?.value === undefined ? 0 : entry.key.length + valueBytes(version.value)
+  return version?.value === undefined ? 0 : entry.key.length + storedBytes(version)
+}
+
+function growthOf(context: EntryContext, entry: HeadEntry, version: Version): number {
+  return liveBytes(entry, version) - liveBytes(entry, context.head(entry))
 }
 
 /** Returns a rejection if the write would grow a full keyspace. */
@@ -26,7 +30,7 @@ export function writeOverQuota(
   version: Version,
 ): Rejection | undefined {
   if (context.rules(entry.keyspace)?.full === undefined) return undefined
-  const growth = liveBytes(entry, version) - liveBytes(entry, context.head(entry))
+  const growth = growthOf(context, entry, version)
   return growth > 0 ? quotaRejection(context, entry.keyspace) : undefined
 }
 
@@ -41,7 +45,7 @@ export function writesOverQuota(
   if (context.batch.keyspaces.every(({ full }) => full === undefined)) return undefined
   const growth = new Map<KeyspaceId, number>()
   for (const { entry, version } of writes) {
-    const change = liveBytes(entry, version) - liveBytes(entry, context.head(entry))
+    const change = growthOf(context, entry, version)
     growth.set(entry.keyspace, (growth.get(entry.keyspace) ?? 0) + change)
   }
   for (const [keyspace, bytes] of growth) {

@@ -20,6 +20,8 @@ import type {
   RejectedWrite,
   WriteResult,
 } from '../../txn/types.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
+import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { lockedReply, reject } from './replies.ts'
 import type { CommandOf, Compare, TransactOperation, WriteOperation } from '../messages/command.ts'
@@ -30,9 +32,17 @@ import { conflictRejection } from './conflict-rejection.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
+import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import { storedBytes } from '../rows/outlines.ts'
+import { loadFor, workOf } from './operation-costs.ts'
 import { writesOverQuota } from './quota.ts'
-import { validateRange, validateRead } from '../reads/validation.ts'
+import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch } from './rewrites.ts'
+import type { HeadWrite } from './write-heads.ts'
+import { RangeValidation, validateRead } from '../reads/validation.ts'
 import { WRITES, CODECS } from './operations.ts'
+
+/** A merge parses its base, the stored document and the incoming one. */
+const MERGED_SIDES = 3
 
 /** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
 type Stop =
@@ -47,6 +57,8 @@ interface TentativeWrite {
   storeDot: boolean
   /** See `Intent.relativeExpiry`. */
   relativeExpiry: boolean
+  /** What the key has counted toward the limit of rewritten bytes. */
+  rewrittenBytes: number
 }
 
 /** The reply for a transaction that cannot proceed. */
@@ -70,10 +82,6 @@ export function stopReply(
 
 /** The evaluation of one transaction: validates its reads and buffers its writes. */
 export class TransactionWork {
-  /**
-   * One result per operation, in order. Rows of reads are omitted if no caller waits for the reply.
-   */
-  readonly results: (WriteResult | ReadRow)[] = []
   writeResults: WriteResult[] = []
   /**
    * Keys whose write was already applied, or whose pop found no element. They are not written, but
@@ -84,10 +92,31 @@ export class TransactionWork {
   private readonly context: EntryContext
   private readonly author: string
   private readonly tentative = new Map<HeadEntry, TentativeWrite>()
+  private readonly isPrepare: boolean
+  private readonly rewriteLimit: number
+  private rewrittenBytes = 0
+  private readonly allResults: (WriteResult | ReadRow)[] = []
+  /** Bytes of the values in the results. Those of a key that is read again count once. */
+  private resultBytes = 0
+  private readKeys: Set<HeadEntry> | undefined = undefined
 
-  constructor(context: EntryContext, author: string) {
+  constructor(context: EntryContext, { kind, author }: CommandOf<'transact' | 'prepare'>) {
     this.context = context
     this.author = author
+    this.isPrepare = kind === 'prepare'
+    this.rewriteLimit = rewriteLimitOf(context.batch)
+  }
+
+  /**
+   * One result per operation, in order. Rows of reads are omitted if no caller waits for the reply.
+   * There are none if they are too large for any response.
+   */
+  get results(): readonly (WriteResult | ReadRow)[] {
+    return this.areResultsTooLarge ? [] : this.allResults
+  }
+
+  private get areResultsTooLarge(): boolean {
+    return this.resultBytes > this.rewriteLimit
   }
 
   checkParticipants(count: number): Stop | undefined {
@@ -104,8 +133,10 @@ export class TransactionWork {
   }
 
   /** Checks the read set for blocking locks, then validates that it is unchanged. */
-  read(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Stop | undefined {
-    const { state, writeTimestamp, fetched, evaluation } = this.context
+  *read(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Steps<Stop | undefined> {
+    const { context } = this
+    const { state, writeTimestamp, evaluation } = context
+    context.work += reads.length * ITEM_WORK
     for (const check of ranges) {
       const stop = this.rangeStop(check)
       if (stop !== undefined) return stop
@@ -118,14 +149,20 @@ export class TransactionWork {
     }
     for (let i = 0; i < reads.length; i++) {
       const check = reads[i]!
-      const validity = validateRead(state, check, entries[i]!, writeTimestamp, evaluation)
+      const validity = validateRead(state, check, entries[i]!.version, writeTimestamp, evaluation)
       if (validity.kind === 'changed')
         return validationFailed(`key "${describeValue(keyText(check.key))}"`)
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {
       const rule = this.context.rules(check.keyspace)?.partition
-      const validity = validateRange(state, check, fetched, writeTimestamp, rule, evaluation)
+      if (context.isStepOver) yield 'turn'
+      const validation = new RangeValidation(state, check, writeTimestamp, rule, evaluation)
+      yield* context.rows.visitRange(check, false, (key, head) => {
+        context.work += ITEM_WORK
+        return validation.visit(key, head)
+      })
+      const validity = validation.resultAt(writeTimestamp)
       if (validity.kind === 'changed') return validationFailed('a range')
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
@@ -140,40 +177,55 @@ export class TransactionWork {
     return undefined
   }
 
-  /** Evaluates a condition. Call `lockCompares` first. */
-  evaluateCondition(compare: Compare): boolean {
-    const entry = this.readable(compare.keyspace, compare.key)
+  /** Whether all conditions hold. Call `lockCompares` first. */
+  *evaluateConditions(compares: readonly Compare[]): Steps<boolean> {
     const { context } = this
-    return !isStop(entry) && evaluateCompare(compare, context.head(entry), context.evaluation)
+    for (const compare of compares) {
+      if (context.isStepOver) yield 'turn'
+      const entry = this.readable(compare.keyspace, compare.key)
+      if (isStop(entry)) return false
+      const readsValue = compare.kind === 'value'
+      context.work += ITEM_WORK + (readsValue ? entry.valueBytes : 0)
+      if (readsValue && context.rows.mayLack) yield* context.rows.loadHead(entry)
+      if (!evaluateCompare(compare, context.head(entry), context.evaluation)) return false
+    }
+    return true
   }
 
   /** Evaluates the operations in order. Each one sees the results of those before it. */
-  run(operations: readonly TransactOperation[]): Stop | undefined {
+  *run(operations: readonly TransactOperation[]): Steps<Stop | undefined> {
+    const { context, rewriteLimit } = this
+    const { parsedBytes: parsedBefore, batch, evaluation, rows } = context
+    if (evaluation.limitsRewrites && this.editedBytes(operations) > rewriteLimit)
+      return { kind: 'rejected', rejection: rewritesTooMuch(rewriteLimit) }
     const conflicts: RejectedWrite[] = []
-    const { parsedBytes: parsedBefore, batch } = this.context
     for (const operation of operations) {
+      if (context.isStepOver) yield 'turn'
+      const { op, keyspace, key } = operation
+      const entry = op === 'get' ? this.readable(keyspace, key) : this.writable(keyspace, key)
+      if (isStop(entry)) return entry
       if (operation.op === 'get') {
-        const entry = this.readable(operation.keyspace, operation.key)
-        if (isStop(entry)) return entry
-        if (this.context.needsReplies) this.results.push(this.rowOf(entry))
+        yield* this.get(entry)
         continue
       }
-      const outcome = this.write(operation)
+      if (rows.mayLack) yield* loadFor(context, operation, entry, this.tentative.has(entry))
+      const outcome = this.write(operation, entry)
       if (outcome?.kind === 'conflict') conflicts.push(outcome.rejected)
       else if (outcome !== undefined) return outcome
-      const parsed = this.context.parsedBytes - parsedBefore
-      if (parsed > batch.limits.transactionBytes)
-        return parsesTooMuch(batch.limits.transactionBytes)
+      const parsed = context.parsedBytes - parsedBefore
+      if (!evaluation.limitsRewrites) {
+        if (parsed > batch.limits.transactionBytes)
+          return parsesTooMuch(batch.limits.transactionBytes)
+      } else if (this.rewrittenBytes > rewriteLimit || parsed > MERGED_SIDES * rewriteLimit)
+        return { kind: 'rejected', rejection: rewritesTooMuch(rewriteLimit) }
     }
     if (conflicts.length > 0) return { kind: 'rejected', rejection: conflictRejection(conflicts) }
-    const full = writesOverQuota(this.context, this.tentative.values())
+    const full = writesOverQuota(context, this.tentative.values())
     return full && { kind: 'rejected', rejection: full }
   }
 
-  writeHeads(): void {
-    for (const { entry, version } of this.tentative.values()) {
-      this.context.state.writeHead(entry, version)
-    }
+  writes(): Iterable<HeadWrite> {
+    return this.tentative.values()
   }
 
   intents(): Intent[] {
@@ -184,25 +236,53 @@ export class TransactionWork {
     })
   }
 
+  /** The stored bytes that the edits will rewrite, as far as is known without evaluating them. */
+  private editedBytes(operations: readonly TransactOperation[]): number {
+    if (!operations.some(isEdit)) return 0
+    const { context } = this
+    const written = new Set<HeadEntry>()
+    let bytes = 0
+    for (const operation of operations) {
+      const entry = context.locate(operation.keyspace, operation.key)
+      if (entry === 'elsewhere' || 'code' in entry) return 0
+      if (operation.op === 'get' || written.has(entry)) continue
+      written.add(entry)
+      if (isEdit(operation)) bytes += context.liveBytes(entry)
+    }
+    return bytes
+  }
+
+  private *get(entry: HeadEntry): Steps<void> {
+    const { context } = this
+    const tentative = this.tentative.get(entry)?.version
+    context.work += ITEM_WORK
+    this.readKeys ??= new Set()
+    const isRepeated = this.readKeys.has(entry)
+    this.readKeys.add(entry)
+    if (!isRepeated) {
+      const bytes = tentative === undefined ? context.liveBytes(entry) : storedBytes(tentative)
+      this.resultBytes += bytes
+      context.producedBytes += bytes
+    }
+    if (!context.needsReplies || this.areResultsTooLarge) return
+    if (tentative === undefined && context.rows.mayLack) yield* context.rows.loadHead(entry)
+    const version = tentative ?? context.head(entry)
+    this.allResults.push(readRowOf(entry.keyspace, entry.key, version, context.state.incarnation))
+  }
+
   private write(
     operation: WriteOperation,
+    entry: HeadEntry,
   ): Stop | { kind: 'conflict'; rejected: RejectedWrite } | undefined {
     const { context } = this
-    const entry = context.locate(operation.keyspace, operation.key)
-    if (entry === 'elsewhere') return { kind: 'stale-epoch' }
-    if ('code' in entry) return { kind: 'rejected', rejection: entry }
-    const block = context.state.prepared.locks.writeBlocker(
-      operation.keyspace,
-      operation.key,
-      entry.token,
-    )
-    if (block !== undefined) return { kind: 'locked', block }
+    const tentative = this.tentativeVersion(entry)
+    context.work += workOf(operation, tentative ? storedBytes(tentative) : entry.valueBytes)
     const evaluated = WRITES[operation.op].evaluate(
       context,
       operation,
       this.author,
       entry,
-      this.tentativeVersion(entry),
+      tentative,
     )
     switch (evaluated.kind) {
       case 'write': {
@@ -213,12 +293,19 @@ export class TransactionWork {
           operation.op === 'put' && operation.keepExpiry !== true && outcome !== 'LOST'
             ? operation.ttlMicros !== undefined && version.value !== undefined
             : version.expiry === movingExpiry || evaluated.startsTtl === true
-        this.tentative.set(entry, { entry, version, storeDot, relativeExpiry })
+        const bytes = countRewrite(context, operation, entry, evaluated, tentative)
+        const counted = before?.rewrittenBytes ?? 0
+        // Each patch or merge writes a whole document, whereas edits of a list share its chunks.
+        const rewrittenBytes =
+          version.value?.type === 'json' ? counted + bytes : Math.max(counted, bytes)
+        this.rewrittenBytes += rewrittenBytes - counted
+        this.tentative.set(entry, { entry, version, storeDot, relativeExpiry, rewrittenBytes })
         // An expiry that moves with the commit timestamp cannot pass before it. A merge may also
         // depend on its base.
         if (evaluated.builtOnExpiry !== movingExpiry || outcome === 'MERGED')
           this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
-        this.push({ outcome, timestamp: context.writeTimestamp, value: evaluated.returned })
+        const value = this.kept(operation, evaluated.returned)
+        this.push({ outcome, timestamp: context.writeTimestamp, value })
         return undefined
       }
       case 'unchanged': {
@@ -242,8 +329,16 @@ export class TransactionWork {
     }
   }
 
+  /** The value for the result of a write. An edit has none once the results are too large. */
+  private kept(operation: WriteOperation, value: Value | undefined): Value | undefined {
+    if (value === undefined || !isEdit(operation)) return value
+    this.resultBytes += valueBytes(value)
+    const isStoredWhole = this.isPrepare && !this.context.evaluation.boundsPrepares
+    return this.areResultsTooLarge && !isStoredWhole ? undefined : value
+  }
+
   private push(result: WriteResult): void {
-    this.results.push(result)
+    this.allResults.push(result)
     this.writeResults = appended(this.writeResults, result)
   }
 
@@ -257,10 +352,13 @@ export class TransactionWork {
     return { ...tentative.version, timestamp: timestamp(this.context.writeTimestamp - 1) }
   }
 
-  private rowOf(entry: HeadEntry): ReadRow {
+  private writable(keyspace: KeyspaceId, key: Key): HeadEntry | Stop {
     const { context } = this
-    const version = this.tentative.get(entry)?.version ?? context.head(entry)
-    return readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
+    const entry = context.locate(keyspace, key)
+    if (entry === 'elsewhere') return { kind: 'stale-epoch' }
+    if ('code' in entry) return { kind: 'rejected', rejection: entry }
+    const block = context.state.prepared.locks.writeBlocker(keyspace, key, entry.token)
+    return block === undefined ? entry : { kind: 'locked', block }
   }
 
   private readable(keyspace: KeyspaceId, key: Key): HeadEntry | Stop {

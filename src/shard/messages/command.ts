@@ -302,6 +302,8 @@ export interface Batch {
   readonly rangeEpoch: number
   readonly evaluationVersion: number
   readonly limits: Limits
+  /** The stored bytes that a transaction may rewrite, by the leader's `memory`. From version 9. */
+  readonly rewriteBytes?: number
   /**
    * The rules of every keyspace that the commands use. A command whose keyspace is missing is
    * rejected with `KEYSPACE_UNKNOWN`.

@@ -5,20 +5,18 @@
  */
 import { timestamp, type Key, type KeyRef, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
-import type { LockHolder, LockTable } from '../../txn/locks.ts'
-import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
+import type { LockHolder } from '../../txn/locks.ts'
 import { committedVersion } from '../state/committed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import type { CommandOf, KeyspaceRules } from '../messages/command.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
-import { dirtyInRange } from './cached-rows.ts'
 import { readRowOf } from './read-rows.ts'
 import type { Read, ReadRow } from '../messages/request.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
+import { isOutline } from '../rows/outlines.ts'
 import { RowFetch } from './row-fetch.ts'
 import { versionAt, type ShardState } from '../state/shard-state.ts'
-import { validateRange, validateRead } from './validation.ts'
 
 export type GetRead = Extract<Read, { kind: 'get' }>
 export type RulesLookup = ReadonlyMap<number, KeyspaceRules>
@@ -34,9 +32,14 @@ export interface ReadLocked {
  * Rows are missing. Read them, `fill` them, and repeat the call with the same fetch in the same
  * event-loop turn.
  */
-interface ReadNeeds {
+export interface ReadNeeds {
   readonly kind: 'needs'
   readonly fetch: RowFetch
+}
+
+/** Only the outline of a version is in memory. Repeat the read once the engine has its batch. */
+export interface ReadUnwritten {
+  readonly kind: 'unwritten'
 }
 
 /** The read timestamp is below `gcPoint`, so its versions may have been garbage-collected. */
@@ -54,17 +57,11 @@ export type PointsResult =
   | { readonly kind: 'rows'; readonly rows: readonly ReadRow[] }
   | ReadLocked
   | ReadNeeds
+  | ReadUnwritten
   | ReadTooOld
   | ReadElsewhere
 
-export type ConfirmResult =
-  | { readonly kind: 'unchanged' }
-  | { readonly kind: 'changed'; readonly key: Key }
-  | ReadLocked
-  | ReadNeeds
-  | ReadElsewhere
-
-const ELSEWHERE: ReadElsewhere = { kind: 'stale-epoch' }
+export const ELSEWHERE: ReadElsewhere = { kind: 'stale-epoch' }
 
 /**
  * Reads the newest versions, evaluating expiry at `now`. Any exclusive lock on one of the keys
@@ -107,12 +104,13 @@ export function pointsAt(
   for (const entry of entries) {
     const cached = cachedAt(entry, at, gcPoint)
     if (cached !== 'past') {
+      if (isOutline(cached)) return { kind: 'unwritten' }
       rows.push(readRowOf(keyspace, entry.key, cached, state.incarnation))
       continue
     }
     // Request all rows in one fetch. Fetching them one by one could livelock, because one row can
     // leave the cache while another is being read.
-    fetch ??= new RowFetch(state.segment, state.heads.changeCounter, false)
+    fetch ??= new RowFetch(state, { purpose: 'read' })
     fetch.wantVersion(keyspace, entry.key, entry.token, at)
     const found = fetched === undefined ? 'missing' : fetched.found(keyspace, entry.key, at)
     if (found === 'missing') isMissing = true
@@ -187,7 +185,7 @@ function locateAll(
     if (entry !== undefined) {
       entries.push(entry)
     } else {
-      fetch ??= new RowFetch(state.segment, state.heads.changeCounter, false)
+      fetch ??= new RowFetch(state, { purpose: 'read' })
       fetch.wantHead(keyspace, key, token)
     }
   }
@@ -210,65 +208,4 @@ function wantCached({ heads }: ShardState, fetch: RowFetch, points: readonly Key
     const entry = heads.peek(keyspace, key)
     if (entry?.dirty === false) fetch.wantHead(keyspace, key, entry.token)
   }
-}
-
-/**
- * Validates a strict read-only transaction: everything that it read must still be the newest at
- * `now` and not be locked exclusively. `now` must be at least every clock reading that was used to
- * evaluate an expiry.
- */
-export function confirmReads(
-  state: ShardState,
-  { reads, ranges }: { reads: readonly ReadCheck[]; ranges: readonly RangeCheck[] },
-  rules: RulesLookup,
-  now: Timestamp,
-  fetched: RowFetch | undefined,
-): ConfirmResult {
-  const block = confirmBlocker(state.prepared.locks, reads, ranges)
-  if (block !== undefined) return block
-  const fetch = new RowFetch(state.segment, state.heads.changeCounter, false)
-  for (const check of reads) {
-    const entry = state.heads.get(check.keyspace, check.key)
-    const partition = rules.get(check.keyspace)?.partition
-    if (entry === undefined && partition === undefined) return { kind: 'changed', key: check.key }
-    const token = entry?.token ?? tokenOf(check.keyspace, check.key, partition!)
-    if (!rangeContains(state.descriptor.range, token)) return ELSEWHERE
-    if (entry === undefined) fetch.wantHead(check.keyspace, check.key, token)
-    else if (validateRead(state, check, entry, now).kind === 'changed') {
-      return { kind: 'changed', key: check.key }
-    }
-  }
-  let isMissing = !fetch.isEmpty
-  if (isMissing && fetched !== undefined) wantCached(state, fetch, reads)
-  for (const check of ranges) {
-    if (!rangeContains(state.descriptor.range, check.token)) return ELSEWHERE
-    if (fetched?.foundRange(check) === undefined) isMissing = true
-  }
-  if (isMissing) {
-    // Request heads and ranges together. Fetching them separately could livelock.
-    for (const check of ranges) fetch.wantRange(check, dirtyInRange(state, check))
-    return { kind: 'needs', fetch }
-  }
-  for (const check of ranges) {
-    const validity = validateRange(state, check, fetched, now, rules.get(check.keyspace)?.partition)
-    if (validity.kind === 'changed') return { kind: 'changed', key: validity.key }
-  }
-  return { kind: 'unchanged' }
-}
-
-function confirmBlocker(
-  locks: LockTable,
-  reads: readonly ReadCheck[],
-  ranges: readonly RangeCheck[],
-): ReadLocked | undefined {
-  if (locks.isEmpty) return undefined
-  for (const { keyspace, key } of reads) {
-    const block = locks.readBlocker(keyspace, key, Infinity)
-    if (block !== undefined) return { kind: 'locked', holder: block.holder, key }
-  }
-  for (const range of ranges) {
-    const block = locks.rangeBlocker(range, Infinity)
-    if (block !== undefined) return { kind: 'locked', holder: block.holder, key: block.key }
-  }
-  return undefined
 }

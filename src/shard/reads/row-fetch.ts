@@ -1,30 +1,40 @@
 /**
  * A request for the engine rows that the state machine needs in order to proceed. The machine does
- * no I/O, so it lists the rows, and the caller reads them (all point keys in one batched get, each
- * range with one scan to its end or limit) and passes them to `ShardMachine.fill` in the same
- * order. The read may start at any time after the fetch was created.
+ * no I/O, so it lists the rows, and the caller reads them and passes them to `fill` in the same
+ * order, in slices of any size, until the fetch is `filled`. The reads may start at any time after
+ * the fetch was created.
  *
  * Dirty rows are never requested by key, because the machine holds them in memory. For a range, the
  * rows that are dirty when the fetch is created are frozen in it. The fetched rows, the frozen rows
  * and the rows that have become dirty since are therefore together at least as new as the fetch
  * itself.
+ *
+ * A fetch keeps values only while its owner has room for them. Beyond that it is *partial*: it has
+ * the outlines of heads (rows/outlines.ts), and may lack versions and ranges.
  */
-import type { Key, KeyspaceId, Segment, Timestamp, Token } from '../../base/ids.ts'
-import type { Row } from '../../storage/engine.ts'
+import { assert } from '../../base/assert.ts'
+import type { Key, KeyRef, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
+import { rangeAfter, reachedEnd, type Row } from '../../storage/engine.ts'
 import type { LockRange } from '../../txn/locks.ts'
+import { ownVersion } from '../../versions/packed-version.ts'
 import type { PrunedPage, Version } from '../../versions/version.ts'
-import type { HistoryVersion } from '../rows/history-rows.ts'
+import { newestAtOrBelow, type HistoryVersion } from '../rows/history-rows.ts'
 import {
+  decodeHeadKey,
   headKey,
   historyAtOrBelow,
   partitionBounds,
   type KeyBounds,
   type HeadPosition,
 } from '../rows/keys.ts'
+import { decodeOutline, omittedAbove, valueBytesIn } from '../rows/outlines.ts'
+import { decodeHead } from '../rows/rows.ts'
+import type { ShardState } from '../state/shard-state.ts'
 
 export interface FetchRange extends KeyBounds {
   /** Maximum number of rows; undefined = no limit. */
   readonly limit: number | undefined
+  readonly maxBytes?: number
 }
 
 /** Requests the newest history version at or below `at`. */
@@ -37,11 +47,9 @@ export interface RangeRow {
   readonly version: Version
 }
 
-interface WantedRange {
-  readonly check: LockRange
-  /** The range's heads that were dirty when the fetch was created. */
-  readonly frozen: readonly RangeRow[]
-  found: readonly RangeRow[] | undefined
+/** A head that the fetch holds itself, because the cache may not have it. */
+export interface HeldHead extends HeadPosition {
+  readonly version: Version | undefined
 }
 
 /** Requests the shard's whole conflict log, for a split. */
@@ -51,116 +59,184 @@ interface WantedConflicts {
   found: readonly Row[] | undefined
 }
 
-export class RowFetch {
-  /** Engine keys to get, one per item of `heads`. */
-  readonly keys: Buffer[] = []
-  /** Engine ranges to read. */
-  readonly ranges: FetchRange[] = []
-  readonly heads: HeadPosition[] = []
-  /** The requested versions. They correspond to the first items of `ranges`. */
-  readonly versions: WantedVersion[] = []
-  /** The requested ranges of heads. They follow the versions in `ranges`. */
-  readonly checks: WantedRange[] = []
-  /** If set, the conflict log is the last item of `ranges`. */
-  conflicts: WantedConflicts | undefined
-  /** The cache's change counter when the fetch was created. */
-  readonly madeAt: number
-  /** Whether heads must stay cached until the next entry is applied. */
-  readonly pins: boolean
-  private readonly segment: Segment
-  private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
-  private readonly wantedHeads = new Set<string>()
-  private readonly wantedVersions = new Set<string>()
-  /** The requested pages of pruned clock entries, which are `missing` until they are filled. */
-  private pages: Map<string, PrunedPage | undefined | 'missing'> | undefined
-  private isFilled = false
+export interface FetchOptions {
+  /**
+   * - `read`: caches heads.
+   * - `confirm`: also holds every head, so that none can be evicted before it is validated.
+   * - `entry`: pins heads in the cache until the next entry is applied, and holds outlines.
+   * - `prefetch`: pins heads too, but ends at the first value for which there is no room.
+   */
+  readonly purpose: 'read' | 'confirm' | 'entry' | 'prefetch'
+  /** Takes room for this many bytes, or returns false. By default there is always room. */
+  readonly keeps?: ((bytes: number) => boolean) | undefined
+  /** A fetch for the same entry, whose pages and outlines this one keeps. */
+  readonly earlier?: RowFetch | undefined
+}
 
-  /** @param earlier a fetch for the same entry, whose pages this one keeps */
-  constructor(segment: Segment, madeAt: number, pins: boolean, earlier?: RowFetch) {
+/** The pages of a range of heads grow from the first size to the last, in bytes. */
+const FIRST_PAGE_BYTES = 64 << 10
+const PAGE_BYTES_MAX = 1 << 20
+const PAGE_ROWS = 2048
+/** The most memory for the rows of ranges, beyond their large values, in bytes. */
+const RANGES_BYTES_MAX = 8 << 20
+/** Estimated memory of a decoded head beyond its key and value, in bytes. */
+const HEAD_BYTES = 400
+
+export class RowFetch {
+  /** The engine keys that remain to be read. */
+  readonly keys: Buffer[] = []
+  /** The engine ranges that remain to be read. `fill` may add the rest of one. */
+  readonly ranges: FetchRange[] = []
+  readonly versions: WantedVersion[] = []
+  conflicts: WantedConflicts | undefined
+  /** The greatest mean size of a row among the keyspaces that it reads, in bytes. */
+  meanBytes = 0
+  isPartial: boolean
+  private readonly state: ShardState
+  private readonly purpose: FetchOptions['purpose']
+  private readonly keeps: FetchOptions['keeps']
+  /** The cache's change counter when the fetch was created. */
+  private readonly madeAt: number
+  /** What to do with the row of each item of `keys`, and with the rows of each of `ranges`. */
+  private readonly onValue: ((row: Buffer | undefined) => void)[] = []
+  private readonly onRows: ((rows: readonly Row[]) => void)[] = []
+  private readonly wanted = new Set<string>()
+  private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
+  private foundRanges: Map<string, readonly RangeRow[]> | undefined
+  private rangesBytes = 0
+  private held: Map<string, HeldHead> | undefined
+  /** The pages of pruned clock entries that have been read. */
+  private pages: Map<string, PrunedPage | undefined> | undefined
+
+  constructor(state: ShardState, { purpose, keeps, earlier }: FetchOptions) {
+    this.state = state
+    this.purpose = purpose
+    this.keeps = keeps
+    this.madeAt = state.heads.changeCounter
     this.pages = earlier?.pages
-    this.segment = segment
-    this.madeAt = madeAt
-    this.pins = pins
+    this.held = earlier?.held
+    this.isPartial = earlier?.isPartial ?? false
   }
 
-  get isEmpty(): boolean {
+  /** Whether nothing remains to be read. */
+  get filled(): boolean {
     return this.keys.length + this.ranges.length === 0
   }
 
-  /** Whether the rows have been supplied. */
-  get filled(): boolean {
-    return this.isFilled
-  }
-
+  /** Requests a head for the cache. */
   wantHead(keyspace: KeyspaceId, key: Key, token: Token): void {
-    const name = `${keyspace}/${key}`
-    if (this.wantedHeads.has(name)) return
-    this.wantedHeads.add(name)
-    this.heads.push({ keyspace, key, token })
-    this.keys.push(headKey(this.segment, keyspace, token, key))
+    if (!this.isNew(`${keyspace}/${key}`)) return
+    const place = { keyspace, key, token }
+    this.wantRow(place, (row) => this.takeHead(place, row))
   }
 
-  wantVersion(keyspace: KeyspaceId, key: Key, token: Token, at: Timestamp): void {
+  /** Requests a head row for the caller alone. */
+  wantRow({ keyspace, token, key }: HeadPosition, take: (row: Buffer | undefined) => void): void {
+    this.expect(keyspace)
+    this.keys.push(headKey(this.state.segment, keyspace, token, key))
+    this.onValue.push(take)
+  }
+
+  /** @param isPage only the version's page of pruned clock entries is needed */
+  wantVersion(keyspace: KeyspaceId, key: Key, token: Token, at: Timestamp, isPage = false): void {
     // Many writes of an entry can have the same merge base.
     const name = nameOf({ keyspace, key, at })
-    if (this.wantedVersions.has(name)) return
-    this.wantedVersions.add(name)
+    if (!this.isNew(`version ${name}`)) return
+    const { segment, incarnation, gcPoints } = this.state
+    this.expect(keyspace)
     this.versions.push({ keyspace, key, token, at })
-    this.ranges.push({
-      ...historyAtOrBelow(this.segment, keyspace, token, key, at),
-      limit: 1,
+    const range = { ...historyAtOrBelow(segment, keyspace, token, key, at), limit: 1 }
+    this.wantRows(range, ([row]) => {
+      if (!isPage && row !== undefined && !this.hasRoomFor(row.value.length)) {
+        this.cancel()
+        return
+      }
+      // A merge base may be collected, and the keyspace may have been dropped during the read.
+      const ignoredUpTo = Math.max(at, gcPoints.get(keyspace) ?? Infinity)
+      const found = newestAtOrBelow(row?.value, at, incarnation, ignoredUpTo)
+      const page = found?.version.timestamp === at ? found.version.pruned : undefined
+      if (isPage) (this.pages ??= new Map()).set(name, page)
+      else this.foundVersions.set(name, found)
     })
-  }
-
-  /** Requests the page of pruned clock entries in the version at `at`. */
-  wantPage(keyspace: KeyspaceId, key: Key, token: Token, at: Timestamp): void {
-    this.pages ??= new Map()
-    this.pages.set(nameOf({ keyspace, key, at }), 'missing')
-    this.wantVersion(keyspace, key, token, at)
-  }
-
-  /** Call this only after all versions have been requested. */
-  wantRange(check: LockRange, frozen: readonly RangeRow[]): void {
-    this.checks.push({ check, frozen, found: undefined })
-    const { keyspace, token, start, end } = check
-    this.ranges.push({
-      ...partitionBounds(this.segment, keyspace, token, start, end),
-      limit: undefined,
-    })
-  }
-
-  /** Call this last. */
-  wantConflicts(bounds: KeyBounds, frozen: readonly Row[]): void {
-    this.conflicts = { frozen, found: undefined }
-    this.ranges.push({ ...bounds, limit: undefined })
-  }
-
-  /** Stores the fetched rows, except for single heads, which go into the cache. */
-  fill(
-    versions: readonly (HistoryVersion | undefined)[],
-    ranges: readonly (readonly RangeRow[])[],
-    conflicts: readonly Row[] | undefined,
-  ): void {
-    if (this.conflicts !== undefined) this.conflicts.found = conflicts
-    this.versions.forEach((wanted, i) => {
-      const [name, found] = [nameOf(wanted), versions[i]]
-      this.foundVersions.set(name, found)
-      if (this.pages?.has(name) !== true) return
-      this.pages.set(
-        name,
-        found?.version.timestamp === wanted.at ? found.version.pruned : undefined,
-      )
-    })
-    this.checks.forEach((wanted, i) => (wanted.found = ranges[i]))
-    this.isFilled = true
   }
 
   /**
-   * The result for a requested version: `missing` if it was not requested, undefined if it does not
-   * exist.
+   * Requests the heads of a range, for `foundRange`.
+   * @param needsValues whether to keep large values while there is room
    */
+  wantRange(range: LockRange, frozen: () => readonly RangeRow[], needsValues: boolean): void {
+    const name = nameOfRange(range, needsValues)
+    if (!this.isNew(`range ${name}`)) return
+    const dirty = frozen()
+    const rows: RangeRow[] = []
+    const take = (key: Key, row: Buffer): boolean => {
+      const isLarge = this.isLarge(row)
+      this.rangesBytes += HEAD_BYTES + key.length + (isLarge ? 0 : row.length)
+      if (this.rangesBytes > RANGES_BYTES_MAX && !this.hasRoomFor(HEAD_BYTES + row.length)) {
+        this.cancel()
+        return false
+      }
+      const isWhole = !isLarge || (needsValues && this.hasRoomFor(row.length))
+      rows.push({ key, version: this.decode(row, isWhole) })
+      return true
+    }
+    this.wantHeadRows(range, take, () => {
+      this.foundRanges ??= new Map()
+      this.foundRanges.set(name, rows.concat(dirty))
+    })
+  }
+
+  /** Passes the heads of a range to `visit` until it returns false. Large values are omitted. */
+  visitRange(range: LockRange, visit: (key: Key, head: Version) => boolean): void {
+    this.wantHeadRows(range, (key, row) => visit(key, this.decode(row, !this.isLarge(row))))
+  }
+
+  wantConflicts(bounds: KeyBounds, frozen: readonly Row[]): void {
+    const conflicts: WantedConflicts = (this.conflicts = { frozen, found: undefined })
+    this.wantRows({ ...bounds, limit: undefined }, (rows) => (conflicts.found = rows))
+  }
+
+  /**
+   * Supplies the rows of the first `keys` and of the first `ranges`, and removes those. After
+   * filling the fetch of a read, retry the read in the same event-loop turn, because the cache pins
+   * rows only for the next entry.
+   * @throws MalformedBytes if a row is corrupt
+   */
+  fill(values: readonly (Buffer | undefined)[], ranges: readonly (readonly Row[])[]): void {
+    const isRequested = values.length <= this.keys.length && ranges.length <= this.ranges.length
+    assert(isRequested, 'a fetch was filled with rows that it has not requested')
+    this.keys.splice(0, values.length)
+    this.ranges.splice(0, ranges.length)
+    const [onValue, onRows] = [
+      this.onValue.splice(0, values.length),
+      this.onRows.splice(0, ranges.length),
+    ]
+    onValue.forEach((take, i) => take(values[i]))
+    onRows.forEach((take, i) => take(ranges[i]!))
+  }
+
+  /** Gives up the rows that remain to be read. */
+  cancel(): void {
+    this.isPartial = true
+    this.keys.length = this.ranges.length = this.onValue.length = this.onRows.length = 0
+  }
+
+  hold(head: HeldHead): void {
+    this.held ??= new Map()
+    this.held.set(`${head.keyspace}/${head.key}`, head)
+  }
+
+  heldHead({ keyspace, key }: KeyRef): HeldHead | undefined {
+    return this.held?.get(`${keyspace}/${key}`)
+  }
+
+  heldHeads(): Iterable<HeldHead> {
+    return this.held?.values() ?? []
+  }
+
+  /** The result for a version: `missing` if it was not read, undefined if it does not exist. */
   found(keyspace: KeyspaceId, key: Key, at: Timestamp): HistoryVersion | undefined | 'missing' {
-    const name = `${keyspace}/${at}/${key}`
+    const name = nameOf({ keyspace, key, at })
     const version = this.foundVersions.get(name)
     return version !== undefined || this.foundVersions.has(name) ? version : 'missing'
   }
@@ -172,11 +248,67 @@ export class RowFetch {
   }
 
   /** The heads of a requested range: first the engine's, then the frozen ones, which are newer. */
-  foundRange(check: LockRange): readonly RangeRow[] | undefined {
-    for (const { check: wanted, frozen, found } of this.checks) {
-      if (found !== undefined && sameRange(wanted, check)) return found.concat(frozen)
+  foundRange(range: LockRange, needsValues: boolean): readonly RangeRow[] | undefined {
+    return this.foundRanges?.get(nameOfRange(range, needsValues))
+  }
+
+  private isNew(name: string): boolean {
+    return this.wanted.size < this.wanted.add(name).size
+  }
+
+  private expect(keyspace: KeyspaceId): void {
+    this.meanBytes = Math.max(this.meanBytes, this.state.meanRowBytes(keyspace))
+  }
+
+  private hasRoomFor(bytes: number): boolean {
+    const hasRoom = this.keeps?.(bytes) ?? true
+    if (!hasRoom) this.isPartial = true
+    return hasRoom
+  }
+
+  private isLarge(row: Buffer): boolean {
+    const bytes = omittedAbove(this.state.large)
+    return row.length > bytes && valueBytesIn(row) > bytes
+  }
+
+  private decode(row: Buffer, isWhole: boolean): Version {
+    return (isWhole ? decodeHead : decodeOutline)(row, this.state.incarnation)
+  }
+
+  private takeHead(place: HeadPosition, row: Buffer | undefined): void {
+    const { purpose, state } = this
+    const isWhole = row === undefined || !this.isLarge(row) || this.hasRoomFor(row.length)
+    if (!isWhole && purpose === 'prefetch') {
+      this.cancel()
+      return
     }
-    return undefined
+    const version = row && this.decode(row, isWhole)
+    const pins = purpose === 'entry' || purpose === 'prefetch'
+    if (isWhole) state.heads.fill(place, version, this.madeAt, pins)
+    if (!isWhole) this.hold({ ...place, version })
+    else if (purpose === 'confirm') this.hold({ ...place, version: version && ownVersion(version) })
+  }
+
+  private wantRows(range: FetchRange, take: (rows: readonly Row[]) => void): void {
+    this.ranges.push(range)
+    this.onRows.push(take)
+  }
+
+  private wantHeadRows(
+    { keyspace, token, start, end }: LockRange,
+    take: (key: Key, row: Buffer) => boolean,
+    onEnd?: () => void,
+  ): void {
+    const wantPage = (bounds: KeyBounds, maxBytes: number): void => {
+      const page = { ...bounds, limit: PAGE_ROWS, maxBytes }
+      this.wantRows(page, (rows) => {
+        if (!rows.every(({ key, value }) => take(decodeHeadKey(key).key, value))) return
+        if (reachedEnd(page, rows)) onEnd?.()
+        else wantPage(rangeAfter(bounds, rows.at(-1)!), Math.min(4 * maxBytes, PAGE_BYTES_MAX))
+      })
+    }
+    this.expect(keyspace)
+    wantPage(partitionBounds(this.state.segment, keyspace, token, start, end), FIRST_PAGE_BYTES)
   }
 }
 
@@ -184,9 +316,6 @@ function nameOf({ keyspace, key, at }: Omit<WantedVersion, 'token'>): string {
   return `${keyspace}/${at}/${key}`
 }
 
-function sameRange(a: LockRange, b: LockRange): boolean {
-  return (
-    a === b ||
-    (a.keyspace === b.keyspace && a.token === b.token && a.start === b.start && a.end === b.end)
-  )
+function nameOfRange({ keyspace, token, start, end }: LockRange, needsValues: boolean): string {
+  return `${needsValues}/${keyspace}/${token}/${start.length}/${start}${end}`
 }

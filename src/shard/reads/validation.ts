@@ -12,14 +12,10 @@
 import { NEVER, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { partitionOf, type PartitionRule } from '../../base/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
-import type { LockRange } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
 import type { Version } from '../../versions/version.ts'
-import type { HeadEntry } from '../state/head-entry.ts'
-import { dirtyInRange } from './cached-rows.ts'
-import type { RowFetch } from './row-fetch.ts'
 import { isExpired, versionAt, type ShardState } from '../state/shard-state.ts'
 
 export type Validity =
@@ -29,16 +25,17 @@ export type Validity =
 
 const VALID: Validity = { kind: 'valid', leastExpiry: NEVER }
 
+/** @param head as it is stored, or its outline */
 export function validateRead(
   state: ShardState,
   check: ReadCheck,
-  entry: HeadEntry,
+  head: Version | undefined,
   at: Timestamp,
   { datesExpiries }: EvaluationRules = NEWEST_RULES,
 ): Validity {
   const { keyspace, key } = check
   const gcPoint = state.gcPoint(keyspace)
-  const version = state.headAt(entry, at)
+  const version = head && versionAt(head, at, gcPoint)
   if (version === undefined) {
     return check.timestamp === 0 && gcPoint <= check.readAt ? VALID : changed(keyspace, key)
   }
@@ -47,54 +44,83 @@ export function validateRead(
     (datesExpiries && lastChangeOf(version) === check.timestamp)
   if (!isSame) return changed(keyspace, key)
   // Use the head as it was written, because `version` becomes a tombstone at its expiry.
-  if (version.value === undefined && isExpired(entry.version!, at)) {
-    return entry.version!.expiry <= check.readAt ? VALID : changed(keyspace, key)
+  if (version.value === undefined && isExpired(head!, at)) {
+    return head!.expiry <= check.readAt ? VALID : changed(keyspace, key)
   }
   return version.value === undefined || version.expiry === 0
     ? VALID
     : { kind: 'valid', leastExpiry: version.expiry }
 }
 
-/**
- * @param fetched must contain the range's rows (entries/needed-rows.ts)
- * @param rule the keyspace's partition rule
- */
-export function validateRange(
-  state: ShardState,
-  check: RangeCheck,
-  fetched: RowFetch | undefined,
-  at: Timestamp,
-  rule: PartitionRule | undefined,
-  {
-    validatesByPartition,
-    validatesEmptyRanges,
-    validatesFilteredRanges,
-  }: EvaluationRules = NEWEST_RULES,
-): Validity {
-  const { keyspace } = check
-  const gcPoint = state.gcPoint(keyspace)
-  if (gcPoint > check.readAt) return changed(keyspace, check.start)
-  const unseen = new Map(
-    check.rows
-      .filter((row) => !validatesEmptyRanges || row.timestamp !== 0)
-      .map((row) => [row.key, row.timestamp]),
-  )
-  const mayExpire = new Set(check.rows.flatMap((row) => (row.timestamp === 0 ? row.key : [])))
-  let leastExpiry = NEVER
-  const isScanned = partitionFilter(check, validatesByPartition ? rule : undefined)
-  for (const [key, head] of headsInRange(state, check, fetched)) {
-    if (!isScanned(key)) continue
-    // This includes a key that has been deleted again, because the range changed in between.
-    if (head.timestamp > check.readAt) return changed(keyspace, key)
-    if (validatesFilteredRanges && mayExpire.has(key)) continue
-    const version = versionAt(head, at, gcPoint)
-    if (version?.value === undefined) continue
-    if (unseen.get(key) !== version.timestamp) return changed(keyspace, key)
-    unseen.delete(key)
-    leastExpiry = lesserExpiry(leastExpiry, version.expiry)
+/** Validates a range head by head, so that its rows need not be in memory together. */
+export class RangeValidation {
+  readonly check: RangeCheck
+  private readonly state: ShardState
+  private readonly at: Timestamp
+  private readonly isScanned: (key: Key) => boolean
+  /** The rows that were read and have not been visited. */
+  private readonly unseen: Map<Key, Timestamp>
+  /** Keys that must not have been written, but need not be live. */
+  private readonly mayExpire: Set<Key>
+  private leastExpiry = NEVER
+  private changedKey: Key | undefined = undefined
+
+  /** @param rule the keyspace's partition rule */
+  constructor(
+    state: ShardState,
+    check: RangeCheck,
+    at: Timestamp,
+    rule: PartitionRule | undefined,
+    evaluation: EvaluationRules = NEWEST_RULES,
+  ) {
+    const { validatesByPartition, validatesEmptyRanges, validatesFilteredRanges } = evaluation
+    this.state = state
+    this.check = check
+    this.at = at
+    this.isScanned = partitionFilter(check, validatesByPartition ? rule : undefined)
+    this.unseen = new Map(
+      check.rows
+        .filter((row) => !validatesEmptyRanges || row.timestamp !== 0)
+        .map((row) => [row.key, row.timestamp]),
+    )
+    const named = validatesFilteredRanges ? check.rows.filter((row) => row.timestamp === 0) : []
+    this.mayExpire = new Set(named.map(({ key }) => key))
   }
-  for (const key of unseen.keys()) return changed(keyspace, key)
-  return { kind: 'valid', leastExpiry }
+
+  /** Call once for each head in the range, or its outline. Returns false once it has changed. */
+  visit(key: Key, head: Version): boolean {
+    if (!this.isScanned(key)) return true
+    if (!this.isNotNewer(key, head)) return false
+    if (this.mayExpire.has(key)) return true
+    const version = versionAt(head, this.at, this.state.gcPoint(this.check.keyspace))
+    if (version?.value === undefined) return true
+    if (this.unseen.get(key) !== version.timestamp) return this.hasChanged(key)
+    this.unseen.delete(key)
+    this.leastExpiry = lesserExpiry(this.leastExpiry, version.expiry)
+    return true
+  }
+
+  /** Like `visit`, for a head that may have been written since its key was visited. */
+  isNotNewer(key: Key, head: Version): boolean {
+    // This includes a key that has been deleted again, because the range changed in between.
+    return head.timestamp <= this.check.readAt || !this.isScanned(key) || this.hasChanged(key)
+  }
+
+  /** @param now not below the timestamp at which the heads were visited */
+  resultAt(now: Timestamp): Validity {
+    const { leastExpiry, changedKey } = this
+    const { keyspace, readAt, start } = this.check
+    if (this.state.gcPoint(keyspace) > readAt) return changed(keyspace, start)
+    if (changedKey !== undefined) return changed(keyspace, changedKey)
+    for (const key of this.unseen.keys()) return changed(keyspace, key)
+    if (leastExpiry !== NEVER && leastExpiry <= now) return changed(keyspace, start)
+    return { kind: 'valid', leastExpiry }
+  }
+
+  private hasChanged(key: Key): false {
+    this.changedKey ??= key
+    return false
+  }
 }
 
 /**
@@ -108,21 +134,6 @@ function partitionFilter(
   if (rule === undefined || rows.length === 0) return () => true
   const partition = partitionOf(rows[0]!.key, rule)
   return (key) => partitionOf(key, rule) === partition
-}
-
-/**
- * The heads of a range: the engine's, overlaid with those frozen in the fetch and then with those
- * that are dirty now.
- */
-export function headsInRange(
-  state: ShardState,
-  check: LockRange,
-  fetched: RowFetch | undefined,
-): Map<Key, Version> {
-  const heads = new Map<Key, Version>()
-  for (const { key, version } of fetched?.foundRange(check) ?? []) heads.set(key, version)
-  for (const { key, version } of dirtyInRange(state, check)) heads.set(key, version)
-  return heads
 }
 
 function changed(keyspace: KeyspaceId, key: Key): Validity {

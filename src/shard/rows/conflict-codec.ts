@@ -80,26 +80,28 @@ const NO_INCARNATION = ''
 
 const recordWriter = new ByteWriter(4096)
 
-/**
- * Encodes the value of a conflict log row; the row's key holds the timestamp, keyspace and key. The
- * base, the stored version and the merge result are truncated, because history has them in full.
- * The incoming value is kept whole, because it exists nowhere else if it was rejected or lost.
- */
+/** Encodes the value of a conflict log row; the row's key holds the timestamp, keyspace and key. */
 export function encodeConflict(record: ConflictRecord): Buffer {
   const writer = recordWriter.reset()
   writeOperationId(writer, record.id)
-  const { explanation, merged } = record
-  const { base, theirs } = explanation
-  writeBody(writer, {
-    ...record,
-    explanation: {
-      ...explanation,
-      base: base && truncateSide(base, SIDE_BOUNDS),
-      theirs: theirs && truncateSide(theirs, SIDE_BOUNDS),
-    },
-    merged: merged && truncateSide(merged, SIDE_BOUNDS),
-  })
+  writeBody(writer, truncateConflict(record))
   return writer.finish()
+}
+
+/**
+ * Truncates the base, the stored version and the merge result, because history has them in full.
+ * The incoming value is kept whole, because it exists nowhere else if it was rejected or lost.
+ */
+export function truncateConflict(conflict: DetectedConflict): DetectedConflict {
+  const { explanation, merged } = conflict
+  const short = (side: ConflictSide | undefined): ConflictSide | undefined =>
+    side === undefined || side.truncated === true ? side : truncateSide(side, SIDE_BOUNDS)
+  const { base, theirs } = explanation
+  return {
+    ...conflict,
+    explanation: { ...explanation, base: short(base), theirs: short(theirs) },
+    merged: short(merged),
+  }
 }
 
 /** @throws MalformedBytes if the bytes are not a conflict log row */

@@ -8,9 +8,13 @@ import type { WriteBatch } from '../../storage/write-batch.ts'
 import { unpackVersion } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { elementCount } from '../../versions/indexes/overflow-rows.ts'
+import { unindexAfter } from '../rows/former-heads.ts'
 import { changeRows, type RowChange } from '../rows/index-batches.ts'
 import type { FieldIndexWriter, HeadFields, IndexWriter } from '../rows/index-writer.ts'
 import type { IndexTable } from '../rows/index-rows.ts'
+import { headKey, type HeadPosition } from '../rows/keys.ts'
+import { isOutline, storedBytes } from '../rows/outlines.ts'
+import { decodeHead } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 
 /** The rows of one head in one index. */
@@ -32,6 +36,9 @@ const ROW_BYTES = 300
 const EXTRACTED_BYTES_MAX = 8 << 20
 /** Estimated memory of a string beyond its characters, in bytes. */
 const STRING_BYTES = 48
+
+/** Parsing 256 bytes of a document counts as much as examining one row. */
+const PARSED_BYTES_SHIFT = 8
 
 export class FieldRows {
   /**
@@ -70,9 +77,12 @@ export class FieldRows {
     if (indexes.length === 0) return
     const { isNew, version } = entry
     const { size, byteSize } = batch
-    const former = isNew
+    const stored = isNew
       ? this.collected.get(entry)
       : unpackVersion(superseded[0]!.packed, this.incarnation)
+    // Without the former value, all rows of the head are put.
+    const former = isOutline(stored) ? undefined : stored
+    if (former !== stored) this.unindexLater(batch, indexes, entry, stored!)
     const added = indexes.filter((index) =>
       changeRows(batch, this.change(index, entry, former, version)),
     )
@@ -81,9 +91,28 @@ export class FieldRows {
     if (rows > USUAL_ROWS) this.stagedBytes += rows * ROW_BYTES + batch.byteSize - byteSize
   }
 
+  private unindexLater(
+    batch: WriteBatch,
+    indexes: readonly FieldIndexWriter[],
+    { keyspace, token, key, isNew, version }: HeadEntry,
+    outline: Version,
+  ): void {
+    if (outline.value?.type !== 'json') return
+    unindexAfter(batch, {
+      key: headKey(this.segment, keyspace, token, key),
+      at: outline.timestamp,
+      bytes: storedBytes(outline),
+      deleteRows: (row, deletes) => {
+        const former = decodeHead(row, this.incarnation)
+        for (const index of indexes)
+          this.change(index, { keyspace, token, key, isNew }, former, version)(undefined, deletes)
+      },
+    })
+  }
+
   private change(
     index: FieldIndexWriter,
-    { keyspace, token, key, isNew }: HeadEntry,
+    { keyspace, token, key, isNew }: HeadPosition & { readonly isNew: boolean },
     former: Version | undefined,
     head: Version | undefined,
   ): RowChange {
@@ -104,7 +133,8 @@ export class FieldRows {
         for (const fields of unneeded)
           table.delete(deletes, segment, { keyspace, key, fields, expiry: stored.expiry })
       }
-      return elementCount(stored.rows) + elementCount(rows)
+      const parsed = textBytes(former) + textBytes(head)
+      return elementCount(stored.rows) + elementCount(rows) + (parsed >>> PARSED_BYTES_SHIFT)
     }
   }
 
@@ -138,6 +168,10 @@ export class FieldRows {
       return found.rows
     }
   }
+}
+
+function textBytes(version: Version | undefined): number {
+  return version?.value?.type === 'json' ? version.value.value.length : 0
 }
 
 /** The rows that a head has in all field indexes. */

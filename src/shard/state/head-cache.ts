@@ -6,6 +6,9 @@
  * Superseded versions stay attached to their key's entry in the same way, until the engine has
  * written their history rows.
  *
+ * While a log entry is applied, a clean head may be an outline (rows/outlines.ts). Afterwards only
+ * superseded outlines remain, until their batch is written.
+ *
  * One `HeadCacheBudget` bounds the estimated size of the caches of all shards on a node. Eviction
  * uses the CLOCK (second chance) algorithm: a hand walks each cache in insertion order and evicts
  * entries that were not used since its last visits. Replicas evict differently, so evaluation must
@@ -19,6 +22,7 @@ import type { Version } from '../../versions/version.ts'
 import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
 import { type HeadPosition } from '../rows/keys.ts'
+import { isOutline, withoutValue } from '../rows/outlines.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import {
   FROM_ENGINE,
@@ -71,6 +75,10 @@ export class HeadCache {
   /** Entries whose state the engine may lack, without duplicates. */
   private dirtyEntries: HeadEntry[] = []
   private pinnedEntries: HeadEntry[] = []
+  /** The entries that have been given an outline since the last `unpin`. */
+  private outlined: HeadEntry[] = []
+  /** The last batch with a superseded outline; undefined once the engine has written it. */
+  private outlinesIn: number | undefined = undefined
   private hands: IterableIterator<HeadEntry>[] = []
   private cleaned = FROM_ENGINE
   private changes = 0
@@ -95,6 +103,16 @@ export class HeadCache {
   /** Approximate number of rows that the next `stage` will write. */
   get pendingRows(): number {
     return this.pendingHeads.length + this.pendingHistoryRows
+  }
+
+  /** Whether some dirty history lacks its value. */
+  get hasOutlines(): boolean {
+    return this.outlinesIn !== undefined
+  }
+
+  /** Whether such history is not yet in a write batch. */
+  get hasPendingOutlines(): boolean {
+    return this.outlinesIn === PENDING
   }
 
   get(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
@@ -203,21 +221,39 @@ export class HeadCache {
   private countSuperseded(entry: HeadEntry): void {
     const bytes = HISTORY_BYTES + entry.headBytes
     this.grow(entry, bytes)
-    if (entry.sequence !== PENDING) this.pendingBytes += entry.valueBytes
+    if (entry.sequence !== PENDING && !isOutline(entry.packed))
+      this.pendingBytes += entry.valueBytes
     this.pendingHistoryRows += rowsOf(bytes, !entry.hasPendingHistory)
     entry.hasPendingHistory = true
   }
 
   /**
    * Returns the key's entry, creating it from `version` if needed. `version` must be the engine's
-   * head, with nothing applied since it was read.
+   * head or its outline, with nothing applied since it was read.
    */
   ensure(place: HeadPosition, version: Version): HeadEntry {
     const { keyspace, key } = place
-    if (this.get(keyspace, key) === undefined) this.fill(place, version, this.changes, false)
+    if (this.get(keyspace, key) === undefined) {
+      if (isOutline(version)) this.setOutline(this.insert(place), version)
+      else this.fill(place, version, this.changes, false)
+    }
     const entry = this.get(keyspace, key)
     assert(entry !== undefined, 'a head that was just inserted is missing from the cache')
     return entry
+  }
+
+  /** Replaces a clean head with its outline. */
+  omitValue(entry: HeadEntry): void {
+    assert(!entry.dirty, 'the engine may lack the value of a dirty head')
+    this.setOutline(entry, withoutValue(entry.version!, entry.valueBytes))
+  }
+
+  private setOutline(entry: HeadEntry, outline: Version): void {
+    const { headBytes } = entry
+    entry.setOutline(outline)
+    this.grow(entry, entry.headBytes - headBytes)
+    this.pin(entry)
+    this.outlined.push(entry)
   }
 
   /**
@@ -259,16 +295,22 @@ export class HeadCache {
     return entry
   }
 
-  private pin(entry: HeadEntry): void {
+  /** Prevents the entry's eviction until `unpin`. */
+  pin(entry: HeadEntry): void {
     if (entry.pinned) return
     entry.pinned = true
     this.pinnedEntries.push(entry)
   }
 
-  /** Unpins all entries, once the log entry that needed them has been applied. */
+  /** Unpins all entries and evicts outlines, once the log entry that needed them is applied. */
   unpin(): void {
     for (const entry of this.pinnedEntries) entry.pinned = false
     this.pinnedEntries = []
+    if (this.outlined.length === 0) return
+    for (const entry of this.outlined.splice(0)) {
+      if (entry.dirty) this.outlinesIn = PENDING
+      else this.remove(entry)
+    }
   }
 
   /**
@@ -292,6 +334,7 @@ export class HeadCache {
       entry.loadedAt = undefined
       entry.isNew = false
     }
+    if (this.outlinesIn === PENDING) this.outlinesIn = sequence
     this.pendingHeads = []
     this.pendingHistoryRows = this.pendingBytes = 0
   }
@@ -299,6 +342,8 @@ export class HeadCache {
   /** Reports that the engine has written all batches up to `sequence`. */
   cleanUpTo(sequence: number): void {
     this.cleaned = Math.max(this.cleaned, sequence)
+    const { outlinesIn = PENDING } = this
+    if (outlinesIn !== PENDING && outlinesIn <= this.cleaned) this.outlinesIn = undefined
     const entries = this.dirtyEntries
     let kept = 0
     for (const entry of entries) {
@@ -355,6 +400,7 @@ export class HeadCache {
     this.pendingHistoryRows = countPendingHistoryRows(this.pendingHeads)
     this.pinnedEntries = this.pinnedEntries.filter(isOther)
     this.dirtyEntries = this.dirtyEntries.filter(isOther)
+    this.outlined = this.outlined.filter(isOther)
     this.keyspaces.delete(keyspace)
     this.recent = undefined
     this.hands = []
@@ -367,6 +413,7 @@ export class HeadCache {
    * nothing reads here any more, until it evicts them.
    */
   splitOff(from: number): HeadCache {
+    assert(!this.hasOutlines, 'a shard was split while its history lacks values')
     const other = new HeadCache(this.budget, this.incarnation)
     // Invalidate in-flight reads, so that they cannot reinsert the moved keys.
     this.changes += 1

@@ -17,6 +17,7 @@ import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { type HeadPosition } from '../rows/keys.ts'
 import type { Pointer } from '../rows/large-rows.ts'
+import { storedBytes } from '../rows/outlines.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
 export const PENDING = -1
@@ -137,6 +138,13 @@ export class HeadEntry implements HeadPosition {
     this.packed = packed
     this.valueBytes = encodedValueBytes
     this.headBytes = packedBytes(packed, encodedValueBytes)
+  }
+
+  /** Makes an outline the head (rows/outlines.ts), and discards the previous one. */
+  setOutline(outline: Version): void {
+    this.packed = outline
+    this.valueBytes = storedBytes(outline)
+    this.headBytes = packedBytes(outline, 0)
   }
 
   /**

@@ -13,13 +13,12 @@ import {
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
-import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { plainClock } from '../../versions/version-codec.ts'
 import type { Predecessor, Version } from '../../versions/version.ts'
 import { ClosedTimestamps } from './closed-timestamps.ts'
 import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
-import { planDelta } from '../rows/delta-rows.ts'
+import type { PlannedDelta } from '../rows/delta-rows.ts'
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { NO_FENCES, type NameFences } from './name-fences.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
@@ -80,8 +79,8 @@ export class ShardState {
    * Bytes of keys and values freed by MVCC GC and dropped keyspaces since this object was created.
    */
   collectedBytes = 0
-  /** Whether the entry that is being applied may store list versions as deltas. */
-  storesDeltas = false
+  /** No head that the engine had when this object was created is above this timestamp. */
+  readonly loadedUpTo: Timestamp
   /** Like `newestTimestamp`, but entries that write nothing do not advance it. */
   private lastChange: number
   /** Called for every new head; undefined while the shard has no watcher. */
@@ -123,7 +122,7 @@ export class ShardState {
     this.garbage = new Garbage(this)
     this.extraIndexRows = new ExtraIndexRows(this.heads)
     this.fieldRows = new FieldRows(meta.segment, meta.descriptor.incarnation)
-    this.storedUpTo = this.newestTimestamp
+    this.storedUpTo = this.loadedUpTo = this.newestTimestamp
     this.lastChange = Math.max(this.newestTimestamp, this.replacedAt)
     this.watcher = undefined
   }
@@ -186,6 +185,12 @@ export class ShardState {
     return this.gcPoints.get(keyspace) ?? NEVER
   }
 
+  /** The mean size of a key and its value in a keyspace, in bytes. */
+  meanRowBytes(keyspace: KeyspaceId): number {
+    const usage = this.usage.get(keyspace)
+    return usage === undefined ? 0 : Math.max(usage.bytes, 0) / Math.max(usage.keys, 1)
+  }
+
   /** Whether this head has been garbage-collected. */
   isCollected(keyspace: KeyspaceId, head: Version): boolean {
     return isCollected(head, this.gcPoint(keyspace))
@@ -206,16 +211,14 @@ export class ShardState {
   /**
    * Makes `version` the key's head. The previous head moves to history unless it has been
    * collected.
+   * @param delta how to store the previous head, if not in full
    */
-  writeHead(entry: HeadEntry, version: Version): void {
+  writeHead(entry: HeadEntry, version: Version, delta?: PlannedDelta): void {
     const usage = this.usageOf(entry.keyspace)
     const gcPoint = this.gcPoint(entry.keyspace)
     const nonSimple = entry.isSimple ? undefined : entry.version
     const keep = entry.hasHead && !(nonSimple && isCollected(nonSimple, gcPoint))
     const keyBytes = entry.key.length
-    // Not `nonSimple`: whether an imported long list is simple depends on the replica's cache.
-    const mayBeDelta = entry.valueBytes > SHORT_LIST_BYTES && keep && this.storesDeltas
-    const delta = mayBeDelta ? planDelta(entry.version!, version, this.incarnation) : undefined
     if (keep) {
       const bytes = keyBytes + entry.valueBytes
       if (entry.valueBytes > 0) usage.valueRemoved(bytes, nonSimple?.expiry ?? NEVER)

@@ -6,6 +6,7 @@ import { assert } from '../../base/assert.ts'
 import { NEVER, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
+import { copyAhead } from '../rows/former-heads.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
 import {
@@ -17,7 +18,8 @@ import {
   preparedKey,
   versionRangesOf,
 } from '../rows/keys.ts'
-import { encodePointer, pointerBy } from '../rows/large-rows.ts'
+import { encodePointer, pointerBy, type Pointer } from '../rows/large-rows.ts'
+import { isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
 import { encodeHead, encodePrepareRecord } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
@@ -91,11 +93,13 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
  */
 function movePointer(
   batch: WriteBatch,
-  { segment, garbage }: ShardState,
+  state: ShardState,
   entry: HeadEntry,
   superseded: readonly DirtyHistory[],
 ): readonly DirtyHistory[] {
-  const { keyspace, token, key, replaced } = entry
+  const { segment, garbage } = state
+  const { keyspace, token, key } = entry
+  const replaced = entry.replaced ?? pointerToCopy(batch, state, entry, superseded[0])
   if (replaced === undefined) return superseded
   assert(replaced.at < entry.timestamp!, 'two versions of a key would share a large row')
   const rowKey = historyKey(segment, keyspace, token, key, replaced.at)
@@ -112,6 +116,33 @@ function movePointer(
   batch.put(rowKey, encodePointer(replaced, supersededAt))
   garbage.superseded('pointer', entry, replaced.at, supersededAt)
   return others
+}
+
+/**
+ * If the engine's head is superseded without its value, has it copied to a large row before the
+ * batch, and returns a pointer to that. No reader sees the copy without the pointer.
+ */
+function pointerToCopy(
+  batch: WriteBatch,
+  { segment, large, loadedUpTo }: ShardState,
+  { keyspace, token, key }: HeadEntry,
+  oldest: DirtyHistory | undefined,
+): Pointer | undefined {
+  if (oldest === undefined || oldest.delta !== undefined) return undefined
+  const { packed } = oldest
+  const bytes = typeof packed === 'string' ? packed.length : storedBytes(packed)
+  if (bytes <= omittedAbove(large)) return undefined
+  const at = timestampOf(packed)
+  const isOmitted = isOutline(packed)
+  if (!isOmitted && at > loadedUpTo) return undefined
+  const rowKey = headKey(segment, keyspace, token, key)
+  if (isOmitted) {
+    copyAhead(batch, { key: rowKey, at, bytes })
+    return { at, bytes }
+  }
+  // Such a copy may be left from before a crash, or have come with a snapshot.
+  batch.delete(largeKeyFor(rowKey, at))
+  return undefined
 }
 
 /** Removes every row of a keyspace. */

@@ -8,6 +8,11 @@ const CLOSERS: Readonly<Record<string, string>> = { '{': '}', '[': ']' }
 
 /** At most `maxBytes` bytes, except that a number is never cut and brackets or quotes remain. */
 export function truncateJson(text: string, maxBytes: number): string {
+  // A slice of a string would keep the whole document in memory.
+  return structuredClone(prefixOf(text, maxBytes))
+}
+
+function prefixOf(text: string, maxBytes: number): string {
   if (text.length <= maxBytes) return text
   /** The brackets that close everything that is open at `at`. */
   let closers = ''

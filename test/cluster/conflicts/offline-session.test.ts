@@ -6,6 +6,8 @@ import type { Value } from '../../../src/client/wire/values.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { createKeyspace } from '../../../src/server/services/admin/keyspaces.ts'
 import { runDemo } from '../../../examples/offline-shopping-list.ts'
+import { RELEASE } from '../../../src/base/release.ts'
+import { releaseAt } from '../rig/releases.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
@@ -16,8 +18,8 @@ let line: Client
 
 const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
-async function start(nodes = 3): Promise<void> {
-  cluster = await RigCluster.started({ nodes, seed: 9 })
+async function start(nodes = 3, release = RELEASE): Promise<void> {
+  cluster = await RigCluster.started({ nodes, seed: 9, release })
   sdk = new RigSdk(cluster)
   home = await sdk.connect('home')
   line = await sdk.connect('tablet')
@@ -87,8 +89,8 @@ describe('an offline session', () => {
     cluster.assertHealthy()
   })
 
-  it('keeps its edits if their merges parse more than a transaction may', async () => {
-    await start(1)
+  it('keeps its edits if their merges parse more than cluster version 12 allows', async () => {
+    await start(1, releaseAt(12))
     // One shard parses three versions of each: 9 MB, for a commit of 3 MB.
     const keys = ['{large}:1', '{large}:2', '{large}:3']
     const pad = 'x'.repeat(1_000_000)

@@ -34,6 +34,7 @@ import { openDataDirectory, type DataDirectory } from '../../../src/storage/data
 import { readSmallFile, replaceSmallFile } from '../../../src/storage/file-system.ts'
 import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { MemoryDisk, type DiskOperation } from '../../storage/memory/memory-files.ts'
+import type { ApplyLimits } from '../../../src/shard/entries/apply-limits.ts'
 import { RaftLog } from '../../../src/storage/raft-log.ts'
 import type { RigNetwork } from './rig-network.ts'
 import { NodeTime, type RigTime } from './rig-time.ts'
@@ -83,6 +84,8 @@ export class RigNode {
    * earlier releases do.
    */
   listen: (() => Promise<() => void>) | undefined
+  /** The limits of apply for the next boot. */
+  applyLimits: ApplyLimits | undefined
   /** Configuration for the next boot. */
   config: Config
   /** Release for the next boot. */
@@ -157,6 +160,7 @@ export class RigNode {
       random: this.random.fork(),
       engine: directory.engine,
       raftLog: directory.raftLog,
+      applyLimits: this.applyLimits,
       connect: (handlers, clockReading) =>
         this.network.connect(this.id, this.address, time, handlers, clockReading),
       bootId,

@@ -411,7 +411,7 @@ export const COMMIT: MutantGroup = {
       name: 'range-deletion-not-seen',
       rule: 'range validation also detects deletions',
       where: 'src/shard/reads/validation.ts',
-      find: '    if (head.timestamp > check.readAt) return changed(keyspace, key)\n',
+      find: '    if (!this.isNotNewer(key, head)) return false\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT, 'test/shard/machine.test.ts', 'test/shard/model.test.ts'] },
     },

@@ -153,10 +153,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'conflict-log-loses-mine',
       rule: 'the conflict log keeps a rejected or losing value in full',
       where: 'src/shard/rows/conflict-codec.ts',
-      find: '      theirs: theirs && truncateSide(theirs, SIDE_BOUNDS),\n',
-      put: `      theirs: theirs && truncateSide(theirs, SIDE_BOUNDS),
-      mine: truncateSide(explanation.mine, SIDE_BOUNDS),
-`,
+      find: 'theirs: short(theirs) }',
+      put: 'theirs: short(theirs), mine: short(explanation.mine) }',
       caughtBy: { tests: [LOG] },
     },
     {

@@ -6,7 +6,7 @@ const RULES = 'test/versions/json/merge-rules.test.ts'
 const LWW = 'test/cluster/conflicts/offline-lww.test.ts'
 const PATCH = 'test/versions/json/patch.test.ts'
 const SHARD = 'test/shard/documents.test.ts'
-const PUMP = 'test/server/store/multiraft/apply-parse-budget.test.ts'
+const PUMP = 'test/server/store/multiraft/apply-pauses.test.ts'
 const CLUSTER = 'test/cluster/data-model/documents.test.ts'
 const EDIT_LOOP = 'test/cluster/conflicts/edit-loop.test.ts'
 
@@ -119,9 +119,9 @@ export const DOCUMENTS_GROUP: MutantGroup = {
     },
     {
       name: 'apply-never-yields',
-      rule: 'apply leaves the event loop after 4 MiB of documents',
+      rule: 'apply leaves the event loop after the work of one step',
       where: 'src/server/store/multiraft/apply-pump.ts',
-      find: ' || parsedBytes >= parsedBytesMax',
+      find: 'work >= workMax || ',
       put: '',
       caughtBy: { tests: [PUMP] },
     },

@@ -38,8 +38,8 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'collected-head-is-a-base',
       rule: 'a collected head is not a merge base, even if its row still exists',
       where: 'src/shard/evaluation/entry-context.ts',
-      find: "return isCollected(head, gcPoint) ? 'gone' : head",
-      put: 'return head',
+      find: "isCollected(head, gcPoint) ? 'gone' : ",
+      put: '',
       caughtBy: { tests: [MACHINE] },
     },
     {

@@ -2,6 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 import { ACCESS_GROUP } from './access.ts'
 import { DEDUPLICATION, LOCKS, TIMESTAMPS } from './apply.ts'
+import { APPLY_STEPS } from './apply-steps.ts'
 import { BACKUP_NODES } from './backup.ts'
 import { CERTIFICATES_GROUP } from './certificates.ts'
 import { CLIENTS } from './clients.ts'
@@ -70,6 +71,7 @@ export const GROUPS: readonly MutantGroup[] = [
   READS_GROUP,
   GARBAGE_GROUP,
   LARGE_VALUES_GROUP,
+  APPLY_STEPS,
   LIST_DELTAS_GROUP,
   DOCUMENTS_GROUP,
   KEYSPACES,

@@ -12,9 +12,9 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
     {
       name: 'deltas-before-their-version',
       rule: 'no delta is written until every node can read it',
-      where: 'src/shard/machine.ts',
-      find: 'context.evaluation.storesDeltas',
-      put: 'true',
+      where: 'src/shard/evaluation/write-heads.ts',
+      find: ' || !evaluation.storesDeltas',
+      put: '',
       caughtBy: { tests: [DELTAS] },
     },
     {
@@ -28,9 +28,9 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
     {
       name: 'delta-depends-on-cache',
       rule: 'an imported list becomes a delta on every replica, whatever it has cached',
-      where: 'src/shard/state/shard-state.ts',
-      find: 'entry.valueBytes > SHORT_LIST_BYTES',
-      put: 'nonSimple !== undefined',
+      where: 'src/shard/evaluation/write-heads.ts',
+      find: 'entry.valueBytes <= SHORT_LIST_BYTES',
+      put: 'entry.isSimple || !entry.hasHead',
       caughtBy: { tests: [DELTAS] },
     },
     {
@@ -61,8 +61,8 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
       name: 'large-row-kept-for-a-delta',
       rule: 'a large head that becomes a delta gives up its large-value row',
       where: 'src/shard/state/stage-rows.ts',
-      find: 'oldest.delta !== undefined',
-      put: 'false',
+      find: '    oldest.delta !== undefined\n',
+      put: '    false\n',
       caughtBy: { tests: [MODEL] },
     },
     {
@@ -92,7 +92,7 @@ export const LIST_DELTAS_GROUP: MutantGroup = {
     {
       name: 'collected-merge-base-is-corrupt',
       rule: 'a collected merge base is gone, whether or not its chain is still stored',
-      where: 'src/shard/machine.ts',
+      where: 'src/shard/reads/row-fetch.ts',
       find: 'Math.max(at, gcPoints.get(keyspace) ?? Infinity)',
       put: 'at',
       caughtBy: { tests: [DELTAS] },

@@ -310,7 +310,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-ignores-locks',
       rule: 'the confirmation of strict reads checks locks after everything has been read',
-      where: 'src/shard/reads/reads.ts',
+      where: 'src/shard/reads/confirm.ts',
       find: '  if (block !== undefined) return block\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
@@ -318,9 +318,9 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-ignores-changes',
       rule: 'the confirmation of strict reads validates the versions that were read',
-      where: 'src/shard/reads/reads.ts',
-      find: "    else if (validateRead(state, check, entry, now).kind === 'changed') {",
-      put: "    else if (now < 0 && validateRead(state, check, entry, now).kind === 'changed') {",
+      where: 'src/shard/reads/confirm.ts',
+      find: 'else if (validateRead(',
+      put: 'else if (now < 0 && validateRead(',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {

@@ -70,7 +70,7 @@ export const SCANS: MutantGroup = {
       name: 'range-validates-other-partition',
       rule: 'a range with rows is validated against the keys of their partition only',
       where: 'src/shard/reads/validation.ts',
-      find: '    if (!isScanned(key)) continue\n',
+      find: '    if (!this.isScanned(key)) return true\n',
       put: '',
       caughtBy: VALIDATION_TESTS,
     },

@@ -93,9 +93,9 @@ export const SPLITS: MutantGroup = {
     {
       name: 'commands-after-a-split',
       rule: 'commands that follow a split in the same entry have no effect',
-      where: 'src/shard/machine.ts',
-      find: '      if (!this.isCurrent(batch)) {',
-      put: '      if (context.split === undefined && !this.isCurrent(batch)) {',
+      where: 'src/shard/entries/entry-run.ts',
+      find: 'if (batch.rangeEpoch !==',
+      put: 'if (context.split === undefined && batch.rangeEpoch !==',
       caughtBy: { tests: [SPLIT] },
     },
     {

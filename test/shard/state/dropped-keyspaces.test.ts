@@ -143,7 +143,7 @@ describe('a dropped keyspace', () => {
     assert(asked.kind === 'needs')
     const values = asked.fetch.keys.map((key) => replica.engine.get(key))
     replica.apply(shard.entry(DROP_ORDERED))
-    replica.machine.fill(asked.fetch, values, [])
+    asked.fetch.fill(values, [])
     assert.equal(replica.machine.getNewest(read, ORDERED_RULES, timestamp(shard.now)).kind, 'needs')
   })
 })

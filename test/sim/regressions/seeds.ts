@@ -88,5 +88,11 @@ function recorded(seed: number): SimulationOptions {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as unknown)
-  return { largeValues: false, hosts: 0, ...(options as SimulationOptions), plan: plan as Fault[] }
+  return {
+    largeValues: false,
+    randomSteps: false,
+    hosts: 0,
+    ...(options as SimulationOptions),
+    plan: plan as Fault[],
+  }
 }

@@ -12,6 +12,7 @@ import type { AlarmKind } from '../../../net/peer/check-codec.ts'
 import type { NodeHandlers, Transport } from '../../../net/peer/transport.ts'
 import type { CpuLoad } from '../../../placement/scheduler/cpu-load.ts'
 import type { Secrets } from '../../../security/secrets.ts'
+import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import type { RaftLog } from '../../../storage/raft-log.ts'
 import type { NodeLog } from '../../../base/node-log.ts'
@@ -49,6 +50,8 @@ export interface NodeEnvironment {
    * open files. Default: the greatest allowance.
    */
   readonly logAllowance?: number
+  /** How apply is divided into steps. Default: `APPLY_LIMITS`. */
+  readonly applyLimits?: ApplyLimits | undefined
   /**
    * Creates the transport to the other nodes. It must not call `handlers` or `clockReading` before
    * the node is constructed. Every outgoing frame carries a `clockReading`.

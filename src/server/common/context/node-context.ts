@@ -7,6 +7,7 @@ import type { NodeId } from '../../../base/ids.ts'
 import type { Meters } from '../../../metrics/meters.ts'
 import type { NodeConfig } from '../../../config/config.ts'
 import type { Transport } from '../../../net/peer/transport.ts'
+import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Pools } from '../memory/pools.ts'
@@ -32,4 +33,6 @@ export interface NodeContext extends NodeEnvironment {
   readonly load: NodeLoad
   readonly pools: Pools
   readonly pacer: Pacer
+  /** Lowered while the `apply` pool is full. */
+  readonly applyLimits: ApplyLimits
 }

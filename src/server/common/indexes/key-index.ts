@@ -13,7 +13,6 @@
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../../../base/token.ts'
-import { partsOf } from '../../../shard/rows/index-batches.ts'
 import type { HeadFields, IndexWriter } from '../../../shard/rows/index-writer.ts'
 import { DenseRanges } from '../../../shard/reads/dense-ranges.ts'
 import type { Listing } from '../../../shard/reads/query-page.ts'
@@ -27,6 +26,7 @@ import {
 } from '../../../shard/rows/keys.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
+import { writeBatch } from './batch-writer.ts'
 import { FieldIndexes } from './field-indexes.ts'
 import {
   LocalIndex,
@@ -140,8 +140,7 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
   write(batch: WriteBatch): Promise<void> {
     const leavesRows = this.isEnabled && batch.deletedRangeStarts.some(isHeadKey)
     if (leavesRows) batch.put(INDEX_STALE_KEY, NO_VALUE)
-    const parts = partsOf(batch)
-    const written = parts === undefined ? this.engine.write(batch) : this.writeInOrder(parts)
+    const written = writeBatch(this.engine, batch)
     const settled = (): void => {
       this.writesInFlight.delete(written)
       if (leavesRows) this.staleMarks += 1
@@ -149,12 +148,5 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
     this.writesInFlight.add(written)
     written.then(settled, settled)
     return written
-  }
-
-  private async writeInOrder(batches: Iterable<WriteBatch>): Promise<void> {
-    for (const batch of batches) {
-      // An empty write would not let the event loop turn.
-      await (batch.size > 0 ? this.engine.write(batch) : this.engine.get(INDEX_STATE_KEY))
-    }
   }
 }

@@ -43,6 +43,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     responses: new ResponsePool(...size(1 / 2, 3 / 2)),
     /** Rows that a replica is reading from the engine, for any gateway. */
     reads: new WaitingPool(...size(1 / 8, 5 / 8)),
+    /** Values that replicas hold for log entries that are not applied yet. */
+    apply: new Pool(...size(1 / 4, 1 / 2)),
     /** The watchers of the shards that this node leads. */
     watchers: new FixedPool(common.bytes, 0, common),
     /** The changes that those have buffered, and the keys that their searches have listed. */
@@ -61,8 +63,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
 
 /** The bytes that are on their way through the node. Each is copied several times. */
 export function bytesInTransit(pools: Pools): number {
-  const { requests, uploads, responses, reads, searches } = pools
-  const passing = [requests, uploads, responses, reads, searches]
+  const { requests, uploads, responses, reads, apply, searches } = pools
+  const passing = [requests, uploads, responses, reads, apply, searches]
   return passing.reduce((sum, { usedBytes }) => sum + usedBytes, 0) - longPollBytes(pools)
 }
 

@@ -6,6 +6,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { NEVER, timestamp, type Timestamp } from '../../../base/ids.ts'
 import { conflictRejection } from '../../../shard/evaluation/conflict-rejection.ts'
 import { firstExpiry, requestedExpiry } from '../../../shard/evaluation/evaluate-operation.ts'
+import { isEdit } from '../../../shard/evaluation/rewrites.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { type Outcome } from '../../../txn/recovery-actions.ts'
@@ -40,6 +41,19 @@ export function gatherWriteResults(
     positions.forEach((position, i) => (byPosition[position] = results[i]!))
   }
   return byPosition
+}
+
+/** Whether a participant has left out the results of edits, because no response could hold them. */
+export function lacksValues(
+  operations: readonly TransactOperation[],
+  written: readonly WriteResult[],
+): boolean {
+  let position = 0
+  return operations.some((operation) => {
+    if (operation.op === 'get') return false
+    const { value } = written[position++]!
+    return value === undefined && isEdit(operation) && !('omitValue' in operation)
+  })
 }
 
 /**

@@ -6,7 +6,13 @@ import { RingKvError } from '../../../base/errors.ts'
 import { factsOf, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
 import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
-import { errorOfOutcome, gatherWriteResults, isWrite, resultsOf } from './transaction-results.ts'
+import {
+  errorOfOutcome,
+  gatherWriteResults,
+  lacksValues,
+  isWrite,
+  resultsOf,
+} from './transaction-results.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { MultiShardPlan } from './transaction-plan.ts'
 import type {
@@ -108,6 +114,8 @@ function respond(call: TransactionCall, plan: MultiShardPlan, result: Transactio
   // ones that committed, so the results are rebuilt from the record.
   if (written === undefined || isOtherRequest(call.writeIdentity, outcome)) {
     call.respondFromRecord(outcome)
+  } else if (lacksValues(operations, written)) {
+    call.respondCommitted({ succeeded, results: [], timestamp: at, resultsTooLarge: true })
   } else {
     const operationResults = resultsOf(operations, written, rows, at)
     call.respondCommitted({ succeeded, results: operationResults, timestamp: at })

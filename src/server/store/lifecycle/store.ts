@@ -4,6 +4,7 @@
  * them. It also owns what they share: the cache budget and the truncation of the Raft log.
  */
 import { hasFeature } from '../../../base/features.ts'
+import { rewriteBytesOf } from '../../../config/memory.ts'
 import {
   PLACEMENT_SHARD,
   type NodeId,
@@ -144,6 +145,7 @@ export class Store extends Replicas implements ReplicaOwner {
       hotKeys: this.hotKeys,
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
+      rewriteBytes: rewriteBytesOf(config.memory),
       newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
       wake: (shard: ShardId) => driver.touch(shard),
       splitOff: (...split: Parameters<ReplicaLifecycle['splitOff']>) =>

@@ -10,14 +10,20 @@
  * is spread over several event loop turns, so that the leader's next appends are acknowledged in
  * between.
  *
+ * An entry with much work pauses, and continues in a later turn (shard/entries/apply-limits.ts).
+ *
  * The effects stay in each state machine's memory until engine-batches.ts writes them.
  */
 import { assert } from '../../../base/assert.ts'
 import type { Timer } from '../../../base/clock.ts'
+import type { ApplyMeters } from '../../../metrics/apply-meters.ts'
 import type { Entry, Message } from '../../../raft/messages.ts'
+import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
+import type { Pool } from '../../common/memory/pool.ts'
+import { ApplyMemory } from './apply-memory.ts'
 import { BatchLane, EngineBatches, type BatchOptions, type BatchTarget } from './engine-batches.ts'
-import type { PendingRows } from './replicated-state.ts'
+import type { ApplyWait, PendingRows } from './replicated-state.ts'
 import { RowReader } from './row-reader.ts'
 
 /** A replica whose entries the pump applies. */
@@ -41,6 +47,10 @@ class Lane extends BatchLane<ApplyTarget> {
   position = 0
   /** True while the next entry waits for rows from the engine. */
   waiting = false
+  /** True while those rows are being read, as opposed to those of a prefetch. */
+  isReading = false
+  /** Its charge in the `apply` pool. */
+  heldBytes = 0
   /** Number of prefetches in flight. */
   prefetches = 0
   /** Index of the last deferred entry that was checked for rows to prefetch. */
@@ -54,6 +64,9 @@ class Lane extends BatchLane<ApplyTarget> {
 export interface ApplyPumpOptions extends BatchOptions {
   /** Requests a call of `run`, because some shard can make progress. */
   readonly wake: () => void
+  readonly limits: ApplyLimits
+  readonly pool: Pool
+  readonly meters: ApplyMeters
 }
 
 /** How long apply is deferred when no caller waits for the entries. */
@@ -67,12 +80,6 @@ const DEFERRED_BYTES_MAX = 128 * 1024
 /** Bytes after which `run` takes no more deferred lanes: about a millisecond of work. */
 const RUN_BYTES = 64 * 1024
 
-/**
- * Bytes of parsed JSON after which `run` leaves the remaining entries to the next turn. A replica
- * that catches up on patches would otherwise block the event loop for seconds.
- */
-const RUN_PARSED_BYTES = 1 << 20
-
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'
 }
@@ -82,7 +89,12 @@ export class ApplyPump {
   private readonly lanes = new Map<ApplyTarget, Lane>()
   private readonly reader: RowReader
   private readonly batches: EngineBatches
+  private readonly memory: ApplyMemory<Lane>
   private runnable: Lane[] = []
+  /** Lanes that wait for an engine write, or for the end of another lane's entry. */
+  private readonly parked = new Set<Lane>()
+  /** True from when `run` has done the work of one step until the event loop has turned. */
+  private isYielding = false
   /** Lanes with entries that no caller waits for. */
   private deferred: Lane[] = []
   /** Number of lanes at the head of `deferred` whose delay has ended. */
@@ -94,13 +106,15 @@ export class ApplyPump {
 
   constructor(engine: Engine, options: ApplyPumpOptions) {
     this.options = options
-    this.reader = new RowReader(engine, options.fatal)
+    this.reader = new RowReader(engine, {
+      ...options,
+      loaded: (bytes) => options.meters.loaded(bytes),
+    })
+    this.memory = new ApplyMemory(options.pool)
     this.batches = new EngineBatches(engine, {
       ...options,
       lanes: this.lanes,
-      written: () => {
-        if (this.runnable.length > 0) options.wake()
-      },
+      written: () => this.unpark(),
     })
   }
 
@@ -112,8 +126,10 @@ export class ApplyPump {
   /** Stops applying to the target, and drops the effects that it has not staged yet. */
   remove(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
-    if (lane !== undefined) lane.removed = true
+    if (lane === undefined) return
+    lane.removed = true
     this.lanes.delete(target)
+    this.charge(lane)
   }
 
   /**
@@ -125,6 +141,7 @@ export class ApplyPump {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
     lane.paused = true
+    this.charge(lane)
     const dropped = lane.committed.splice(0)
     lane.position = 0
     for (const { responses } of dropped) target.batchApplied(responses)
@@ -169,19 +186,14 @@ export class ApplyPump {
 
   /** Applies all entries that are ready. Call at the end of a turn, and after `wake`. */
   run(): void {
-    this.takeDeferred()
-    const lanes = this.runnable
-    this.runnable = []
-    let parsedBytes = 0
-    for (let i = 0; i < lanes.length; i++) {
-      parsedBytes += this.runLane(lanes[i]!, RUN_PARSED_BYTES - parsedBytes)
-      if (parsedBytes < RUN_PARSED_BYTES) continue
-      this.runnable = [...lanes.slice(i + 1), ...this.runnable]
-      this.options.scheduler.endOfTurn(this.options.wake)
-      break
-    }
+    if (!this.isYielding) this.runLanes()
     this.reader.start()
     this.batches.writeIfNeeded()
+  }
+
+  /** Gives up the entries that have paused, and their shards' effects. The log has them all. */
+  abandonEntries(): void {
+    for (const { target } of this.lanes.values()) if (target.state.isMidEntry) this.remove(target)
   }
 
   /**
@@ -231,13 +243,42 @@ export class ApplyPump {
     if (this.dueCount > 0) this.options.scheduler.endOfTurn(this.options.wake)
   }
 
-  /** Returns the bytes of JSON that it has parsed. */
-  private runLane(lane: Lane, parsedBytesMax: number): number {
+  /** Ends after the work of one step, so that a replica that catches up does not block the node. */
+  private runLanes(): void {
+    const { limits, meters, scheduler, wake } = this.options
+    this.takeDeferred()
+    const lanes = this.runnable
+    if (lanes.length === 0) return
+    this.runnable = []
+    const { stepWork } = limits
+    let work = 0
+    for (let i = 0; i < lanes.length; i++) {
+      work += this.runLane(lanes[i]!, stepWork - work)
+      if (work < stepWork && !this.isYielding) continue
+      this.isYielding = true
+      this.runnable = [...lanes.slice(i + 1), ...this.runnable]
+      scheduler.endOfTurn(() => {
+        this.isYielding = false
+        wake()
+      })
+      break
+    }
+    meters.worked(work, this.memory.usedBytes)
+  }
+
+  /** Returns the work that it has done. */
+  private runLane(lane: Lane, workMax: number): number {
     lane.deferredBytes = 0
-    let parsedBytes = 0
+    let work = 0
     while (lane.committed.length > 0 && !lane.waiting && !lane.removed && !lane.paused) {
-      if (this.batches.isBehind || parsedBytes >= parsedBytesMax) {
+      const { state } = lane.target
+      const isMidEntry = state.isMidEntry === true
+      if (work >= workMax || (!isMidEntry && this.batches.isBehind)) {
         this.runnable.push(lane)
+        break
+      }
+      if (isMidEntry ? !this.memory.mayContinue(lane) : lane.isOverdue) {
+        this.parked.add(lane)
         break
       }
       const batch = lane.committed[0]!
@@ -248,20 +289,43 @@ export class ApplyPump {
         lane.target.batchApplied(batch.responses)
         continue
       }
-      const rows = this.applyOne(lane, entry)
-      if (rows !== undefined) {
-        this.awaitRows(lane, rows)
+      const wait = this.applyOne(lane, entry)
+      if (entry.type === 'normal') work += state.lastWork ?? 0
+      this.charge(lane)
+      if (wait !== undefined) {
+        this.wait(lane, wait)
         break
       }
-      if (entry.type === 'normal') parsedBytes += lane.target.state.parsedBytes ?? 0
       lane.position++
       this.batches.applied(lane, entry.data.length)
       lane.target.entryApplied(entry)
     }
-    return parsedBytes
+    return work
   }
 
-  private applyOne(lane: Lane, entry: Entry): PendingRows | undefined {
+  private wait(lane: Lane, wait: ApplyWait): void {
+    if (wait === 'turn') {
+      this.isYielding = true
+      this.runnable.push(lane)
+    } else if (wait === 'write') {
+      this.batches.expedite(lane)
+      this.parked.add(lane)
+    } else this.awaitRows(lane, wait)
+  }
+
+  private charge(lane: Lane): void {
+    const { heldBytes = 0, isMidEntry = false } =
+      lane.removed || lane.paused ? {} : lane.target.state
+    if (this.memory.hold(lane, heldBytes, isMidEntry)) this.unpark()
+  }
+
+  private unpark(): void {
+    for (const lane of this.parked) this.runnable.push(lane)
+    this.parked.clear()
+    if (this.runnable.length > 0) this.options.wake()
+  }
+
+  private applyOne(lane: Lane, entry: Entry): ApplyWait | undefined {
     if (entry.type === 'normal') return lane.target.state.apply(entry)
     lane.target.applyConfChange(entry)
     return undefined
@@ -273,7 +337,13 @@ export class ApplyPump {
    */
   private awaitRows(lane: Lane, rows: PendingRows): void {
     lane.waiting = true
-    if (lane.prefetches === 0) this.reader.request(rows, () => this.unblock(lane))
+    if (lane.prefetches === 0 || lane.target.state.isMidEntry === true) {
+      lane.isReading = true
+      this.reader.request(rows, () => {
+        lane.isReading = false
+        this.unblock(lane)
+      })
+    }
     this.prefetchDeferred(lane)
   }
 
@@ -295,7 +365,8 @@ export class ApplyPump {
     lane.prefetches++
     this.reader.request(rows, () => {
       lane.prefetches--
-      if (lane.waiting) this.unblock(lane)
+      this.charge(lane)
+      if (lane.waiting && !lane.isReading) this.unblock(lane)
     })
   }
 
@@ -316,6 +387,7 @@ export class ApplyPump {
 
   private unblock(lane: Lane): void {
     lane.waiting = false
+    this.charge(lane)
     if (lane.removed) return
     this.runnable.push(lane)
     this.options.wake()

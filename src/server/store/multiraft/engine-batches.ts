@@ -37,6 +37,8 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
   paused = false
   /** True while the shard has effects that are not staged in a batch. */
   dirty = false
+  /** True if its effects must be staged before it applies another entry. */
+  isOverdue = false
   /** The step in which it became dirty. */
   dirtySince = 0
   /** Sequence number that orders the lanes by when they became dirty. */
@@ -93,8 +95,9 @@ const SHARD_ROWS = 4000
 /** The same two limits in bytes. While a batch is written, it is in memory three times. */
 const BATCH_BYTES = 2 * 2 ** 20
 
-function isFull({ target, pendingBytes }: BatchLane): boolean {
-  return target.state.pendingRows >= SHARD_ROWS || pendingBytes >= BATCH_BYTES
+function isFull({ target: { state }, pendingBytes, isOverdue }: BatchLane): boolean {
+  if (isOverdue || state.awaitsStage === true) return true
+  return state.pendingRows >= SHARD_ROWS || pendingBytes >= BATCH_BYTES
 }
 
 /** Waits for the lanes that had become dirty up to `dirtyOrder`, and for the write in flight. */
@@ -155,6 +158,11 @@ export class EngineBatches {
     this.startStep()
   }
 
+  /** Makes the lane's effects due at once. */
+  expedite(lane: BatchLane): void {
+    if (lane.dirty) lane.isOverdue = this.hasFullLane = true
+  }
+
   /** Call when the lane's state has been replaced, and the engine holds all of the new state. */
   replaced(lane: BatchLane): void {
     this.markClean(lane)
@@ -203,7 +211,7 @@ export class EngineBatches {
   }
 
   private markClean(lane: BatchLane): void {
-    lane.dirty = false
+    lane.dirty = lane.isOverdue = false
     this.pendingBytes -= lane.pendingBytes
     lane.pendingBytes = 0
   }
@@ -249,7 +257,11 @@ export class EngineBatches {
       const isLaneFull = isFull(lane)
       const hasCredit = taken.length + 1 <= this.credit
       const isDue = isUrgent || hasCredit || isLaneFull || lane.dirtySince <= dueSince
-      if (isDue && rows < BATCH_ROWS && bytes < BATCH_BYTES) {
+      if (lane.target.state.isMidEntry === true && !lane.removed && !lane.paused) {
+        // Otherwise a shard whose every entry pauses might never be written.
+        if (isDue) lane.isOverdue = true
+        left.push(lane)
+      } else if (isDue && rows < BATCH_ROWS && bytes < BATCH_BYTES) {
         taken.push(lane)
         rows += lane.target.state.pendingRows
         bytes += lane.pendingBytes

@@ -42,10 +42,14 @@ export interface Election {
 
 export interface RaftDriverOptions
   extends
-    Pick<NodeContext, 'self' | 'engine' | 'scheduler' | 'ticker' | 'transport'>,
+    Pick<
+      NodeContext,
+      'self' | 'engine' | 'scheduler' | 'ticker' | 'transport' | 'applyLimits' | 'pools'
+    >,
     LogWriterOptions,
     SnapshotInstallerOptions {
   readonly clock: Clock
+  readonly meters: LogWriterOptions['meters'] & Pick<NodeContext['meters'], 'apply'>
   readonly peerHeartbeats: PeerHeartbeats
   /** The election timeout, in ticks. */
   readonly electionTicks: number
@@ -93,6 +97,9 @@ export class RaftDriver implements Delivery {
       writeBytes: options.maxPendingBytes / 2,
       completeBatch: (batch) => putLogMark(batch, options.raftLog),
       wake: () => this.scheduleTurn(),
+      limits: options.applyLimits,
+      pool: options.pools.apply,
+      meters: options.meters.apply,
     })
     this.installer = new SnapshotInstaller(options, this.pump)
     this.logWriter = new LogWriter(options, this.pump, this.installer, this.disk)
@@ -285,6 +292,7 @@ export class RaftDriver implements Delivery {
   /** Stops running turns, and waits for the log and engine writes in flight. */
   async stop(): Promise<void> {
     this.stopped = true
+    this.pump.abandonEntries()
     for (const group of this.groups.values()) group.replica.close()
     await this.logWriter.written
     await this.pump.caughtUp()

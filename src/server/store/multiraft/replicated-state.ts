@@ -4,16 +4,21 @@
  * then staged as rows for the storage engine.
  */
 import type { Entry } from '../../../raft/messages.ts'
-import type { Row, ScanRange } from '../../../storage/engine.ts'
+import type { Row } from '../../../storage/engine.ts'
+import type { WantedRows } from '../../../storage/row-slices.ts'
 import type { WriteBatch } from '../../../storage/write-batch.ts'
 
-/** Rows that must be read from the engine before an entry can be applied. */
-export interface PendingRows {
-  readonly keys: readonly Buffer[]
-  readonly ranges: readonly ScanRange[]
-  /** Supplies the results, in the order of `keys` and `ranges`. The entry can then be retried. */
+/** Rows that must be read from the engine before an entry can continue. */
+export interface PendingRows extends WantedRows {
+  /** Supplies the results for the first `keys` and the first `ranges`, and removes those. */
   fill(values: readonly (Buffer | undefined)[], ranges: readonly (readonly Row[])[]): void
 }
+
+/**
+ * What an entry waits for: rows, the next event-loop turn, or the engine's write of the entries
+ * before it.
+ */
+export type ApplyWait = PendingRows | 'turn' | 'write'
 
 export interface ReplicatedState {
   /**
@@ -29,8 +34,14 @@ export interface ReplicatedState {
   readonly pendingRows: number
   /** Approximate size of those rows. A small entry may move a large value to the history table. */
   readonly pendingBytes: number
-  /** Bytes of JSON that the last `apply` parsed. A small entry may patch a large document. */
-  readonly parsedBytes?: number
+  /** Whether the next `stage` is awaited. */
+  readonly awaitsStage?: boolean
+  /** Whether an entry has begun and not ended. The state must then not be staged. */
+  readonly isMidEntry?: boolean
+  /** The work of the last `apply` (shard/entries/apply-limits.ts). */
+  readonly lastWork?: number
+  /** Approximate bytes of the values that it holds for entries that have not ended. */
+  readonly heldBytes?: number
   /** Whether apply may be deferred briefly, because no caller waits for it. */
   readonly mayDeferApply: boolean
   /**
@@ -39,10 +50,10 @@ export interface ReplicatedState {
    */
   prefetch(entry: Entry): PendingRows | undefined
   /**
-   * Applies one committed entry and replies to its callers. This is atomic: if rows are missing, it
-   * returns them and changes nothing. The effects stay in memory until `stage`.
+   * Applies one committed entry and replies to its callers. If it returns something to wait for,
+   * call it again afterwards. The effects stay in memory until `stage`.
    */
-  apply(entry: Entry): PendingRows | undefined
+  apply(entry: Entry): ApplyWait | undefined
   /**
    * Adds the rows changed since the last call, and the applied index, to `batch`. `sequence`
    * increases with each batch.

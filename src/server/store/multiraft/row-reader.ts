@@ -2,16 +2,16 @@
  * Batches the engine reads that apply needs, across all shards. Requests that arrive while a read
  * is in flight go into the next one. A batched get is one thread pool job, however many keys it
  * has, and a hundred small gets would queue ahead of the Raft log's writes.
+ *
+ * Each read is one slice (storage/row-slices.ts). A request with more rows goes to the end of the
+ * queue, so it does not hold up the others.
  */
 import { slicesOf } from '../../../base/iterators.ts'
-import { KEYS_PER_READ_BATCH, type Engine, type Row } from '../../../storage/engine.ts'
+import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
+import { KEYS_PER_READ_BATCH, type Engine } from '../../../storage/engine.ts'
+import { RowSlices, type Slice } from '../../../storage/row-slices.ts'
 import type { PendingRows } from './replicated-state.ts'
 
-/**
- * Keys after which a batch takes no more requests, so that one read does not delay the next for
- * long.
- */
-const KEYS_MAX = 2048
 /**
  * A job waits for the disk for one key at a time, so a large batch is divided among this many
  * threads. The others stay free for the log.
@@ -20,65 +20,91 @@ const JOBS_MAX = 4
 
 interface ReadRequest {
   readonly rows: PendingRows
+  readonly slices: RowSlices
   readonly done: () => void
+}
+
+interface Part {
+  readonly request: ReadRequest
+  readonly slice: Slice
+}
+
+export interface RowReaderOptions {
+  readonly limits: Pick<ApplyLimits, 'sliceBytes'>
+  /** Called after each read, with the bytes of its rows. */
+  readonly loaded: (bytes: number) => void
+  readonly fatal: (error: unknown) => void
 }
 
 export class RowReader {
   private readonly engine: Engine
-  private readonly fatal: (error: unknown) => void
+  private readonly options: RowReaderOptions
   private queue: ReadRequest[] = []
   private reading = false
 
-  constructor(engine: Engine, fatal: (error: unknown) => void) {
+  constructor(engine: Engine, options: RowReaderOptions) {
     this.engine = engine
-    this.fatal = fatal
+    this.options = options
   }
 
-  /** Queues a request; `start` begins the read. Calls `done` after `rows.fill`. */
+  /** Queues a request; `start` begins the read. Calls `done` once `rows` has none left. */
   request(rows: PendingRows, done: () => void): void {
-    this.queue.push({ rows, done })
+    this.queue.push({ rows, slices: new RowSlices(rows), done })
   }
 
   /** Starts the next read, unless one is in flight. */
   start(): void {
     if (this.reading || this.queue.length === 0) return
     this.reading = true
-    const requests = this.take()
-    this.read(requests).then(() => {
+    const { sliceBytes } = this.options.limits
+    const parts = this.take(sliceBytes)
+    this.read(parts, sliceBytes).then(() => {
+      const complete: ReadRequest[] = []
+      for (const { request } of parts) {
+        if (request.slices.isDone) complete.push(request)
+        else this.queue.push(request)
+      }
       this.reading = false
       this.start()
-      for (const { done } of requests) done()
-    }, this.fatal)
+      for (const { done } of complete) done()
+    }, this.options.fatal)
   }
 
-  private take(): ReadRequest[] {
-    let keys = 0
-    let count = 0
-    while (count < this.queue.length && keys < KEYS_MAX)
-      keys += this.queue[count++]!.rows.keys.length
-    return this.queue.splice(0, count)
-  }
-
-  private async read(requests: readonly ReadRequest[]): Promise<void> {
-    const keys: Buffer[] = []
-    const ranges: Promise<Row[]>[] = []
-    for (const { rows } of requests) {
-      for (const key of rows.keys) keys.push(key)
-      for (const range of rows.ranges) ranges.push(this.engine.iterate(range))
+  private take(sliceBytes: number): Part[] {
+    const parts: Part[] = []
+    for (let room = sliceBytes; parts.length < this.queue.length && room > 0;) {
+      const request = this.queue[parts.length]!
+      const slice = request.slices.next(room)
+      parts.push({ request, slice })
+      room -= slice.bytes
     }
+    this.queue.splice(0, parts.length)
+    return parts
+  }
+
+  private async read(parts: readonly Part[], sliceBytes: number): Promise<void> {
+    const keys = parts.flatMap(({ slice }) => slice.keys)
+    const ranges = parts.map(({ slice }) =>
+      Promise.all(slice.ranges.map((range) => this.engine.iterate(range))),
+    )
     const keysPerJob = Math.max(KEYS_PER_READ_BATCH, Math.ceil(keys.length / JOBS_MAX))
-    const jobs = slicesOf(keys, keysPerJob).map((some) => this.engine.multiGet(some))
+    const jobs = slicesOf(keys, keysPerJob).map((some) => this.engine.multiGet(some, sliceBytes))
     // Awaited together, so that the first failure is reported and no rejection goes unhandled.
-    const [parts, found] = await Promise.all([Promise.all(jobs), Promise.all(ranges)])
-    const values = parts.flat()
-    let key = 0
-    let range = 0
-    for (const { rows } of requests) {
-      const nextKey = key + rows.keys.length
-      const nextRange = range + rows.ranges.length
-      rows.fill(values.slice(key, nextKey), found.slice(range, nextRange))
-      key = nextKey
-      range = nextRange
-    }
+    const [results, found] = await Promise.all([Promise.all(jobs), Promise.all(ranges)])
+    let position = 0
+    let bytes = 0
+    parts.forEach(({ request, slice }, i) => {
+      const values: (Buffer | undefined)[] = []
+      for (let at = position; at < position + slice.keys.length; at++) {
+        const result = results[Math.floor(at / keysPerJob)]!
+        // The job has stopped at its limit.
+        if (at % keysPerJob >= result.length) break
+        values.push(result[at % keysPerJob])
+      }
+      position += slice.keys.length
+      bytes += request.slices.observe(values, found[i]!)
+      request.rows.fill(values, found[i]!)
+    })
+    this.options.loaded(bytes)
   }
 }

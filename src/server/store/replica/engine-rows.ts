@@ -2,9 +2,12 @@
  * Loads the rows that a shard's state machine has requested from the storage engine, and passes
  * them to it.
  */
+import { slicesOf } from '../../../base/iterators.ts'
+import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
 import type { RowFetch } from '../../../shard/reads/row-fetch.ts'
-import type { ShardMachine } from '../../../shard/machine.ts'
+import { HISTORY_ROW_BYTES } from '../../../shard/rows/history-rows.ts'
 import type { EngineReader, Row } from '../../../storage/engine.ts'
+import { RowSlices } from '../../../storage/row-slices.ts'
 
 /** Number of point keys per engine read. Each value can be up to 1 MiB. */
 export const KEYS_PER_READ = 64
@@ -16,40 +19,65 @@ export interface LoadControl {
   mayContinue(meanBytes: number): boolean
 }
 
-const NO_RANGES: readonly (readonly Row[])[] = []
+/** Superseded versions that are read at once. */
+const VERSIONS_PER_READ = 16
 
 /**
- * Passes no rows to the state machine if the values of the point keys exceed `bytesMax` in total,
- * or if `control` stops the load.
+ * Loads the rows of a get, which needs all their values together. Passes none to the state machine
+ * if they exceed `bytesMax` in total, or if `control` stops the load.
  */
 export async function loadRows(
   engine: EngineReader,
-  machine: ShardMachine,
   fetch: RowFetch,
   bytesMax: number,
   control: LoadControl,
 ): Promise<'loaded' | 'too-large' | 'stopped'> {
   const values: (Buffer | undefined)[] = []
   let bytes = 0
-  for (
-    let from = 0, to = control.firstKeys;
-    from < fetch.keys.length;
-    from = to, to += KEYS_PER_READ
-  ) {
+  for (let count = control.firstKeys; values.length < fetch.keys.length; count = KEYS_PER_READ) {
+    const from = values.length
     if (from > 0 && !control.mayContinue(bytes / from)) return 'stopped'
-    const batch = await engine.multiGet(fetch.keys.slice(from, to))
-    for (const value of batch) {
+    for (const value of await engine.multiGet(fetch.keys.slice(from, from + count), bytesMax)) {
       values.push(value)
       bytes += value?.length ?? 0
     }
     if (bytes > bytesMax) return 'too-large'
   }
-  const ranges =
-    fetch.ranges.length === 0
-      ? NO_RANGES
-      : await Promise.all(
-          fetch.ranges.map(({ gte, lt, limit }) => engine.iterate({ gte, lt, limit })),
-        )
-  machine.fill(fetch, values, ranges)
+  const pages: Row[][] = []
+  for (const ranges of slicesOf(fetch.ranges, VERSIONS_PER_READ)) {
+    const count = values.length + pages.length
+    if (pages.length > 0 && !control.mayContinue(bytes / count)) return 'stopped'
+    for (const rows of await Promise.all(ranges.map((range) => engine.iterate(range)))) {
+      pages.push(rows)
+      // A row may have many versions, of which the read returns one.
+      bytes += Math.max(0, (rows[0]?.value.length ?? 0) - HISTORY_ROW_BYTES)
+    }
+    if (bytes > bytesMax) return 'too-large'
+  }
+  fetch.fill(values, pages)
+  return 'loaded'
+}
+
+/**
+ * Loads the rows of a fetch that does not keep their values.
+ * @param mayContinue called before each slice, with its estimated bytes
+ */
+export async function loadInSlices(
+  engine: EngineReader,
+  fetch: RowFetch,
+  limits: Pick<ApplyLimits, 'sliceBytes'>,
+  mayContinue: (bytes: number) => boolean,
+): Promise<'loaded' | 'stopped'> {
+  for (const slices = new RowSlices(fetch); !slices.isDone;) {
+    const { sliceBytes } = limits
+    const { keys, ranges, bytes } = slices.next(sliceBytes)
+    if (!mayContinue(bytes)) return 'stopped'
+    const [values, pages] = await Promise.all([
+      keys.length === 0 ? [] : engine.multiGet(keys, sliceBytes),
+      Promise.all(ranges.map((range) => engine.iterate(range))),
+    ])
+    slices.observe(values, pages)
+    fetch.fill(values, pages)
+  }
   return 'loaded'
 }

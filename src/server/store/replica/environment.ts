@@ -35,13 +35,15 @@ export interface OutgoingSnapshots {
 
 export interface ReplicaEnvironment extends Pick<
   NodeContext,
-  'self' | 'engine' | 'keyIndex' | 'scheduler' | 'pools' | 'meters'
+  'self' | 'engine' | 'keyIndex' | 'scheduler' | 'pools' | 'meters' | 'applyLimits'
 > {
   readonly transport: Pick<Transport, 'sendStoredHeads'>
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly readMode: 'lease' | 'read-index'
   readonly batchBytesMax: number
+  /** The stored bytes that a transaction may rewrite. */
+  readonly rewriteBytes: number
   /** The newest version of the command evaluation rules that this release supports. */
   readonly newestEvaluation: number
   readonly conditions: NodeConditions

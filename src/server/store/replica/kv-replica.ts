@@ -30,15 +30,15 @@ import type { Descriptor } from '../../../shard/descriptor.ts'
 import { confStateOf, descriptorAfter } from '../../../shard/membership.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import { decodeBatch } from '../../../shard/entries/command-codec.ts'
+import type { HeadsToSend } from '../../../shard/entries/stored-heads.ts'
 import type { Batch } from '../../../shard/messages/command.ts'
 import { allowsFollowerRead, type Read } from '../../../shard/messages/request.ts'
-import type { RowFetch } from '../../../shard/reads/row-fetch.ts'
 import type { WriteBatch } from '../../../storage/write-batch.ts'
 import type { DetectedConflict } from '../../../txn/types.ts'
 import type { CommandCall, ReadCall } from '../../common/calls/calls.ts'
 import type { KnownLeader } from '../../common/cluster/leader-table.ts'
 import type { Replica } from '../multiraft/replica.ts'
-import type { PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
+import type { ApplyWait, PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
 import { FollowerReads } from './follower-reads.ts'
 import { servingFailed, type ReplicaEnvironment } from './environment.ts'
 import { isStaleCommand, isStaleRead, MAP_IS_STALE } from './stale-maps.ts'
@@ -101,7 +101,9 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   private reportedLeadership = NO_LEADERSHIP
   private lastKnownLeader: (KnownLeader & { readonly replica: ReplicaId }) | undefined
   private closed = false
-  parsedBytes = 0
+  /** The heads for the followers, while the entry that they belong to has not ended. */
+  private headsToSend: HeadsToSend | undefined = undefined
+  private waitingReaders: (() => void)[] = []
   private locksReleased = false
 
   constructor(raft: RawNode, machine: ShardMachine, environment: ReplicaEnvironment) {
@@ -141,6 +143,22 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   get pendingBytes(): number {
     return this.machine.pendingBytes
+  }
+
+  get awaitsStage(): boolean {
+    return this.machine.awaitsStage
+  }
+
+  get isMidEntry(): boolean {
+    return this.machine.isMidEntry
+  }
+
+  get lastWork(): number {
+    return this.machine.lastWork
+  }
+
+  get heldBytes(): number {
+    return this.machine.heldBytes
   }
 
   /** Whether this object has been removed, or is being replaced by a snapshot. */
@@ -214,6 +232,14 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     } else if (!this.canServeAsFollower(call.read)) call.onReadOutcome(notLeader(this))
     else if (call.rangeEpoch === this.descriptor.epoch.range) this.followerReads.submit(call)
     else call.onReadOutcome(rangeChanged(this))
+  }
+
+  afterApply(retry: () => void): void {
+    this.waitingReaders.push(retry)
+  }
+
+  private retryReaders(): void {
+    if (this.waitingReaders.length > 0) for (const retry of this.waitingReaders.splice(0)) retry()
   }
 
   /** Executes one step of a membership change. Only the leader accepts it. */
@@ -303,6 +329,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.locksReleased = false
     this.leader?.applied(locksReleased)
     if (locksReleased) this.followerReads.locksReleased()
+    this.retryReaders()
   }
 
   tick(nowMs: number): void {
@@ -354,6 +381,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     this.leader = undefined
     leader?.end()
     this.followerReads.end()
+    this.retryReaders()
     this.receivedHeads?.clear()
     this.machine.close()
   }
@@ -366,23 +394,35 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   prefetch(entry: Entry): PendingRows | undefined {
     if (entry.data.length === 0) return undefined
-    const fetch = this.machine.missingHeads(this.batchOf(entry), this.receivedHeads?.of(entry))
-    return fetch === undefined ? undefined : this.pending(fetch)
+    const { machine, receivedHeads, environment } = this
+    return machine.missingHeads(
+      this.batchOf(entry),
+      receivedHeads?.of(entry),
+      environment.applyLimits,
+    )
   }
 
-  apply(entry: Entry): PendingRows | undefined {
+  apply(entry: Entry): ApplyWait | undefined {
     const { index, term } = entry
     const batch = entry.data.length === 0 ? undefined : this.batchOf(entry)
     const { config } = this.descriptor.epoch
-    const { leader } = this
-    const received = this.receivedHeads?.of(entry)
-    if (received !== undefined) this.machine.adoptHeads(received)
-    const toSend = leader && batch && this.machine.headsToSend(batch)
-    const result = this.machine.apply(index, term, batch, leader !== undefined)
-    if (result.kind === 'needs') return this.pending(result.fetch)
-    const heads = toSend?.finish()
+    const { leader, machine } = this
+    if (!machine.isMidEntry) {
+      const received = this.receivedHeads?.of(entry)
+      if (received !== undefined) machine.adoptHeads(received)
+      this.headsToSend = leader && batch && machine.headsToSend(batch)
+    }
+    const result = machine.apply(index, term, batch, {
+      needsReplies: leader !== undefined,
+      limits: this.environment.applyLimits,
+      // A snapshot may replace this state at any time, and needs the child's rows staged first.
+      mustStage: this.hasChildRows,
+    })
+    if (result.kind === 'needs') return result.fetch
+    if (result.kind !== 'applied') return result.kind === 'paused' ? 'turn' : 'write'
+    const heads = this.headsToSend?.finish()
+    this.headsToSend = undefined
     if (heads !== undefined) this.sendStoredHeads(entry, heads)
-    this.parsedBytes = result.parsedBytes ?? 0
     this.decodedBatches.delete(index)
     // A leader starts serving when the first entry of its term is applied.
     if (leader !== undefined && !this.reportedLeadership.serving) this.reportLeadership()
@@ -460,6 +500,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
 
   written(sequence: number): void {
     this.machine.cleanUpTo(sequence)
+    this.retryReaders()
   }
 
   beforeCheckpoint(): void {
@@ -475,11 +516,6 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const batch = proposed ?? decodeBatch(entry.data, this.environment.newestEvaluation)
     this.decodedBatches.set(entry.index, { term: entry.term, batch })
     return batch
-  }
-
-  private pending(fetch: RowFetch): PendingRows {
-    const { keys, ranges } = fetch
-    return { keys, ranges, fill: (values, rows) => this.machine.fill(fetch, values, rows) }
   }
 
   /**

@@ -428,6 +428,7 @@ export class Proposals {
       rangeEpoch: machine.descriptor.epoch.range,
       evaluationVersion,
       limits,
+      rewriteBytes: environment.rewriteBytes,
       keyspaces: rules,
       commands: calls.map(({ command }) => command),
     }

@@ -38,6 +38,11 @@ export interface ReplicaContext {
   /** The leader's node, as far as this replica knows. */
   readonly leaderNode: NodeId | undefined
   nodeOf(replica: ReplicaId): NodeId | undefined
+  /**
+   * For a reader that the state machine cannot serve yet. Calls `retry` once an entry has ended or
+   * a batch is written, or when the replica is closed.
+   */
+  afterApply(retry: () => void): void
 }
 
 /**

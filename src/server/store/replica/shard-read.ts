@@ -36,7 +36,12 @@ import type {
   ReadReply,
   ReadRow,
 } from '../../../shard/messages/request.ts'
-import type { ReadElsewhere, ReadTooOld, GetRead } from '../../../shard/reads/reads.ts'
+import type {
+  ReadElsewhere,
+  ReadTooOld,
+  ReadUnwritten,
+  GetRead,
+} from '../../../shard/reads/reads.ts'
 import type { RowFetch } from '../../../shard/reads/row-fetch.ts'
 import {
   abandoned,
@@ -47,7 +52,7 @@ import {
 } from '../../common/calls/calls.ts'
 import { rowsBytes } from '../../common/calls/row-bytes.ts'
 import { unknownKeyspaceRejection } from '../../common/cluster/shard-settings.ts'
-import { KEYS_PER_READ, loadRows } from './engine-rows.ts'
+import { KEYS_PER_READ, loadInSlices, loadRows } from './engine-rows.ts'
 import { readFailed, servingFailed } from './environment.ts'
 import { exportPage, isExportLocked } from './export-page.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
@@ -69,6 +74,7 @@ const UNSAMPLED_READS_MAX = 8
 type NoResult =
   | ReadElsewhere
   | ReadTooOld
+  | ReadUnwritten
   | { readonly kind: 'locked'; readonly key: Key }
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
@@ -167,6 +173,7 @@ export class ShardRead {
     const { host, call } = this
     const { read } = call
     if (host.isSplitInFlight) this.wait('split')
+    else if (!this.canRead) this.awaitApply()
     else if (read.kind === 'conflicts') this.findConflicts(read)
     else if (read.kind === 'get' && this.at === 0) this.getNewest(read)
     else if (!this.isStable) this.awaitStable()
@@ -175,6 +182,26 @@ export class ShardRead {
     else if (read.kind === 'ordered') this.prepareOrdered(read)
     else if (read.kind === 'confirm') this.confirm(read)
     else if (read.kind === 'export') this.exportRows(read)
+  }
+
+  private get canRead(): boolean {
+    const { machine } = this.host.replica
+    const { kind } = this.call.read
+    const isScan = kind === 'scan' || kind === 'ordered' || kind === 'export'
+    return isScan ? machine.isScannable : !machine.isMidEntry
+  }
+
+  /** Keeps the fetched rows, or a read might never finish between two entries that pause. */
+  private awaitApply(): void {
+    const { fetched } = this
+    this.enter('read_wait')
+    this.host.replica.afterApply(() => this.stepWith(fetched))
+  }
+
+  private stepWith(fetched: RowFetch | undefined): void {
+    this.fetched = fetched
+    this.step()
+    this.fetched = undefined
   }
 
   /** Called when a heartbeat round has confirmed leadership as of `index`. */
@@ -469,6 +496,9 @@ export class ShardRead {
       case 'needs':
         this.fetch(result.fetch)
         break
+      case 'unwritten':
+        this.awaitApply()
+        break
       case 'stale-epoch':
         this.respond(rejected('STALE_EPOCH', 'the requested keys are no longer in this shard'))
         break
@@ -515,7 +545,15 @@ export class ShardRead {
       return true
     }
     reads.hold(this, charge())
-    loadRows(environment.engine, machine, fetch, maxBytes, { firstKeys, mayContinue }).then(
+    const { engine, applyLimits } = environment
+    const loading =
+      read.kind === 'get'
+        ? loadRows(engine, fetch, maxBytes, { firstKeys, mayContinue })
+        : loadInSlices(engine, fetch, applyLimits, (bytes) => {
+            reads.hold(this, readBytes({ limit, maxBytes: 0 }, 0) + bytes)
+            return this.call.isAbandoned !== true
+          })
+    loading.then(
       (result) => {
         reads.release(this)
         if (result === 'stopped') {
@@ -526,9 +564,7 @@ export class ShardRead {
           this.respond(rejected('ANSWER_TOO_LARGE', LOAD_LIMIT_MESSAGE))
           return
         }
-        this.fetched = fetch
-        this.step()
-        this.fetched = undefined
+        this.stepWith(fetch)
       },
       (error: unknown) => readFailed(environment, error),
     )

@@ -33,7 +33,7 @@ import {
 import { unknownKeyspaceRejection } from '../../common/cluster/shard-settings.ts'
 import { readChanges } from './changes-page.ts'
 import { readFailed } from './environment.ts'
-import { rangeChanged, type ReplicaContext } from './replica-context.ts'
+import { leadershipLost, rangeChanged, type ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
 import { WATCHER_BYTES_MAX } from './watched-shards.ts'
 import { ShardWatcher } from './shard-watcher.ts'
@@ -99,6 +99,14 @@ export class ShardWatches {
   poll(call: ReadCall, read: ChangesRead): void {
     const { conditions, monotonic, pools } = this.replica.environment
     const { settings } = conditions
+    // A new watcher would miss the first part of the entry, and any other would be sent only that.
+    if (this.replica.machine.isMidEntry) {
+      this.replica.afterApply(() => {
+        if (this.leader.serving) this.poll(call, read)
+        else call.onReadOutcome(leadershipLost(this.replica))
+      })
+      return
+    }
     if (read.maxBytes === CANCEL_BYTES) {
       this.cancel(call, read)
       return
@@ -138,7 +146,7 @@ export class ShardWatches {
 
   /** Called periodically, even while the shard hibernates. */
   tick(nowMs: number): void {
-    if (!this.leader.serving) return
+    if (!this.leader.serving || this.replica.machine.isMidEntry) return
     const { resolved } = this.replica.machine
     const progressMs = progressIntervalMs(this.replica.environment.watched.watcherCount)
     let stallMaxMs = PROGRESS_INTERVAL_MS_MAX
@@ -259,7 +267,8 @@ export class ShardWatches {
   private serve(watcher: ShardWatcher): void {
     const { call } = watcher
     if (call === undefined || watcher.reading) return
-    if (!watcher.live) {
+    if (this.replica.machine.isMidEntry) this.ready.add(watcher)
+    else if (!watcher.live) {
       const { searches } = this.replica.environment.pools
       if (!searches.admits(watcher, () => this.resume(watcher))) return
       this.search(watcher, call).catch((error: unknown) =>
@@ -288,7 +297,11 @@ export class ShardWatches {
     watcher.reading = true
     environment.pools.searches.hold(watcher, SEARCH_BYTES)
     const untilMs = monotonic.monotonicMs() + SEARCH_PROGRESS_MS
+    const applied = (): Promise<void> => new Promise((resolve) => this.replica.afterApply(resolve))
+    const isWatching = (): boolean => this.watchers.get(watcher.id) === watcher
     for (;;) {
+      while (!machine.isScannable && isWatching()) await applied()
+      if (!isWatching()) return
       // The search would find no rows, and report progress past the changes that were purged.
       if (machine.wasDropped(watcher.filter.keyspace)) {
         this.remove(watcher, rejected('KEYSPACE_UNKNOWN', droppedMessage(watcher.filter.keyspace)))
@@ -305,7 +318,8 @@ export class ShardWatches {
       const { changes, next } = await readChanges(plan, snapshot, maxBytes, listed).finally(() =>
         snapshot.close(),
       )
-      if (this.watchers.get(watcher.id) !== watcher) return
+      while (machine.isMidEntry && isWatching()) await applied()
+      if (!isWatching()) return
       // If the buffer overflowed in the meantime, the search has restarted and this page is
       // discarded.
       const isCurrent = watcher.searchGeneration === searchGeneration

@@ -52,7 +52,7 @@ describe('the pools of a node', () => {
     }
   })
 
-  it('hold at most 233 MiB of the default memory, and less when lowered', () => {
+  it('hold at most 247 MiB of the default memory, and less when lowered', () => {
     const totals = [1, 1 / 8].map((share) => {
       const all = testPools()
       limitPools(all, share)
@@ -67,7 +67,7 @@ describe('the pools of a node', () => {
       }
       return Math.round(pools.reduce((sum, pool) => sum + pool.usedBytes, 0) / 2 ** 20)
     })
-    assert.deepEqual(totals, [233, 116])
+    assert.deepEqual(totals, [247, 117])
   })
 
   it('admit requests beside idle watches, however much they are lowered', () => {

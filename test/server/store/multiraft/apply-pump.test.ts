@@ -5,7 +5,7 @@ import { ApplyPump } from '../../../../src/server/store/multiraft/apply-pump.ts'
 import { MemoryStore } from '../../../storage/memory/memory-engine.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
 import { promisesSettle } from '../../deferred.ts'
-import { DELAY_MS, entries, PumpRig, RowState, Target } from './pump-rig.ts'
+import { DELAY_MS, entries, PumpRig, RowState, Target, unlimited } from './pump-rig.ts'
 
 describe('the apply pump', () => {
   let rig: PumpRig
@@ -323,6 +323,7 @@ describe('the apply pump with a failing engine', () => {
         checkpointBytes: 1,
         fatal,
         wake: () => undefined,
+        ...unlimited(),
       })
       const target = new Target('one')
       pump.add(target)

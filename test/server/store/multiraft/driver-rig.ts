@@ -9,6 +9,8 @@ import {
   type NodeId,
   type ShardId,
 } from '../../../../src/base/ids.ts'
+import { APPLY_LIMITS } from '../../../../src/shard/entries/apply-limits.ts'
+import { testPools } from '../../services/intake/support.ts'
 import { Meters } from '../../../../src/metrics/meters.ts'
 import type { RaftEnvelope } from '../../../../src/net/peer/transport.ts'
 import type { RawNode, Ready } from '../../../../src/raft/index.ts'
@@ -197,6 +199,8 @@ export class DriverRig {
       raftLog,
       engine: new MemoryStore().open(),
       meters: new Meters(),
+      applyLimits: APPLY_LIMITS,
+      pools: testPools(),
       self: nodeId(1),
       gathersLeaders: () => false,
       ticker,

@@ -1,6 +1,9 @@
 /** Shared fixtures for the tests of the apply pump and its engine batches. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import { ApplyMeters } from '../../../../src/metrics/apply-meters.ts'
+import { Pool } from '../../../../src/server/common/memory/pool.ts'
+import { APPLY_LIMITS } from '../../../../src/shard/entries/apply-limits.ts'
 import type { Entry } from '../../../../src/raft/messages.ts'
 import {
   ApplyPump,
@@ -74,10 +77,13 @@ export class RowState implements ReplicatedState {
   private missing({ data }: Entry): PendingRows | undefined {
     const name = Buffer.from(data).toString()
     if (!name.startsWith('needs ') || this.known.has(name)) return undefined
+    const keys = [Buffer.from(name)]
     return {
-      keys: [Buffer.from(name)],
+      keys,
       ranges: [],
+      meanBytes: 0,
       fill: () => {
+        keys.pop()
         this.known.add(name)
       },
     }
@@ -147,6 +153,11 @@ export function entries(first: number, ...data: string[]): Entry[] {
   }))
 }
 
+/** The options of a pump that has room for everything. */
+export function unlimited(): Pick<ApplyPumpOptions, 'limits' | 'pool' | 'meters'> {
+  return { limits: APPLY_LIMITS, pool: new Pool(Infinity), meters: new ApplyMeters() }
+}
+
 /** An apply pump with two shards over a slow engine. */
 export class PumpRig {
   readonly time = new FakeTime()
@@ -166,6 +177,7 @@ export class PumpRig {
       checkpointBytes: 1 << 20,
       fatal: this.fatal,
       wake: this.wake,
+      ...unlimited(),
       ...options,
     })
     this.pump.add(this.one)

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { PendingRows } from '../../../../src/server/store/multiraft/replicated-state.ts'
 import { RowReader } from '../../../../src/server/store/multiraft/row-reader.ts'
+import { APPLY_LIMITS } from '../../../../src/shard/entries/apply-limits.ts'
 import type { Engine, Row, ScanRange } from '../../../../src/storage/engine.ts'
 import { MemoryStore } from '../../../storage/memory/memory-engine.ts'
 import { WriteBatch } from '../../../../src/storage/write-batch.ts'
@@ -15,7 +16,12 @@ type Wanted = Omit<PendingRows, 'fill'> & {
 }
 
 function wanted(keys: readonly string[], ranges: readonly ScanRange[] = []): Wanted {
-  return { keys: keys.map((key) => Buffer.from(key)), ranges, fill: sinon.fake() }
+  const left = { keys: keys.map((key) => Buffer.from(key)), ranges: [...ranges] }
+  const fill = sinon.fake((values: readonly unknown[], pages: readonly unknown[]) => {
+    left.keys.splice(0, values.length)
+    left.ranges.splice(0, pages.length)
+  })
+  return { ...left, meanBytes: 0, fill }
 }
 
 function range(gte: string, lt: string): ScanRange {
@@ -35,19 +41,19 @@ describe('the row reader', () => {
     await engine.write(batch)
     multiGet = sinon.spy(engine, 'multiGet')
     fatal = sinon.fake()
-    reader = new RowReader(engine, fatal)
+    reader = new RowReader(engine, { limits: APPLY_LIMITS, loaded: () => undefined, fatal })
   })
 
-  it('divides the keys of one large request among four jobs', async () => {
-    const request = wanted([...Array(125).fill('none'), 'a', 'b', 'c'])
+  it('begins a request with few keys, and divides the next ones among four jobs', async () => {
+    const request = wanted([...Array(157).fill('none'), 'a', 'b', 'c'])
     reader.request(request, () => undefined)
     reader.start()
     await promisesSettle()
     assert.deepEqual(
       multiGet.args.map(([keys]) => keys.length),
-      [32, 32, 32, 32],
+      [32, 32, 32, 32, 32],
     )
-    assert.deepEqual(request.fill.firstCall.args[0].slice(124).map(String), [
+    assert.deepEqual(request.fill.secondCall.args[0].slice(124).map(String), [
       'undefined',
       'A',
       'B',
@@ -109,15 +115,21 @@ describe('the row reader', () => {
     sinon.assert.callOrder(rows[0]!.fill, rows[1]!.fill, rows[2]!.fill)
   })
 
-  it('splits many requests into batches, so that none waits for all of them', async () => {
-    const many = Array.from({ length: 1500 }, (_, i) => `key-${i}`)
-    for (let i = 0; i < 3; i++) reader.request(wanted(many), () => undefined)
+  it('reads large rows a few at a time, and serves other requests in between', async () => {
+    const keys = Array.from({ length: 100 }, (_, i) => `large-${i}`)
+    const batch = new WriteBatch()
+    const value = Buffer.alloc(1 << 20)
+    for (const key of keys) batch.put(Buffer.from(key), value)
+    await engine.write(batch)
+    const [large, small] = [wanted(keys), wanted(['a'])]
+    const finished: string[] = []
+    reader.request(large, () => finished.push('large'))
     reader.start()
-    await promisesSettle()
-    assert.deepEqual(
-      multiGet.getCalls().map(({ args }) => (args[0] as Buffer[]).length),
-      [...Array(4).fill(750), ...Array(4).fill(375)],
-    )
+    reader.request(small, () => finished.push('small'))
+    while (finished.length < 2) await promisesSettle()
+    assert.deepEqual(finished, ['small', 'large'])
+    const counts = large.fill.args.map(([values]) => values.length)
+    assert.deepEqual(counts, [32, ...Array<number>(17).fill(4)])
   })
 
   it('fills no request when the read fails, and reports the failure', async () => {

@@ -112,7 +112,7 @@ describe('reads on a leader', () => {
 
     it('also check the lease after loading rows from the engine', async () => {
       const getNewest = sinon.spy(led.machine, 'getNewest')
-      const fill = sinon.spy(led.machine, 'fill')
+      const fill = sinon.spy(led.machine.internals.heads, 'fill')
       const hasLease = sinon.spy(led.raft, 'hasLease')
       const call = led.read({ keys: [keyOfText('not cached')] })
       sinon.assert.notCalled(hasLease)
@@ -128,7 +128,7 @@ describe('reads on a leader', () => {
       const multiGet = sinon
         .stub(led.engine, 'multiGet')
         .callsFake((some) => Promise.resolve(some.map(() => value)))
-      const fill = sinon.spy(led.machine, 'fill')
+      const fill = sinon.spy(led.machine.internals.heads, 'fill')
       const call = led.read({ keys })
       await promisesSettle()
       assert.equal(outcomeOf(call), 'ANSWER_TOO_LARGE')

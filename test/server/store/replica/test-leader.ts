@@ -38,6 +38,7 @@ import { ExportSearches } from '../../../../src/server/store/replica/export-sear
 import { ReceivedHeadsBudget } from '../../../../src/server/store/replica/received-heads.ts'
 import { WatchedShards } from '../../../../src/server/store/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../../src/shard/machine.ts'
+import { APPLY_LIMITS } from '../../../../src/shard/entries/apply-limits.ts'
 import { decodeBatch, encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
 import {
   EVALUATION_VERSION,
@@ -185,6 +186,8 @@ export class TestReplicaContext implements ReplicaContext {
       scheduler: this.time,
       readMode: 'lease',
       batchBytesMax: 1_000,
+      rewriteBytes: 0,
+      applyLimits: APPLY_LIMITS,
       newestEvaluation: EVALUATION_VERSION,
       conditions: this.conditions,
       logTruncator: { durablyApplied: () => undefined },
@@ -212,6 +215,10 @@ export class TestReplicaContext implements ReplicaContext {
 
   get machine(): ShardMachine {
     return this.state.machine
+  }
+
+  afterApply(): void {
+    throw new Error('the entries of this replica never pause')
   }
 
   nodeOf(replica: ReplicaId): NodeId | undefined {

@@ -1,0 +1,37 @@
+/**
+ * How a node divides apply into steps, and how many values it keeps meanwhile. These limits differ
+ * between replicas and over time, so no result may depend on them.
+ *
+ * The unit of *work* is one byte of a value that is parsed, searched or compared, whatever its type.
+ */
+import type { RowFetch } from '../reads/row-fetch.ts'
+
+export interface ApplyLimits {
+  /** The work after which an entry pauses. */
+  readonly stepWork: number
+  /**
+   * The bytes of large values that an entry keeps: of those that it fetches, of those that it
+   * supersedes, and of those that it loads again.
+   */
+  readonly keptBytes: number
+  /** The estimated bytes of one engine read. */
+  readonly sliceBytes: number
+}
+
+export const APPLY_LIMITS: ApplyLimits = {
+  stepWork: 1 << 20,
+  keptBytes: 8 << 20,
+  sliceBytes: 4 << 20,
+}
+
+/** An entry under these limits never pauses once it has begun. */
+export const NO_LIMITS: ApplyLimits = { ...APPLY_LIMITS, stepWork: Infinity, keptBytes: Infinity }
+
+/** The work of an operation, a condition or a validated row, apart from its values. */
+export const ITEM_WORK = 256
+
+/** Why an entry stops for now: it needs these rows, or lets the event loop turn. */
+export type Pause = RowFetch | 'turn'
+
+/** A part of an entry that may pause. */
+export type Steps<Result> = Generator<Pause, Result, void>

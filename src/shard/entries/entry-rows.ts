@@ -1,0 +1,135 @@
+/**
+ * The rows of the entry that is being applied. Usually all of them were fetched before it began. If
+ * there was no room for that, or the entry has paused, each operation loads what it lacks, and
+ * earlier values are dropped to make room.
+ *
+ * The value of an outline is in the engine's head row until the entry ends, even if the entry has
+ * superseded it: only a clean head becomes an outline, and the shard is not staged meanwhile.
+ */
+import { assert } from '../../base/assert.ts'
+import { keyText, type Key } from '../../base/ids.ts'
+import type { LockRange } from '../../txn/locks.ts'
+import type { Version } from '../../versions/version.ts'
+import type { Batch, TransactOperation } from '../messages/command.ts'
+import { dirtyInRange } from '../reads/cached-rows.ts'
+import { RowFetch } from '../reads/row-fetch.ts'
+import { isOutline, omittedAbove } from '../rows/outlines.ts'
+import { decodeHead } from '../rows/rows.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
+import type { ShardState } from '../state/shard-state.ts'
+import type { Steps } from './apply-limits.ts'
+import { missingHistory } from './needed-rows.ts'
+
+export class EntryRows {
+  /** The rows that were fetched before the entry began. */
+  readonly fetched: RowFetch | undefined
+  /** The fetch with the merge base and the pruned clock entries of the current operation. */
+  history: RowFetch | undefined
+  /** While this is false, every row is in memory, with its value. */
+  mayLack: boolean
+  /** Bytes of the values that are loaded for outlines. */
+  loadedBytes = 0
+  private readonly state: ShardState
+  private readonly batch: Batch
+  private readonly keptBytes: number
+  private supersededBytes = 0
+  private loaded: Map<HeadEntry, Version> | undefined = undefined
+
+  /** Puts the outlines of `fetched` into the cache. */
+  constructor(state: ShardState, batch: Batch, fetched: RowFetch | undefined, keptBytes: number) {
+    this.state = state
+    this.batch = batch
+    this.fetched = this.history = fetched
+    this.keptBytes = keptBytes
+    this.mayLack = fetched?.isPartial === true
+    if (this.mayLack)
+      for (const head of fetched!.heldHeads()) state.heads.ensure(head, head.version!)
+  }
+
+  expectMissing(): void {
+    this.mayLack = true
+  }
+
+  /** `version`, or the whole version if it is the key's outline and its value is loaded. */
+  whole(entry: HeadEntry, version: Version): Version {
+    return this.loaded !== undefined && isOutline(version)
+      ? (this.loaded.get(entry) ?? version)
+      : version
+  }
+
+  /** Loads the value of the key's head, if that is an outline. */
+  *loadHead(entry: HeadEntry): Steps<void> {
+    // No result depends on the value of a collected head, and its row may be gone.
+    if (isOutline(entry.packed) && !this.state.isCollected(entry.keyspace, entry.version!))
+      yield* this.loadValue(entry, entry.version!)
+  }
+
+  /** Loads every version with which a put or delete may be compared. */
+  *loadVersions(entry: HeadEntry, operation: TransactOperation): Steps<void> {
+    const superseded = entry.history?.[0]?.packed
+    if (isOutline(superseded)) yield* this.loadValue(entry, superseded as Version)
+    else yield* this.loadHead(entry)
+    this.history = this.fetched
+    for (;;) {
+      const fetch = missingHistory(this.state, this.batch, operation, this.history)
+      if (fetch === undefined) return
+      yield* read(fetch)
+      this.history = fetch
+    }
+  }
+
+  /**
+   * Passes the heads of a range to `visit`, in no particular order, until it returns false. They
+   * may be outlines. `visit` must not change the state.
+   */
+  *visitRange(
+    range: LockRange,
+    needsValues: boolean,
+    visit: (key: Key, head: Version) => boolean,
+  ): Steps<void> {
+    const found = this.fetched?.foundRange(range, needsValues)
+    const known = new Map<Key, Version>()
+    for (const { key, version } of found ?? []) known.set(key, version)
+    for (const { key, version } of dirtyInRange(this.state, range)) known.set(key, version)
+    for (const [key, head] of known) if (!visit(key, head)) return
+    if (found !== undefined) return
+    const fetch = new RowFetch(this.state, { purpose: 'entry' })
+    fetch.visitRange(range, (key, head) => known.has(key) || visit(key, head))
+    yield* read(fetch)
+  }
+
+  /** Call before the head is superseded. Drops its value if the entry has kept enough of those. */
+  superseding(entry: HeadEntry): void {
+    if (entry.dirty || entry.valueBytes <= omittedAbove(this.state.large)) return
+    if (isOutline(entry.packed)) return
+    this.supersededBytes += entry.valueBytes
+    if (this.supersededBytes <= this.keptBytes) return
+    this.state.heads.omitValue(entry)
+    this.mayLack = true
+  }
+
+  private *loadValue(entry: HeadEntry, outline: Version): Steps<void> {
+    if (this.loaded?.has(entry) === true) return
+    if (this.loadedBytes > this.keptBytes) {
+      this.loaded = undefined
+      this.loadedBytes = 0
+    }
+    const fetch = new RowFetch(this.state, { purpose: 'entry' })
+    const rows: (Buffer | undefined)[] = []
+    fetch.wantRow(entry, (row) => rows.push(row))
+    yield* read(fetch)
+    const [row] = rows
+    const version = row && decodeHead(row, this.state.incarnation)
+    assert(
+      version?.timestamp === outline.timestamp,
+      () => `the engine lacks version ${outline.timestamp} of ${keyText(entry.key)}`,
+    )
+    this.loaded ??= new Map()
+    this.loaded.set(entry, version)
+    this.loadedBytes += row!.length
+  }
+}
+
+function* read(fetch: RowFetch): Steps<void> {
+  while (!fetch.filled) yield fetch
+}

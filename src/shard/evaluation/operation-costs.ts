@@ -1,0 +1,41 @@
+/** What an operation needs of its key's stored value: whether it reads it, and how much work that is. */
+import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import type { TransactOperation, WriteOperation } from '../messages/command.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
+import type { EntryContext } from './entry-context.ts'
+
+/** An edit at an end of a list copies only the array of its chunks. */
+const BYTES_PER_WORK_AT_END = 128
+
+/** Whether the operation is a put or delete that is compared with the stored versions. */
+export function isConditional(operation: TransactOperation): boolean {
+  if (operation.op !== 'put' && operation.op !== 'delete') return false
+  const { context, ownDots } = operation
+  return context.length > 0 || ownDots.length > 0 || (operation.op === 'put' && operation.ifAbsent)
+}
+
+/** Whether the new version of a list shares all but one end with the previous one. */
+export function editsEnd({ op }: TransactOperation): boolean {
+  return op === 'append' || op === 'prepend' || op === 'pop'
+}
+
+/** @param storedBytes the size of the value to which the write applies */
+export function workOf(write: WriteOperation, storedBytes: number): number {
+  if (editsEnd(write)) return ITEM_WORK + Math.floor(storedBytes / BYTES_PER_WORK_AT_END)
+  const isBlind = (write.op === 'put' || write.op === 'delete') && !isConditional(write)
+  return ITEM_WORK + (isBlind ? 0 : storedBytes)
+}
+
+/**
+ * Loads what the evaluation of a write reads.
+ * @param hasTentative an earlier operation of the transaction has written the key
+ */
+export function* loadFor(
+  { rows }: EntryContext,
+  write: WriteOperation,
+  entry: HeadEntry,
+  hasTentative: boolean,
+): Steps<void> {
+  if (isConditional(write)) yield* rows.loadVersions(entry, write)
+  else if (write.op !== 'put' && write.op !== 'delete' && !hasTentative) yield* rows.loadHead(entry)
+}

@@ -1,0 +1,74 @@
+/**
+ * Bounds the values that commands compute from stored ones. These stay in memory until the engine
+ * has the whole entry, and a command of a few bytes can produce a megabyte.
+ *
+ * - A transaction that rewrites more than the entry's `rewriteBytes` in one shard is rejected.
+ * - Once an entry has rewritten or returned enough, further such commands are deferred.
+ *
+ * The counts depend only on the log. The rejection message is stored in abort records and must not
+ * change (see txn/stored-messages.ts).
+ */
+import type { Rejection } from '../../txn/types.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
+import type { Version } from '../../versions/version.ts'
+import type { Batch, TransactOperation, WriteOperation } from '../messages/command.ts'
+import { storedBytes } from '../rows/outlines.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
+import { makeRejection, type EntryContext } from './entry-context.ts'
+import type { Evaluated } from './evaluate-operation.ts'
+import { editsEnd, isConditional } from './operation-costs.ts'
+
+/** The least `rewriteBytes`, and that of an entry without one. */
+const REWRITE_BYTES_MIN = 32 << 20
+const ENTRY_BYTES_MAX = 8 << 20
+
+type Written = Extract<Evaluated, { kind: 'write' }>
+
+export function rewriteLimitOf({
+  rewriteBytes = 0,
+  limits,
+}: Pick<Batch, 'rewriteBytes' | 'limits'>): number {
+  return Math.max(REWRITE_BYTES_MIN, rewriteBytes, limits.transactionBytes)
+}
+
+export function rewritesTooMuch(limit: number): Rejection {
+  return makeRejection(
+    'TXN_TOO_LARGE',
+    `a transaction edits, patches or merges at most ${limit} bytes of stored values: divide it`,
+  )
+}
+
+/** Whether the operation always computes its value from a stored one that may be large. */
+export function isEdit({ op }: TransactOperation): boolean {
+  return op !== 'put' && op !== 'delete' && op !== 'get' && op !== 'increment'
+}
+
+/** Whether the operations must wait for a later entry. */
+export function exceedsEntry(
+  { producedBytes, evaluation }: EntryContext,
+  operations: readonly TransactOperation[],
+): boolean {
+  if (producedBytes < ENTRY_BYTES_MAX || !evaluation.limitsRewrites) return false
+  return operations.some((each) => each.op === 'get' || isEdit(each) || isConditional(each))
+}
+
+/**
+ * Adds a write to the entry's count. Returns the size of the value that it rewrites, before or
+ * after, whichever is greater; 0 if it stores only what the command contains.
+ */
+export function countRewrite(
+  context: EntryContext,
+  write: WriteOperation,
+  entry: HeadEntry,
+  { outcome, version: { value }, returned }: Written,
+  tentative: Version | undefined,
+): number {
+  if (value === undefined || !(isEdit(write) || outcome === 'MERGED' || outcome === 'LOST'))
+    return 0
+  const before = tentative === undefined ? context.liveBytes(entry) : storedBytes(tentative)
+  const bytes = Math.max(before, valueBytes(value))
+  // The versions of a list share their chunks, so many edits of its ends count once.
+  if (!editsEnd(write) || context.isFirstEditOf(entry)) context.producedBytes += bytes
+  else if (returned !== undefined) context.producedBytes += valueBytes(returned)
+  return bytes
+}

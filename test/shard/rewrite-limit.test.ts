@@ -1,0 +1,200 @@
+/** Which large values an entry keeps in memory, and the limits on those that it rewrites. */
+import assert from 'node:assert/strict'
+import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
+import { tokenOf } from '../../src/base/token.ts'
+import { APPLY_LIMITS } from '../../src/shard/entries/apply-limits.ts'
+import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
+import type {
+  Command,
+  TransactOperation,
+  WriteOperation,
+} from '../../src/shard/messages/command.ts'
+import { chunksOf } from '../../src/versions/types/list-chunks.ts'
+import type { Value } from '../../src/versions/value.ts'
+import { JoinedReplica } from './joined-replica.ts'
+import { assertPointersMatch } from './pointers.ts'
+import * as shard from './replica.ts'
+
+const { KEYSPACE, kindOf } = shard
+const MIB = 1 << 20
+const MILLION = 1_000_000
+const RULES = { ...shard.RULES, partition: { kind: 'all' } } as const
+const NO_KEY = '' as Key
+const RANGE = {
+  keyspace: KEYSPACE,
+  token: tokenOf(KEYSPACE, keyOfText('a'), RULES.partition),
+  start: NO_KEY,
+  end: NO_KEY,
+}
+
+const bytes = (size: number): Value => ({ type: 'bytes', value: Buffer.alloc(size, 1) })
+const list = (size: number): Value => ({
+  type: 'list',
+  value: Array.from({ length: size / 2000 }, () => shard.text('e'.repeat(1997))),
+})
+const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `k${i}`)
+const place = (name: string) => ({ keyspace: KEYSPACE, key: keyOfText(name) })
+const elements = chunksOf({ type: 'list', value: [shard.text('new')] })
+const append = (name: string): WriteOperation => ({ op: 'append', ...place(name), elements })
+const quietAppend = (name: string) => ({ ...append(name), omitValue: true }) as WriteOperation
+
+describe('large stored values at apply', () => {
+  let log: shard.TestShard
+  let replica: JoinedReplica
+  let sequence: number
+  /** The most bytes that the cache and the entry have held together. */
+  let peakBytes: number
+
+  beforeEach(() => {
+    log = new shard.TestShard()
+    const limits = { valueBytes: MIB, transactionOperations: 1024, transactionBytes: 8 * MIB }
+    log.batchFields = { limits: { ...shard.LIMITS, ...limits }, keyspaces: [RULES] }
+    replica = new JoinedReplica(0, 65_536)
+    replica.limits = { ...APPLY_LIMITS, keptBytes: MIB }
+    replica.onStep = () => {
+      const { heldBytes, internals } = replica.machine
+      peakBytes = Math.max(peakBytes, heldBytes, internals.heads.usedBytes)
+    }
+    sequence = peakBytes = 0
+  })
+
+  const identity = () => ({ id: shard.operationId(++sequence), lowWater: 0, author: '' })
+  const single = (write: WriteOperation): Command => ({ kind: 'write', ...identity(), write })
+  const run = (...commands: Command[]) => replica.apply(decodeBatch(log.entry(...commands)))
+
+  function transact(then: readonly TransactOperation[], parts = {}): Command {
+    const nothing = { reads: [], ranges: [], compares: [], otherwise: [] }
+    return { kind: 'transact', ...identity(), ...nothing, then, ...parts }
+  }
+
+  /** Returns the timestamps of the versions. */
+  async function store(keys: readonly string[], value: Value): Promise<number[]> {
+    const written = []
+    for (const name of keys) {
+      await run(single(shard.put(name, value)))
+      written.push(replica.machine.lastTimestamp)
+      await replica.flush()
+    }
+    peakBytes = 0
+    return written
+  }
+
+  for (const size of [50_000, 500_000]) {
+    const keys = names((10 * MILLION) / size)
+    const readSet = (written: number[]) =>
+      keys.map((name, i) => shard.readCheck(name, written[i]!, log.now))
+    const ways: Record<string, (written: number[]) => Command[]> = {
+      deletes: () => [transact(keys.map((name) => shard.remove(name)))],
+      'single overwrites': () => keys.map((name) => single(shard.put(name, 'small'))),
+      conditions: () => [
+        transact([], { compares: keys.map((name) => ({ ...place(name), kind: 'exists' })) }),
+      ],
+      'conditions on values': () => {
+        const differs = { kind: 'value', relation: '!=', value: shard.int(1) }
+        return [transact([], { compares: keys.map((name) => ({ ...place(name), ...differs })) })]
+      },
+      reads: (written) => [transact([], { reads: readSet(written) })],
+      'a range': (written) => [
+        transact([], { ranges: [{ ...RANGE, readAt: log.now, rows: readSet(written) }] }),
+      ],
+      'a range delete': () => [
+        { kind: 'delete-range', ...identity(), ...RANGE, partition: NO_KEY },
+      ],
+    }
+    for (const [way, commandsOf] of Object.entries(ways)) {
+      it(`keeps few of 10 MB in values of ${size} bytes for ${way}`, async () => {
+        const written = await store(keys, bytes(size))
+        const replies = await run(...commandsOf(written))
+        assert.match(replies.map(kindOf).join(), /^(transacted|range-deleted|(written,?)+)$/)
+        assert(peakBytes < 3 * MIB, `${peakBytes} bytes were held`)
+        const staged = await replica.flush()
+        assert(staged < 2 * MIB, `the batch has ${staged} bytes`)
+        const last = await replica.rowAt(keyOfText(keys.at(-1)!), written.at(-1)!, RULES)
+        assert.deepEqual(last.value, bytes(size))
+        assertPointersMatch(await replica.rowsOf('heads', 'history', 'large'))
+      })
+    }
+  }
+
+  it('makes a read of a superseded outline wait for its batch', async () => {
+    const [at] = await store(['a'], bytes(50_000))
+    replica.limits = { ...APPLY_LIMITS, keptBytes: 0 }
+    await run(single(shard.remove('a')))
+    const read = {
+      kind: 'get',
+      keyspace: KEYSPACE,
+      keys: [keyOfText('a')],
+      at: timestamp(at!),
+    } as const
+    await replica.beginWrite()
+    assert.deepEqual(replica.machine.getAt(read, RULES), { kind: 'unwritten' })
+    assert.equal(replica.machine.isScannable, false)
+    await replica.finishWrite()
+    assert.equal(replica.machine.isScannable, true)
+  })
+
+  it('removes the copy of a head that a crash before its batch has left', async () => {
+    await store(['a'], bytes(50_000))
+    const entry = log.entry(single(shard.remove('a')))
+    replica.limits = { ...APPLY_LIMITS, keptBytes: 0 }
+    await replica.apply(decodeBatch(entry))
+    await replica.crashBeforeBatch()
+    assert.equal((await replica.rowsOf('large')).length, 1)
+    replica.limits = APPLY_LIMITS
+    await replica.apply(decodeBatch(entry))
+    await replica.flush()
+    assertPointersMatch(await replica.rowsOf('heads', 'history', 'large'))
+  })
+
+  it('rejects a transaction above the limit of its entry before it loads a value', async () => {
+    await store(names(36), list(MILLION))
+    const appends = (count: number): Command => transact(names(count).map(quietAppend))
+    assert.equal(kindOf((await run(appends(34)))[0]), 'TXN_TOO_LARGE')
+    assert.equal(replica.machine.pendingRows, 0)
+    assert(peakBytes < 3 * MIB, `${peakBytes} bytes were held`)
+    assert.equal(kindOf((await run(appends(33)))[0]), 'transacted')
+    log.batchFields = { ...log.batchFields, rewriteBytes: 64 * MIB }
+    assert.equal(kindOf((await run(appends(36)))[0]), 'transacted')
+    log.batchFields = { ...log.batchFields, rewriteBytes: 0, evaluationVersion: 8 }
+    assert.equal(kindOf((await run(appends(36)))[0]), 'transacted')
+  })
+
+  it('counts a list once and a document for each patch', async () => {
+    await store(['list'], list(MILLION))
+    await store(['doc'], { type: 'json', value: `{"body":"${'b'.repeat(MILLION)}"}` })
+    const patch = {
+      op: 'mergePatch',
+      ...place('doc'),
+      patch: { type: 'json', value: '{"a":1}' },
+    } as const
+    const repeated = async (count: number, operation: WriteOperation) =>
+      kindOf((await run(transact(Array<WriteOperation>(count).fill(operation))))[0])
+    assert.equal(await repeated(100, append('list')), 'transacted')
+    assert.equal(await repeated(33, patch), 'transacted')
+    assert.equal(await repeated(34, patch), 'TXN_TOO_LARGE')
+  })
+
+  it('returns no results if they exceed the limit', async () => {
+    await store(names(34), bytes(MILLION))
+    const [reply] = await run(transact(names(34).map((name) => ({ op: 'get', ...place(name) }))))
+    assert(reply?.kind === 'transacted')
+    assert.deepEqual(reply.results, [])
+  })
+
+  it('defers edits once an entry has rewritten 8 MiB, but not further edits of one list', async () => {
+    await store(names(12), list(MILLION))
+    const kinds = async (keys: readonly string[]) =>
+      (await run(...keys.map((name) => single(quietAppend(name))), single(shard.remove('x')))).map(
+        kindOf,
+      )
+    const times = (count: number, text: string): string[] => Array<string>(count).fill(text)
+    assert.deepEqual(await kinds(names(12)), [
+      ...times(9, 'written'),
+      ...times(3, 'deferred'),
+      'written',
+    ])
+    assert.deepEqual(await kinds(times(20, 'k0')), times(21, 'written'))
+    log.batchFields = { ...log.batchFields, evaluationVersion: 8 }
+    assert.deepEqual(await kinds(names(12)), times(13, 'written'))
+  })
+})
