@@ -82,6 +82,7 @@ import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
+import { newestSizes } from './reads/sizes.ts'
 import { stageRows } from './state/stage-rows.ts'
 import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
@@ -631,7 +632,8 @@ export class ShardMachine {
    * @param fetched the filled fetch that an earlier call requested
    */
   getNewest(read: GetRead, rules: KeyspaceRules, now: Timestamp, fetched?: RowFetch): PointsResult {
-    return newestPoints(this.readable(), read, rules, now, fetched)
+    const serve = read.sizesOnly === true ? newestSizes : newestPoints
+    return serve(this.readable(), read, rules, now, fetched)
   }
 
   /**

@@ -92,7 +92,12 @@ class Workload {
         const place = { keyspace: KEYSPACE, key: keyOfText(this.oneOf(...NAMES)) }
         const compare = this.oneOf(
           { ...place, kind: 'exists' } as const,
-          { ...place, kind: 'value', relation: '!=', value: this.value() } as const,
+          {
+            ...place,
+            kind: 'value',
+            relation: this.oneOf('=', '!=', '!=', '>'),
+            value: this.value(),
+          } as const,
         )
         const { reads = [], ranges = [] } = readSet()
         const get = { op: 'get', ...place } as const

@@ -90,7 +90,7 @@ describe('large stored values at apply', () => {
         transact([], { compares: keys.map((name) => ({ ...place(name), kind: 'exists' })) }),
       ],
       'conditions on values': () => {
-        const differs = { kind: 'value', relation: '!=', value: shard.int(1) }
+        const differs = { kind: 'value', relation: '>', value: bytes(1) }
         return [transact([], { compares: keys.map((name) => ({ ...place(name), ...differs })) })]
       },
       reads: (written) => [transact([], { reads: readSet(written) })],

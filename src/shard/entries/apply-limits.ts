@@ -2,7 +2,7 @@
  * How a node divides apply into steps, and how many values it keeps meanwhile. These limits differ
  * between replicas and over time, so no result may depend on them.
  *
- * The unit of *work* is one byte of a value that is parsed, searched or compared, whatever its type.
+ * The unit of *work* is one byte of a value of any type that is parsed, searched or compared.
  */
 import type { RowFetch } from '../reads/row-fetch.ts'
 

@@ -1,8 +1,8 @@
 /**
  * Determines which rows an entry will read before any of it is evaluated, so that apply never has
  * to roll back. The result may include too much (a merge base that turns out not to matter) but
- * never too little, which evaluation asserts. If a fetch has no room for it all, the operations load
- * the rest as they need it (entry-rows.ts).
+ * never too little, which evaluation asserts. If a fetch has no room for it all, the operations
+ * load the rest as they need it (entry-rows.ts).
  *
  * Earlier commands of the same entry never make additional rows necessary. A context refers either
  * to the version that was newest before the entry, which is cached and stays in the cache when the

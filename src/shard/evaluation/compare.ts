@@ -5,7 +5,7 @@
 import { unreachable } from '../../base/assert.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { lastChangeOf } from '../../versions/expiry.ts'
-import { valueOrder, valuesEqual } from '../../versions/value-codec.ts'
+import { isOrdered, valueBytes, valueOrder, valuesEqual } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Compare } from '../messages/command.ts'
@@ -34,6 +34,16 @@ export function evaluateCompare(
     default:
       return unreachable(compare)
   }
+}
+
+/** Whether the type and size of a value show that only `!=` can hold. Equal values encode alike. */
+export function isUnrelated(
+  { relation, value }: Extract<Compare, { kind: 'value' }>,
+  type: Value['type'],
+  bytes: number,
+): boolean {
+  if (value.type !== type) return true
+  return relation === '=' || relation === '!=' ? valueBytes(value) !== bytes : !isOrdered(value)
 }
 
 type Relation = Extract<Compare, { kind: 'value' }>['relation']

@@ -59,7 +59,7 @@ export class EntryContext {
   needsReplies = true
   /** Bytes of JSON that the entry has parsed. No cache reduces the count, so replicas agree. */
   parsedBytes = 0
-  /** Bytes of stored values that the entry has rewritten or returned. Replicas agree on them too. */
+  /** Bytes of stored values that the entry has rewritten or returned. Replicas agree on them. */
   producedBytes = 0
   /** The work of the current step (entries/apply-limits.ts), and the work at which it ends. */
   work = 0

@@ -1,4 +1,4 @@
-/** What an operation needs of its key's stored value: whether it reads it, and how much work that is. */
+/** What an operation needs of its key's stored value: whether it reads it, and at what work. */
 import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
 import type { TransactOperation, WriteOperation } from '../messages/command.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -31,11 +31,17 @@ export function workOf(write: WriteOperation, storedBytes: number): number {
  * @param hasTentative an earlier operation of the transaction has written the key
  */
 export function* loadFor(
-  { rows }: EntryContext,
+  context: EntryContext,
   write: WriteOperation,
   entry: HeadEntry,
   hasTentative: boolean,
 ): Steps<void> {
-  if (isConditional(write)) yield* rows.loadVersions(entry, write)
-  else if (write.op !== 'put' && write.op !== 'delete' && !hasTentative) yield* rows.loadHead(entry)
+  if (isConditional(write)) yield* context.rows.loadVersions(entry, write)
+  else if (write.op !== 'put' && write.op !== 'delete' && !hasTentative)
+    yield* loadLive(context, entry)
+}
+
+/** Loads the value of the head, unless it has expired. */
+export function* loadLive(context: EntryContext, entry: HeadEntry): Steps<void> {
+  if (context.head(entry)?.value !== undefined) yield* context.rows.loadHead(entry)
 }

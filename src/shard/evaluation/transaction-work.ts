@@ -25,7 +25,7 @@ import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { lockedReply, reject } from './replies.ts'
 import type { CommandOf, Compare, TransactOperation, WriteOperation } from '../messages/command.ts'
-import { evaluateCompare } from './compare.ts'
+import { evaluateCompare, isUnrelated } from './compare.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from './entry-context.ts'
 import { conflictRejection } from './conflict-rejection.ts'
@@ -34,7 +34,7 @@ import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
 import { storedBytes } from '../rows/outlines.ts'
-import { loadFor, workOf } from './operation-costs.ts'
+import { loadFor, loadLive, workOf } from './operation-costs.ts'
 import { writesOverQuota } from './quota.ts'
 import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch } from './rewrites.ts'
 import type { HeadWrite } from './write-heads.ts'
@@ -180,13 +180,22 @@ export class TransactionWork {
   /** Whether all conditions hold. Call `lockCompares` first. */
   *evaluateConditions(compares: readonly Compare[]): Steps<boolean> {
     const { context } = this
-    for (const compare of compares) {
+    const { rows } = context
+    // Their order does not matter, and this one loads each value once.
+    for (const compare of rows.mayLack ? compares.toSorted(byKey) : compares) {
       if (context.isStepOver) yield 'turn'
       const entry = this.readable(compare.keyspace, compare.key)
       if (isStop(entry)) return false
-      const readsValue = compare.kind === 'value'
-      context.work += ITEM_WORK + (readsValue ? entry.valueBytes : 0)
-      if (readsValue && context.rows.mayLack) yield* context.rows.loadHead(entry)
+      context.work += ITEM_WORK
+      if (compare.kind === 'value') {
+        const head = context.head(entry)
+        if (head?.value !== undefined && isUnrelated(compare, head.value.type, entry.valueBytes)) {
+          if (compare.relation === '!=') continue
+          return false
+        }
+        context.work += entry.valueBytes
+        if (rows.mayLack) yield* loadLive(context, entry)
+      }
       if (!evaluateCompare(compare, context.head(entry), context.evaluation)) return false
     }
     return true
@@ -259,13 +268,13 @@ export class TransactionWork {
     this.readKeys ??= new Set()
     const isRepeated = this.readKeys.has(entry)
     this.readKeys.add(entry)
-    if (!isRepeated) {
+    if (!isRepeated && !this.areResultsTooLarge) {
       const bytes = tentative === undefined ? context.liveBytes(entry) : storedBytes(tentative)
       this.resultBytes += bytes
       context.producedBytes += bytes
     }
     if (!context.needsReplies || this.areResultsTooLarge) return
-    if (tentative === undefined && context.rows.mayLack) yield* context.rows.loadHead(entry)
+    if (tentative === undefined && context.rows.mayLack) yield* loadLive(context, entry)
     const version = tentative ?? context.head(entry)
     this.allResults.push(readRowOf(entry.keyspace, entry.key, version, context.state.incarnation))
   }
@@ -380,6 +389,10 @@ export class TransactionWork {
     const block = prepared.locks.rangeBlocker(check, Infinity)
     return block === undefined ? undefined : { kind: 'locked', block }
   }
+}
+
+function byKey(a: Compare, b: Compare): number {
+  return a.keyspace - b.keyspace || (a.key < b.key ? -1 : Number(a.key > b.key))
 }
 
 function isStop(found: HeadEntry | Stop): found is Stop {

@@ -1,4 +1,4 @@
-/** Makes versions the heads of their keys, and decides which of the previous heads become deltas. */
+/** Makes versions the heads of their keys, and decides which previous heads become deltas. */
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'

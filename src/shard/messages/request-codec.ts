@@ -30,6 +30,7 @@ const KINDS = [
   'release',
   'ordered',
   'get-with-interval',
+  'get-sizes',
 ] as const
 
 const HAS_TOKEN = 1
@@ -44,12 +45,9 @@ const writer = new ByteWriter(1024)
 
 export function encodeRead(read: Read): Buffer {
   const anyReplica = read.kind !== 'export' && allowsFollowerRead(read)
-  const hasInterval = read.kind === 'get' && read.minValidUntil !== undefined
   writer
     .reset()
-    .u8(
-      KINDS.indexOf(hasInterval ? 'get-with-interval' : read.kind) | (anyReplica ? ANY_REPLICA : 0),
-    )
+    .u8(KINDS.indexOf(wireKindOf(read)) | (anyReplica ? ANY_REPLICA : 0))
     .varint(read.at)
   switch (read.kind) {
     case 'get':
@@ -102,6 +100,12 @@ export function encodeRead(read: Read): Buffer {
   return writer.finish()
 }
 
+function wireKindOf(read: Read): (typeof KINDS)[number] {
+  if (read.kind !== 'get') return read.kind
+  if (read.minValidUntil !== undefined) return 'get-with-interval'
+  return read.sizesOnly === true ? 'get-sizes' : 'get'
+}
+
 /** @throws MalformedBytes if the bytes are not exactly one read request */
 export function decodeRead(bytes: Uint8Array): Read {
   const reader = new ByteReader(bytes)
@@ -123,8 +127,9 @@ function readRead(reader: ByteReader): Read {
     return { kind, at, reads, ranges: readList(reader, readRangeCheck) }
   }
   const keyspace = readKeyspace(reader)
-  if (kind === 'get' || kind === 'get-with-interval') {
+  if (kind === 'get' || kind === 'get-with-interval' || kind === 'get-sizes') {
     const get = { kind: 'get' as const, keyspace, at, keys: readList(reader, readKey), anyReplica }
+    if (kind === 'get-sizes') return { ...get, sizesOnly: true }
     return kind === 'get' ? get : { ...get, minValidUntil: readTimestamp(reader) }
   }
   if (kind === 'conflicts') {

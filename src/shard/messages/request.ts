@@ -142,6 +142,11 @@ export type Read =
        * `valid`. Needs cluster version 11.
        */
       readonly minValidUntil?: Timestamp | undefined
+      /**
+       * With `at` = 0: each value is replaced by its encoded size, as an integer. A row may have
+       * been superseded since the read began. Needs cluster version 13.
+       */
+      readonly sizesOnly?: true
     }
   | {
       /**

@@ -8,10 +8,10 @@ import { tokenOf } from '../../base/token.ts'
 import type { LockTable } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import { rangeContains } from '../descriptor.ts'
-import { withoutValue } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { dirtyInRange } from './cached-rows.ts'
+import { OutlineFetch } from './outline-fetch.ts'
 import {
   ELSEWHERE,
   type ReadElsewhere,
@@ -19,7 +19,7 @@ import {
   type ReadNeeds,
   type RulesLookup,
 } from './reads.ts'
-import { RowFetch } from './row-fetch.ts'
+import type { RowFetch } from './row-fetch.ts'
 import { RangeValidation, validateRead } from './validation.ts'
 
 export type ConfirmResult =
@@ -29,16 +29,8 @@ export type ConfirmResult =
   | ReadNeeds
   | ReadElsewhere
 
-/** Bytes of large values that one confirmation brings into the cache. */
-const CACHED_BYTES_MAX = 1 << 20
-
-class ConfirmFetch extends RowFetch {
+class ConfirmFetch extends OutlineFetch {
   readonly validations: RangeValidation[] = []
-
-  constructor(state: ShardState) {
-    let room = CACHED_BYTES_MAX
-    super(state, { purpose: 'confirm', keeps: (bytes) => (room -= bytes) >= 0 })
-  }
 }
 
 /** `now` must be at least every clock reading that was used to evaluate an expiry. */
@@ -77,11 +69,7 @@ export function confirmReads(
       fetch.visitRange(check, (key, head) => keys.has(key) || validation.visit(key, head))
   }
   if (fetch.filled) return resultOf(state, fetch, now)
-  // These may be evicted while the others are read.
-  for (const { keyspace, key, token, version, valueBytes } of cached) {
-    const outline = version?.value === undefined ? version : withoutValue(version, valueBytes)
-    fetch.hold({ keyspace, key, token, version: outline })
-  }
+  fetch.holdCached(cached)
   return { kind: 'needs', fetch }
 }
 

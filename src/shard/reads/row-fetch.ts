@@ -62,11 +62,11 @@ interface WantedConflicts {
 export interface FetchOptions {
   /**
    * - `read`: caches heads.
-   * - `confirm`: also holds every head, so that none can be evicted before it is validated.
+   * - `outlines`: also holds every head, or its outline.
    * - `entry`: pins heads in the cache until the next entry is applied, and holds outlines.
    * - `prefetch`: pins heads too, but ends at the first value for which there is no room.
    */
-  readonly purpose: 'read' | 'confirm' | 'entry' | 'prefetch'
+  readonly purpose: 'read' | 'outlines' | 'entry' | 'prefetch'
   /** Takes room for this many bytes, or returns false. By default there is always room. */
   readonly keeps?: ((bytes: number) => boolean) | undefined
   /** A fetch for the same entry, whose pages and outlines this one keeps. */
@@ -277,16 +277,23 @@ export class RowFetch {
 
   private takeHead(place: HeadPosition, row: Buffer | undefined): void {
     const { purpose, state } = this
+    const pins = purpose === 'entry' || purpose === 'prefetch'
+    // Concurrent fetches of one key decode it only once.
+    const cached = purpose === 'outlines' ? undefined : state.heads.get(place.keyspace, place.key)
+    if (cached !== undefined) {
+      if (pins) state.heads.pin(cached)
+      return
+    }
     const isWhole = row === undefined || !this.isLarge(row) || this.hasRoomFor(row.length)
     if (!isWhole && purpose === 'prefetch') {
       this.cancel()
       return
     }
     const version = row && this.decode(row, isWhole)
-    const pins = purpose === 'entry' || purpose === 'prefetch'
     if (isWhole) state.heads.fill(place, version, this.madeAt, pins)
     if (!isWhole) this.hold({ ...place, version })
-    else if (purpose === 'confirm') this.hold({ ...place, version: version && ownVersion(version) })
+    else if (purpose === 'outlines')
+      this.hold({ ...place, version: version && ownVersion(version) })
   }
 
   private wantRows(range: FetchRange, take: (rows: readonly Row[]) => void): void {

@@ -22,6 +22,8 @@ describe('an entry that pauses', () => {
     await cluster.time.pass(3000)
     for (const node of cluster.all) {
       node.applyLimits = { stepWork: 1, keptBytes: 0, sliceBytes: 1 }
+      // Otherwise the replay of the log would leave the values cached.
+      await cluster.waitFor(node.node.driver.pump.checkpoint())
       cluster.crash(node.id)
       await cluster.start(node.id)
     }
@@ -36,7 +38,7 @@ describe('an entry that pauses', () => {
     const committed = Promise.all([
       kv.put('first', 'x'),
       kv.transactOnce({
-        compare: KEYS.map((key) => ({ key, value: 'other', is: '!=' })),
+        compare: KEYS.map((key) => ({ key, value: 'Z', is: '>' })),
         then: KEYS.map((key) => ({ op: 'put', key, value: 'new' })),
       }),
     ])
@@ -51,7 +53,8 @@ describe('an entry that pauses', () => {
     const watching = new Watching(cluster, 1, { from: before })
     const scanned = async (options = {}) => {
       const values = new Map<string, unknown>()
-      for await (const row of kv.scan({ prefix: 'key-', ...options })) values.set(row.key, row.value)
+      for await (const row of kv.scan({ prefix: 'key-', ...options }))
+        values.set(row.key, row.value)
       return KEYS.map((key) => values.get(key))
     }
     const [one, past, newest] = await cluster.waitFor(
@@ -69,7 +72,7 @@ describe('an entry that pauses', () => {
     await watching.until(KEYS.length + 1)
     watching.stop()
     await cluster.assertEqualReplicas(shard)
-    const { sliceBytesMax } = cluster.leader(shard).node.node.meters.apply
+    const { sliceBytesMax } = cluster.leader(shard).replica.environment.meters.apply
     assert(sliceBytesMax > 0 && sliceBytesMax < 100_000, `${sliceBytesMax} bytes in one read`)
   })
 

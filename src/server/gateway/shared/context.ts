@@ -47,6 +47,7 @@ const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'
 
 export interface GatewayOptions extends Pick<NodeContext, 'cluster' | 'meters' | 'pools'> {
+  readonly config: Pick<NodeContext['config'], 'memory'>
   readonly access: AccessControl
   readonly router: ShardRouter
   readonly transactions: TransactionRunner

@@ -3,25 +3,40 @@
  * and the keys of all gets, from which the branch is chosen. These reads are validated when the
  * branch commits.
  */
+import { hasFeature } from '../../../base/features.ts'
 import { timestamp } from '../../../base/ids.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
+import type { PointRead } from '../codec/read-codec.ts'
 import { keysByKeyspace, qualifiedKey } from '../shared/shard-fragments.ts'
 import { readKeys } from '../read/read-keys.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { ReadPhaseResult } from './transaction-plan.ts'
+
+/** Conditions on versions read no values if those could have more bytes than this. */
+const WHOLE_BYTES_MAX = 4 << 20
 
 /** Calls `done` with the rows, or fails the call. */
 export function runReadPhase(call: TransactionCall, done: (found: ReadPhaseResult) => void): void {
   const since = call.context.options.clock.peek()
   const { compares, then, otherwise } = call.request.transaction
   const gets = [...then, ...otherwise].filter(({ op }) => op === 'get')
-  const keysToRead = keysByKeyspace([...compares, ...gets])
+  const whole = keysByKeyspace([...compares.filter(({ kind }) => kind === 'value'), ...gets])
+  const others = compares.filter(({ keyspace, key }) => whole.get(keyspace)?.has(key) !== true)
+  const reads: PointRead[] = []
+  const at = timestamp(0)
+  // A few conditions on versions share the read of the values, which saves requests.
+  const { limits, view } = call.context.cluster
+  const readsSizes =
+    others.length * limits.valueBytes > WHOLE_BYTES_MAX && hasFeature(view, 'rewriteLimit')
+  for (const [keyspace, keys] of readsSizes ? whole : keysByKeyspace([...compares, ...gets]))
+    reads.push({ kind: 'get', keyspace, keys: [...keys], at })
+  for (const [keyspace, keys] of readsSizes ? keysByKeyspace(others) : [])
+    reads.push({ kind: 'get', keyspace, keys: [...keys], at, sizesOnly: true })
   const rows = new Map<string, ReadRow>()
   let readAt = timestamp(0)
-  let pending = keysToRead.size
+  let pending = reads.length
   let failed = false
-  for (const [keyspace, keys] of keysToRead) {
-    const read = { kind: 'get', keyspace, keys: [...keys], at: timestamp(0) } as const
+  for (const read of reads) {
     readKeys(call.context, read, call.deadlineMs, (result) => {
       if (failed) return
       if ('error' in result) {
@@ -29,7 +44,7 @@ export function runReadPhase(call: TransactionCall, done: (found: ReadPhaseResul
         call.fail(result.error)
         return
       }
-      for (const row of result.rows) rows.set(qualifiedKey(keyspace, row.key), row)
+      for (const row of result.rows) rows.set(qualifiedKey(read.keyspace, row.key), row)
       if (result.readAt > readAt) readAt = result.readAt
       if (--pending === 0) call.resume(() => done({ rows, readAt, since }))
     })

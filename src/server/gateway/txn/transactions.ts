@@ -29,6 +29,7 @@ import type { OneShotReservations } from './one-shot-reservations.ts'
 import { recallPop } from '../lists/recall-pop.ts'
 import { participantsOf, tokensOf } from '../shared/shard-fragments.ts'
 import { OneShotTurns } from './one-shot-turns.ts'
+import { checkRewrites } from './rewrite-check.ts'
 import { runReadPhase } from './transaction-read-phase.ts'
 import { commitTwoPhase } from './two-phase-commit.ts'
 import { unknownOutcome } from './transaction-results.ts'
@@ -200,7 +201,7 @@ function execute(call: TransactionCall, plan: TransactionPlan): void {
       commitOnePhase(call, plan, () => start(call))
       break
     case 'multi-shard':
-      commitTwoPhase(call, plan)
+      checkRewrites(call, plan.operations, () => commitTwoPhase(call, plan))
       break
     case 'confirm':
       validateReads(context, plan, call.deadlineMs, (error) => {

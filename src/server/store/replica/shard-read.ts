@@ -527,10 +527,11 @@ export class ShardRead {
     const { machine, environment } = this.host.replica
     const { read } = this.call
     const { reads } = environment.pools
-    const maxBytes = read.kind === 'get' ? LOADED_BYTES_MAX : Infinity
+    const keepsValues = read.kind === 'get' && read.sizesOnly !== true
+    const maxBytes = keepsValues ? LOADED_BYTES_MAX : Infinity
     this.enter('engine_read')
     if (this.endIfAbandoned() || !this.admit(() => this.fetch(fetch, seenBytes))) return
-    let meanBytes = seenBytes ?? (read.kind === 'get' ? machine.meanRowBytes(read.keyspace) : 0)
+    let meanBytes = seenBytes ?? (keepsValues ? machine.meanRowBytes(read.keyspace) : 0)
     const limit = fetch.keys.length + fetch.ranges.length
     const isFirst = seenBytes === undefined
     const firstKeys = isFirst && reads.holders >= UNSAMPLED_READS_MAX ? 1 : KEYS_PER_READ
@@ -546,13 +547,12 @@ export class ShardRead {
     }
     reads.hold(this, charge())
     const { engine, applyLimits } = environment
-    const loading =
-      read.kind === 'get'
-        ? loadRows(engine, fetch, maxBytes, { firstKeys, mayContinue })
-        : loadInSlices(engine, fetch, applyLimits, (bytes) => {
-            reads.hold(this, readBytes({ limit, maxBytes: 0 }, 0) + bytes)
-            return this.call.isAbandoned !== true
-          })
+    const loading = keepsValues
+      ? loadRows(engine, fetch, maxBytes, { firstKeys, mayContinue })
+      : loadInSlices(engine, fetch, applyLimits, (bytes) => {
+          reads.hold(this, readBytes({ limit, maxBytes: 0 }, 0) + bytes)
+          return this.call.isAbandoned !== true
+        })
     loading.then(
       (result) => {
         reads.release(this)

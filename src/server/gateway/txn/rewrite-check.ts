@@ -1,0 +1,80 @@
+/**
+ * Applies the limit on rewritten bytes (shard/evaluation/rewrites.ts) across shards. Each shard
+ * enforces it for its own part, but a node may have a replica of every participant, and a yes vote
+ * cannot be taken back. So if a transaction edits enough keys to exceed the limit, the gateway
+ * first reads their sizes and adds them up for each node.
+ */
+import { hasFeature } from '../../../base/features.ts'
+import { timestamp, type KeyRef, type NodeId } from '../../../base/ids.ts'
+import { rewriteBytesOf } from '../../../config/memory.ts'
+import { isEdit, rewriteLimitOf, rewritesTooMuch } from '../../../shard/evaluation/rewrites.ts'
+import type { TransactOperation } from '../../../shard/messages/command.ts'
+import { errorOfRejection } from '../../common/routing/replies.ts'
+import { readKeys } from '../read/read-keys.ts'
+import { keysByKeyspace, qualifiedKey } from '../shared/shard-fragments.ts'
+import type { TransactionCall } from './transaction-call.ts'
+
+/** Keys in one read, so that a refusal does not wait for the sizes of all. */
+const KEYS_PER_READ = 128
+
+/** Calls `commit` unless the transaction is refused. A refusal fences its operation id. */
+export function checkRewrites(
+  call: TransactionCall,
+  operations: readonly TransactOperation[],
+  commit: () => void,
+): void {
+  const { context, deadlineMs } = call
+  const { limits, view } = context.cluster
+  const rewriteBytes = rewriteBytesOf(context.options.config.memory)
+  const limit = rewriteLimitOf({ rewriteBytes, limits })
+  const keysMax = limit / limits.valueBytes
+  const edited = operations.length > keysMax ? editedKeys(operations) : []
+  if (edited.length <= keysMax || !hasFeature(view, 'rewriteLimit')) {
+    commit()
+    return
+  }
+  const remaining = [...keysByKeyspace(edited)].map(([keyspace, keys]) => ({
+    keyspace,
+    keys: [...keys],
+  }))
+  const bytesOn = new Map<NodeId, number>()
+  const readNext = (): void => {
+    const next = remaining.find(({ keys }) => keys.length > 0)
+    if (next === undefined) {
+      commit()
+      return
+    }
+    const { keyspace } = next
+    const keys = next.keys.splice(0, KEYS_PER_READ)
+    const read = { kind: 'get', keyspace, keys, at: timestamp(0), sizesOnly: true } as const
+    readKeys(context, read, deadlineMs, (result) =>
+      call.resume(() => {
+        if ('error' in result) {
+          // A copy of the request may have committed.
+          call.recoverOutcome(result.error)
+          return
+        }
+        const { shards } = context
+        for (const { key, value } of result.rows) {
+          const bytes = value?.type === 'int' ? Number(value.value) : 0
+          const { replicas } = shards.descriptorAt(shards.slotOf(context.tokenOf(keyspace, key)))
+          for (const { node } of replicas) bytesOn.set(node, (bytesOn.get(node) ?? 0) + bytes)
+        }
+        if (Math.max(...bytesOn.values()) <= limit) readNext()
+        else call.recoverOutcome(errorOfRejection(rewritesTooMuch(limit)))
+      }),
+    )
+  }
+  readNext()
+}
+
+/** The keys whose first write is an edit. */
+function editedKeys(operations: readonly TransactOperation[]): KeyRef[] {
+  const written = new Set<string>()
+  return operations.filter((operation) => {
+    const name = qualifiedKey(operation.keyspace, operation.key)
+    if (operation.op === 'get' || written.has(name)) return false
+    written.add(name)
+    return isEdit(operation)
+  })
+}
