@@ -8,6 +8,7 @@ import type { ValueFlags } from '../syntax/values.ts'
 import { ColumnTypes } from './column-types.ts'
 import type { CsvLayout } from './csv-header.ts'
 import { Dialect, type ColumnKind, type DialectOptions } from './dialect.ts'
+import { OptionNeeded } from './record.ts'
 import { isIgnored, type RowOptions } from './row.ts'
 import { spelledNumber } from './spellings.ts'
 import type { DeclaredColumn } from './target-collection.ts'
@@ -78,7 +79,8 @@ export class CsvCells {
       const spelled = spelledNumber(cell.trim())
       const isGrouped =
         typeof spelled === 'object' && [...spelled.values.values()].some((it) => /^-?\d+$/.test(it))
-      if (isGrouped) throw usageError('to read groups of digits, specify --decimal point or comma')
+      if (isGrouped)
+        throw new OptionNeeded('to read groups of digits, specify --decimal point or comma')
       return cell.replace(WHOLE_DECIMAL, '$1')
     })
   }
@@ -104,7 +106,7 @@ export class CsvCells {
       if (/[,;|]/.test(text) && (type !== 'number' || decimal === undefined)) {
         const advice = `each cell of ${describeTyped(name)} is one value: write several as a JSON array`
         warn?.(advice)
-        if (type === 'number') throw usageError(`${advice}, or specify --decimal`)
+        if (type === 'number') throw new OptionNeeded(`${advice}, or specify --decimal`)
       }
     }
     if (type !== undefined && type !== 'string') {
@@ -145,7 +147,8 @@ export class CsvCells {
       return read()
     } catch (error) {
       const name = describeTyped(this.columns[at]!.name)
-      throw usageError(`column ${at + 1} (${name}) is ${describeTyped(cell)}: ${messageOf(error)}`)
+      const message = `column ${at + 1} (${name}) is ${describeTyped(cell)}: ${messageOf(error)}`
+      throw error instanceof OptionNeeded ? new OptionNeeded(message) : usageError(message)
     }
   }
 }

@@ -32,9 +32,16 @@ export async function* csvRecords(
   let width: number | undefined
   const reader = new CsvCells(layout, options)
   const totals = new Totals(options.warn)
+  let firstShortLine: number | undefined
+  const onShortRow = (line: number): void => {
+    firstShortLine ??= line
+    options.warn?.(
+      `line ${firstShortLine} is the first with fewer cells than the header; the last cells of such rows are read as empty`,
+    )
+  }
   for await (const rows of batches(csvRows(chunks, layout, options), reader.dialect, options)) {
     width ??= usualWidth(rows)
-    const checks = { width: Math.max(width ?? 0, layout.header.length), reader }
+    const checks = { width: Math.max(width ?? 0, layout.header.length), reader, onShortRow }
     for (const row of rows) {
       const parse: InputRecord['parse'] = (bytesMax) => {
         const loaded = loadRowOf(row, layout, options, checks, bytesMax)
@@ -103,13 +110,14 @@ interface RowChecks {
   /** Maximum number of cells in a row, including empty ones. */
   readonly width: number
   readonly reader: CsvCells
+  readonly onShortRow: (line: number) => void
 }
 
 function loadRowOf(
   row: CsvRow,
   layout: CsvLayout,
   options: CsvOptions,
-  { width, reader }: RowChecks,
+  { width, reader, onShortRow }: RowChecks,
   bytesMax: number | undefined,
 ): LoadRow | undefined {
   const { record, raw } = row
@@ -119,7 +127,10 @@ function loadRowOf(
   if (used === 0 || repeatsHeader(cells, header)) return undefined
   if (used > fields.length)
     throw usageError(`expected ${fields.length} columns, found ${used}: ${QUOTE_ADVICE}`)
-  if (cells.length < neededColumns(fields, options)) checkShortRow(row, layout, options)
+  if (cells.length < neededColumns(fields, options)) {
+    checkShortRow(row, layout, options)
+    onShortRow(row.line)
+  }
   // Part of a cell has moved into a column that would otherwise be empty.
   if (cells.length > width && fields.length > 2) {
     throw usageError(`expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`)
@@ -168,7 +179,7 @@ function loadRowOf(
 function checkShortRow(
   { record, isUnended }: CsvRow,
   { fields }: CsvLayout,
-  { wholeRow, warn }: CsvOptions,
+  { wholeRow }: CsvOptions,
 ): void {
   const problem = `expected ${fields.length} columns, found ${record.length}`
   if (isUnended === true)
@@ -177,7 +188,6 @@ function checkShortRow(
     )
   const isText = record.length === 1 && (wholeRow !== true || isFooter(record[0]!))
   if (isText || record.length <= fields.indexOf('key')) throw usageError(problem)
-  warn?.('some rows have fewer cells than the header; their last cells are read as empty')
 }
 
 /** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */

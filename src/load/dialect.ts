@@ -7,7 +7,9 @@
  * files that differ in one row then agree on all others, unless the load of one of them stops.
  */
 import { usageError } from '../base/exit.ts'
+import { counted, formatCount } from '../syntax/counted.ts'
 import { withoutPaddedQuotes } from './csv-quotes.ts'
+import { OptionNeeded } from './record.ts'
 import {
   CENTURY_PIVOT,
   spelledNumber,
@@ -36,6 +38,8 @@ interface Sample {
   readonly column: number
   readonly text: string
   readonly readings: Readings
+  /** The number of rows with such a cell. */
+  rows: number
   /** Whether another row has such a cell too. */
   isConfirmed: boolean
   /** What it has been taken for in rows that were passed on. */
@@ -69,6 +73,9 @@ export class Dialect {
   /** Whether the samples are those that `settle` last checked. */
   private isSettled = true
   private hasNewQuestion = false
+  private rows = 0
+  /** The columns and conventions of which `report` has warned. */
+  private readonly reported = new Set<string>()
 
   constructor(kinds: readonly ColumnKind[], delimiter: string, options: DialectOptions) {
     this.kinds = kinds
@@ -84,6 +91,7 @@ export class Dialect {
   /** @param cells one character per byte */
   observe(line: number, cells: readonly string[]): void {
     if (this.kinds.every((kind) => kind === 'text' || kind === 'ignored')) return
+    if (cells.some((cell) => cell.trim() !== '')) this.rows++
     // The cells of an invalid row may be in the wrong columns.
     if (cells.slice(this.kinds.length).some((cell) => cell.trim() !== '')) return
     for (const [column, kind] of this.kinds.entries()) {
@@ -97,7 +105,7 @@ export class Dialect {
       if (this.options.missing?.includes(text) === true) continue
       if (kind === 'json' && isAmbiguous(readings) && readings.values.get('point') !== text)
         continue
-      this.learn({ line, column, text, readings, isConfirmed: false })
+      this.learn({ line, column, text, readings, rows: 1, isConfirmed: false })
     }
   }
 
@@ -143,10 +151,10 @@ export class Dialect {
   number(column: number, text: string): string | undefined {
     const spelled = spelledNumber(text)
     const number = this.read(column, spelled)
-    const { decimal, warn } = this.options
+    const { decimal } = this.options
     const hasPoint = typeof spelled === 'object' && text.includes('.')
     if (hasPoint && decimal === undefined && number !== spelled.values.get('point'))
-      warn?.('a point as in 1.234 is read as a thousands separator; --decimal sets the mark')
+      this.report(column, spelled, 'comma')
     return number
   }
 
@@ -157,11 +165,7 @@ export class Dialect {
     const { dateOrder, warn } = this.options
     if (typeof spelled === 'object' && dateOrder === undefined) {
       const [order, another] = [...spelled.values].filter(([, value]) => value === time)
-      const first = ORDER_NAMES[order![0] as keyof typeof ORDER_NAMES]
-      if (another === undefined)
-        warn?.(
-          `dates in column ${column + 1} are read with the ${first} first, as with --date-order ${order![0]}`,
-        )
+      if (another === undefined) this.report(column, spelled, order![0])
     }
     if (time !== undefined && time !== text && !text.includes(time.slice(0, 4))) {
       warn?.(
@@ -209,6 +213,38 @@ export class Dialect {
     return spelled.values.get(convention)
   }
 
+  /** Warns of an inferred convention, with the evidence, which may be a few typos. */
+  private report(column: number, readings: Readings, convention: Convention): void {
+    if (this.reported.has(`${column} ${convention}`)) return
+    this.reported.add(`${column} ${convention}`)
+    const reading =
+      convention === 'comma' || convention === 'point'
+        ? `a point in column ${column + 1} is read as a thousands separator`
+        : `dates in column ${column + 1} are read with the ${ORDER_NAMES[convention]} first`
+    const evidence = this.evidenceFor(column, readings, convention)
+    const [first] = evidence
+    const rows = formatCount(evidence.reduce((sum, it) => sum + it.rows, 0))
+    const reason =
+      first === undefined
+        ? ''
+        : `; decided by ${rows} of ${counted(this.rows, 'row')} so far, first by ${first.text} in line ${first.line}`
+    this.options.warn?.(`${reading}, as with ${optionOf(readings)} ${convention}${reason}`)
+  }
+
+  /** The samples that rule out other readings of a cell: of its column, or else of one other. */
+  private evidenceFor(column: number, readings: Readings, convention: Convention): Sample[] {
+    const rulesOut = ({ values }: Readings): boolean =>
+      isAmbiguous(readings)
+        ? conventionsOf(readings).some((it) => !values.has(it))
+        : values.size === 1
+    const all = [...this.samples.values()].filter(
+      ({ readings: it }) => it.form === readings.form && it.values.has(convention) && rulesOut(it),
+    )
+    const first =
+      all.find((it) => it.column === column) ?? all.find((it) => this.kinds[it.column] !== 'json')
+    return all.filter((it) => it.column === first?.column)
+  }
+
   private given({ form }: Readings): Convention | undefined {
     return form === 'number' ? this.options.decimal : this.options.dateOrder
   }
@@ -221,6 +257,7 @@ export class Dialect {
       this.samples.set(signature, cell)
       this.hasNewQuestion ||= isAmbiguous(readings)
     } else {
+      first.rows++
       const mayBeTypo = conventionsOf(readings).join() === 'ymd' && MONTH_END.test(text)
       if (first.isConfirmed || mayBeTypo) return
       first.isConfirmed = true
@@ -301,5 +338,5 @@ function choicesOf(readings: Readings): string {
 }
 
 function ambiguity(readings: Readings): Error {
-  return usageError(`it is ambiguous; specify ${choicesOf(readings)}`)
+  return new OptionNeeded(`it is ambiguous; specify ${choicesOf(readings)}`)
 }

@@ -1,5 +1,5 @@
 /** The record type that the readers of all input formats pass to the loader. */
-import { usageError, type CliError } from '../base/exit.ts'
+import { CliError, EXIT_USAGE, usageError } from '../base/exit.ts'
 import { formatBytes } from '../syntax/units.ts'
 import type { LoadRow } from './row.ts'
 
@@ -30,6 +30,13 @@ export function recordTooLong(line: number): CliError {
   return usageError(
     `line ${line}: too long; the limit for a row is ${formatBytes(RECORD_BYTES_MAX)}`,
   )
+}
+
+/** A cell needs an option that may also change how the rows before it are read. */
+export class OptionNeeded extends CliError {
+  constructor(message: string) {
+    super(EXIT_USAGE, message)
+  }
 }
 
 export const NOT_UTF8_ADVICE = 'save the file as UTF-8, or write bytes as {"bytes":"<base64>"}'

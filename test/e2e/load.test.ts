@@ -73,6 +73,24 @@ describe('loading real data', () => {
     assert.equal(exit.code, 1)
   })
 
+  it('advises to load everything again after a stop that needs an option', async () => {
+    const { current } = cluster
+    const file = join(current.directory, 'marks.csv')
+    const csv = (...cells: string[]) =>
+      `key;value\n${cells.map((cell, at) => `mark:${at};${cell}\n`).join('')}`
+    const again = /stored through line \d+; correct the options .* load all of it again\n$/
+    const typo = csv(...Array<string>(12).fill('1.250'), '4,5')
+    assert.match((await current.kvctl(['load', '--json'], typo)).stderr, again)
+    const load = ['load', '--json', '--max-errors', '0']
+    const ambiguous = csv('1.250', '19,99', '2.500')
+    assert.match((await current.kvctl(load, ambiguous)).stderr, again)
+    assert.match((await current.kvctl(load, csv('{'))).stderr, /resume with --skip 2\n$/)
+    writeFileSync(file, ambiguous)
+    assert.match((await current.kvctl([...load, file])).stderr, again)
+    const { stdout } = await current.kvctl([...load, file, '--decimal', 'comma'])
+    assert.match(stdout, /^loaded 3 rows/)
+  })
+
   async function scanned(prefix = 'line:'): Promise<Map<string, unknown>> {
     const { exit, stdout, stderr } = await cluster.current.kvctl(['scan', prefix, '-o', 'json'])
     assert.equal(exit.code, 0, stderr)

@@ -18,7 +18,7 @@ describe('kvctl load: the dialect of a CSV file', () => {
       const cells = numbers.map((it) => it.toLocaleString(locale))
       const warnings =
         cells[0] === '1.250'
-          ? 'a point as in 1.234 is read as a thousands separator; --decimal sets the mark'
+          ? 'a point in column 2 is read as a thousands separator, as with --decimal comma; decided by 4 of 6 rows so far, first by 1,25 in line 3'
           : ''
       assert.deepEqual(await column('price', cells), { values: numbers, errors: '', warnings })
     }
@@ -33,8 +33,34 @@ describe('kvctl load: the dialect of a CSV file', () => {
       const { values, errors, warnings } = await column('at', cells)
       assert.deepEqual([values, errors], [times, ''])
       const order = locale === 'en-US' ? 'month first.* mdy' : 'day first.* dmy'
-      assert.match(warnings, locale === 'ja-JP' ? /^$/ : new RegExp(`^dates .* ${order}$`))
+      assert.match(
+        warnings,
+        locale === 'ja-JP'
+          ? /^$/
+          : new RegExp(`^dates .* ${order}; decided by 1 of 3 rows .* line 3$`),
+      )
     }
+  })
+
+  it('says once how many rows decided, and names the first', async () => {
+    for (const [names, usual, odd, first] of [
+      ['price', '1.125', '4,5', '4,5'],
+      ['price;place.lon', '1.125;4', '1;4,5', '4,5'],
+      ['at', '3/4/2026', '14/3/2026', '14/3/2026'],
+    ]) {
+      for (const at of [0, 50, 98]) {
+        const rows = Array.from(
+          { length: 100 },
+          (_, n) => `${n};${n === at || n === 99 ? odd : usual}\n`,
+        )
+        const { warnings } = await load(`id;${names}\n${rows.join('')}\n`)
+        const reason = `decided by 2 of 100 rows so far, first by ${first} in line ${at + 2}`
+        assert.match(warnings(), new RegExp(`^.* column 2 .*; ${reason}$`))
+      }
+    }
+    const clean = await column('at', Array<string>(30).fill('14/3/2026'))
+    assert.match(clean.warnings, /^.*; decided by 11 of 11 rows so far, .* line 2$/)
+    assert.match((await column('at', ['01.02.2026'])).warnings, /--date-order dmy$/)
   })
 
   it('reads a time that has one meaning', async () => {

@@ -269,9 +269,14 @@ describe('kvctl load: input', () => {
         ),
       )
       assert.deepEqual([short!.documents, short!.errors], [full!.documents, ''])
-      assert.match(short!.warnings(), /^some rows have fewer cells/)
+      assert.match(short!.warnings(), /^line 3 is the first with fewer cells[^\n]*$/)
     }
     assert.deepEqual((await read('key,ttl,value\na,5m\n')).pairs, [['a', '']])
+  })
+
+  it('does not suspect a complete last row that lacks its line break', async () => {
+    const { pairs, warnings } = await warned('key,value\na,1250.50\nb,12')
+    assert.deepEqual([pairs.at(-1), warnings], [['b', '12'], ''])
   })
 
   it('reports a short row that is cut off, lacks its key, or is a line of text', async () => {

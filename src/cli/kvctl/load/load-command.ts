@@ -7,12 +7,20 @@ import type { KvctlCommand } from '../common/command.ts'
 import { messageOf } from '../../../base/message-of.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { printable, quoted } from '../../../base/printable.ts'
-import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../../../base/exit.ts'
+import {
+  CliError,
+  EXIT_FAILED,
+  EXIT_INTERRUPTED,
+  EXIT_USAGE,
+  exitCodeOf,
+  usageError,
+} from '../../../base/exit.ts'
 import { QUOTE_MODES } from '../../../load/csv-quotes.ts'
 import { dryRunTarget } from './dry-run.ts'
 import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from '../../../load/input.ts'
 import { LoadCheckpoint } from '../../../load/load-checkpoint.ts'
 import { Loader, loadFailure } from '../../../load/loader.ts'
+import { OptionNeeded } from '../../../load/record.ts'
 import { DATE_ORDERS, DECIMAL_MARKS } from '../../../load/spellings.ts'
 import { TargetCollection } from '../../../load/target-collection.ts'
 import { storedCollection } from '../keys/stored-collections.ts'
@@ -184,13 +192,17 @@ async function load(
     })
   }
   const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
+  let needsOption = false
   const loader = new Loader(kv ?? dryRunTarget(output), skip, {
     inFlight,
     errorsMax,
     now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     valueBytesMax: async () => (kv && (await valueLimitOf(session))) ?? REQUEST_BYTES_MAX,
     onPut: (keyspace) => checkpoint?.writesTo(keyspace ?? kv!.core.defaults.keyspace),
-    onBadLine: (line, error, number) => print(describeBadRow(unit, line, number, error)),
+    onBadLine: (line, error, number) => {
+      needsOption ||= error instanceof OptionNeeded
+      print(describeBadRow(unit, line, number, error))
+    },
   })
   const progress = new ProgressLine(process.stderr, (elapsedMs) => {
     const { stored: rows, bytes } = loader.counts
@@ -199,15 +211,19 @@ async function load(
   })
   print = (text) => progress.printAbove(text)
   const checkpointer = new Checkpointer(loader, checkpoint, session.timeoutMs, print)
-  const position = (): string =>
-    kv === undefined ? 'dry run: nothing was stored' : resumeAdvice(checkpointer, loader, unit)
+  const position = (error: unknown): string => {
+    if (kv === undefined) return 'dry run: nothing was stored'
+    // Another option may also change the rows that are stored.
+    const mustStartOver = needsOption || exitCodeOf(error) === EXIT_USAGE
+    return resumeAdvice(checkpointer, loader, unit, mustStartOver)
+  }
   checkpointer.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
   try {
     await runLoader(loader, checkpointer, stream, records)
     if (skip === 0 && loader.counts.stored > 0) target?.warnOfUnseenFields()
   } catch (error) {
     checkpointer.ended()
-    throw loadFailure(error, { after: `\n${position()}` })
+    throw loadFailure(error, { after: `\n${position(error)}` })
   } finally {
     progress.end()
   }
@@ -268,13 +284,17 @@ function resumeAdvice(
   { isResumable }: Checkpointer,
   { doneThrough: line, unresolved }: Loader,
   unit: LoadInput['unit'],
+  mustStartOver: boolean,
 ): string {
-  if (isResumable) return `stored through ${unit} ${line}; run the same command again to resume`
+  const resume = isResumable ? 'run the same command again to resume' : `resume with --skip ${line}`
+  const advice = mustStartOver
+    ? 'correct the options or the input, and load all of it again'
+    : resume
   const doubt =
-    unresolved.length === 0
+    isResumable || unresolved.length === 0
       ? ''
       : '; a write may still be in flight, so wait a minute first or it may overwrite a later line'
-  return `stored through ${unit} ${line}; resume with --skip ${line}${doubt}`
+  return `stored through ${unit} ${line}; ${advice}${doubt}`
 }
 
 function report(
