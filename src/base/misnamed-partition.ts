@@ -59,10 +59,11 @@ export async function findMisnaming(
   return undefined
 }
 
-export function misnaming({ selected, prefix }: NamedPartition, finding: string): string {
+export function misnaming(
+  { selected, prefix }: NamedPartition,
+  finding: string,
+  advice = 'name the partition as the keys spell it',
+): string {
   const keys = prefix === '' ? 'keys' : `keys with the prefix ${quoted(keyText(prefix))}`
-  return (
-    `the partition ${quoted(keyText(selected))} has no ${keys}, but ${finding}: ` +
-    'name the partition as the keys spell it'
-  )
+  return `the partition ${quoted(keyText(selected))} has no ${keys}, but ${finding}: ${advice}`
 }

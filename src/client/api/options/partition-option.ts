@@ -1,5 +1,5 @@
 /** The option `partition` of queries, counts, lists and watches. */
-import { invalid } from '../../../base/errors.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
 import type { NamedPartition } from '../../../base/misnamed-partition.ts'
 import { keyOfPartition } from '../../../base/partition-name.ts'
@@ -52,6 +52,13 @@ export function namedPartition(
 }
 
 function nameOf(partition: Partition): Key {
+  if (typeof partition === 'bigint' || Number.isSafeInteger(partition)) {
+    const tag = (partition as unknown as number | bigint).toString()
+    throw new RingKvError(
+      'KEY_INVALID',
+      `partition must not be a number: pass { tag: ${tag} } for keys from orderedKey, or '${tag}' for keys with {${tag}}`,
+    )
+  }
   return toKey(isTag(partition) ? orderedKey(partition).slice(1, -2) : partition, 'partition')
 }
 

@@ -5,6 +5,7 @@ import {
   findMisnaming,
   otherPartitions,
   PARTITION_CHECK_MS,
+  type NamedPartition,
 } from '../../../base/misnamed-partition.ts'
 import { toKeyBound, type KeyInput } from '../../wire/keys.ts'
 import { getCollection } from '../admin/collections.ts'
@@ -24,8 +25,9 @@ interface Selection extends PartitionOption, KeyspaceOptions {
   readonly collection?: string
 }
 
-export function warnOfMisnaming(problem: string): void {
-  warnOnce('RINGKV_PARTITION_MISMATCH', `RingKV: ${problem}.`, problem)
+/** Warns once for each prefix, since a program makes the same mistake for all of its partitions. */
+export function warnOfMisnaming({ prefix }: NamedPartition, problem: string): void {
+  warnOnce('RINGKV_PARTITION_MISMATCH', `RingKV: ${problem}.`, `misnamed partition ${prefix}`)
 }
 
 /** Call it after an empty result. It never fails. Returns whether a later check may find more. */
@@ -48,7 +50,7 @@ export async function checkEmptyPartition(
       const invocation = { kind: 'read', request, keyspace, key } as const
       return core.invoke(invocation, deadlineMs, signal, ({ count }) => Boolean(count?.count))
     })
-    if (problem !== undefined) warnOfMisnaming(problem)
+    if (problem !== undefined) warnOfMisnaming(named, problem)
     return problem === undefined && otherPartitions(named).length > 0
   } catch (error) {
     // The caller has its result, whatever becomes of the check.

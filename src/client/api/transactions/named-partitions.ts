@@ -40,21 +40,41 @@ export class NamedPartitions {
       if (found.some(({ key }) => keyOfBytes(key!).startsWith(prefix))) continue
       const written = writtenKeys.inside(keyspace, { start: prefix, end: endOfPrefix(prefix) })
       if (written.some((key) => partitionOf(key, rule) === selected)) continue
-      const unread = otherPartitions(named).filter((other) => rangesIn(other).length === 0)
+      const meant = [named, { ...named, given: bareName(named) }]
+      const unread = meant.flatMap(otherPartitions).filter((other) => rangesIn(other).length === 0)
       const misnamed = written.find((key) => unread.includes(partitionOf(key, rule)))
       if (misnamed !== undefined) throw invalid(problemOf(named, misnamed))
-      const untagged = written.find((key) => lacksTag(named, key))
-      if (untagged !== undefined) warnOfMisnaming(problemOf(named, untagged))
+      const untagged = written.find((key) => meant.some((it) => lacksTag(it, key)))
+      if (untagged !== undefined) warnOfMisnaming(named, missingTag(named, untagged))
     }
   }
 }
 
-/** Whether the id starts with the name, without braces. That may be intended. */
+/** The name as an id has it: under the rule `first`, that of a partition includes the prefix. */
+function bareName({ given, prefix, rule }: NamedPartition): Key {
+  if (rule.kind !== 'first' || !given.startsWith(prefix)) return given
+  const end = given.endsWith(rule.separator) ? -rule.separator.length : undefined
+  return (given.slice(prefix.length, end) || given) as Key
+}
+
+/**
+ * Whether the id starts with the name, without braces. That may be intended, as for a note that the
+ * partition is empty, so it is no error.
+ */
 function lacksTag({ given, prefix, rule }: NamedPartition, key: Key): boolean {
   if (determinesPartition(key, rule)) return false
   const id = key.slice(prefix.length)
   return spellingsOf(given).some(
     (name) => id.startsWith(name) && /^[^a-z\d]/i.test(id.slice(name.length)),
+  )
+}
+
+function missingTag(named: NamedPartition, key: Key): string {
+  const tag = `{ tag: ${quoted(keyText(bareName(named)))} }`
+  return misnaming(
+    named,
+    `the transaction writes ${quoted(keyText(key))}, which has no tag and is outside it`,
+    `put a tag into the id, as in orderedKey(${tag}, id), and pass partition: ${tag}`,
   )
 }
 

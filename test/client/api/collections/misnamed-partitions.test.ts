@@ -148,6 +148,61 @@ describe('a misnamed partition', () => {
     assert.deepEqual([await run(seats.count({ partition: '7' })), warnings()], [1, []])
   })
 
+  for (const [keyspace, id, partition] of [
+    ['default', (name, n) => `${name}:${n}`, (name) => name],
+    ['default', orderedKey, (tag) => ({ tag })],
+    ['first', orderedKey, (tag) => ({ tag })],
+    ['first', orderedKey, (name, prefix) => prefix + name],
+    ['first', orderedKey, (name, prefix) => `${prefix}${name}:`],
+  ] satisfies [
+    string,
+    (name: string, n: number) => string,
+    (name: string, prefix: string) => Partition,
+  ][]) {
+    const example = `${id('A B', 1)} in ${JSON.stringify(partition('A B', 'seat:'))} of ${keyspace}`
+    it(`warns once of ids without a tag, with advice that works: ${example}`, async () => {
+      const seats = await define(keyspace)
+      const take = (named: Partition, key: string) =>
+        run(
+          inTransaction(async (tx) => {
+            if ((await seats.count({ tx, partition: named })) < 2)
+              await seats.put(key, { n: 1 }, { tx })
+          }),
+        )
+      for (const name of ['Acme Inc', 'Bolt'])
+        for (const n of [1, 2]) await take(partition(name, seats.prefix), id(name, n))
+      assert.deepEqual(warnings(), ['RINGKV_PARTITION_MISMATCH'])
+      assert.match(
+        emitWarning.args.join(),
+        /put a tag into the id.*partition: \{ tag: "Acme Inc" \}/,
+      )
+      for (const n of [1, 2, 3]) await take({ tag: 'Acme Inc' }, tagged('Acme Inc')(n))
+      assert.equal(await run(seats.count({ partition: { tag: 'Acme Inc' } })), 2)
+    })
+  }
+
+  it('fails a transaction that puts the prefix before a tag under the rule first', async () => {
+    const seats = await define('first')
+    const take = async (tx: Transaction) => {
+      await seats.count({ tx, partition: `${seats.prefix}A B` })
+      await seats.put(tagged('A B')(1), { n: 1 }, { tx })
+    }
+    await assert.rejects(run(inTransaction(take)), {
+      code: 'INVALID_ARGUMENT',
+      message: /"A\$20B"/,
+    })
+  })
+
+  it('names both spellings if it is a number', async () => {
+    const seats = await define()
+    for (const partition of [7, 7n] as unknown as Partition[]) {
+      await assert.rejects(async () => run(seats.count({ partition })), {
+        code: 'KEY_INVALID',
+        message: /\{ tag: 7 \}.*'7'/,
+      })
+    }
+  })
+
   it('causes a warning if a transaction writes the name without braces', async () => {
     const seats = await define()
     const take = (id: string) => async (tx: Transaction) => {
