@@ -138,6 +138,17 @@ export class ByteWriter {
     return this
   }
 
+  /** Like `raw` for `bytes[start, end)`, but makes no view of a short range. */
+  rawRange(bytes: Uint8Array, start: number, end: number): this {
+    if (end - start > SHORT_RANGE_BYTES) return this.raw(bytes.subarray(start, end))
+    this.reserve(end - start)
+    const { buffer } = this
+    let to = this.end
+    for (let at = start; at < end; at++) buffer[to++] = bytes[at]!
+    this.end = to
+    return this
+  }
+
   /** Length, then bytes. */
   bytes(bytes: Uint8Array): this {
     return this.varint(bytes.length).raw(bytes)
@@ -207,6 +218,9 @@ export class ByteWriter {
 
 /** Up to this length, a JavaScript loop writes a string faster than a native call. */
 const SHORT_TEXT_CHARACTERS = 40
+
+/** The same for a range of bytes. */
+const SHORT_RANGE_BYTES = 64
 
 /**
  * Writes the characters of `text`, each 0 … 255, as bytes at `offset`. The buffer must have enough

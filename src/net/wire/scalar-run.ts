@@ -29,8 +29,6 @@ const WIRE_BYTES = 0x1a
 const ONE_BYTE = 0x80
 /** Bytes of the longest varint that a number holds exactly. */
 const EXACT_VARINT_BYTES = 7
-/** Up to this size, a loop copies an element faster than a native call. */
-const LOOP_BYTES_MAX = 64
 
 /** The wire form of one chunk. */
 const scratch = new ByteWriter()
@@ -82,7 +80,7 @@ export class ScalarRun implements WireScalar {
       for (let at = pos + 3; at < end; at++) if (buf[at]! >= 0x80) return false
     } else if (tag !== WIRE_BYTES) return false
     const writer = this.next(size).u8(tag === WIRE_STRING ? TAG_ASCII : TAG_BYTES)
-    for (let at = pos + 2; at < end; at++) writer.u8(buf[at]!)
+    writer.rawRange(buf, pos + 2, end)
     reader.pos = end
     return true
   }
@@ -115,8 +113,7 @@ export class ScalarRun implements WireScalar {
         else {
           // Both forms are a tag, a length and the content.
           scratch.varint(end - at).u8(bytes[at] === TAG_BYTES ? WIRE_BYTES : WIRE_STRING)
-          if (end - at > LOOP_BYTES_MAX) scratch.raw(bytes.subarray(at + 1, end))
-          else while (++at < end) scratch.u8(bytes[at]!)
+          scratch.rawRange(bytes, at + 1, end)
         }
         at = end
       }
