@@ -170,6 +170,17 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   respond(id: number, response: wire.Response.$Properties): void {
     const ticket = this.open.get(id)
     if (ticket === undefined) return
+    const bytes = ticket.largeRowBytes
+    if (bytes === 0) this.complete(id, ticket, response)
+    else {
+      // The ticket holds the memory of the rows while they wait.
+      this.intake.encoding.run(bytes, () => {
+        if (this.open.get(id) === ticket) this.complete(id, ticket, response)
+      })
+    }
+  }
+
+  private complete(id: number, ticket: Ticket, response: wire.Response.$Properties): void {
     this.open.delete(id)
     this.openBytes -= ticket.size
     ticket.release()

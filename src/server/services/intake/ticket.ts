@@ -70,6 +70,11 @@ export class Ticket implements RequestScope, ReadAccount {
     return this.body === 'watch' || this.body === 'listWait' ? undefined : this
   }
 
+  /** The bytes of the rows that its response will have, if they are many; otherwise 0. */
+  get largeRowBytes(): number {
+    return this.rowBytes > SMALL_BYTES ? this.rowBytes : 0
+  }
+
   get isAbandoned(): boolean {
     return (this.bytes === 0 || !this.owner.connected) && !this.mayBeLogged
   }
