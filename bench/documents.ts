@@ -1,18 +1,17 @@
 /**
  * Measures JSON documents against their targets. The history that a patch adds, and how merges and
- * patches grow with the document, are measured in this process. Rates and elections are measured on
- * three nodes; the rate of patches beside etcd's STM on one integer, if etcd is installed.
+ * patches grow with the document, are measured in this process. Rates are measured on three nodes;
+ * the rate of patches beside etcd's STM on one integer, if etcd is installed.
  */
 import { SeededRandom } from '../src/base/random.ts'
 import { cartOf, patchShared } from '../src/cli/kvbench/document-workloads.ts'
 import type { RingKvClient } from '../src/client/index.ts'
-import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { runBlock } from './compare/measure.ts'
 import { costsOf, historyBytesPerPatch } from './documents/core.ts'
 import { LARGEST_BYTES, OPERATIONS, SMALL_BYTES } from './documents/operations.ts'
-import { electionsOf, startCluster } from './lib/cluster.ts'
+import { startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
 import { table } from './lib/report.ts'
@@ -29,7 +28,6 @@ if (!coreOnly && installedEtcd() === undefined) console.error('etcd is not insta
 const KIB = 1024
 const CALLERS = 64
 const KEYS = 1000
-const LARGE_DOCUMENTS = 8
 /** Linear growth would be a factor of 10.24. The rest allows for CPU caches. */
 const GROWTH_MAX = 15
 
@@ -75,19 +73,6 @@ async function aimsOf(kv: RingKvClient): Promise<Target[]> {
   return [...aims, [`${CALLERS} callers: patches / etcd's STM`, patch! / stm.rate, '≥', 10]]
 }
 
-async function electionsUnderPatches(cluster: Cluster, kv: RingKvClient): Promise<number> {
-  const patches = await Promise.all(
-    Array.from({ length: LARGE_DOCUMENTS }, (_, i) =>
-      patchShared(kv, { valueBytes: LARGEST_BYTES }, random, `large:${i}`),
-    ),
-  )
-  const before = await electionsOf(cluster)
-  const patch = (index: number): Promise<void> => patches[index % LARGE_DOCUMENTS]!()
-  const { rate } = await runLoad(patch, { inFlight: 4 * CALLERS }, 2 * rounds * seconds)
-  console.log(`\n${Math.round(rate)} patches per second of ${LARGE_DOCUMENTS} documents of 1 MiB`)
-  return (await electionsOf(cluster)) - before
-}
-
 const costs = OPERATIONS.map((name) => {
   const [small, large] = costsOf(name, [SMALL_BYTES, LARGEST_BYTES])
   return [name, small!, large!] as const
@@ -105,12 +90,6 @@ if (!coreOnly) {
   try {
     const kv = await cluster.connect({ timeoutMs: 120_000 })
     aims.push(...(await aimsOf(kv)))
-    requirements.push([
-      'elections under patches of 1 MiB',
-      await electionsUnderPatches(cluster, kv),
-      '≤',
-      0,
-    ])
   } finally {
     await cluster.destroy()
   }

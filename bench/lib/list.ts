@@ -15,6 +15,7 @@ export const BENCHMARKS = {
   'idle-queries': 'log entries for repeated queries of unchanged data, simulated',
   keys: 'reads, CPU time and memory of a node with millions of small keys',
   'large-shard': 'memory and write latency while a large shard is moved, checked and split',
+  'large-values': 'memory and event loop stalls of every request on stored values of up to 1 MB',
   layouts: 'rates against release 0.11.2: with the defaults, on twelve shards, and throttled',
   'live-queries': 'queries and memory of a client with 100 live queries on 100,000 documents',
   mixed: 'memory and elections under large puts, scans, watches and slow readers at once',
