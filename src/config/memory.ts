@@ -68,9 +68,9 @@ export function defaultMemory(): number {
 }
 
 /**
- * The stored bytes that a transaction may rewrite: an eighth of `memory`. They are in memory
- * several times while their batch is written.
+ * The stored bytes that a transaction may rewrite: a quarter of `memory`. They stay in memory
+ * until their batch is written. Release 0.12.0 exceeded `memory` with less.
  */
 export function rewriteBytesOf(memory: number): number {
-  return Math.floor(memory / 8)
+  return Math.floor(memory / 4)
 }

@@ -130,6 +130,8 @@ export class ShardMachine {
   private readonly state: ShardState
   /** The work of the last call of `apply` (entries/apply-limits.ts). */
   lastWork = 0
+  /** Bytes that entries have rewritten since the last `stage`, also in prepare records. */
+  rewrittenBytes = 0
   /** The last fetch for the next entry, and the last one that was filled. */
   private fetch: RowFetch | undefined
   private fetched: RowFetch | undefined
@@ -476,6 +478,7 @@ export class ShardMachine {
     if (batch.readBound > state.readBound) state.readBound = batch.readBound
     this.advance(index, term)
     const child = context.split && new ShardMachine(splitOff(context, context.split))
+    this.rewrittenBytes += context.producedBytes
     const { released, logged: conflicts } = context
     return { kind: 'applied', replies, released, conflicts, child }
   }
@@ -581,6 +584,7 @@ export class ShardMachine {
    */
   stage(sequence: number, batch: WriteBatch, index?: IndexWriter): void {
     assert(this.run === undefined, 'a part of an entry was staged')
+    this.rewrittenBytes = 0
     stageRows(this.state, sequence, batch, index)
   }
 

@@ -146,6 +146,20 @@ describe('large stored values at apply', () => {
     assertPointersMatch(await replica.rowsOf('heads', 'history', 'large'))
   })
 
+  it('writes the values of a large transaction ahead of its batch, and survives a crash', async () => {
+    await store(names(12), list(MILLION))
+    const entries = [1, 2].map(() => log.entry(transact(names(12).map(quietAppend))))
+    await replica.apply(decodeBatch(entries[0]!))
+    await replica.crashBeforeBatch()
+    assert.equal((await replica.rowsOf('large')).length, 12 + 8)
+    for (const entry of entries) await replica.apply(decodeBatch(entry))
+    const staged = await replica.flush()
+    assert(staged < 5 * MILLION, `the batch has ${staged} bytes`)
+    assertPointersMatch(await replica.rowsOf('heads', 'history', 'large'))
+    const { value } = await replica.rowAt(keyOfText('k11'), log.now, RULES)
+    assert.equal(value?.type === 'list' && value.value.length, 502)
+  })
+
   it('rejects a transaction above the limit of its entry before it loads a value', async () => {
     await store(names(36), list(MILLION))
     const appends = (count: number): Command => transact(names(count).map(quietAppend))

@@ -70,7 +70,8 @@ function* applyTransact(context: EntryContext, command: Transact): Steps<Command
     (yield* work.read(command.reads, command.ranges)) ??
     work.lockCompares(command.compares)
   if (stop !== undefined) return stopReply(context, command, stop)
-  const succeeded = yield* work.evaluateConditions(command.compares)
+  const succeeded =
+    command.compares.length === 0 || (yield* work.evaluateConditions(command.compares))
   const stopped = yield* work.run(succeeded ? command.then : command.otherwise)
   if (stopped !== undefined) return stopReply(context, command, stopped)
   yield* writeHeads(context, work.writes())

@@ -11,7 +11,7 @@ import {
 import { conflictRejection } from '../evaluation/conflict-rejection.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import type { Steps } from '../entries/apply-limits.ts'
+import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
 import type { Evaluated } from '../evaluation/evaluate-operation.ts'
 import { loadFor, workOf } from '../evaluation/operation-costs.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
@@ -67,8 +67,10 @@ function applyWrite(context: EntryContext, command: Write): CommandReply | Steps
     const block = locks.writeBlocker(write.keyspace, write.key, entry.token)
     if (block !== undefined) return lockedReply(block)
   }
+  context.work += entry.valueBytes > ITEM_WORK ? workOf(write, entry.valueBytes) : ITEM_WORK
   if (context.rows.mayLack) return loadAndWrite(context, command, entry)
-  return finish(context, command, entry, evaluate(context, command, entry))
+  const evaluated = WRITES[write.op].evaluate(context, write, command.author, entry, undefined)
+  return finish(context, command, entry, evaluated)
 }
 
 function* loadAndWrite(
@@ -76,15 +78,11 @@ function* loadAndWrite(
   command: Write,
   entry: HeadEntry,
 ): Steps<CommandReply> {
-  yield* loadFor(context, command.write, entry, false)
-  const evaluated = evaluate(context, command, entry)
+  const { write, author } = command
+  yield* loadFor(context, write, entry, false)
+  const evaluated = WRITES[write.op].evaluate(context, write, author, entry, undefined)
   if (evaluated.kind === 'write') yield* loadForDelta(context, entry, evaluated.version)
   return finish(context, command, entry, evaluated)
-}
-
-function evaluate(context: EntryContext, { write, author }: Write, entry: HeadEntry): Evaluated {
-  context.work += workOf(write, entry.valueBytes)
-  return WRITES[write.op].evaluate(context, write, author, entry, undefined)
 }
 
 function finish(
@@ -103,7 +101,8 @@ function finish(
         context.dropResolved()
         return reject(context, command, full)
       }
-      countRewrite(context, write, entry, evaluated, undefined)
+      if (write.op !== 'put' || outcome !== 'APPLIED')
+        countRewrite(context, write, entry, evaluated, undefined)
       writeHead(context, entry, version)
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
       record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })

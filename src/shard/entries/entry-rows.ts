@@ -9,6 +9,7 @@
 import { assert } from '../../base/assert.ts'
 import { keyText, type Key } from '../../base/ids.ts'
 import type { LockRange } from '../../txn/locks.ts'
+import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Batch, TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
@@ -27,6 +28,8 @@ export class EntryRows {
   history: RowFetch | undefined
   /** While this is false, every row is in memory, with its value. */
   mayLack: boolean
+  /** A head whose value has at most this many bytes becomes neither an outline nor a delta. */
+  readonly smallBytes: number
   /** Bytes of the values that are loaded for outlines. */
   loadedBytes = 0
   private readonly state: ShardState
@@ -34,6 +37,7 @@ export class EntryRows {
   private readonly keptBytes: number
   private supersededBytes = 0
   private loaded: Map<HeadEntry, Version> | undefined = undefined
+  private shared: Set<HeadEntry> | undefined = undefined
 
   /** Puts the outlines of `fetched` into the cache. */
   constructor(state: ShardState, batch: Batch, fetched: RowFetch | undefined, keptBytes: number) {
@@ -41,6 +45,7 @@ export class EntryRows {
     this.batch = batch
     this.fetched = this.history = fetched
     this.keptBytes = keptBytes
+    this.smallBytes = Math.min(SHORT_LIST_BYTES, omittedAbove(state.large))
     this.mayLack = fetched?.isPartial === true
     if (this.mayLack)
       for (const head of fetched!.heldHeads()) state.heads.ensure(head, head.version!)
@@ -98,6 +103,11 @@ export class EntryRows {
     yield* read(fetch)
   }
 
+  /** Keeps the key's loaded value for its delta, because the new version shares most of it. */
+  keepShared(entry: HeadEntry): void {
+    if (this.loaded?.has(entry) === true) (this.shared ??= new Set()).add(entry)
+  }
+
   /** Call before the head is superseded. Drops its value if the entry has kept enough of those. */
   superseding(entry: HeadEntry): void {
     if (entry.dirty || entry.valueBytes <= omittedAbove(this.state.large)) return
@@ -111,7 +121,8 @@ export class EntryRows {
   private *loadValue(entry: HeadEntry, outline: Version): Steps<void> {
     if (this.loaded?.has(entry) === true) return
     if (this.loadedBytes > this.keptBytes) {
-      this.loaded = undefined
+      for (const other of this.loaded!.keys())
+        if (!this.shared?.has(other)) this.loaded!.delete(other)
       this.loadedBytes = 0
     }
     const fetch = new RowFetch(this.state, { purpose: 'entry' })

@@ -31,7 +31,7 @@ export class EntryRun {
     while (replies.length < commands.length) {
       const command = commands[replies.length]!
       // After a split, the descriptor must not be seen without the right-hand shard.
-      if (this.rest === undefined && context.isStepOver && context.split === undefined)
+      if (context.work >= context.stepWork && this.rest === undefined && !context.split)
         return this.pause('turn')
       let reply = this.rest ?? this.begin(command)
       if (!('kind' in reply)) {

@@ -84,10 +84,6 @@ export class EntryContext {
     this.changeCounterAtStart = state.heads.changeCounter
   }
 
-  get isStepOver(): boolean {
-    return this.work >= this.stepWork
-  }
-
   /**
    * The key's version with exactly the timestamp `at`, or `gone` if it does not exist or was
    * garbage-collected.
@@ -155,7 +151,12 @@ export class EntryContext {
     const { version } = entry
     if (version === undefined) return undefined
     const gcPoint = this.state.gcPoint(entry.keyspace)
-    return versionAt(this.rows.whole(entry, version), this.writeTimestamp, gcPoint)
+    const { rows } = this
+    return versionAt(
+      rows.mayLack ? rows.whole(entry, version) : version,
+      this.writeTimestamp,
+      gcPoint,
+    )
   }
 
   /** The size of the value that the current command sees; 0 if there is none. */

@@ -34,7 +34,7 @@ import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
 import { storedBytes } from '../rows/outlines.ts'
-import { loadFor, loadLive, workOf } from './operation-costs.ts'
+import { editsEnd, loadFor, loadLive, workOf } from './operation-costs.ts'
 import { writesOverQuota } from './quota.ts'
 import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch } from './rewrites.ts'
 import type { HeadWrite } from './write-heads.ts'
@@ -156,7 +156,7 @@ export class TransactionWork {
     }
     for (const check of ranges) {
       const rule = this.context.rules(check.keyspace)?.partition
-      if (context.isStepOver) yield 'turn'
+      if (context.work >= context.stepWork) yield 'turn'
       const validation = new RangeValidation(state, check, writeTimestamp, rule, evaluation)
       yield* context.rows.visitRange(check, false, (key, head) => {
         context.work += ITEM_WORK
@@ -183,7 +183,7 @@ export class TransactionWork {
     const { rows } = context
     // Their order does not matter, and this one loads each value once.
     for (const compare of rows.mayLack ? compares.toSorted(byKey) : compares) {
-      if (context.isStepOver) yield 'turn'
+      if (context.work >= context.stepWork) yield 'turn'
       const entry = this.readable(compare.keyspace, compare.key)
       if (isStop(entry)) return false
       context.work += ITEM_WORK
@@ -209,7 +209,7 @@ export class TransactionWork {
       return { kind: 'rejected', rejection: rewritesTooMuch(rewriteLimit) }
     const conflicts: RejectedWrite[] = []
     for (const operation of operations) {
-      if (context.isStepOver) yield 'turn'
+      if (context.work >= context.stepWork) yield 'turn'
       const { op, keyspace, key } = operation
       const entry = op === 'get' ? this.readable(keyspace, key) : this.writable(keyspace, key)
       if (isStop(entry)) return entry
@@ -285,7 +285,8 @@ export class TransactionWork {
   ): Stop | { kind: 'conflict'; rejected: RejectedWrite } | undefined {
     const { context } = this
     const tentative = this.tentativeVersion(entry)
-    context.work += workOf(operation, tentative ? storedBytes(tentative) : entry.valueBytes)
+    const stored = tentative ? storedBytes(tentative) : entry.valueBytes
+    context.work += stored > ITEM_WORK ? workOf(operation, stored) : ITEM_WORK
     const evaluated = WRITES[operation.op].evaluate(
       context,
       operation,
@@ -302,7 +303,9 @@ export class TransactionWork {
           operation.op === 'put' && operation.keepExpiry !== true && outcome !== 'LOST'
             ? operation.ttlMicros !== undefined && version.value !== undefined
             : version.expiry === movingExpiry || evaluated.startsTtl === true
-        const bytes = countRewrite(context, operation, entry, evaluated, tentative)
+        const isPlainPut = operation.op === 'put' && outcome === 'APPLIED'
+        const bytes = isPlainPut ? 0 : countRewrite(context, operation, entry, evaluated, tentative)
+        if (bytes > 0 && editsEnd(operation)) context.rows.keepShared(entry)
         const counted = before?.rewrittenBytes ?? 0
         // Each patch or merge writes a whole document, whereas edits of a list share its chunks.
         const rewrittenBytes =
@@ -313,7 +316,7 @@ export class TransactionWork {
         // depend on its base.
         if (evaluated.builtOnExpiry !== movingExpiry || outcome === 'MERGED')
           this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
-        const value = this.kept(operation, evaluated.returned)
+        const value = evaluated.returned && this.kept(operation, evaluated.returned)
         this.push({ outcome, timestamp: context.writeTimestamp, value })
         return undefined
       }
@@ -339,8 +342,8 @@ export class TransactionWork {
   }
 
   /** The value for the result of a write. An edit has none once the results are too large. */
-  private kept(operation: WriteOperation, value: Value | undefined): Value | undefined {
-    if (value === undefined || !isEdit(operation)) return value
+  private kept(operation: WriteOperation, value: Value): Value | undefined {
+    if (!isEdit(operation)) return value
     this.resultBytes += valueBytes(value)
     const isStoredWhole = this.isPrepare && !this.context.evaluation.boundsPrepares
     return this.areResultsTooLarge && !isStoredWhole ? undefined : value

@@ -4,6 +4,7 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
 import { planDelta } from '../rows/delta-rows.ts'
+import { mayWriteAhead } from '../rows/around-batch.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
 
@@ -15,11 +16,17 @@ export interface HeadWrite {
 /** Comparing two versions is faster than parsing one. */
 const BYTES_PER_DELTA_WORK = 4
 
+/** The large values of a transaction beyond this many bytes are written ahead of its batch. */
+const IN_BATCH_BYTES_MAX = 4 << 20
+
 export function* writeHeads(context: EntryContext, writes: Iterable<HeadWrite>): Steps<void> {
+  let bytes = 0
   for (const { entry, version } of writes) {
-    if (context.isStepOver) yield 'turn'
+    if (context.work >= context.stepWork) yield 'turn'
     if (context.rows.mayLack) yield* loadForDelta(context, entry, version)
     writeHead(context, entry, version)
+    bytes += entry.valueBytes
+    if (bytes > IN_BATCH_BYTES_MAX) mayWriteAhead(entry.packed!)
   }
 }
 
@@ -35,11 +42,16 @@ export function* loadForDelta(
 /** If the entry may lack rows, call `loadForDelta` first. */
 export function writeHead(context: EntryContext, entry: HeadEntry, version: Version): void {
   const { state, rows } = context
+  context.work += ITEM_WORK
+  if (entry.valueBytes <= rows.smallBytes) {
+    state.writeHead(entry, version)
+    return
+  }
   const previous = mayBeDelta(context, entry, version) && rows.whole(entry, entry.version!)
   const delta = previous ? planDelta(previous, version, state.incarnation) : undefined
   // The bytes that two versions of a list share are not compared.
   const compared = delta?.unsharedBytes ?? (previous ? entry.valueBytes : 0)
-  context.work += ITEM_WORK + Math.floor(compared / BYTES_PER_DELTA_WORK)
+  context.work += Math.floor(compared / BYTES_PER_DELTA_WORK)
   rows.superseding(entry)
   state.writeHead(entry, version, delta)
 }

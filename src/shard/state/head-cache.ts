@@ -221,7 +221,8 @@ export class HeadCache {
   private countSuperseded(entry: HeadEntry): void {
     const bytes = HISTORY_BYTES + entry.headBytes
     this.grow(entry, bytes)
-    if (entry.sequence !== PENDING && !isOutline(entry.packed))
+    // An outline is smaller than its value, which the batch does not contain.
+    if (entry.sequence !== PENDING && entry.headBytes >= entry.valueBytes)
       this.pendingBytes += entry.valueBytes
     this.pendingHistoryRows += rowsOf(bytes, !entry.hasPendingHistory)
     entry.hasPendingHistory = true

@@ -6,7 +6,7 @@ import { assert } from '../../base/assert.ts'
 import { NEVER, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf, type PackedVersion } from '../../versions/packed-version.ts'
-import { copyAhead } from '../rows/former-heads.ts'
+import { copyAhead, isWrittenAhead, putAhead } from '../rows/around-batch.ts'
 import type { IndexWriter } from '../rows/index-writer.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
 import {
@@ -74,15 +74,22 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
   const { keyspace, token, key, packed: version } = entry
   assert(version !== undefined, 'a written head has no version')
   const rowKey = headKey(state.segment, keyspace, token, key)
-  const row = encodeHead(version, state.incarnation)
   const { loadedAt } = entry
   // An overwritten import moves to history inline, but an earlier copy may have a large row.
   if (loadedAt !== undefined && loadedAt !== entry.timestamp) {
     batch.delete(largeKeyFor(rowKey, loadedAt))
   }
   const pointer = pointerBy(state.large, entry)
-  if (pointer === undefined) batch.put(rowKey, row)
-  else batch.put(rowKey, encodePointer(pointer)).put(largeKeyFor(rowKey, pointer.at), row)
+  const { incarnation } = state
+  if (pointer === undefined) {
+    batch.put(rowKey, encodeHead(version, incarnation))
+    return version
+  }
+  batch.put(rowKey, encodePointer(pointer))
+  const large = largeKeyFor(rowKey, pointer.at)
+  const encode = (): Buffer => encodeHead(version, incarnation)
+  if (isWrittenAhead(version)) putAhead(batch, { key: large, bytes: pointer.bytes, encode })
+  else batch.put(large, encode())
   return version
 }
 
@@ -128,7 +135,7 @@ function pointerToCopy(
   { keyspace, token, key }: HeadEntry,
   oldest: DirtyHistory | undefined,
 ): Pointer | undefined {
-  if (oldest === undefined || oldest.delta !== undefined) return undefined
+  if (oldest === undefined || oldest.delta !== undefined || large === undefined) return undefined
   const { packed } = oldest
   const bytes = typeof packed === 'string' ? packed.length : storedBytes(packed)
   if (bytes <= omittedAbove(large)) return undefined
@@ -164,6 +171,8 @@ function putHistory(
 ): void {
   const { keyspace, token, key } = entry
   const versions = superseded.map(({ packed, successor, delta }) => {
+    if (typeof packed !== 'string' && isWrittenAhead(packed))
+      batch.delete(largeKeyFor(headKey(segment, keyspace, token, key), packed.timestamp))
     return { version: packed, supersededAt: timestampOf(successor), delta }
   })
   let first = 0

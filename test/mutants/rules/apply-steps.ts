@@ -14,6 +14,16 @@ function mutant(name: string, rule: string, test: string, patch: [string, string
 export const APPLY_STEPS: MutantGroup = {
   title: 'Apply in steps',
   mutants: [
+    mutant(
+      'early-value-outlives-a-crash',
+      'a value that was written ahead of a lost batch is deleted',
+      LIMITS,
+      [
+        'shard/state/stage-rows.ts',
+        "typeof packed !== 'string' && isWrittenAhead(packed)",
+        'false',
+      ],
+    ),
     mutant('part-of-an-entry-staged', 'a shard is not staged while its entry has paused', PUMP, [
       'server/store/multiraft/engine-batches.ts',
       'lane.target.state.isMidEntry === true && ',

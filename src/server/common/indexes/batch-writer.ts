@@ -1,10 +1,10 @@
 /**
- * Writes an engine batch whose rows do not all fit in memory: the copies of the heads that it
- * replaces (shard/rows/former-heads.ts) and further index rows (shard/rows/index-batches.ts) go
+ * Writes an engine batch whose rows do not all fit in memory: its large
+ * values (shard/rows/around-batch.ts) and further index rows (shard/rows/index-batches.ts) go
  * into batches around it. A crash between them leaves only rows that no reader sees.
  */
 import { assert } from '../../../base/assert.ts'
-import { formerHeadsOf, type FormerHead } from '../../../shard/rows/former-heads.ts'
+import { workAround, type FormerHead } from '../../../shard/rows/around-batch.ts'
 import { partsOf } from '../../../shard/rows/index-batches.ts'
 import { INDEX_STATE_KEY, largeKeyFor } from '../../../shard/rows/keys.ts'
 import { targetOf } from '../../../shard/rows/large-rows.ts'
@@ -13,20 +13,25 @@ import type { Engine, EngineReader } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
 import { outlineOf } from '../../../versions/row-block.ts'
 
-/** Bytes of former heads that are read at once. */
+/** Bytes of values that are read or written at once. */
 const SLICE_BYTES = 1 << 20
 
 /** @param engine has the rows as they are stored */
 export function writeBatch(engine: Engine, batch: WriteBatch): Promise<void> {
-  if (formerHeadsOf(batch) !== undefined) return writeWithFormerHeads(engine, batch)
+  if (workAround(batch) !== undefined) return writeWithValues(engine, batch)
   const parts = partsOf(batch)
   return parts === undefined ? engine.write(batch) : writeInOrder(engine, parts)
 }
 
-async function writeWithFormerHeads(engine: Engine, batch: WriteBatch): Promise<void> {
-  const { copied, indexed } = formerHeadsOf(batch)!
+async function writeWithValues(engine: Engine, batch: WriteBatch): Promise<void> {
+  const { ahead, copied, indexed } = workAround(batch)!
   const before = engine.snapshot()
   try {
+    for (const rows of slicesOf(ahead)) {
+      const puts = new WriteBatch()
+      for (const { key, encode } of rows) puts.put(key, encode())
+      await engine.write(puts)
+    }
     for (const heads of slicesOf(copied)) {
       const rows = await read(before, heads)
       const copies = new WriteBatch()
@@ -57,7 +62,9 @@ async function writeInOrder(engine: Engine, batches: Iterable<WriteBatch>): Prom
   }
 }
 
-function* slicesOf<Head extends FormerHead>(heads: readonly Head[]): Generator<Head[]> {
+function* slicesOf<Head extends { readonly bytes: number }>(
+  heads: readonly Head[],
+): Generator<Head[]> {
   for (let next = 0; next < heads.length;) {
     const from = next
     for (let bytes = 0; next < heads.length && bytes < SLICE_BYTES;) bytes += heads[next++]!.bytes

@@ -277,6 +277,7 @@ export class ApplyPump {
         this.runnable.push(lane)
         break
       }
+      if (lane.isOverdue && !isMidEntry) this.batches.writeIfNeeded()
       if (isMidEntry ? !this.memory.mayContinue(lane) : lane.isOverdue) {
         this.parked.add(lane)
         break
@@ -291,7 +292,7 @@ export class ApplyPump {
       }
       const wait = this.applyOne(lane, entry)
       if (entry.type === 'normal') work += state.lastWork ?? 0
-      this.charge(lane)
+      if (wait !== undefined || isMidEntry || lane.heldBytes > 0) this.charge(lane)
       if (wait !== undefined) {
         this.wait(lane, wait)
         break

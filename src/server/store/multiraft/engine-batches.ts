@@ -264,7 +264,7 @@ export class EngineBatches {
       } else if (isDue && rows < BATCH_ROWS && bytes < BATCH_BYTES) {
         taken.push(lane)
         rows += lane.target.state.pendingRows
-        bytes += lane.pendingBytes
+        bytes += Math.max(lane.pendingBytes, lane.target.state.rewrittenBytes ?? 0)
       } else {
         left.push(lane)
         if (isLaneFull) this.hasFullLane = true

@@ -34,6 +34,8 @@ export interface ReplicatedState {
   readonly pendingRows: number
   /** Approximate size of those rows. A small entry may move a large value to the history table. */
   readonly pendingBytes: number
+  /** A bound on the values that it will write beyond those, in prepare records. */
+  readonly rewrittenBytes?: number
   /** Whether the next `stage` is awaited. */
   readonly awaitsStage?: boolean
   /** Whether an entry has begun and not ended. The state must then not be staged. */

@@ -145,6 +145,10 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     return this.machine.pendingBytes
   }
 
+  get rewrittenBytes(): number {
+    return this.machine.rewrittenBytes
+  }
+
   get awaitsStage(): boolean {
     return this.machine.awaitsStage
   }

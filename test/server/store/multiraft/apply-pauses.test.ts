@@ -62,8 +62,6 @@ describe('the apply pump, with entries of much work', () => {
     control.isEndless = false
     await turns(rig)
     assert.deepEqual(slow.writes[1]!.rows, ['one=2'])
-    await rig.written(1)
-    await turns(rig)
     assert.equal(one.state.appliedIndex, 3)
   })
 
