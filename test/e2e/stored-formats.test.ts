@@ -10,7 +10,13 @@ import {
   type RingKvClient,
   type ScanOptions,
 } from '../../src/client/index.ts'
-import { assertCollection, assertLateEdits, readContents, type Kvctl } from '../formats/contents.ts'
+import {
+  assertCollection,
+  assertDeletions,
+  assertLateEdits,
+  readContents,
+  type Kvctl,
+} from '../formats/contents.ts'
 import {
   ENDINGS,
   nodeFlags,
@@ -129,6 +135,7 @@ describe('stored data of earlier releases', () => {
         if (format >= 11) await assertPlaces(client)
         if (format >= 11) await assertTypedPlaces(client)
         if (format >= 12) await assertLateEdits(client)
+        if (format >= 13) await assertDeletions(client)
         if (ending === 'killed') await assertKeyIndex(client)
       })
     }

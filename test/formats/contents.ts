@@ -159,6 +159,29 @@ export async function assertLateEdits(kv: Sdk.RingKvClient): Promise<void> {
   })
 }
 
+/** From format 13 on: a tombstone that removed nothing, and an offline delete and put. */
+export async function writeDeletions(kv: Sdk.RingKvClient): Promise<void> {
+  await kv.put('draft', 'first')
+  await kv.delete('draft')
+  await kv.delete('draft')
+  await kv.put('seat', { owner: 'ada' })
+  const session = kv.offlineSession()
+  await session.fetch(kv, ['seat'])
+  session.delete('seat')
+  session.put('seat', { owner: 'bob' })
+  await session.commit(kv)
+}
+
+export async function assertDeletions(kv: Sdk.RingKvClient): Promise<void> {
+  const contextAt = async (key: string, index: number) => {
+    const at = (await kv.history(key)).versions[index]!.timestamp
+    return { context: (await kv.read(key, { at })).context }
+  }
+  assert.equal((await kv.put('draft', 'second', await contextAt('draft', 1))).outcome, 'APPLIED')
+  const form = kv.put('seat', { owner: 'ada', window: true }, await contextAt('seat', 1))
+  await assert.rejects(form, { code: 'CONFLICT' })
+}
+
 /** From format 10 on: a collection, with index rows from its build and from later writes. */
 export async function writeCollection(kv: Sdk.RingKvClient): Promise<void> {
   await kv.put('task:1', { owner: 'ada', rank: 2, votes: 0, tags: ['a', 'b'] })

@@ -16,6 +16,7 @@ import {
   readContents,
   writeCollection,
   writeContents,
+  writeDeletions,
   writeDocuments,
   writeLateEdits,
   writeListDeltas,
@@ -80,6 +81,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (format >= 10) await writeOfflineEdits(kv)
   if (format >= 10) await writeCollection(kv)
   if (format >= 12) await writeLateEdits(kv, kvctl)
+  if (format >= 13) await writeDeletions(kv)
   if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   if (format >= 10) {
     await writePlaces(kv)
