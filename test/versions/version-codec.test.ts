@@ -85,7 +85,9 @@ describe('the encoding of a version', () => {
     ])
     holds(
       fc.property(arbitraryVersion, someFields, (version, fields) => {
-        throughBytes(Object.assign({ ...version }, ...fields) as Version)
+        const { recreatedAt, ...rest } = Object.assign({ ...version }, ...fields) as Version
+        const name = version.value === undefined ? 'emptySince' : 'recreatedAt'
+        throughBytes({ ...rest, ...(recreatedAt !== undefined && { [name]: recreatedAt }) })
       }),
     )
   })

@@ -91,7 +91,7 @@ for (const shards of [1, 12]) {
     afterEach(() => cluster.assertHealthy())
 
     for (const [title, law] of Object.entries(LAWS)) {
-      it(title, async () => {
+      it(`obeys the law that ${title}`, async () => {
         const seen = new Set()
         const property = fc.asyncProperty(SEEDS, async (seed) => {
           const writers = clients.slice(0, WRITERS + 1)
