@@ -200,10 +200,10 @@ export class ApplyPump {
    * Stops the timers and writes the pending effects. Resolves when the engine may be closed, which
    * is after any checkpoint in progress.
    */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.delayTimer?.cancel()
     this.delayTimer = undefined
-    return this.batches.close()
+    await Promise.all([this.batches.close(), this.reader.close()])
   }
 
   /** Resolves when the engine holds everything that has been applied up to now. */

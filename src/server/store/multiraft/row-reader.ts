@@ -40,7 +40,8 @@ export class RowReader {
   private readonly engine: Engine
   private readonly options: RowReaderOptions
   private queue: ReadRequest[] = []
-  private reading = false
+  private reading: Promise<void> | undefined = undefined
+  private isClosed = false
 
   constructor(engine: Engine, options: RowReaderOptions) {
     this.engine = engine
@@ -54,20 +55,25 @@ export class RowReader {
 
   /** Starts the next read, unless one is in flight. */
   start(): void {
-    if (this.reading || this.queue.length === 0) return
-    this.reading = true
+    if (this.reading !== undefined || this.isClosed || this.queue.length === 0) return
     const { sliceBytes } = this.options.limits
     const parts = this.take(sliceBytes)
-    this.read(parts, sliceBytes).then(() => {
+    this.reading = this.read(parts, sliceBytes).then(() => {
       const complete: ReadRequest[] = []
       for (const { request } of parts) {
         if (request.slices.isDone) complete.push(request)
         else this.queue.push(request)
       }
-      this.reading = false
+      this.reading = undefined
       this.start()
       for (const { done } of complete) done()
     }, this.options.fatal)
+  }
+
+  /** Starts no further read. Resolves when the engine may be closed. */
+  async close(): Promise<void> {
+    this.isClosed = true
+    await this.reading
   }
 
   private take(sliceBytes: number): Part[] {

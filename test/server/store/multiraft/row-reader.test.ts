@@ -44,6 +44,16 @@ describe('the row reader', () => {
     reader = new RowReader(engine, { limits: APPLY_LIMITS, loaded: () => undefined, fatal })
   })
 
+  it('ends the read in flight when it is closed, and starts no other', async () => {
+    const request = wanted(Array(200).fill('a'))
+    reader.request(request, () => undefined)
+    reader.start()
+    await reader.close()
+    assert.equal(request.fill.callCount, 1)
+    await promisesSettle()
+    assert.equal(multiGet.callCount, 1)
+  })
+
   it('begins a request with few keys, and divides the next ones among four jobs', async () => {
     const request = wanted([...Array(157).fill('none'), 'a', 'b', 'c'])
     reader.request(request, () => undefined)
