@@ -42,6 +42,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/requests/conditional-outcomes.test.ts',
   'test/cluster/transactions/contention.test.ts',
   'test/cluster/requests/deadlines.test.ts',
+  'test/cluster/requests/deferred-edits.test.ts',
   'test/cluster/placement/copysets.test.ts',
   'test/cluster/admin/diagnostics.test.ts',
   'test/cluster/data-model/documents.test.ts',

@@ -11,7 +11,7 @@
 import type { Rejection } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import type { Batch, TransactOperation, WriteOperation } from '../messages/command.ts'
+import type { Batch, Command, TransactOperation, WriteOperation } from '../messages/command.ts'
 import { storedBytes } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
@@ -49,7 +49,21 @@ export function exceedsEntry(
   operations: readonly TransactOperation[],
 ): boolean {
   if (producedBytes < ENTRY_BYTES_MAX || !evaluation.limitsRewrites) return false
-  return operations.some((each) => each.op === 'get' || isEdit(each) || isConditional(each))
+  return operations.some(needsValue)
+}
+
+/** Whether an entry that has done enough would defer the command. */
+export function mayBeDeferred(command: Command): boolean {
+  if (command.kind === 'write') return needsValue(command.write)
+  if (command.kind === 'prepare') return command.writes.some(needsValue)
+  return (
+    command.kind === 'transact' &&
+    [command.then, command.otherwise].some((each) => each.some(needsValue))
+  )
+}
+
+function needsValue(operation: TransactOperation): boolean {
+  return operation.op === 'get' || isEdit(operation) || isConditional(operation)
 }
 
 /**

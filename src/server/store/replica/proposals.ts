@@ -30,6 +30,7 @@ import { EntryWrites } from './entry-writes.ts'
 import { diskRejection, onlyRemoves } from './disk-space.ts'
 import { ProjectedLocks } from './projected-locks.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
+import { mayBeDeferred } from '../../../shard/evaluation/rewrites.ts'
 
 /**
  * How far a batch raises the read-timestamp bound beyond its last write timestamp, in microseconds.
@@ -94,9 +95,11 @@ export class Proposals {
   private requestedReadBound = 0
   /** A no-op command that raises the read-timestamp bound is in flight. */
   private isRaisingReadBound = false
-  /** Number of splits in the open batch. A split is always the last command of its entry. */
+  /** Number of splits in the open batch. A split gets an entry of its own. */
   private splitsOpen = 0
   private splitProposed = false
+  /** The most commands per entry that apply may defer. It would load their values in vain. */
+  private deferrableMax = Infinity
   /** The clock has been advanced past every timestamp in the log. */
   private isClockSynced = false
   private readonly proposed = new HighChurnMap<number, Proposal>()
@@ -196,6 +199,14 @@ export class Proposals {
   moveToFront(calls: ReadonlySet<CommandCall>): void {
     const others = this.open.filter((call) => !calls.has(call))
     this.open = [...this.open.filter((call) => calls.has(call)), ...others]
+  }
+
+  /** Sizes the next entries by how many of an entry's commands apply has deferred. */
+  noteDeferred(calls: readonly CommandCall[], deferred: number): void {
+    if (deferred > 0) this.deferrableMax = Math.max(1, calls.filter(isDeferrable).length - deferred)
+    else if (this.deferrableMax < BATCH_COMMANDS_MAX)
+      this.deferrableMax += calls.filter(isDeferrable).length
+    else this.deferrableMax = Infinity
   }
 
   /** Marks the open batch as awaited, so that it is proposed as soon as possible. */
@@ -373,28 +384,32 @@ export class Proposals {
   private nextCalls(): CommandCall[] {
     const { batchBytesMax } = this.replica.environment
     const fits = this.open.length <= BATCH_COMMANDS_MAX && this.openBytes <= batchBytesMax
-    if (fits && this.splitsOpen === 0) {
+    if (fits && this.splitsOpen === 0 && this.open.length <= this.deferrableMax) {
       const all = this.open
       this.open = []
       this.openBytes = 0
       return all
     }
     let bytes = 0
-    let count = 0
-    while (count < this.open.length && count < BATCH_COMMANDS_MAX) {
-      const call = this.open[count]!
+    let deferrable = 0
+    const calls = new Set<CommandCall>()
+    for (const call of this.open) {
       const size = call.bytes.length
-      if (count > 0 && bytes + size > batchBytesMax) break
+      const isFull = calls.size === BATCH_COMMANDS_MAX || bytes + size > batchBytesMax
+      // An entry with a split keeps all its values, and later commands would have no effect.
+      if (calls.size > 0 && (isFull || isSplit(call))) break
+      if (this.deferrableMax < Infinity && isDeferrable(call) && ++deferrable > this.deferrableMax)
+        continue
       bytes += size
-      count++
-      // Commands after a split in the same entry would have no effect.
+      calls.add(call)
       if (isSplit(call)) {
         this.splitsOpen--
         break
       }
     }
     this.openBytes -= bytes
-    return this.open.splice(0, count)
+    this.open = this.open.filter((call) => !calls.has(call))
+    return [...calls]
   }
 
   private propose(queued: readonly CommandCall[]): void {
@@ -467,6 +482,10 @@ export class Proposals {
       return !keyspaceIds.has(keyspace)
     })
   }
+}
+
+function isDeferrable({ command }: CommandCall): boolean {
+  return mayBeDeferred(command)
 }
 
 function isSplit({ command }: CommandCall): boolean {

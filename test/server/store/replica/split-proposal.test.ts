@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { timestamp, TOKEN_END } from '../../../../src/base/ids.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
-import { operationId, prepare, put, SECOND, split } from '../../../shard/replica.ts'
+import { operationId, prepare, put, SECOND, split, write } from '../../../shard/replica.ts'
 import { promisesSettle } from '../../deferred.ts'
 import { outcomeOf, TestLeader, type TestCall } from './test-leader.ts'
 
@@ -83,6 +83,19 @@ describe('a leader that receives a split request', () => {
     led.leader.applied(false)
     const [record] = led.machine.preparedRecords()
     assert.deepEqual(led.events, [{ kind: 'overdue', record }])
+  })
+
+  it('proposes it in an entry of its own', async () => {
+    const led = new TestLeader()
+    led.submit(write(operationId(1), put('first', 'x')))
+    led.turn()
+    led.submit(write(operationId(2), put('second', 'x')))
+    await ask(led)
+    for (const kind of ['write', 'split']) {
+      led.commit()
+      led.turn()
+      assert.deepEqual(kinds(led), [[kind]])
+    }
   })
 
   it('handles one split at a time', async () => {
