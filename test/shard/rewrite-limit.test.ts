@@ -160,6 +160,12 @@ describe('large stored values at apply', () => {
     assert.equal(value?.type === 'list' && value.value.length, 502)
   })
 
+  it('counts a large prepare record as pending for the next batch', async () => {
+    await store(names(6), list(MILLION))
+    await run(shard.prepare(identity().id, names(6).map(quietAppend)))
+    assert(replica.machine.pendingBytes > 5 * MILLION, `${replica.machine.pendingBytes} bytes`)
+  })
+
   it('rejects a transaction above the limit of its entry before it loads a value', async () => {
     await store(names(36), list(MILLION))
     const appends = (count: number): Command => transact(names(count).map(quietAppend))

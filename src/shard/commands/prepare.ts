@@ -33,6 +33,12 @@ import { readWriteOperation, writeOperation } from '../evaluation/operations.ts'
 
 type Prepare = CommandOf<'prepare'>
 
+/**
+ * Most records are released before their batch. One that has rewritten more bytes than this is
+ * written at once, so that no batch has many of them.
+ */
+const WAITING_BYTES_MAX = 4 << 20
+
 export const prepare: CommandDefinition<Prepare> = {
   number: 2,
   since: ({ writes }) => evaluationOf(writes),
@@ -78,6 +84,7 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
   if (known !== undefined) return known
   if (isDeferred(context, command.writes)) return DEFERRED
   const work = new TransactionWork(context, command)
+  const { producedBytes } = context
   context.keepsWholeConflicts = !context.evaluation.boundsPrepares
   const stop =
     work.checkParticipants(command.participants.length) ??
@@ -108,6 +115,8 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
   }
   const { prepared, outcomes } = context.state
   prepared.add(prepareRecord)
+  const rewritten = context.producedBytes - producedBytes
+  if (rewritten > WAITING_BYTES_MAX) context.state.heads.pendingBytes += rewritten
   outcomes.advanceMark(command.id, command.lowWater, context.writeTimestamp)
   return participantReply(voteOf(prepareRecord, command.participants))
 }

@@ -38,5 +38,27 @@ describe('a transaction on 68 MB of stored values', () => {
       assert.deepEqual(await cluster.waitFor(Promise.all(lengths)), [500, 501])
       cluster.assertHealthy()
     })
+
+    it(`counts each patch and each merging put, with ${initialShards} shards`, async () => {
+      const settings = { initialShards, memory: '256MiB' }
+      const cluster = await RigCluster.started({ nodes: 1, settings })
+      const sdk = new RigSdk(cluster)
+      const kv = await sdk.connect('ada')
+      const contexts: Uint8Array[] = []
+      for (const key of KEYS) {
+        await cluster.waitFor(kv.put(key, {}))
+        contexts.push((await cluster.waitFor(kv.get(key)))!.context)
+        await cluster.waitFor(kv.put(key, { body: 'b'.repeat(1_000_000) }))
+      }
+      const patches = kv.transact((tx) => {
+        for (let i = 0; i < 72; i++) tx.mergePatch(KEYS[i % 12]!, { i })
+      })
+      assert.equal((await sdk.errorOf(patches)).code, 'TXN_TOO_LARGE')
+      const merges = kv.transactOnce({
+        then: KEYS.map((key, i) => ({ op: 'put', key, value: { i }, context: contexts[i]! })),
+      })
+      assert.equal((await sdk.errorOf(merges)).code, 'TXN_TOO_LARGE')
+      cluster.assertHealthy()
+    })
   }
 })

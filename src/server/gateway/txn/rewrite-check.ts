@@ -5,12 +5,15 @@
  * first reads their sizes and adds them up for each node.
  */
 import { hasFeature } from '../../../base/features.ts'
-import { timestamp, type KeyRef, type NodeId } from '../../../base/ids.ts'
+import { timestamp, type NodeId } from '../../../base/ids.ts'
 import { rewriteBytesOf } from '../../../config/memory.ts'
 import { isEdit, rewriteLimitOf, rewritesTooMuch } from '../../../shard/evaluation/rewrites.ts'
 import type { TransactOperation } from '../../../shard/messages/command.ts'
+import type { ReadRow } from '../../../shard/messages/request.ts'
+import { decodeContext } from '../../../versions/context.ts'
 import { errorOfRejection } from '../../common/routing/replies.ts'
 import { readKeys } from '../read/read-keys.ts'
+import type { GatewayContext } from '../shared/context.ts'
 import { keysByKeyspace, qualifiedKey } from '../shared/shard-fragments.ts'
 import type { TransactionCall } from './transaction-call.ts'
 
@@ -28,7 +31,7 @@ export function checkRewrites(
   const rewriteBytes = rewriteBytesOf(context.options.config.memory)
   const limit = rewriteLimitOf({ rewriteBytes, limits })
   const keysMax = limit / limits.valueBytes
-  const edited = operations.length > keysMax ? editedKeys(operations) : []
+  const edited = operations.length > keysMax ? rewritesIn(context, operations) : []
   if (edited.length <= keysMax || !hasFeature(view, 'rewriteLimit')) {
     commit()
     return
@@ -55,8 +58,12 @@ export function checkRewrites(
           return
         }
         const { shards } = context
-        for (const { key, value } of result.rows) {
-          const bytes = value?.type === 'int' ? Number(value.value) : 0
+        for (const row of result.rows) {
+          const { key, value } = row
+          const times = edited.filter(
+            (each) => each.key === key && each.keyspace === keyspace && rewrites(each, row),
+          ).length
+          const bytes = value?.type === 'int' ? times * Number(value.value) : 0
           const { replicas } = shards.descriptorAt(shards.slotOf(context.tokenOf(keyspace, key)))
           for (const { node } of replicas) bytesOn.set(node, (bytesOn.get(node) ?? 0) + bytes)
         }
@@ -68,13 +75,32 @@ export function checkRewrites(
   readNext()
 }
 
-/** The keys whose first write is an edit. */
-function editedKeys(operations: readonly TransactOperation[]): KeyRef[] {
-  const written = new Set<string>()
+/** The writes that may rewrite a stored value. A list counts once, as it does in a shard. */
+function rewritesIn(
+  { cluster }: GatewayContext,
+  operations: readonly TransactOperation[],
+): TransactOperation[] {
+  const replaced = new Set<string>()
+  const lists = new Set<string>()
   return operations.filter((operation) => {
-    const name = qualifiedKey(operation.keyspace, operation.key)
-    if (operation.op === 'get' || written.has(name)) return false
-    written.add(name)
-    return isEdit(operation)
+    const { op, keyspace, key } = operation
+    const name = qualifiedKey(keyspace, key)
+    if (op === 'get' || replaced.has(name) || lists.has(name)) return false
+    if (op === 'patch' || op === 'mergePatch') return true
+    if (isEdit(operation)) {
+      lists.add(name)
+      return true
+    }
+    replaced.add(name)
+    if (operation.op !== 'put' || operation.context.length === 0) return false
+    const policy = operation.policy ?? cluster.rules(keyspace)?.policy
+    return policy === 'auto' || policy === 'text'
   })
+}
+
+/** A put is merged only if the key has changed since its writer read it. */
+function rewrites(operation: TransactOperation, { key, timestamp: at }: ReadRow): boolean {
+  if (operation.op !== 'put') return true
+  const seen = decodeContext(operation.keyspace, key, operation.context)
+  return seen !== undefined && seen.timestamp !== at
 }
