@@ -63,7 +63,7 @@ const LAYERS = {
     reads: ['descriptor.ts', 'token-ranges.ts', 'rows', 'state', 'messages'],
     evaluation: ['descriptor.ts', 'rows', 'state', 'messages', 'reads'],
     commands: ['descriptor.ts', 'rows', 'state', 'messages', 'reads', 'evaluation'],
-    entries: ['descriptor.ts', 'rows', 'state', 'messages', 'reads', 'commands'],
+    entries: ['descriptor.ts', 'rows', 'state', 'messages', 'reads', 'evaluation', 'commands'],
   },
   net: { wire: [], grpc: ['wire'], peer: ['wire', 'grpc'], session: ['wire', 'grpc'] },
   server: {

@@ -56,10 +56,15 @@ import { shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
 import { decodeMeta, encodeMeta, type MetaRow, type NewShard } from './state/meta-row.ts'
 import type { NameFences } from './state/name-fences.ts'
-import { NO_LIMITS, type ApplyLimits } from './entries/apply-limits.ts'
-import { EntryRows } from './entries/entry-rows.ts'
+import { NO_LIMITS, type ApplyLimits } from './evaluation/apply-limits.ts'
+import { EntryRows } from './evaluation/entry-rows.ts'
 import { EntryRun } from './entries/entry-run.ts'
-import { missingHeads, missingRows, needsOmittedValue } from './entries/needed-rows.ts'
+import {
+  missingHeads,
+  missingHistory,
+  missingRows,
+  needsOmittedValue,
+} from './entries/needed-rows.ts'
 import { confirmReads, type ConfirmResult } from './reads/confirm.ts'
 import { HeadsToSend, type StoredHeads } from './entries/stored-heads.ts'
 import type { UnforgottenCommit } from './state/outcomes.ts'
@@ -506,7 +511,12 @@ export class ShardMachine {
     if (needsAllRows && this.fetched?.isPartial === true) return BLOCKED
     this.checkBatch(batch)
     const keptBytes = needsAllRows || splits ? Infinity : limits.keptBytes
-    const rows = new EntryRows(state, batch, this.fetched, keptBytes)
+    const rows = new EntryRows(
+      state,
+      (operation, fetched) => missingHistory(state, batch, operation, fetched),
+      this.fetched,
+      keptBytes,
+    )
     return new EntryRun(new EntryContext(state, batch, index, rows))
   }
 

@@ -1,6 +1,6 @@
 /** Limits of apply that change at every use, so that entries pause and omit values anywhere. */
 import type { SeededRandom } from '../../src/base/random.ts'
-import { APPLY_LIMITS, type ApplyLimits } from '../../src/shard/entries/apply-limits.ts'
+import { APPLY_LIMITS, type ApplyLimits } from '../../src/shard/evaluation/apply-limits.ts'
 
 export function randomLimits(random: SeededRandom): ApplyLimits {
   const oneOf = (...choices: number[]): number =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
 import { tokenOf } from '../../src/base/token.ts'
-import { APPLY_LIMITS } from '../../src/shard/entries/apply-limits.ts'
+import { APPLY_LIMITS } from '../../src/shard/evaluation/apply-limits.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import type {
   Command,

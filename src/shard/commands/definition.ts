@@ -7,7 +7,7 @@
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
 import type { LockRange } from '../../txn/locks.ts'
-import type { Steps } from '../entries/apply-limits.ts'
+import type { Steps } from '../evaluation/apply-limits.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import type { Command, RecordedCommand, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'

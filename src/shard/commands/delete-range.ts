@@ -15,7 +15,7 @@ import { knownReply, lockedReply, record, reject } from '../evaluation/replies.t
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import { successorOf } from '../evaluation/successor.ts'
-import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import { ITEM_WORK, type Steps } from '../evaluation/apply-limits.ts'
 import { writeHead } from '../evaluation/write-heads.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'

@@ -11,7 +11,7 @@ import {
 import { conflictRejection } from '../evaluation/conflict-rejection.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import { ITEM_WORK, type Steps } from '../evaluation/apply-limits.ts'
 import type { Evaluated } from '../evaluation/evaluate-operation.ts'
 import { loadFor, workOf } from '../evaluation/operation-costs.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'

@@ -9,7 +9,7 @@ import type { EntryContext } from '../evaluation/entry-context.ts'
 import { STALE_EPOCH } from '../evaluation/replies.ts'
 import type { Command } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
-import type { Pause, Steps } from './apply-limits.ts'
+import type { Pause, Steps } from '../evaluation/apply-limits.ts'
 import { pinHeads } from './needed-rows.ts'
 
 export class EntryRun {

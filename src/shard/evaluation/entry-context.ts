@@ -23,7 +23,7 @@ import type { HeadEntry } from '../state/head-entry.ts'
 import { truncateConflict } from '../rows/conflict-codec.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { prunedPageAt, rulesIn, versionInCache } from '../reads/cached-rows.ts'
-import type { EntryRows } from '../entries/entry-rows.ts'
+import type { EntryRows } from './entry-rows.ts'
 import { isCollected, versionAt, type ShardState } from '../state/shard-state.ts'
 
 /** Locks that an entry released. Commands that wait for them can be retried. */

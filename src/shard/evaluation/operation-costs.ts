@@ -1,5 +1,5 @@
 /** What an operation needs of its key's stored value: whether it reads it, and at what work. */
-import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import { ITEM_WORK, type Steps } from './apply-limits.ts'
 import type { TransactOperation, WriteOperation } from '../messages/command.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'

@@ -2,7 +2,7 @@
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import { ITEM_WORK, type Steps } from '../entries/apply-limits.ts'
+import { ITEM_WORK, type Steps } from './apply-limits.ts'
 import { planDelta } from '../rows/delta-rows.ts'
 import { mayWriteAhead } from '../rows/around-batch.ts'
 import type { HeadEntry } from '../state/head-entry.ts'

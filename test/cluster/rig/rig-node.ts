@@ -34,7 +34,7 @@ import { openDataDirectory, type DataDirectory } from '../../../src/storage/data
 import { readSmallFile, replaceSmallFile } from '../../../src/storage/file-system.ts'
 import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { MemoryDisk, type DiskOperation } from '../../storage/memory/memory-files.ts'
-import type { ApplyLimits } from '../../../src/shard/entries/apply-limits.ts'
+import type { ApplyLimits } from '../../../src/shard/evaluation/apply-limits.ts'
 import { RaftLog } from '../../../src/storage/raft-log.ts'
 import type { RigNetwork } from './rig-network.ts'
 import { NodeTime, type RigTime } from './rig-time.ts'

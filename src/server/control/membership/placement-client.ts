@@ -6,7 +6,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { inTime, sleep } from '../../../base/sleep.ts'
-import { CallFailed, RejectedByPeer, type ClusterReports } from '../../../net/peer/transport.ts'
+import { CallFailed, RejectedByPeer } from '../../../net/peer/transport.ts'
 import {
   decodeReply,
   encodeCommand,
@@ -14,6 +14,7 @@ import {
   type PlacementReply,
 } from '../../../placement/commands/command.ts'
 import { decodeWork, type PlacementWork } from '../../../placement/scheduler/placement-work.ts'
+import type { FetchedReports } from '../../common/cluster/fetched-reports.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import type { PlacementService } from './placement-service.ts'
 import type { Peers } from '../../common/peers/peers.ts'
@@ -35,11 +36,6 @@ export interface PlacementClientOptions extends NodeContext {
   /** The placement leader according to the response to the last status report. */
   readonly lastLeader: () => NodeId | undefined
   readonly peers: Pick<Peers, 'canSend'>
-}
-
-export interface FetchedReports extends ClusterReports {
-  /** With `notLeader`: there is a leader, but it has responded with this error. */
-  readonly failure?: RingKvError | undefined
 }
 
 export class PlacementClient {

@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../../../base/ids.ts'
 import type { AlarmKind, ReplicaAlarm } from '../../../net/peer/check-codec.ts'
-import type { FetchedReports } from '../../control/membership/placement-client.ts'
+import type { FetchedReports } from '../../common/cluster/fetched-reports.ts'
 
 /**
  * The values appear in responses. `refused`: the cluster rejects this node; `stranger`: it rejects

@@ -8,7 +8,7 @@ import {
   versionOutlook,
   type BlockingNode,
 } from '../../../placement/commands/cluster-version.ts'
-import type { FetchedReports } from '../../control/membership/placement-client.ts'
+import type { FetchedReports } from '../../common/cluster/fetched-reports.ts'
 import type { Node } from '../../node/node.ts'
 import { PROPAGATION_TIMEOUT_MS, proposeWithRetry } from './propose.ts'
 

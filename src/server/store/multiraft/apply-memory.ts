@@ -3,7 +3,7 @@
  * values, and of those that have paused only the oldest continues. That one never waits for memory,
  * which only its own end may free.
  */
-import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
+import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
 import type { Pool } from '../../common/memory/pool.ts'
 
 /** What each entry may keep while the pool is full, in bytes. */

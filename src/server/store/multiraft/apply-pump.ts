@@ -10,7 +10,7 @@
  * is spread over several event loop turns, so that the leader's next appends are acknowledged in
  * between.
  *
- * An entry with much work pauses, and continues in a later turn (shard/entries/apply-limits.ts).
+ * An entry with much work pauses, and continues in a later turn (shard/evaluation/apply-limits.ts).
  *
  * The effects stay in each state machine's memory until engine-batches.ts writes them.
  */
@@ -18,7 +18,7 @@ import { assert } from '../../../base/assert.ts'
 import type { Timer } from '../../../base/clock.ts'
 import type { ApplyMeters } from '../../../metrics/apply-meters.ts'
 import type { Entry, Message } from '../../../raft/messages.ts'
-import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
+import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import type { Pool } from '../../common/memory/pool.ts'
 import { ApplyMemory } from './apply-memory.ts'

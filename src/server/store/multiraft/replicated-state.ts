@@ -40,7 +40,7 @@ export interface ReplicatedState {
   readonly awaitsStage?: boolean
   /** Whether an entry has begun and not ended. The state must then not be staged. */
   readonly isMidEntry?: boolean
-  /** The work of the last `apply` (shard/entries/apply-limits.ts). */
+  /** The work of the last `apply` (shard/evaluation/apply-limits.ts). */
   readonly lastWork?: number
   /** Approximate bytes of the values that it holds for entries that have not ended. */
   readonly heldBytes?: number

@@ -7,7 +7,7 @@
  * queue, so it does not hold up the others.
  */
 import { slicesOf } from '../../../base/iterators.ts'
-import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
+import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
 import { KEYS_PER_READ_BATCH, type Engine } from '../../../storage/engine.ts'
 import { RowSlices, type Slice } from '../../../storage/row-slices.ts'
 import type { PendingRows } from './replicated-state.ts'

@@ -3,7 +3,7 @@
  * them to it.
  */
 import { slicesOf } from '../../../base/iterators.ts'
-import type { ApplyLimits } from '../../../shard/entries/apply-limits.ts'
+import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
 import type { RowFetch } from '../../../shard/reads/row-fetch.ts'
 import { HISTORY_ROW_BYTES } from '../../../shard/rows/history-rows.ts'
 import type { EngineReader, Row } from '../../../storage/engine.ts'

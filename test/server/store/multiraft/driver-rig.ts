@@ -9,7 +9,7 @@ import {
   type NodeId,
   type ShardId,
 } from '../../../../src/base/ids.ts'
-import { APPLY_LIMITS } from '../../../../src/shard/entries/apply-limits.ts'
+import { APPLY_LIMITS } from '../../../../src/shard/evaluation/apply-limits.ts'
 import { testPools } from '../../services/intake/support.ts'
 import { Meters } from '../../../../src/metrics/meters.ts'
 import type { RaftEnvelope } from '../../../../src/net/peer/transport.ts'

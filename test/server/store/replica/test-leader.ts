@@ -38,7 +38,7 @@ import { ExportSearches } from '../../../../src/server/store/replica/export-sear
 import { ReceivedHeadsBudget } from '../../../../src/server/store/replica/received-heads.ts'
 import { WatchedShards } from '../../../../src/server/store/replica/watched-shards.ts'
 import type { ShardMachine } from '../../../../src/shard/machine.ts'
-import { APPLY_LIMITS } from '../../../../src/shard/entries/apply-limits.ts'
+import { APPLY_LIMITS } from '../../../../src/shard/evaluation/apply-limits.ts'
 import { decodeBatch, encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
 import {
   EVALUATION_VERSION,

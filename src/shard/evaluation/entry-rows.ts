@@ -11,7 +11,7 @@ import { keyText, type Key } from '../../base/ids.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
-import type { Batch, TransactOperation } from '../messages/command.ts'
+import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
 import { RowFetch } from '../reads/row-fetch.ts'
 import { isOutline, omittedAbove } from '../rows/outlines.ts'
@@ -19,7 +19,12 @@ import { decodeHead } from '../rows/rows.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { Steps } from './apply-limits.ts'
-import { missingHistory } from './needed-rows.ts'
+
+/** The merge base and the pruned clock entries that an operation lacks beyond `fetched`. */
+type MissingHistory = (
+  operation: TransactOperation,
+  fetched: RowFetch | undefined,
+) => RowFetch | undefined
 
 export class EntryRows {
   /** The rows that were fetched before the entry began. */
@@ -33,16 +38,21 @@ export class EntryRows {
   /** Bytes of the values that are loaded for outlines. */
   loadedBytes = 0
   private readonly state: ShardState
-  private readonly batch: Batch
+  private readonly missingHistory: MissingHistory
   private readonly keptBytes: number
   private supersededBytes = 0
   private loaded: Map<HeadEntry, Version> | undefined = undefined
   private shared: Set<HeadEntry> | undefined = undefined
 
   /** Puts the outlines of `fetched` into the cache. */
-  constructor(state: ShardState, batch: Batch, fetched: RowFetch | undefined, keptBytes: number) {
+  constructor(
+    state: ShardState,
+    missingHistory: MissingHistory,
+    fetched: RowFetch | undefined,
+    keptBytes: number,
+  ) {
     this.state = state
-    this.batch = batch
+    this.missingHistory = missingHistory
     this.fetched = this.history = fetched
     this.keptBytes = keptBytes
     this.smallBytes = Math.min(SHORT_LIST_BYTES, omittedAbove(state.large))
@@ -76,7 +86,7 @@ export class EntryRows {
     else yield* this.loadHead(entry)
     this.history = this.fetched
     for (;;) {
-      const fetch = missingHistory(this.state, this.batch, operation, this.history)
+      const fetch = this.missingHistory(operation, this.history)
       if (fetch === undefined) return
       yield* read(fetch)
       this.history = fetch

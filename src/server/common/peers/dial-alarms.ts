@@ -1,7 +1,7 @@
 /** The alarm of a node that cannot dial some of its peers. One alarm covers all of them. */
 import { PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
-import type { DialFault } from '../../common/peers/dial-monitor.ts'
+import type { DialFault } from './dial-monitor.ts'
 
 export function dialAlarms(self: NodeId, faults: readonly DialFault[]): ReplicaAlarm[] {
   const [first, ...others] = faults.toSorted((a, b) => a.peer - b.peer)
