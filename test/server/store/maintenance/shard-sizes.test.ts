@@ -48,6 +48,7 @@ describe('shard sizes', () => {
       machine: {
         internals: { meta: () => meta },
         usage: () => [{ keyspace: 1, keys, bytes, historyBytes: 0 }],
+        liveUsage: () => ({ usage: [{ keyspace: 1, keys, bytes, historyBytes: 0 }] }),
       },
     } as unknown as KvReplica
   }
