@@ -1,4 +1,4 @@
-/** What apply has loaded and done (shard/evaluation/apply-limits.ts), in total and at most at once. */
+/** What apply has loaded and done (evaluation/apply-limits.ts), in total and at most at once. */
 export class ApplyMeters {
   /** Bytes of the rows that it has read from the engine, and the most in one read. */
   loadedBytes = 0

@@ -261,7 +261,7 @@ describe('kvctl with documents', () => {
     await tracker(`put 'issue:{a7}' '{"owner":"ada"}' --json`)
     const warn = sinon.stub(process, 'emitWarning')
     await tracker('scan --collection issues --partition 7').finally(() => warn.restore())
-    assert.match(warn.args.join(), /are in the partition "a7"/)
+    assert.match(warn.args.map(([warning]) => String(warning)).join(), /are in the partition "a7"/)
     await tracker(`del 'issue:{a7}'`)
     assert.deepEqual(await data('count --prefix issue: --limit 4 --keyspace tracker'), { count: 4 })
     for (const [line, exit] of [
