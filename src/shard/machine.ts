@@ -133,7 +133,7 @@ const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const
 
 export class ShardMachine {
   private readonly state: ShardState
-  /** The work of the last call of `apply` (entries/apply-limits.ts). */
+  /** The work of the last call of `apply` (evaluation/apply-limits.ts). */
   lastWork = 0
   /** Bytes that entries have rewritten since the last `stage`, also in prepare records. */
   rewrittenBytes = 0

@@ -61,7 +61,7 @@ export class EntryContext {
   parsedBytes = 0
   /** Bytes of stored values that the entry has rewritten or returned. Replicas agree on them. */
   producedBytes = 0
-  /** The work of the current step (entries/apply-limits.ts), and the work at which it ends. */
+  /** The work of the current step (apply-limits.ts), and the work at which it ends. */
   work = 0
   stepWork = Infinity
   /** Whether the current command stores its conflicts with whole values, as old prepares do. */
