@@ -344,8 +344,12 @@ export class Dispatcher implements CallOwner {
     return true
   }
 
-  private pick({ node, keyspace, key, anyReplica }: Call, avoid: string | undefined) {
-    if (key === '') return this.pool.pick(node, avoid)
+  private pick({ node, keyspace, key, anyReplica, request }: Call, avoid: string | undefined) {
+    if (key === '') {
+      // Any other node would fetch the rows from the leader, and encode them a second time.
+      const needsLeaders = !anyReplica && (request.scan ?? request.query ?? request.count) != null
+      return this.pool.pick(node ?? (needsLeaders ? this.routes.addressOfAll() : undefined), avoid)
+    }
     const nearby = anyReplica
       ? this.pool.pickAmong(this.routes.replicasOf(keyspace, key), avoid)
       : undefined

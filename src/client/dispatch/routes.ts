@@ -41,6 +41,8 @@ export class Routes {
   private readonly keyspaces = new Map<string, Keyspace>()
   /** The shards, sorted by start token. */
   private ring: Shard[] = []
+  /** The node that leads every shard; 0 = none does. */
+  private soleLeader = 0
 
   apply(update: WireRoutes): void {
     const before = this.shards
@@ -77,6 +79,13 @@ export class Routes {
     }
     this.collections.applyRoutes(update)
     this.ring = [...this.shards.values()].sort((left, right) => left.start - right.start)
+    const first = this.ring[0]?.leader ?? 0
+    this.soleLeader = this.ring.every(({ leader }) => leader === first) ? first : 0
+  }
+
+  /** Address of the node that leads every shard; `undefined` = none is known to. */
+  addressOfAll(): string | undefined {
+    return this.nodes.get(this.soleLeader)
   }
 
   /** Address of the node that leads the shard of a key; `undefined` = unknown. */

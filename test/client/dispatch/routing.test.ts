@@ -113,6 +113,30 @@ describe('client: routes', () => {
     await kv.close()
   })
 
+  it('sends pages and counts to a node that leads all shards, unless any replica may serve', async () => {
+    const addressesOf = async (leaders: number[], consistency?: 'stale'): Promise<string[]> => {
+      const cluster = new FakeCluster(['a:1', 'b:1'])
+      const shards = ROUTES.shards!.map((shard, at) => ({ ...shard, leader: leaders[at]! }))
+      cluster.routes = { ...ROUTES, shards }
+      cluster.behaviour = ({ reply }) =>
+        reply({ get: {}, scan: { keyOrder: true }, query: {}, count: { count: 1 } })
+      const kv = await cluster.client()
+      await cluster.time.pass(100)
+      const reads: (() => Promise<unknown>)[] = consistency
+        ? [() => kv.scanPage({ consistency })]
+        : [() => kv.scanPage({}), () => kv.query('c', 'i', {}), () => kv.count({ prefix: 'k' })]
+      for (const read of reads) for (let i = 0; i < 4; i++) await outcomeOf(cluster.time, read())
+      await kv.close()
+      assert.equal(cluster.arrivals.length, 4 * reads.length)
+      return [...new Set(cluster.arrivals.map(({ address }) => address))].sort()
+    }
+    assert.deepEqual(await addressesOf([1, 1]), ['a:1'])
+    assert.deepEqual(await addressesOf([2, 2]), ['b:1'])
+    assert.deepEqual(await addressesOf([1, 2]), ['a:1', 'b:1'])
+    assert.deepEqual(await addressesOf([2, 0]), ['a:1', 'b:1'])
+    assert.deepEqual(await addressesOf([2, 2], 'stale'), ['a:1', 'b:1'])
+  })
+
   it('uses another node while the leader’s node is down, and returns to it afterwards', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.routes = ROUTES
