@@ -21,8 +21,8 @@ import type { KeyBounds } from '../rows/keys.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import { firstOverlapping, intersectRanges } from '../token-ranges.ts'
 import { isListedSince } from './change-lists.ts'
+import { freezeHeads } from './dirty-heads.ts'
 import {
-  freezeHeads,
   GROWTH,
   overlay,
   PageRows,
@@ -95,7 +95,8 @@ export function freezeShard(state: ShardState, read: OrderedRead): FrozenShard {
   const ranges = intersectRanges(read.ranges, state.descriptor.range)
   const source = sourceOf(state, read.keyspace)
   const inScan = (position: Position): boolean => isInside(read, ranges, position)
-  return { ranges, source, heads: freezeHeads(state, source, read, inScan) }
+  const limit = read.query === undefined ? read.limit : undefined
+  return { ranges, source, heads: freezeHeads(state, source, read, inScan, limit) }
 }
 
 /** Finds the frozen shard that a token belongs to. */

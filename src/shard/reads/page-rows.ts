@@ -92,27 +92,6 @@ export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
   return { segment, incarnation, gcPoint, keys: Math.max(keys, 0), bytes: Math.max(bytes, 0) }
 }
 
-/**
- * The dirty heads that `inScan` accepts, in no particular order. Together with an engine snapshot
- * of the same event-loop turn they are the state at one applied index.
- */
-export function freezeHeads(
-  state: ShardState,
-  source: HeadSource,
-  { keyspace, at }: { readonly keyspace: KeyspaceId; readonly at: Timestamp },
-  inScan: (position: Position) => boolean,
-): ScanHead[] {
-  const frozen: ScanHead[] = []
-  for (const entry of state.heads.dirty()) {
-    if (entry.keyspace !== keyspace || !inScan(entry)) continue
-    const { token, key, packed: head } = entry
-    if (head === undefined) continue
-    const past = timestampOf(head) > at ? entry.pastAt(at) : undefined
-    frozen.push({ token, key, source, head, past })
-  }
-  return frozen
-}
-
 /** Sorts candidates and frozen heads into one list. A frozen head replaces equal candidates. */
 export function overlay(
   candidates: readonly Candidate[],

@@ -26,9 +26,9 @@ import {
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 import type { DenseRanges } from './dense-ranges.ts'
+import { freezeHeads } from './dirty-heads.ts'
 import {
   CONCURRENT_GETS,
-  freezeHeads,
   GROWTH,
   headsPerTrip,
   overlay,
@@ -80,7 +80,7 @@ export function planScan(
   const block = state.prepared.locks.exclusiveInside(read.keyspace, inScan, at)
   if (block !== undefined) return { kind: 'locked', holder: block.holder, key: block.key }
   const source = sourceOf(state, read.keyspace)
-  const frozen = freezeHeads(state, source, { keyspace: read.keyspace, at }, inScan)
+  const frozen = freezeHeads(state, source, { ...read, at }, inScan)
   const plan = new ScanPlan(
     { ...read, at },
     wanted,

@@ -16,6 +16,7 @@
  */
 import { LazyMap } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
+import { partitionPoint } from '../../base/binary-search.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { CHUNK_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
@@ -30,6 +31,7 @@ import {
   HISTORY_BYTES,
   isWritten,
   PENDING,
+  precedes,
   type DirtyHistory,
   type StoredHead,
 } from './head-entry.ts'
@@ -50,6 +52,9 @@ const CHUNK_INDEX_RATIO = CHUNK_BYTES / 16
 
 /** The clean entries that a split examines. It stops the event loop of every replica meanwhile. */
 export const SPLIT_VISITS_MAX = 100_000
+
+/** The dirty entries that one read sorts. Each takes a few microseconds. */
+const SORTED_PER_READ = 64
 
 const NONE: readonly DirtyHistory[] = []
 
@@ -74,6 +79,8 @@ export class HeadCache {
   private pendingHistoryRows = 0
   /** Entries whose state the engine may lack, without duplicates. */
   private dirtyEntries: HeadEntry[] = []
+  /** How many of the first of them are in the order of keyspace and key. */
+  private sortedDirty = 0
   private pinnedEntries: HeadEntry[] = []
   /** The entries that have been given an outline since the last `unpin`. */
   private outlined: HeadEntry[] = []
@@ -346,11 +353,13 @@ export class HeadCache {
     const { outlinesIn = PENDING } = this
     if (outlinesIn !== PENDING && outlinesIn <= this.cleaned) this.outlinesIn = undefined
     const entries = this.dirtyEntries
+    const lastSorted = entries[this.sortedDirty - 1]
     let kept = 0
     for (const entry of entries) {
       this.grow(entry, -entry.dropPastUpTo(this.cleaned))
       if (isWritten(entry, this.cleaned)) entry.dirty = false
       else entries[kept++] = entry
+      if (entry === lastSorted) this.sortedDirty = kept
     }
     if (kept < entries.length) this.budget.onEvictable()
     entries.length = kept
@@ -359,6 +368,22 @@ export class HeadCache {
   /** Entries whose state the engine may lack, in no particular order. */
   dirty(): IterableIterator<HeadEntry> {
     return this.dirtyEntries.values()
+  }
+
+  /**
+   * The same entries, of which the first `sorted` are in the order of keyspace and key. Each call
+   * sorts some more, so writes pay nothing for the order.
+   */
+  dirtyByKey(): { readonly entries: readonly HeadEntry[]; readonly sorted: number } {
+    const entries = this.dirtyEntries
+    const sorted = Math.min(entries.length, this.sortedDirty + SORTED_PER_READ)
+    for (; this.sortedDirty < sorted; this.sortedDirty++) {
+      const entry = entries.pop()!
+      const { keyspace, key } = entry
+      const at = partitionPoint(this.sortedDirty, (i) => precedes(entries[i]!, keyspace, key))
+      entries.splice(at, 0, entry)
+    }
+    return { entries, sorted }
   }
 
   /** Evicts about `bytes` of entries that were not used recently. Dirty and pinned entries stay. */
@@ -401,6 +426,7 @@ export class HeadCache {
     this.pendingHistoryRows = countPendingHistoryRows(this.pendingHeads)
     this.pinnedEntries = this.pinnedEntries.filter(isOther)
     this.dirtyEntries = this.dirtyEntries.filter(isOther)
+    this.sortedDirty = 0
     this.outlined = this.outlined.filter(isOther)
     this.keyspaces.delete(keyspace)
     this.recent = undefined
@@ -446,6 +472,7 @@ export class HeadCache {
     this.pendingHistoryRows = countPendingHistoryRows(this.pendingHeads)
     other.dirtyEntries = this.dirtyEntries.filter(leaves)
     this.dirtyEntries = this.dirtyEntries.filter((entry) => !leaves(entry))
+    this.sortedDirty = 0
     this.hands = []
     return other
   }

@@ -55,6 +55,11 @@ export function isWritten({ sequence }: HeadEntry | DirtyHistory, upTo: number):
   return sequence !== PENDING && sequence <= upTo
 }
 
+/** Whether the entry sorts before this key, by keyspace and then by key. */
+export function precedes(entry: HeadEntry, keyspace: number, key: string): boolean {
+  return entry.keyspace === keyspace ? entry.key < key : entry.keyspace < keyspace
+}
+
 export class HeadEntry implements HeadPosition {
   readonly keyspace: KeyspaceId
   readonly key: Key
