@@ -1,7 +1,7 @@
 /**
  * A node's part of a scan in key order: one page from all the replicas that it serves the scan
  * from. One iterator reads the key index, which all of them share, and the heads of its candidates
- * are fetched by key.
+ * come from the head cache, or are fetched by key.
  *
  * The page states the key up to which it is complete. It ends when it is full or has used up its
  * work budget, so it may have no rows. Queries use the same loop (query-page.ts).
@@ -28,6 +28,7 @@ import {
   PageRows,
   SLACK_BYTES,
   sourceOf,
+  withCachedHead,
   type Candidate,
   type EngineReads,
   type HeadSource,
@@ -37,12 +38,19 @@ import type { ReadLocked, ReadTooOld } from './reads.ts'
 
 /** Work budget of a page, in index rows beyond those that a full page is expected to take. */
 const INDEX_ROWS = 10_000
-/** Index rows that the first read takes beyond the expected number. */
+/** Index rows that a read takes beyond the expected number. */
 const SLACK_ROWS = 16
+/** The same for the first read, if every row is a candidate. */
+const DENSE_SLACK_ROWS = 4
 /** The most rows of the first read, if any share of them may be candidates. */
 const PROBE_ROWS = 32
 /** Maximum bytes of one read of the index, which matters for long keys. */
 const INDEX_BYTES = 4 * SLACK_BYTES
+/**
+ * Up to this many candidates of a scan take their heads from the head cache, all in one event-loop
+ * turn. More are fetched from the engine, which divides the work.
+ */
+const CACHED_HEADS_MAX = 256
 
 /** One replica's state as of the turn in which the engine snapshot is taken. */
 export interface FrozenShard {
@@ -179,9 +187,10 @@ export function* indexPage(
   }
   let { start, end } = index
   const isProbe = rowsPerCandidate === 'unknown'
+  const slack = rowsPerCandidate === 1 ? DENSE_SLACK_ROWS : SLACK_ROWS
   let limit = isProbe
     ? Math.min(read.limit + SLACK_ROWS, PROBE_ROWS)
-    : Math.min(Math.ceil(read.limit * rowsPerCandidate) + SLACK_ROWS, INDEX_ROWS)
+    : Math.min(Math.ceil(read.limit * rowsPerCandidate) + slack, INDEX_ROWS)
   for (let rowsLeft = isProbe ? Infinity : limit + INDEX_ROWS, last: Key | undefined; ;) {
     const range = {
       ...index.boundsOf(start, end),
@@ -201,13 +210,20 @@ export function* indexPage(
     const reached = unlisted.filter(isReached)
     unlisted = unlisted.filter((candidate) => !isReached(candidate))
     page.last = page.lastPosition = undefined
-    const tookAll = yield* page.fetchAndTake(overlay(candidates, reached, order))
+    let next = overlay(candidates, reached, order)
+    if (read.query === undefined && next.length <= CACHED_HEADS_MAX)
+      next = next.map((candidate) => withCachedHead(candidate, read.at))
+    const rowsBefore = page.rows.length
+    const tookAll = yield* page.fetchAndTake(next)
     if (!tookAll) return endAt(lastOf(page) ?? passed)
     rowsLeft -= limit
     if (last === undefined || page.isFull || rowsLeft <= 0) return endAt(last)
     if (reverse) end = last
     else start = index.after(last)
-    limit = Math.min(limit * (isProbe ? 2 : GROWTH), rowsLeft, INDEX_ROWS)
+    // What the missing rows take at the yield of the last read; infinite if that had none.
+    const expected = (limit * (read.limit - page.rows.length)) / (page.rows.length - rowsBefore)
+    const wanted = isProbe ? 2 * limit : Math.min(GROWTH * limit, Math.ceil(expected) + SLACK_ROWS)
+    limit = Math.min(wanted, rowsLeft, INDEX_ROWS)
   }
 }
 

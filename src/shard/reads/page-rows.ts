@@ -38,6 +38,8 @@ export interface HeadSource {
   readonly keys: number
   /** Total bytes of those keys and their values. */
   readonly bytes: number
+  /** The key's current head, if it is small and in the head cache. */
+  readonly cachedHead: (key: Key) => string | undefined
 }
 
 /** A key that may have a head. */
@@ -87,9 +89,26 @@ export function headsPerTrip({ limit, maxBytes }: PageLimits, source: HeadSource
 
 export function sourceOf(state: ShardState, keyspace: KeyspaceId): HeadSource {
   const { keys = 0, bytes = 0 } = state.usage.get(keyspace) ?? {}
-  const { segment, incarnation } = state
+  const { segment, incarnation, heads } = state
   const gcPoint = state.gcPoint(keyspace)
-  return { segment, incarnation, gcPoint, keys: Math.max(keys, 0), bytes: Math.max(bytes, 0) }
+  const cachedHead = (key: Key): string | undefined => {
+    const packed = heads.peek(keyspace, key)?.packed
+    return typeof packed === 'string' ? packed : undefined
+  }
+  const usage = { keys: Math.max(keys, 0), bytes: Math.max(bytes, 0) }
+  return { segment, incarnation, gcPoint, cachedHead, ...usage }
+}
+
+/**
+ * Spares a candidate its engine read. The cache may have changed since the engine snapshot, but
+ * only by versions above T, so a head at or below T is the snapshot's too.
+ */
+export function withCachedHead(candidate: Candidate, at: Timestamp): Candidate | ScanHead {
+  if (isFrozen(candidate)) return candidate
+  const { token, key, source, position } = candidate
+  const head = source.cachedHead(key)
+  if (head === undefined || timestampOf(head) > at) return candidate
+  return { token, key, source, head, past: undefined, position }
 }
 
 /** Sorts candidates and frozen heads into one list. A frozen head replaces equal candidates. */

@@ -96,6 +96,22 @@ export const KEY_INDEX: MutantGroup = {
       caughtBy: SCANS,
     },
     {
+      name: 'page-takes-newer-cached-head',
+      rule: 'a page takes a head from the cache only if it is at or below T',
+      where: 'src/shard/reads/page-rows.ts',
+      find: 'head === undefined || timestampOf(head) > at) return candidate',
+      put: 'head === undefined) return candidate',
+      caughtBy: { tests: ['test/server/store/replica/page-cost.test.ts'] },
+    },
+    {
+      name: 'dirty-tombstones-fill-page',
+      rule: 'only dirty heads that are live at T limit how many a page freezes',
+      where: 'src/shard/reads/dirty-heads.ts',
+      find: ' && isRowAt(frozen.at(-1)!, at)',
+      put: ' && isRowAt.length > 0',
+      caughtBy: { tests: ['test/shard/reads/dirty-heads.test.ts'] },
+    },
+    {
       name: 'ordered-scan-ignores-locks',
       rule: 'a scan in key order waits for prepared writes, also to keys that do not exist yet',
       where: 'src/shard/reads/ordered-scan.ts',
