@@ -25,7 +25,7 @@ import { LogReplay } from './log-replay.ts'
 import { ShardLog, type LogOwner, type ShardLogContext } from './shard-log.ts'
 import { NO_REPLICA, ShardRecords } from './shard-records.ts'
 import { TailCache } from './tail-cache.ts'
-import { Wal } from './wal.ts'
+import { Wal, type WriteObserver } from './wal.ts'
 import { type WalFile, WalFiles, type WalFilesOptions } from './wal-files.ts'
 import { beginningOf, recoverWal, type FrameReplay, type RecoveredEnd } from './wal-recovery.ts'
 import type { LogPosition, SnapshotMark } from './wal-records.ts'
@@ -169,6 +169,15 @@ export class RaftLog {
   /** Sets the owner's callbacks. Call it once, before replicas use the log. */
   setOwner(owner: LogOwner): void {
     this.context.owner = owner
+  }
+
+  observeWrites(observer: WriteObserver): void {
+    this.wal.observeWrites(observer)
+  }
+
+  /** Makes a small write for the observer to time. It changes no log. */
+  probe(): void {
+    this.wal.probe(this.options.onFatal)
   }
 
   /** Limits the cache of recent entries to `share` of its configured bytes, until the next call. */

@@ -15,6 +15,7 @@ import {
   beginFrame,
   FIRST_FRAME_OFFSET,
   FRAME_HEADER_BYTES,
+  PAGE_BYTES,
   roundUpToPage,
   finishFrame,
 } from './wal-format.ts'
@@ -30,6 +31,12 @@ export interface FrameListener {
   failed(error: FatalError): void
 }
 
+/** Notified of each write to the disk. One is in flight at a time. */
+export interface WriteObserver {
+  writeStarted(bytes: number, isProbe: boolean): void
+  writeDone(): void
+}
+
 /**
  * A frame of at least this many bytes accepts no more records: the next submission starts a new
  * frame.
@@ -38,6 +45,7 @@ const FRAME_FULL_BYTES = 4 * 1024 * 1024
 /** The buffer of a frame larger than this is not reused. */
 const BUFFER_KEPT_BYTES = 8 * 1024 * 1024
 const BUFFERS_KEPT = 3
+const PROBE = Buffer.alloc(PAGE_BYTES)
 
 interface FrameLocation {
   readonly generation: number
@@ -59,6 +67,9 @@ export class Wal {
   private readonly queue: Frame[] = []
   private readonly spareFrames: Frame[] = []
   private writing = false
+  /** The failure callback of the probe that is waiting or in flight. */
+  private pendingProbe: ((error: FatalError) => void) | undefined
+  private observer: WriteObserver | undefined
   private failure: FatalError | undefined
   private closing = false
   private onIdle: (() => void) | undefined
@@ -94,6 +105,17 @@ export class Wal {
   /** Submits the records that were encoded since `openFrame`. */
   submit(listener: FrameListener): void {
     this.queue[this.queue.length - 1]!.listeners.push(listener)
+    if (!this.writing) void this.writeAll()
+  }
+
+  observeWrites(observer: WriteObserver): void {
+    this.observer = observer
+  }
+
+  /** Makes a small write that only the observer notices, ahead of the frames that are waiting. */
+  probe(onFailure: (error: FatalError) => void): void {
+    if (this.failure !== undefined || this.closing) return
+    this.pendingProbe = onFailure
     if (!this.writing) void this.writeAll()
   }
 
@@ -155,7 +177,14 @@ export class Wal {
 
   private async writeAll(): Promise<void> {
     this.writing = true
-    while (this.queue.length > 0 && this.failure === undefined) {
+    while (
+      (this.queue.length > 0 || this.pendingProbe !== undefined) &&
+      this.failure === undefined
+    ) {
+      if (this.pendingProbe !== undefined) {
+        await this.writeProbe(this.pendingProbe)
+        continue
+      }
       const frame = this.queue.shift()!
       let location: FrameLocation
       try {
@@ -182,10 +211,34 @@ export class Wal {
     const { file, generation, seed } = this.current
     const { offset } = this
     const bytes = finishFrame(writer, this.sequence + 1, seed)
+    this.observer?.writeStarted(bytes.length, false)
     await file.write(bytes, offset)
+    this.observer?.writeDone()
     this.sequence++
     this.offset += bytes.length
     return { generation, offset }
+  }
+
+  /**
+   * Zeroes the page that the next frame will overwrite, so that probes use no space. Recovery takes
+   * that page for the end of the log, as it does after a torn write.
+   */
+  private async writeProbe(onFailure: (error: FatalError) => void): Promise<void> {
+    try {
+      if (this.offset + PAGE_BYTES > this.current.bytes) {
+        // The next file must get a frame before an older one can be freed.
+        const writer = new ByteWriter(FRAME_HEADER_BYTES)
+        beginFrame(writer)
+        await this.write(writer)
+      } else {
+        this.observer?.writeStarted(PAGE_BYTES, true)
+        await this.current.file.write(PROBE, this.offset)
+        this.observer?.writeDone()
+      }
+    } catch (error) {
+      onFailure(this.fail(logWriteFailed(this.current.path, error)))
+    }
+    this.pendingProbe = undefined
   }
 
   /** Rotates to a new file with space for a frame of `frameBytes`. */

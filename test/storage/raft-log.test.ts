@@ -27,6 +27,27 @@ async function reopened(disk: MemoryDisk, log: RaftLog): Promise<RaftLog> {
 }
 
 describe('Raft log', () => {
+  it('keeps its entries through probes at every offset, which need no frame within a file', async () => {
+    const disk = new MemoryDisk()
+    let log = await openLog(disk)
+    await log.append([start(S1)])
+    let probes = 0
+    for (let index = 1; index <= 20; index++) {
+      log.observeWrites({
+        writeStarted: (_, isProbe) => (probes += Number(isProbe)),
+        writeDone: () => undefined,
+      })
+      log.probe()
+      await log.append([{ shard: S1, entries: [entry(index)], hardState: hard(1, 1, 0) }])
+      log.probe()
+      log = await reopened(disk, log)
+      assert.equal(log.shard(S1).lastIndex(), index)
+    }
+    // One probe found its file full.
+    assert.deepEqual([probes, log.durableFrames], [39, 22])
+    await log.close()
+  })
+
   it('exposes a new log, its entries and hard state once they are durable, and after a restart', async () => {
     const disk = new MemoryDisk()
     let log = await openLog(disk)

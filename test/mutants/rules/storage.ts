@@ -59,7 +59,7 @@ export const STORAGE: MutantGroup = {
       name: 'append-reported-before-written',
       rule: 'a log append resolves only when its frame is durable',
       where: 'src/storage/wal.ts',
-      find: '    await file.write(bytes, offset)\n    this.sequence++\n    this.offset += bytes.length\n    return { generation, offset }',
+      find: '    await file.write(bytes, offset)\n    this.observer?.writeDone()\n    this.sequence++\n    this.offset += bytes.length\n    return { generation, offset }',
       put: '    void file.write(bytes, offset)\n    this.sequence++\n    this.offset += bytes.length\n    return { generation, offset }',
       caughtBy: { tests: ['test/storage/raft-log-crash.test.ts'] },
     },
