@@ -87,6 +87,7 @@ export const FEATURES = {
   gatheredLeaders: gated(12, 'one leader for the shards of a replica set'),
   actualDeletions: applied(13, 'conflicts with exactly the deletions and expiries that took place'),
   dialAlarms: gated(13, 'alarms for nodes that cannot dial a peer'),
+  slowNodes: gated(13, 'a health flag and alarms for nodes that are much slower than their peers'),
   rangeReservations: gated(13, 'reservations of ranges'),
   filteredRanges: applied(13, 'validating a query despite expiries outside its filter'),
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),

@@ -10,6 +10,7 @@ import { livenessFindings } from './liveness-findings.ts'
 import { nodeFindings } from './node-findings.ts'
 import { placementFindings } from './placement-findings.ts'
 import { recoveryFindings } from './recovery-findings.ts'
+import { slowFindings } from './slow-findings.ts'
 import { symptomFindings } from './symptom-findings.ts'
 import { taskFindings } from './task-findings.ts'
 import { versionFindings } from './version-findings.ts'
@@ -71,6 +72,7 @@ export function findingsOf(seen: Cluster): Finding[] {
     ...livenessFindings(cluster),
     ...placementFindings(cluster),
     ...nodeFindings(cluster),
+    ...slowFindings(cluster),
     ...symptomFindings(cluster),
     ...taskFindings(cluster),
     ...versionFindings(cluster),

@@ -129,6 +129,8 @@ function reportedProblems(cluster: Cluster): Finding[] {
   return (cluster.status.problems ?? []).flatMap(({ kind, node, text }) => {
     // The failure-domain rules report this kind in more detail.
     if (kind === 'repair-blocked') return []
+    // See slow-findings.ts.
+    if (kind === 'disk-slow' || kind === 'link-slow') return []
     const [severity, impact, advice] = REPORTED[kind ?? ''] ?? UNKNOWN
     const isMember = (node ?? 0) !== 0 && kind !== 'stranger'
     return finding(severity, kind ?? '', {

@@ -1,5 +1,5 @@
 /**
- * `kvctl doctor` rules for what the nodes observe over time: disks, hot keys, watches and flapping.
+ * `kvctl doctor` rules for what the nodes observe over time: space, hot keys, watches and flapping.
  */
 import type { wire } from '../net/wire/protobuf.ts'
 import { keyLabel } from './observed.ts'
@@ -17,20 +17,12 @@ import {
 type Symptom = wire.Symptom.$Properties
 
 /**
- * A disk is slow from this log write latency on, if it is `SLOW_FACTOR` times that of the others.
- */
-const SLOW_MS = 20
-const SLOW_FACTOR = 4
-/** From this latency on, a disk is slow whatever the others take. */
-const VERY_SLOW_MS = 250
-/**
  * Requests per second below which a hot key is only a note, since one leader serves them easily.
  */
 const HOT_WARNING_RATE = 1_000
 
 export function symptomFindings(cluster: Cluster): Finding[] {
   return [
-    ...slowDisks(cluster),
     ...fillingDisks(cluster),
     ...symptomsOf(cluster, 'flapping').map(flappingNode),
     ...symptomsOf(cluster, 'hot-key').map(hotKey),
@@ -41,26 +33,6 @@ export function symptomFindings(cluster: Cluster): Finding[] {
 
 function warning(kind: string, { node, since }: Symptom, details: Details): Finding {
   return finding('warning', kind, { nodes: [node ?? 0], since, ...details })
-}
-
-function slowDisks(cluster: Cluster): Finding[] {
-  const reports = symptomsOf(cluster, 'log-write').sort((a, b) => (a.value ?? 0) - (b.value ?? 0))
-  // The lower median, so that of two nodes the faster one is the reference.
-  const usualMs = reports[Math.floor((reports.length - 1) / 2)]?.value ?? 0
-  return reports.flatMap((symptom) => {
-    const [node, ms] = [symptom.node ?? 0, symptom.value ?? 0]
-    const isOutlier = ms >= SLOW_MS && ms >= SLOW_FACTOR * usualMs
-    if (!isOutlier && ms < VERY_SLOW_MS) return []
-    const usual = usualMs < 1 ? 'under 1' : Math.round(usualMs)
-    const others = isOutlier ? `, against ${usual} ms on other nodes` : ''
-    return warning('disk-slow', symptom, {
-      problem: `the disk of node ${node} is slow: a log write takes ${Math.round(ms)} ms${others}`,
-      impact:
-        'Writes to the shards that it leads are slow, and so is any write that needs its vote.',
-      advice: `Check the disk, and what else uses it. If it is failing, move the replicas away: "kvctl node drain ${node}"`,
-      next: 'kvctl slow',
-    })
-  })
 }
 
 function fillingDisks(cluster: Cluster): Finding[] {
@@ -85,7 +57,7 @@ function flappingNode(symptom: Symptom): Finding {
   return warning('node-flapping', symptom, {
     problem: `node ${node} is flapping: it has restarted or stopped responding ${symptom.value ?? 0} times in the last ${minutes} minutes`,
     impact: 'Each time, its shards elect new leaders and requests stall.',
-    advice: `Check its log for crashes, and its host for memory pressure and network faults. If it cannot be fixed: "kvctl node drain ${node}"`,
+    advice: `Check its log for crashes, and its host for memory pressure and network faults. Meanwhile: "kvctl node drain ${node} --for 1h"`,
     next: `kvctl node show ${node} --watch`,
   })
 }

@@ -49,7 +49,7 @@ import {
 import { sendPending } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 import { RaftState, type Role } from './state.ts'
-import { abortTransfer, forceTransfer } from './transfer.ts'
+import { abortTransfer, forceTransfer, hastenTransfer } from './transfer.ts'
 
 /** Why `step` rejected a message. */
 export type StepError =
@@ -270,6 +270,11 @@ export class RawNode {
    */
   transferLeader(to: ReplicaId): void {
     this.stepLocal(message('MsgTransferLeader', { from: to, to: this.state.id }))
+  }
+
+  /** Lets the transfer in progress go ahead without the transferee's last acknowledgments. */
+  hastenTransfer(): void {
+    if (this.state.isLeader) hastenTransfer(this.state)
   }
 
   /** Aborts a leader transfer, so that proposals are accepted again. */

@@ -64,6 +64,18 @@ export function abortTransfer(state: RaftState): void {
 }
 
 /**
+ * Tells the transferee to campaign as soon as it has the entries that are on their way to it. A
+ * leader whose round trip is longer than a transfer may take cannot wait for the acknowledgment.
+ */
+export function hastenTransfer(state: RaftState): void {
+  const { lastIndex } = state.log
+  for (const peer of state.peers) {
+    const isInFlight = peer.state === 'replicate' && peer.match < lastIndex && peer.next > lastIndex
+    if (peer.id === state.leadTransferee && isInFlight) sendTimeoutNow(state, peer.id)
+  }
+}
+
+/**
  * Tells the voter with the highest match index to campaign immediately. The leader cannot wait for
  * it to catch up, because it is receiving no responses. If that voter's log is too short, it loses
  * the election.

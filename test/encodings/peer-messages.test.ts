@@ -106,7 +106,13 @@ describe('sending a message to a peer', () => {
       ...all(anyUint53, 'memoryBytes', 'memoryLimitBytes', 'mapVersion'),
       shards: fc.constant([]),
       full: fc.boolean(),
-      healthFlags: plain(all(fc.boolean(), 'stopping', 'diskFull', 'diskStalled', 'resting')),
+      healthFlags: fc.oneof(
+        plain(all(fc.boolean(), 'stopping', 'diskFull', 'diskStalled', 'resting')),
+        plain({
+          ...all(fc.boolean(), 'stopping', 'diskFull', 'diskStalled', 'resting'),
+          slow: fc.constantFrom('disk' as const, 'link' as const, 'distance' as const),
+        }),
+      ),
       alarms: few(plain({ shard: anyId, node: anyId, text: anyText })),
     }),
     (status) =>

@@ -89,6 +89,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/requests/scan-memory.test.ts',
   'test/cluster/recovery/self-healing.test.ts',
   'test/cluster/recovery/shard-recovery.test.ts',
+  'test/cluster/replication/slow-nodes.test.ts',
   'test/cluster/replication/snapshots.test.ts',
   'test/cluster/placement/split-crashes.test.ts',
   'test/cluster/placement/split.test.ts',

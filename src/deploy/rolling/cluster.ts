@@ -1,4 +1,5 @@
 /** The view of the cluster, and the admin operations, that a rolling restart needs. */
+import { ignoring } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 
 export interface Member {
@@ -36,7 +37,10 @@ export interface Cluster {
    * Evicts leaders from the node for `forMs`, wherever another node can lead. 0 ends the eviction.
    */
   evictLeaders(node: number, forMs: number): Promise<void>
-  /** Makes the member the leader of the shards, without pinning it. Throws if that fails. */
+  /**
+   * Makes the member the leader of the shards, without pinning it, unless it is too slow to lead.
+   * Throws if that fails.
+   */
   transferLeaders(member: Member, shards: readonly number[]): Promise<void>
   /** The member's applied index for each shard. Throws if it does not respond. */
   applied(member: Member): Promise<ReadonlyMap<number, number>>
@@ -56,8 +60,11 @@ export function clusterBy(admin: AdminClient, connect: (address: string) => Admi
       // During an upgrade, another node may still run a release that ignores `movable`.
       const client = connect(address)
       try {
-        for (const shard of shards)
-          await client.call('TransferLeader', { shard, to, movable: true })
+        for (const shard of shards) {
+          await client
+            .call('TransferLeader', { shard, to, movable: true })
+            .catch(ignoring('CONFLICT'))
+        }
       } finally {
         client.close()
       }

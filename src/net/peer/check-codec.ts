@@ -108,7 +108,8 @@ export interface ReplicaAlarm {
  * `catching-up`: some of its voters need a snapshot. `key-index`: it rebuilds its damaged key
  * index. `building-index`: it builds that index for the first time, which is not a problem.
  * `index-paused`: it lacks the disk space to build an index of a collection.
- * `cannot-dial`: it cannot open a new connection to a running peer.
+ * `cannot-dial`: it cannot open a new connection to a running peer. `disk-slow`, `link-slow`: it is
+ * much slower than its peers. `distant`: it is far from them, which is not a problem.
  */
 const ALARM_KINDS = [
   'certificate',
@@ -121,6 +122,9 @@ const ALARM_KINDS = [
   'building-index',
   'index-paused',
   'cannot-dial',
+  'disk-slow',
+  'link-slow',
+  'distant',
 ] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 

@@ -24,6 +24,7 @@ export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Pr
   const {
     bootId,
     healthFlags,
+    latencies,
     heartbeats,
     heartbeatResponses,
     announcements,
@@ -40,6 +41,7 @@ export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Pr
     pause,
     close,
     ...healthFlags,
+    latencies: latencies ?? null,
     heartbeats: encodeColumns(heartbeats),
     answers: encodeColumns(heartbeatResponses),
     news: toWire(announcements) ?? null,
@@ -49,13 +51,15 @@ export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Pr
 
 /** @throws MalformedMessage */
 export function decodePeerHeartbeat(heartbeat: wire.RaftBeat.$Properties): PeerHeartbeat {
+  const { clock, latencies } = fromWire(heartbeat)
   return {
     bootId: heartbeat.bootId ?? '',
     healthFlags: decodeHealthFlags(heartbeat),
+    ...(latencies && { latencies }),
     heartbeats: decodeColumns(heartbeat.heartbeats),
     heartbeatResponses: decodeColumns(heartbeat.answers),
     announcements: decodeAnnouncements(heartbeat.news),
-    clock: fromWire(heartbeat).clock ?? undefined,
+    clock: clock ?? undefined,
     recoveryEpoch: heartbeat.era ?? 0,
     mapVersion: heartbeat.mapVersion ?? 0,
     pause: heartbeat.pause ?? 0,

@@ -13,6 +13,7 @@ import type {
   StatusReport,
   NodeRejection,
   HealthFlags,
+  SlowCause,
 } from './transport.ts'
 import { fromWire, toWire } from './mirrored.ts'
 
@@ -153,13 +154,17 @@ export function decodeRange({ oldestVersion, newestVersion }: WireRange): Versio
   return rangeOf(oldestVersion ?? 0, newestVersion ?? 0)
 }
 
+const SLOW_CAUSES: readonly SlowCause[] = ['disk', 'link', 'distance']
+
 export function decodeHealthFlags(
   flags: Pick<wire.RaftBeat.$Properties, keyof HealthFlags>,
 ): HealthFlags {
+  const slow = SLOW_CAUSES.find((cause) => cause === flags.slow)
   return {
     stopping: flags.stopping ?? false,
     diskFull: flags.diskFull ?? false,
     diskStalled: flags.diskStalled ?? false,
     resting: flags.resting ?? false,
+    ...(slow && { slow }),
   }
 }

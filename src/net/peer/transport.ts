@@ -72,6 +72,19 @@ export interface HealthFlags {
   readonly diskStalled: boolean
   /** An administrator has evicted its leaders for a while, or it lacks an index of its peers. */
   readonly resting: boolean
+  /** Why it is much slower than its peers; absent if it is not. */
+  readonly slow?: SlowCause
+}
+
+/** `distance`: the node's links have been slow since it started. */
+export type SlowCause = 'disk' | 'link' | 'distance'
+
+/** The latencies that a node has measured in the last few seconds; 0 = not measured yet. */
+export interface Latencies {
+  /** A small write to its Raft log. */
+  readonly diskMicros: number
+  /** The round trip to a quorum. */
+  readonly linkMicros: number
 }
 
 /**
@@ -116,6 +129,8 @@ export interface PeerHeartbeat {
   /** Boot id of the sender's process. */
   readonly bootId: string
   readonly healthFlags: HealthFlags
+  /** Absent if the sender runs an older release. */
+  readonly latencies?: Latencies | undefined
   readonly heartbeats: HeartbeatColumns
   readonly heartbeatResponses: HeartbeatColumns
   readonly announcements: LeaderAnnouncements | undefined

@@ -45,6 +45,8 @@ function evictLeaders(round: LeaderRound, homeOf: (shard: LedShard) => NodeId | 
     // The node may be unreachable only from placement. If it really cannot lead, its followers will
     // elect another leader.
     if (hosts.indexOf(node) !== undefined && !hosts.isLive(node)) continue
+    // It evicts its leaders itself, except those that an administrator has chosen.
+    if (observations.nodes.get(node)?.isDistant === true) continue
     const askedLast = led.toSorted((a, b) => Number(round.wasAsked(a)) - Number(round.wasAsked(b)))
     for (const shard of askedLast) if (round.hasBudgetFor(shard)) evict(shard)
   }

@@ -41,6 +41,8 @@ export interface NodeReport {
    * under leader eviction.
    */
   readonly shouldNotLead: boolean
+  /** Whether its distance from its peers is the only reason for that. */
+  readonly isDistant?: boolean
   /** Free disk space above the reserve, in bytes; undefined if unknown. */
   readonly freeBytes?: number | undefined
   /** Undefined if unknown. */

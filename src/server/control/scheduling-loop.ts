@@ -164,8 +164,8 @@ export class SchedulingLoop {
     { nodes, broken }: Observations,
   ): string {
     const reported = [...nodes].map(
-      ([node, { disk, shouldNotLead, cpuLoad }]) =>
-        `${node} ${disk} ${shouldNotLead} ${isShortOfCpu(cpuLoad)} ${isSaturated(cpuLoad)}`,
+      ([node, { disk, shouldNotLead, isDistant, cpuLoad }]) =>
+        `${node} ${disk} ${shouldNotLead} ${isDistant} ${isShortOfCpu(cpuLoad)} ${isSaturated(cpuLoad)}`,
     )
     return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }
@@ -235,6 +235,7 @@ export class SchedulingLoop {
       nodes.set(node, {
         disk,
         shouldNotLead: !isHealthy(healthFlags),
+        isDistant: healthFlags.slow === 'distance' && isHealthy(healthFlags, 'distance'),
         freeBytes: freeBytesOf(report),
         cpuLoad: report.cpuLoad,
       })

@@ -36,6 +36,7 @@ import { Store } from '../store/lifecycle/store.ts'
 import { logElection, logMembership, logShardChange } from './change-log.ts'
 import { SubsystemConditions } from './subsystem-conditions.ts'
 import { nodeHandlers, type Subsystems } from './handlers.ts'
+import { LatencyMonitor } from './latency-monitor.ts'
 import { LeaderFitness } from './leader-fitness.ts'
 import { NodeStats } from './node-stats.ts'
 import { RequestPath } from './request-path.ts'
@@ -55,6 +56,7 @@ export class ComposedNode implements Subsystems {
   readonly pacer: Pacer
   readonly peers: Peers
   readonly driver: RaftDriver
+  readonly latency: LatencyMonitor
   readonly fitness: LeaderFitness
   readonly store: Store
   readonly requests: RequestPath
@@ -112,10 +114,12 @@ export class ComposedNode implements Subsystems {
       peerUnreachable: (peer) => this.requests.router.peerLost(peer),
     })
     const driver = createRaftDriver(context, peers, () => this.store)
+    const latency = new LatencyMonitor(context, peers.heartbeats, () => this.store)
     const fitness = new LeaderFitness(
       context,
       peers,
       driver,
+      latency,
       () => this.maintenance.indexLag.isLagging,
     )
     const conditions = new SubsystemConditions(context, {
@@ -145,11 +149,19 @@ export class ComposedNode implements Subsystems {
 
     this.peers = peers
     this.driver = driver
+    this.latency = latency
     this.fitness = fitness
     this.store = store
     this.requests = requests
     this.maintenance = maintenance
-    this.membership = new ClusterMembership(context, { peers, driver, store, router, maintenance })
+    this.membership = new ClusterMembership(context, {
+      peers,
+      driver,
+      store,
+      router,
+      maintenance,
+      latency,
+    })
     this.stats = new NodeStats(context, {
       peers,
       store,

@@ -1,18 +1,24 @@
 /**
  * Decides which nodes should lead shards, and evicts this node's leaders when it should not: while
- * its disk is full or stalled, its clock is skewed, an administrator has asked for the eviction, it
- * lacks an index that its peers have, or it is shutting down. Peers learn that from this node's
- * health flags, and then do not transfer leaderships to it.
+ * its disk is full or stalled, it is much slower than its peers, its clock is skewed, an
+ * administrator has asked for the eviction, it lacks an index that its peers have, or it is
+ * stopping. Peers learn that from its health flags, and then do not transfer leaderships to it.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { NodeId } from '../../base/ids.ts'
+import type { HealthFlags } from '../../net/peer/transport.ts'
 import { isEvictingLeaders } from '../../placement/state/nodes.ts'
 import { gathersLeaders } from '../../placement/state/replica-sets.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import { LeaderEviction } from '../store/multiraft/leader-eviction.ts'
 import type { RaftDriver } from '../store/multiraft/raft-driver.ts'
-import { isHealthy } from '../common/peers/peer-health.ts'
+import { isHealthy, type Tolerated } from '../common/peers/peer-health.ts'
 import type { Peers } from '../common/peers/peers.ts'
 import { DiskSpace } from '../store/replica/disk-space.ts'
+import type { LatencyMonitor } from './latency-monitor.ts'
+
+/** A distant node keeps a new leadership this long, so that an administrator's pin can arrive. */
+const PIN_WAIT_MS = 3_000
 
 export class LeaderFitness {
   /** Free space on this node's data disk. */
@@ -22,27 +28,38 @@ export class LeaderFitness {
   private readonly driver: RaftDriver
   private readonly eviction: LeaderEviction
   private readonly lacksIndex: () => boolean
+  private readonly latency: LatencyMonitor
   private stopping = false
+  /** When a local replica last won an election. */
+  private electedMs = -Infinity
 
-  constructor(context: NodeContext, peers: Peers, driver: RaftDriver, lacksIndex: () => boolean) {
+  constructor(
+    context: NodeContext,
+    peers: Peers,
+    driver: RaftDriver,
+    latency: LatencyMonitor,
+    lacksIndex: () => boolean,
+  ) {
     const { self, config } = context
     this.context = context
     this.peers = peers
     this.driver = driver
+    this.latency = latency
     this.lacksIndex = lacksIndex
     this.diskSpace = new DiskSpace(config.diskReserve)
     this.eviction = new LeaderEviction({
       driver,
       self,
-      mayLead: (node) => this.mayLead(node),
+      mayLead: (node, tolerated) => this.mayLead(node, tolerated),
       gathersLeaders: () => gathersLeaders(context.cluster.view),
     })
+    driver.onElection(() => (this.electedMs = context.clock.monotonicMs()))
   }
 
   /** Whether another node is live and healthy enough to lead. */
-  mayLead(node: NodeId): boolean {
+  mayLead(node: NodeId, tolerated?: Tolerated): boolean {
     const { peers } = this
-    const hasNoFlags = isHealthy(peers.healthOf(node))
+    const hasNoFlags = isHealthy(peers.healthOf(node), tolerated)
     return peers.isLive(node) && !peers.time.isNodeSkewed(node) && hasNoFlags
   }
 
@@ -51,16 +68,19 @@ export class LeaderFitness {
    */
   update(): void {
     const { self, cluster } = this.context
-    const { heartbeats, time, clock } = this.peers
+    const { heartbeats, clock } = this.peers
     this.diskSpace.update(this.context.resources().diskFreeBytes)
     const { isShort } = this.diskSpace
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
     const resting =
       this.lacksIndex() || isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
-    this.driver.setHealth({ stopping: this.stopping, diskFull: isShort, resting })
-    // After a forward step, the next samples may show that all clocks have made it.
-    const isSkewed = time.isSkewed && time.possibleLagMicros() === 0
-    if (!isHealthy(heartbeats.localHealth) || isSkewed) this.evictLeaders()
+    this.driver.setHealth({
+      stopping: this.stopping,
+      diskFull: isShort,
+      resting,
+      ...this.slowFlags(),
+    })
+    if (this.isUnfit()) this.evictLeaders()
   }
 
   /** Sets the `stopping` health flag, which starts the eviction of this node's leaders. */
@@ -71,12 +91,38 @@ export class LeaderFitness {
 
   /** Starts leadership transfers. Returns how many local leaders another node could replace. */
   evictLeaders(): number {
-    return this.eviction.evictLeaders()
+    const { clock, config } = this.context
+    const mayBePinned = clock.monotonicMs() < this.electedMs + PIN_WAIT_MS
+    return this.eviction.evictLeaders({
+      lastResort: this.isUnfit('slowness') ? 'slowness' : undefined,
+      hasLongRoundTrip: this.latency.slowLinkMs > config.raftElection / 2,
+      stays: this.isUnfit('distance')
+        ? undefined
+        : ({ isLeaderPinned }) => mayBePinned || isLeaderPinned === true,
+    })
   }
 
   /** A peer has sent its health flags. Aborts transfers to peers that have become unhealthy. */
   healthFlagsReceived(): void {
     if (this.peers.heartbeats.health.takeDegraded()) this.eviction.abortIneligibleTransfers()
+  }
+
+  private isUnfit(tolerated?: Tolerated): boolean {
+    const { heartbeats, time } = this.peers
+    // After a forward step, the next samples may show that all clocks have made it.
+    const isSkewed = time.isSkewed && time.possibleLagMicros() === 0
+    return isSkewed || !isHealthy(heartbeats.localHealth, tolerated)
+  }
+
+  /**
+   * Older nodes ignore `slow` and would return the leaderships, so `resting` is set for them too.
+   * That flag overrides an administrator's choice, which mere distance must not.
+   */
+  private slowFlags(): Partial<Pick<HealthFlags, 'slow' | 'resting'>> {
+    const { cause } = this.latency
+    if (cause === undefined) return {}
+    if (hasFeature(this.context.cluster.view, 'slowNodes')) return { slow: cause }
+    return cause === 'distance' ? {} : { slow: cause, resting: true }
   }
 
   private logDiskSpace(isShort: boolean): void {

@@ -152,6 +152,9 @@ export class Node extends ComposedNode {
     this.load.everySecond(this.driver.takeSlowness())
     this.pacer.everySecond()
     this.pipelining.everySecond(this.peers.time.roundTripsMicros(), this.load.idleShare)
+    this.latency.everySecond(!this.fitness.diskSpace.isShort)
+    // No heartbeat may have the new latencies without the flag that follows from them.
+    this.fitness.update()
     this.pools.responses.evictStalled(STALLED_SECONDS)
     this.membership.everySecond()
     this.peers.everySecond()

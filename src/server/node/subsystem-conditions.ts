@@ -4,6 +4,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../common/cluster/shard-settings.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
+import type { Tolerated } from '../common/peers/peer-health.ts'
 import type { Peers } from '../common/peers/peers.ts'
 import type { NodeConditions } from '../store/replica/node-conditions.ts'
 import type { Pipelining } from '../store/replica/pipelining.ts'
@@ -57,13 +58,10 @@ export class SubsystemConditions implements NodeConditions {
     return this.context.config.outcomesMax / this.sources.replicaCount()
   }
 
-  /**
-   * A cheap pre-check for `isDiskShort`: it is also true while a peer has any other health flag
-   * set.
-   */
+  /** A cheap pre-check for `isDiskShort`. */
   get isAnyDiskShort(): boolean {
     const { fitness, peers } = this.sources
-    return fitness.diskSpace.isShort || !peers.heartbeats.health.areAllHealthy
+    return fitness.diskSpace.isShort || peers.heartbeats.health.isAnyDiskFull
   }
 
   get isDiskNearlyOut(): boolean {
@@ -95,7 +93,7 @@ export class SubsystemConditions implements NodeConditions {
     return this.sources.peers.isLive(node)
   }
 
-  mayLead(node: NodeId): boolean {
-    return this.sources.fitness.mayLead(node)
+  mayLead(node: NodeId, tolerated?: Tolerated): boolean {
+    return this.sources.fitness.mayLead(node, tolerated)
   }
 }

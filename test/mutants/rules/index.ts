@@ -43,6 +43,7 @@ import { ROLLING_GROUP } from './rolling.ts'
 import { SCANS } from './scans.ts'
 import { SPLITS } from './splits.ts'
 import { OUTCOMES_GROUP } from './outcomes.ts'
+import { SLOW_NODES } from './slow-nodes.ts'
 import { STORAGE } from './storage.ts'
 import { STORED_HEADS } from './stored-heads.ts'
 import { VERSIONS } from './versions.ts'
@@ -93,6 +94,7 @@ export const GROUPS: readonly MutantGroup[] = [
   LOST_SHARDS,
   MEMBERSHIP,
   LAGGING_NODES,
+  SLOW_NODES,
   PLACEMENT,
   FAILURE_DOMAINS,
   ROLLING_GROUP,

@@ -66,10 +66,8 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
       `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader${unknown}, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
     ...sharingRows(status),
-    ...noticesOf(status).map((text, at): [string, string] => [
-      at === 0 ? 'in progress' : '',
-      printable(text),
-    ]),
+    ...noticeRows('in progress', status, (kind) => kind !== 'distant'),
+    ...noticeRows('note', status, (kind) => kind === 'distant'),
     ['placement', status.placementLeader ? `led by node ${status.placementLeader}` : 'no leader'],
     [
       'stale reads',
@@ -102,6 +100,16 @@ function sharingRows({ domains }: Status): [string, string][] {
     return `${count} ${count === 1 ? 'shard has' : 'shards have'} too many replicas in one ${label}`
   })
   return [['domains', ['sharing is allowed', ...shared].join('; ')]]
+}
+
+function noticeRows(
+  name: string,
+  { notices }: Status,
+  has: (kind: string) => boolean,
+): [string, string][] {
+  return (notices ?? [])
+    .filter(({ kind }) => has(kind ?? ''))
+    .map(({ text }, at) => [at === 0 ? name : '', printable(text ?? '')])
 }
 
 function noticesOf({ notices }: Status): string[] {

@@ -8,6 +8,7 @@ import type {
   HeartbeatColumns,
   LeaderAnnouncements,
   HealthFlags,
+  Latencies,
   Transport,
 } from '../../../net/peer/transport.ts'
 import { HEALTHY } from './peer-health.ts'
@@ -51,6 +52,7 @@ class Columns implements HeartbeatColumns {
 interface PendingHeartbeat {
   readonly bootId: string
   readonly healthFlags: HealthFlags
+  readonly latencies: Latencies | undefined
   readonly heartbeats: Columns
   readonly heartbeatResponses: Columns
   announcements: LeaderAnnouncements | undefined
@@ -73,6 +75,8 @@ export interface HeartbeatOutboxOptions {
 export class HeartbeatOutbox {
   /** This node's health flags, sent with every heartbeat. */
   healthFlags: HealthFlags = HEALTHY
+  /** This node's latencies, sent likewise. */
+  latencies: Latencies | undefined
   private readonly options: HeartbeatOutboxOptions
   private readonly pending = new Map<NodeId, PendingHeartbeat>()
 
@@ -88,6 +92,7 @@ export class HeartbeatOutbox {
       heartbeat = {
         bootId,
         healthFlags: this.healthFlags,
+        latencies: this.latencies,
         heartbeats: new Columns(),
         heartbeatResponses: new Columns(),
         announcements: undefined,

@@ -3,7 +3,7 @@
  * not lead shards.
  */
 import type { NodeId } from '../../../base/ids.ts'
-import type { HealthFlags } from '../../../net/peer/transport.ts'
+import type { HealthFlags, Latencies } from '../../../net/peer/transport.ts'
 
 /** The flags of a node that may lead. */
 export const HEALTHY: HealthFlags = {
@@ -13,8 +13,16 @@ export const HEALTHY: HealthFlags = {
   resting: false,
 }
 
-export function isHealthy({ stopping, diskFull, diskStalled, resting }: HealthFlags): boolean {
-  return !stopping && !diskFull && !diskStalled && !resting
+/**
+ * What a choice of leader may overlook. An administrator may choose a distant node, and any slow
+ * node is better than one that must not lead at all.
+ */
+export type Tolerated = 'distance' | 'slowness'
+
+export function isHealthy(flags: HealthFlags, tolerated?: Tolerated): boolean {
+  const { stopping, diskFull, diskStalled, resting, slow } = flags
+  if (stopping || diskFull || diskStalled || resting) return false
+  return slow === undefined || slow === tolerated || tolerated === 'slowness'
 }
 
 export function areSameFlags(a: HealthFlags, b: HealthFlags): boolean {
@@ -22,18 +30,27 @@ export function areSameFlags(a: HealthFlags, b: HealthFlags): boolean {
     a.stopping === b.stopping &&
     a.diskFull === b.diskFull &&
     a.diskStalled === b.diskStalled &&
-    a.resting === b.resting
+    a.resting === b.resting &&
+    a.slow === b.slow
   )
 }
 
 export class PeerHealth {
   /** The peers that have at least one flag set. */
   private readonly unhealthy = new Map<NodeId, HealthFlags>()
+  private readonly withFullDisk = new Set<NodeId>()
   private hasDegraded = false
 
-  record(peer: NodeId, flags: HealthFlags): void {
+  record(peer: NodeId, reported: HealthFlags, latencies?: Latencies): void {
+    if (this.unhealthy.size === 0 && isHealthy(reported)) return
+    const { slow } = this.of(peer)
+    // A slow peer that has restarted stays slow until it has measured itself again.
+    const isUnmeasured = latencies?.[slow === 'disk' ? 'diskMicros' : 'linkMicros'] === 0
+    const flags = slow !== undefined && isUnmeasured ? { slow, ...reported } : reported
+    if (flags.diskFull) this.withFullDisk.add(peer)
+    else this.withFullDisk.delete(peer)
     if (isHealthy(flags)) {
-      if (this.unhealthy.size > 0) this.unhealthy.delete(peer)
+      this.unhealthy.delete(peer)
       return
     }
     if (!areSameFlags(this.of(peer), flags)) this.hasDegraded = true
@@ -45,9 +62,8 @@ export class PeerHealth {
     return this.unhealthy.get(peer) ?? HEALTHY
   }
 
-  /** Whether no peer has a flag set. */
-  get areAllHealthy(): boolean {
-    return this.unhealthy.size === 0
+  get isAnyDiskFull(): boolean {
+    return this.withFullDisk.size > 0
   }
 
   /**

@@ -5,12 +5,14 @@
  * - the boot id and the arrival itself feed the failure detector;
  * - the clock sample feeds clock synchronization;
  * - the health flags say whether the sender should lead shards;
+ * - the latencies let the receiver find out whether it is slower than its peers;
  * - the map version tells the receiver that its cluster map is old;
  * - leader announcements update the routing table;
  * - the coalesced Raft heartbeats go to the `RaftPayload`.
  *
  * Idle peers get a heartbeat only every few intervals, so that a large or idle cluster stays cheap.
  */
+import type { Clock } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import type { PeerHeartbeat, HealthFlags } from '../../../net/peer/transport.ts'
 import type { NodeContext } from '../context/node-context.ts'
@@ -20,6 +22,7 @@ import type { LeaderAnnouncer } from './leader-announcer.ts'
 import { HeartbeatSchedule, IDLE_PERIOD_MIN } from './heartbeat-schedule.ts'
 import { FailureDetector } from './failure-detector.ts'
 import { PeerHealth } from './peer-health.ts'
+import { PeerLatencies } from './peer-latencies.ts'
 
 /** The Raft layer, whose coalesced heartbeats travel inside peer heartbeats. */
 export interface RaftPayload {
@@ -43,6 +46,7 @@ export interface RaftPayload {
 }
 
 export interface PeerHeartbeatsOptions extends HeartbeatOutboxOptions, Pick<NodeContext, 'ticker'> {
+  readonly clock: Pick<Clock, 'monotonicMs'>
   readonly peers: ReadonlySet<NodeId>
   /** Ticks per heartbeat interval. */
   readonly heartbeatTicks: number
@@ -56,6 +60,7 @@ export class PeerHeartbeats {
   readonly failureDetector: FailureDetector
   /** The health flags that peers have reported. */
   readonly health = new PeerHealth()
+  readonly latencies: PeerLatencies
   readonly outbox: HeartbeatOutbox
   private readonly options: PeerHeartbeatsOptions
   private readonly schedule = new HeartbeatSchedule()
@@ -68,6 +73,7 @@ export class PeerHeartbeats {
     this.options = options
     this.ticksToInterval = options.heartbeatTicks
     this.failureDetector = new FailureDetector(options.electionTicks)
+    this.latencies = new PeerLatencies(options.clock, this.failureDetector)
     this.outbox = new HeartbeatOutbox(options)
   }
 
@@ -144,7 +150,8 @@ export class PeerHeartbeats {
     const { clock, pause, close } = heartbeat
     ticker.catchUp()
     if (clock !== undefined) clockSync.receiveSample(from, clock)
-    this.health.record(from, heartbeat.healthFlags)
+    this.health.record(from, heartbeat.healthFlags, heartbeat.latencies)
+    this.latencies.record(from, heartbeat)
     const hasRestarted = failureDetector.recordHeartbeat(from, heartbeat.bootId)
     if (clock !== undefined) failureDetector.recordEcho(from, clock.echoMicros)
     if (pause > 0) {

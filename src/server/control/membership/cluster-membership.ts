@@ -7,6 +7,7 @@
 import { FEATURES, hasFeature } from '../../../base/features.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId } from '../../../base/ids.ts'
 import type { StatusReportResponse } from '../../../net/peer/transport.ts'
+import type { ReplicaAlarm } from '../../../net/peer/check-codec.ts'
 import type { LeaderHint } from '../../common/cluster/leader-table.ts'
 import { MapFeed } from '../../common/cluster/map-feed.ts'
 import { MapPublisher } from '../../common/cluster/map-publisher.ts'
@@ -39,6 +40,7 @@ export interface MembershipDependencies {
   readonly store: Store
   readonly router: ShardRouter
   readonly maintenance: Pick<Maintenance, 'sizes' | 'gc' | 'checks' | 'index'>
+  readonly latency: { alarms(): readonly ReplicaAlarm[] }
 }
 
 export class ClusterMembership {
@@ -249,7 +251,7 @@ export class ClusterMembership {
 
   private createRegistration(): Registration {
     const { self, cluster } = this.context
-    const { peers, store, maintenance } = this.dependencies
+    const { peers, store, maintenance, latency } = this.dependencies
     return new Registration({
       ...this.context,
       peerHeartbeats: peers.heartbeats,
@@ -264,6 +266,7 @@ export class ClusterMembership {
           cluster.view.clusterVersion.number,
         ),
         ...(hasFeature(cluster.view, 'dialAlarms') ? dialAlarms(self, peers.dials.faults) : []),
+        ...(hasFeature(cluster.view, 'slowNodes') ? latency.alarms() : []),
         ...processAlarms(this.context, self),
       ],
     })

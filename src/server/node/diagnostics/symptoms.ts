@@ -65,11 +65,13 @@ export class Symptoms {
   private updateOnsets(): void {
     const { config } = this.context
     const { time, heartbeats } = this.sources.peers
-    const { diskFull, diskStalled, stopping } = heartbeats.localHealth
+    const { diskFull, diskStalled, slow, stopping } = heartbeats.localHealth
     const flags = {
       clock: time.isSkewed,
       'disk-full': diskFull,
       'disk-stalled': diskStalled,
+      'disk-slow': slow === 'disk',
+      'link-slow': slow === 'link',
       memory: this.context.resources().memoryBytes > config.memory,
       stopping,
     }

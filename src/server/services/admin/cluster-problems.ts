@@ -46,9 +46,9 @@ export interface LocalStatus {
   readonly up?: ReadonlySet<number>
 }
 
-/** Whether it only reports progress, and does not affect health. */
+/** Whether it only informs, and does not affect health. */
 export function isNotice({ kind }: ClusterProblem): boolean {
-  return kind === 'building-index'
+  return kind === 'building-index' || kind === 'distant'
 }
 
 export function clusterProblems({
@@ -95,6 +95,8 @@ export function clusterProblems({
       // A dead leader's report is outdated, and a dead follower is already counted.
       const isOfDeadNode = up !== undefined && !(up.has(node) && up.has(alarm.node))
       if (alarm.kind === 'catching-up' && isOfDeadNode) continue
+      if (alarm.kind === 'link-slow' && isOfDeadNode) continue
+      if (alarm.kind === 'disk-slow' && (isOfDeadNode || healthFlags.diskStalled)) continue
       if (alarm.kind === 'cannot-dial' && (isOfDeadNode || node === self)) continue
       add(alarm.kind ?? 'replicas-differ', alarm.node, alarm.text)
     }

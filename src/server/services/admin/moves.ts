@@ -137,6 +137,14 @@ export async function transferLeader(
         `${silentText([transferee])}, so it cannot lead shard ${shard}`,
       )
     }
+    const { slow } =
+      transferee === node.self ? node.peers.heartbeats.localHealth : node.peers.healthOf(transferee)
+    if ((slow === 'disk' || slow === 'link') && from !== transferee && !mayHaveStarted) {
+      throw new RingKvError(
+        'CONFLICT',
+        `node ${to} cannot lead while its ${slow} is much slower than its peers'`,
+      )
+    }
     if (plan) return { from }
     const result = await requestTransfer(node, shard, descriptor, transferee, movable)
     const response = result === 'lost' ? undefined : result

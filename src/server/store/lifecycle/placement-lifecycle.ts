@@ -262,7 +262,7 @@ export class PlacementLifecycle {
       appliedTerm: applied.term,
       initialDescriptor: applied.index === 0 ? cluster.view.placement! : this.initialDescriptor(),
       isLive: (node) => conditions.isLive(node),
-      mayLead: (node) => conditions.mayLead(node),
+      mayLead: (node, tolerated) => conditions.mayLead(node, tolerated),
       timeKnown: () => conditions.isTimeKnown,
       wake: () => driver.touch(PLACEMENT_SHARD),
       durablyApplied: (index) => this.logTruncator.durablyApplied(replica, index),

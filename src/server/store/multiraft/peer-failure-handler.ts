@@ -166,7 +166,9 @@ export class PeerFailureHandler<Group extends WakeableGroup> {
   private successorOf({ replica }: Group): ReplicaId | undefined {
     const { leader, confState } = replica.raft
     const others = confState.voters.filter((id) => id !== leader && this.isLive(replica, id))
-    return others[replica.shard % others.length]
+    const healthy = others.filter((id) => this.options.isHealthy(replica.nodeOf(id)!))
+    const candidates = healthy.length > 0 ? healthy : others
+    return candidates[replica.shard % candidates.length]
   }
 
   /**

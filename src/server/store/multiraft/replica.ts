@@ -13,6 +13,8 @@ export interface Replica {
   readonly id: ReplicaId
   readonly raft: RawNode
   readonly state: ReplicatedState
+  /** Whether it leads by an administrator's choice. */
+  readonly isLeaderPinned?: boolean
   /** The node that hosts a member of the group; undefined if it is not known. */
   nodeOf(member: ReplicaId): NodeId | undefined
   /**

@@ -41,7 +41,7 @@ export interface PlacementReplicaOptions {
   readonly initialDescriptor: Descriptor
   readonly isLive: (node: NodeId) => boolean
   /** Whether the node is live and eligible to lead. */
-  readonly mayLead: (node: NodeId) => boolean
+  readonly mayLead: ReconfigurableGroup['mayLead']
   /** Whether this node knows cluster time, which it needs to timestamp commands. */
   readonly timeKnown: () => boolean
   readonly wake: () => void
@@ -282,7 +282,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
       isBeingSplit: false,
       nodeOf: (replica) => this.nodeOf(replica),
       isLive: (node) => this.options.isLive(node),
-      mayLead: (node) => this.options.mayLead(node),
+      mayLead: (node, tolerated) => this.options.mayLead(node, tolerated),
       wake: () => this.options.wake(),
       finalize: ({ config }, done) => {
         void this.propose({ kind: 'settle-placement', config }).then(done)

@@ -76,7 +76,7 @@ export function diskRejection(replica: ReplicaContext): CallRejection | undefine
   if (withSpace.length > voters.length / 2) {
     if (!isShort) return undefined
     const others = voterNodes.filter((node) => node !== undefined && node !== self)
-    if (others.some((node) => conditions.mayLead(node!))) {
+    if (others.some((node) => conditions.mayLead(node!, 'slowness'))) {
       return rejected(
         'NOT_LEADER',
         "the leader's disk is nearly full: leadership is moving to another node",

@@ -23,6 +23,7 @@ import {
 } from '../../../shard/descriptor.ts'
 import { changeProblem, logChange, type MembershipChange } from '../../../shard/membership.ts'
 import { internalCall } from '../../common/calls/calls.ts'
+import type { Tolerated } from '../../common/peers/peer-health.ts'
 import type { SnapshotProgress } from './environment.ts'
 import type { LeaderRaft, ReplicaContext } from './replica-context.ts'
 import type { Proposals } from './proposals.ts'
@@ -48,7 +49,7 @@ export interface ReconfigurableGroup {
   nodeOf(replica: ReplicaId): NodeId | undefined
   isLive(nodeId: NodeId): boolean
   /** Whether the node is live and eligible for leadership. */
-  mayLead(nodeId: NodeId): boolean
+  mayLead(nodeId: NodeId, tolerated?: Tolerated): boolean
   /** Whether a follower is catching up by a streamed snapshot. */
   hasCatchUp?(): boolean
   snapshotProgress?(replica: ReplicaId): SnapshotProgress | undefined
@@ -132,7 +133,7 @@ export class MemberChanges {
     const target = descriptor.replicas.find(({ replica }) => replica === id)
     if (target?.role !== 'voter')
       return pending(`replica ${id} is not a voter, or is being removed`)
-    if (!this.mayLead(id))
+    if (!this.mayLead(id, forBalance ? undefined : 'distance'))
       return pending(`node ${target.node} is unresponsive or not eligible for leadership`)
     const progress = this.progressOf(id)
     if (progress?.state !== 'replicate' || raft.lastIndex - progress.match > TRANSFEREE_LAG_MAX) {
@@ -192,7 +193,9 @@ export class MemberChanges {
    */
   private handOver(remaining: readonly ReplicaId[]): string {
     const { raft } = this.group
-    const eligible = remaining.filter((id) => this.mayLead(id))
+    const healthy = remaining.filter((id) => this.mayLead(id))
+    const eligible =
+      healthy.length > 0 ? healthy : remaining.filter((id) => this.mayLead(id, 'slowness'))
     const matchOf = (id: ReplicaId): number => this.progressOf(id)?.match ?? 0
     const successor = eligible.sort((a, b) => matchOf(b) - matchOf(a))[0]
     if (successor === undefined) return 'no other replica is eligible for leadership'
@@ -214,9 +217,9 @@ export class MemberChanges {
     )
   }
 
-  private mayLead(id: ReplicaId): boolean {
+  private mayLead(id: ReplicaId, tolerated?: Tolerated): boolean {
     const node = this.group.nodeOf(id)
-    return node !== undefined && this.group.mayLead(node)
+    return node !== undefined && this.group.mayLead(node, tolerated)
   }
 
   private progressOf(id: ReplicaId): ProgressView | undefined {
@@ -240,7 +243,7 @@ export function reconfigurableShard(
     },
     nodeOf: (id) => replica.nodeOf(id),
     isLive: (node) => environment.conditions.isLive(node),
-    mayLead: (node) => environment.conditions.mayLead(node),
+    mayLead: (node, tolerated) => environment.conditions.mayLead(node, tolerated),
     hasCatchUp: () => environment.snapshots.hasCatchUp(shard),
     snapshotProgress: (id) => environment.snapshots.progressOf(shard, id),
     snapshotRefusal: (id) => environment.snapshots.refusalOf(shard, id),

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../../base/ids.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
+import type { Tolerated } from '../../common/peers/peer-health.ts'
 import type { Pipelining } from './pipelining.ts'
 
 export interface NodeConditions {
@@ -39,5 +40,5 @@ export interface NodeConditions {
   isDiskShort(node: NodeId): boolean
   isLive(node: NodeId): boolean
   /** Whether the node is live and eligible for leadership. */
-  mayLead(node: NodeId): boolean
+  mayLead(node: NodeId, tolerated?: Tolerated): boolean
 }

@@ -207,6 +207,7 @@ export class DriverRig {
       peerHeartbeats: new PeerHeartbeats({
         transport: { sendPeerHeartbeat: () => undefined },
         ticker,
+        clock: { monotonicMs: () => 0 },
         bootId: 'boot',
         peers: new Set(),
         heartbeatTicks: 2,

@@ -99,6 +99,7 @@ export class HeartbeatNode {
           cluster.sentHeartbeats.push({ from: self, to, heartbeat }),
       },
       ticker: ticker as never,
+      clock: { monotonicMs: () => 0 },
       bootId,
       peers: new Set(cluster.ids.filter((other) => other !== self)),
       heartbeatTicks: HEARTBEAT_TICKS,
