@@ -316,7 +316,7 @@ export function makePlan(random: SeededRandom, options: PlanOptions): Fault[] {
       const action = makeAction(random.fork(), kind, { ...options, focus })
       if ('victim' in action) focus = action.victim
       else if ('victims' in action) [focus] = action.victims
-      faults.push({ ...action, atMs: rounded(atMs), forMs: rounded(forMs) })
+      faults.push(aggravated({ ...action, atMs: rounded(atMs), forMs: rounded(forMs) }))
     }
     // Sometimes inject several at once, since many bugs need a combination of faults.
     const together = random.float() < 0.35
@@ -324,6 +324,13 @@ export function makePlan(random: SeededRandom, options: PlanOptions): Fault[] {
     if (!together) focus = undefined
   }
   return faults
+}
+
+/** Makes the worst slowdowns of one node so severe and long that it gives up its leaderships. */
+function aggravated(fault: Fault): Fault {
+  if (fault.kind !== 'disk-slow' && fault.kind !== 'delay') return fault
+  if (fault.victim === undefined || fault.meanMs < 80 || fault.meanMs > 400) return fault
+  return { ...fault, meanMs: Math.max(fault.meanMs, 250), forMs: rounded(fault.forMs + 10_000) }
 }
 
 function drawKind(random: Random, kinds: readonly FaultKind[]): FaultKind {
