@@ -2,12 +2,12 @@
  * Validates JSON text (RFC 8259) and converts it to its canonical form (text.ts). `JSON.parse`
  * cannot do this, because it rounds integers and hides duplicate names.
  *
- * This runs at the gateway and in clients, never at apply, so replicas never format a double. Text
- * that is already canonical, as the SDK sends it, is checked without being copied.
+ * This runs at the gateway and in clients, never at apply, so replicas never format a double.
  */
 import { invalid, RingKvError } from '../../base/errors.ts'
 import { quoted } from '../../base/printable.ts'
 import { isWellFormedText, type JsonValue } from '../value.ts'
+import { isCanonicalWithin } from './canonical-check.ts'
 import {
   BACKSLASH,
   CLOSE_ARRAY,
@@ -52,7 +52,10 @@ export function parseJson(text: string, limits: JsonLimits = {}): JsonValue {
   if (!isWellFormedText(text)) {
     throw invalid('invalid JSON: the text has a lone surrogate')
   }
-  return { type: 'json', value: new Canonicalizer(toUtf8(text), limits).document() }
+  const bytes = toUtf8(text)
+  const { bytes: bytesMax = Infinity, envelope = 0 } = limits
+  const isDone = bytes.length <= bytesMax && isCanonicalWithin(bytes, DEPTH_MAX + envelope)
+  return { type: 'json', value: isDone ? bytes : new Canonicalizer(bytes, limits).document() }
 }
 
 /** Whether `bytes` are the canonical text of a document. */

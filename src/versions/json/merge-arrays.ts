@@ -8,9 +8,10 @@ import { packTexts, numberElements } from '../packed-elements.ts'
 import { elementsIn, mergeSequences } from '../merge-list.ts'
 import { NumberedSides } from '../numbered-sides.ts'
 import { areSame, type WorkBudget } from '../sequence-diff.ts'
-import type { JsonNode } from './node.ts'
+import type { ArraySides } from './array-sides.ts'
+import type { Children, JsonNode } from './node.ts'
 import { eachSide, type Sides } from './sides.ts'
-import { integerOf } from './text.ts'
+import { arrayText, integerOf } from './text.ts'
 import type { EvaluationRules } from '../evaluation-rules.ts'
 
 /** The member that identifies an element, unless a rule names another. */
@@ -24,8 +25,10 @@ export interface Identities {
   readonly count: number
   /** The id of each identity; undefined if it is the element's text. */
   readonly ids: readonly (string | undefined)[]
+  /** The identity of each element of `ArraySides`. */
+  readonly all: Int32Array
   /** The identities of each array, in its order. */
-  readonly sequences: Sides<readonly number[]>
+  readonly sequences: Sides<Int32Array>
   /** The index of each identity in each array. */
   readonly positions: Sides<Int32Array>
 }
@@ -35,22 +38,33 @@ export interface Identities {
  * @param keyName the member that the rule `key` names, if the array has that rule
  */
 export function identify(
-  arrays: Sides<readonly JsonNode[]>,
+  arrays: ArraySides,
   keyName: string | undefined,
   { appliesRulesEverywhere }: EvaluationRules,
   budget: WorkBudget,
 ): Identities | undefined {
-  const all = arrays[0].concat(arrays[1], arrays[2])
-  if (!all.every((element) => element.isObject || element.isString)) return undefined
+  const { numbers, firsts } = arrays
   const name = keyName ?? ID
-  if (!appliesRulesEverywhere)
-    return distinct(arrays, all, idsIfAllHaveOne(all, name, budget) ?? [])
-  const ids = all.map((element) => idOf(element, name, budget))
+  // Equal elements are opened once, but each costs its steps.
+  const ids = new Array<string | undefined>(firsts.length).fill(undefined)
+  const steps = new Int32Array(firsts.length)
+  for (let number = 0; number < firsts.length; number++) {
+    const element = arrays.node(firsts[number]!)
+    if (!element.isObject && !element.isString) return undefined
+    const own = { steps: 0 }
+    ids[number] = idOf(element, name, own)
+    steps[number] = -own.steps
+  }
+  for (const number of numbers) {
+    budget.steps -= steps[number]!
+    if (!appliesRulesEverywhere && !isPlainId(ids[number])) return distinct(arrays, [])
+  }
+  if (!appliesRulesEverywhere) return distinct(arrays, ids)
   const hasKey = keyName !== undefined
-  if (hasKey && all.length > 0 && ids.every((id) => id === undefined)) return undefined
-  const identities = distinct(arrays, all, ids)
+  if (hasKey && ids.length > 0 && ids.every((id) => id === undefined)) return undefined
+  const identities = distinct(arrays, ids)
   // A member that is called `id` by chance may have repeated values.
-  return identities ?? (hasKey || ids.every(isPlainId) ? undefined : distinct(arrays, all, []))
+  return identities ?? (hasKey || ids.every(isPlainId) ? undefined : distinct(arrays, []))
 }
 
 /** The text of the member that identifies an element. `null` identifies nothing. */
@@ -70,75 +84,60 @@ function isPlainId(id: string | undefined): boolean {
   return id !== undefined && (id.startsWith('"') || integerOf(id) !== undefined)
 }
 
+/** @param ids the id for each number of `arrays` */
 function distinct(
-  arrays: Sides<readonly JsonNode[]>,
-  all: readonly JsonNode[],
+  arrays: ArraySides,
   ids: readonly (string | undefined)[],
 ): Identities | undefined {
-  // If only some have ids, the space keeps the text of an element from matching an id.
-  const prefix = ids.includes(undefined) && ids.some((id) => id !== undefined) ? ' ' : ''
-  const texts = all.map(({ text }, index) => ids[index] ?? prefix + text)
-  const numbers = [...numberElements(packTexts(texts))]
-  const count = numbers.reduce((most, number) => Math.max(most, number + 1), 0)
-  let next = 0
-  const sequences = eachSide(arrays, ({ length }) => numbers.slice(next, (next += length)))
+  const { numbers, firsts } = arrays
+  let all = numbers
+  let count = firsts.length
+  const idsByIdentity: (string | undefined)[] = []
+  if (ids.some((id) => id !== undefined)) {
+    // The space keeps the text of an element from matching an id.
+    const texts = ids.map((id, number) => id ?? ` ${arrays.node(firsts[number]!).text}`)
+    const identities = numberElements(packTexts(texts))
+    identities.forEach((identity, number) => (idsByIdentity[identity] = ids[number]))
+    all = numbers.map((number) => identities[number]!)
+    count = idsByIdentity.length
+  }
+  const sequences = arrays.divide(all)
   const positions = eachSide(sequences, (sequence) => {
     const indexes = new Int32Array(count).fill(ABSENT)
-    sequence.forEach((id, index) => (indexes[id] = index))
+    for (let index = 0; index < sequence.length; index++) indexes[sequence[index]!] = index
     return indexes
   })
   const areDistinct = sequences.every((sequence, side) =>
     sequence.every((id, index) => positions[side]![id] === index),
   )
-  if (!areDistinct) return undefined
-  const idsByNumber = new Array<string | undefined>(count)
-  numbers.forEach((number, index) => (idsByNumber[number] = ids[index]))
-  return { count, ids: idsByNumber, sequences, positions }
+  return areDistinct ? { count, ids: idsByIdentity, all, sequences, positions } : undefined
 }
 
 /** The elements that are identified by their text. */
 export function withoutIds(
-  arrays: Sides<readonly JsonNode[]>,
+  { children }: ArraySides,
   { ids, sequences }: Identities,
 ): Sides<readonly JsonNode[]> {
-  return eachSide([0, 1, 2] as const, (side) =>
-    arrays[side].filter((_, index) => ids[sequences[side][index]!] === undefined),
-  )
-}
-
-/** The id of each element; undefined if one has no string or integer of that name. */
-function idsIfAllHaveOne(
-  elements: readonly JsonNode[],
-  idName: string,
-  budget: WorkBudget,
-): string[] | undefined {
-  const ids: string[] = []
-  for (const element of elements) {
-    if (!element.isObject) return undefined
-    const count = ids.length
-    element.visitChildren((member, name) => {
-      budget.steps--
-      if (name === idName && (member.isString || integerOf(member.text) !== undefined)) {
-        ids.push(member.text)
-      }
+  return eachSide([0, 1, 2] as const, (side) => {
+    const elements: JsonNode[] = []
+    sequences[side].forEach((id, index) => {
+      if (ids[id] === undefined) elements.push(children[side].node(index))
     })
-    if (ids.length === count) return undefined
-  }
-  return ids
+    return elements
+  })
 }
 
 /** The identities of the merged array, in order; undefined = a conflict, or the budget ran out. */
 export function mergeOrder(
-  { count, sequences: [base, theirs, mine], positions }: Identities,
+  { count, all, sequences: [base, theirs, mine], positions }: Identities,
   mineIsHigher: boolean,
   { appliesRulesEverywhere }: EvaluationRules,
   budget: WorkBudget,
-): readonly number[] | undefined {
+): Int32Array | undefined {
   if (areSame(theirs, mine)) return mine
   if (appliesRulesEverywhere && areSame(base, theirs)) return mine
   if (appliesRulesEverywhere && areSame(base, mine)) return theirs
   const diff = appliesRulesEverywhere ? diffDistinct : undefined
-  const all = new Int32Array(base.concat(theirs, mine))
   const sides = new NumberedSides(all, base.length, theirs.length)
   const runs = mergeSequences(sides, { mineIsHigher, checksMoves: false, budget, diff })
   if ('kind' in runs) return undefined
@@ -151,17 +150,34 @@ export function mergeOrder(
     const isKept = positions[1][id] !== ABSENT && positions[2][id] !== ABSENT
     if (counts[id] !== (isKept ? 1 : 0)) return undefined
   }
-  return firstCopies
+  return Int32Array.from(firstCopies)
+}
+
+/** @param texts the elements that are not those of the base, whose identities are their indexes */
+export function mergedArray(
+  base: Children,
+  order: Int32Array,
+  texts: ReadonlyMap<number, string>,
+): string {
+  const parts: string[] = []
+  for (let at = 0; at < order.length; at++) {
+    const start = order[at]!
+    let end = start + 1
+    if (!texts.has(start)) for (; order[at + 1] === end && !texts.has(end); at++) end++
+    parts.push(texts.get(start) ?? base.text(start, end))
+  }
+  return arrayText(parts)
 }
 
 /** The list merge; undefined = a conflict, or the budget ran out. */
 export function mergeTextLists(
-  [base, theirs, mine]: Sides<readonly string[]>,
+  arrays: ArraySides,
   mineIsHigher: boolean,
   budget: WorkBudget,
-): readonly string[] | undefined {
-  const all = base.concat(theirs, mine)
-  const sides = new NumberedSides(numberElements(packTexts(all)), base.length, theirs.length)
+): string | undefined {
+  const [base, theirs] = arrays.children
+  const sides = new NumberedSides(arrays.numbers, base.count, theirs.count)
   const runs = mergeSequences(sides, { mineIsHigher, checksMoves: true, budget })
-  return 'kind' in runs ? undefined : elementsIn(all, runs)
+  if ('kind' in runs) return undefined
+  return arrayText(runs.filter(({ start, end }) => start < end).map((run) => arrays.text(run)))
 }

@@ -3,7 +3,7 @@
  * returns the canonical text of the result, or undefined if a value has the wrong type.
  */
 import { parseInstant } from '../../base/instant.ts'
-import { numberElements, packTexts } from '../packed-elements.ts'
+import type { ArraySides } from './array-sides.ts'
 import type { JsonNode } from './node.ts'
 import { arrayText, fitsInt64, fromUtf8, integerOf, stringOf } from './text.ts'
 
@@ -49,24 +49,16 @@ function timeBetween(a: string, b: string): bigint {
 }
 
 /** The elements that both sides kept or either added, distinct and sorted by text. */
-export function mergeSets(
-  base: readonly string[],
-  theirs: readonly string[],
-  mine: readonly string[],
-): string {
-  const all = base.concat(theirs, mine)
-  const numbers = numberElements(packTexts(all))
-  const sidesOf = new Uint8Array(all.length)
-  const myStart = base.length + theirs.length
-  for (let i = 0; i < all.length; i++) {
-    sidesOf[numbers[i]!]! |= i < base.length ? IN_BASE : i < myStart ? IN_THEIRS : IN_MINE
-  }
-  // Numbers are given in order, so this is the number of the next distinct element.
-  let next = 0
-  const kept = all.filter((_, index) => {
-    if (numbers[index] !== next) return false
-    const sides = sidesOf[next++]!
+export function mergeSets(arrays: ArraySides): string {
+  const { numbers, firsts } = arrays
+  const sidesOf = new Uint8Array(firsts.length)
+  const [base, theirs, mine] = arrays.divide(numbers)
+  for (const number of base) sidesOf[number]! |= IN_BASE
+  for (const number of theirs) sidesOf[number]! |= IN_THEIRS
+  for (const number of mine) sidesOf[number]! |= IN_MINE
+  const kept = firsts.filter((_, number) => {
+    const sides = sidesOf[number]!
     return (sides & IN_BASE) === 0 || sides === (IN_BASE | IN_THEIRS | IN_MINE)
   })
-  return arrayText(kept.sort())
+  return arrayText(kept.map((start) => arrays.text({ start, end: start + 1 })).sort())
 }

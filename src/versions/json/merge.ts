@@ -9,23 +9,24 @@ import { WORK_STEPS_MAX, type WorkBudget } from '../sequence-diff.ts'
 import type { MergeRules } from '../types/type.ts'
 import type { JsonValue } from '../value.ts'
 import type { ConflictingField } from '../version.ts'
+import { ArraySides } from './array-sides.ts'
 import type { LocationStep } from './field-order.ts'
 import { InnerRules } from './inner-rules.ts'
-import { ABSENT, ID, identify, mergeOrder, mergeTextLists, withoutIds } from './merge-arrays.ts'
+import {
+  ABSENT,
+  ID,
+  identify,
+  mergedArray,
+  mergeOrder,
+  mergeTextLists,
+  withoutIds,
+} from './merge-arrays.ts'
 import { firstName, MemberCursor, takeEqualMembers } from './member-cursor.ts'
 import { addCounters, greaterOf, mergeSets, OVERFLOW } from './merge-rules.ts'
 import { JsonNode, NO_CHILDREN, type Children } from './node.ts'
 import { rulesBelow, type PathRule } from './rules.ts'
 import { eachSide, type Sides } from './sides.ts'
-import {
-  arrayText,
-  fromUtf8,
-  memberText,
-  objectText,
-  pointerOf,
-  stringOf,
-  withoutExponents,
-} from './text.ts'
+import { fromUtf8, memberText, objectText, pointerOf, stringOf, withoutExponents } from './text.ts'
 import { truncateJson } from './truncate.ts'
 
 /** The step budget of a whole document. Parsing three versions of 1 MiB takes a tenth of it. */
@@ -200,12 +201,13 @@ class DocumentMerge {
 
   private byContent(kind: 'set' | 'list', sides: Changed, inner: InnerRules): string | undefined {
     const elements = this.elements(sides)
-    if (inner.areInReplaced(elements)) return undefined
-    const texts = eachSide(elements, (side) => side.map(({ text }) => text))
-    if (kind === 'set')
-      return inner.additive().areInAddedByBoth(elements) ? undefined : mergeSets(...texts)
-    const list = mergeTextLists(texts, this.rules.mineIsHigher, this.budget)
-    return list && arrayText(list)
+    if (!inner.isEmpty) {
+      const nodes = elements.nodes()
+      if (inner.areInReplaced(nodes)) return undefined
+      if (kind === 'set' && inner.additive().areInAddedByBoth(nodes)) return undefined
+    }
+    if (kind === 'set') return mergeSets(elements)
+    return mergeTextLists(elements, this.rules.mineIsHigher, this.budget)
   }
 
   /** Walks the three lists of members together, since they are sorted by name. */
@@ -236,7 +238,7 @@ class DocumentMerge {
       budget.steps < 0 ? undefined : identify(elements, keyName, evaluation, budget)
     // Without ids, an element that both sides changed alike has no base to apply a rule to.
     const hasInnerRule = this.matching.some(({ path }) => path.length > this.path.length)
-    const baseCount = elements[0].length
+    const baseCount = elements.children[0].count
     if (identities === undefined) {
       const hasRule = hasInnerRule || (keyName !== undefined && evaluation.appliesRulesEverywhere)
       return sides[1].text === sides[2].text && !hasRule ? sides[2].text : undefined
@@ -247,26 +249,33 @@ class DocumentMerge {
     }
     const order = mergeOrder(identities, this.rules.mineIsHigher, evaluation, budget)
     if (order === undefined) return undefined
-    const texts = new Array<string>(identities.count).fill('')
+    const { children } = elements
+    const numbers = elements.divide(elements.numbers)
+    const texts = new Map<number, string>()
     // Removed elements are merged too, because the other side may have changed them.
-    for (const id of sequences[0].concat(order.filter((id) => id >= baseCount))) {
-      const base = positions[0][id]!
-      const theirs = positions[1][id]!
-      const mine = positions[2][id]!
-      // Most elements are unchanged.
-      if (base !== ABSENT && theirs !== ABSENT && mine !== ABSENT) {
-        const text = (texts[id] = elements[0][base]!.text)
-        if (text === elements[1][theirs]!.text && text === elements[2][mine]!.text) continue
+    for (const some of [sequences[0], order.filter((id) => id >= baseCount)]) {
+      for (const id of some) {
+        const base = positions[0][id]!
+        const theirs = positions[1][id]!
+        const mine = positions[2][id]!
+        // Most elements are unchanged.
+        if (base !== ABSENT && theirs !== ABSENT && mine !== ABSENT) {
+          const number = numbers[0][base]
+          if (number === numbers[1][theirs] && number === numbers[2][mine]) continue
+        }
+        const fields = eachSide([0, 1, 2] as const, (side) => {
+          const position = positions[side][id]!
+          return position === ABSENT ? undefined : children[side].node(position)
+        })
+        const isAddedByBoth = base === ABSENT && theirs !== ABSENT && mine !== ABSENT
+        const lacksId = isAddedByBoth && ids[id] === undefined && fields[2]!.isObject
+        if (lacksId && hasInnerRule && baseCount > 0) return undefined
+        const index = base === ABSENT ? Math.min(theirs, mine) : base
+        const located = this.rules.fieldOrder && { name: keyName ?? ID, id: ids[id] ?? '' }
+        texts.set(id, this.child(index, fields, located) ?? '')
       }
-      const isAddedByBoth = base === ABSENT && theirs !== ABSENT && mine !== ABSENT
-      const lacksId = isAddedByBoth && ids[id] === undefined && elements[2][mine]!.isObject
-      if (lacksId && hasInnerRule && baseCount > 0) return undefined
-      const index = base === ABSENT ? Math.min(theirs, mine) : base
-      const fields = [elements[0][base], elements[1][theirs], elements[2][mine]] as const
-      const located = this.rules.fieldOrder && { name: keyName ?? ID, id: ids[id] ?? '' }
-      texts[id] = this.child(index, fields, located) ?? ''
     }
-    return arrayText(order.map((id) => texts[id]!))
+    return mergedArray(children[0], order, texts)
   }
 
   private lines(base: JsonNode, theirs: JsonNode, mine: JsonNode): string | undefined {
@@ -314,8 +323,8 @@ class DocumentMerge {
     return this.budget.steps < 0 ? [NO_CHILDREN, NO_CHILDREN, NO_CHILDREN] : children
   }
 
-  private elements(sides: Changed): Sides<readonly JsonNode[]> {
-    return eachSide(this.children(sides), (children) => children.nodes())
+  private elements(sides: Changed): ArraySides {
+    return new ArraySides(this.children(sides))
   }
 
   private conflict(sides: Sides<Field>): void {

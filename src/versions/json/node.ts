@@ -173,6 +173,11 @@ export class Children {
     return this.outline.text.slice(this.starts[from], this.starts[to]! - 1)
   }
 
+  /** The length of `text(index)`. */
+  size(index: number): number {
+    return this.starts[index + 1]! - this.starts[index]! - 1
+  }
+
   private valueStart(index: number): number {
     const start = this.starts[index]!
     return this.isObject ? endOfString(this.outline.text, start) + 1 : start

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
+import { isCanonicalWithin } from '../../../src/versions/json/canonical-check.ts'
 import { isCanonical, parseJson } from '../../../src/versions/json/canonicalize.ts'
-import { fromUtf8 } from '../../../src/versions/json/text.ts'
+import { fromUtf8, toUtf8 } from '../../../src/versions/json/text.ts'
 import { truncateJson } from '../../../src/versions/json/truncate.ts'
 import { holds, runs } from '../../properties.ts'
 import { arbitraryDocument } from './support.ts'
@@ -51,6 +52,29 @@ describe('canonical JSON', () => {
       assert.throws(() => parseJson(given), { code: 'INVALID_ARGUMENT', message })
     })
   }
+
+  it('is recognized exactly if canonicalizing would change nothing', () => {
+    const joined = (...tokens: string[]) =>
+      fc.array(fc.constantFrom(...tokens), { maxLength: 6 }).map((some) => some.join(''))
+    const number = joined('0', '.', '-', '5', '00000', '123456789', '92233720368', 'e+21', 'e-7')
+    const escapes = ['\\"', '\\n', '\\/', '\\u000a', '\\u001f', '\\u001F', '\\', '\n']
+    const string = joined('a', '!', '#', 'é', ...escapes).map((content) => `"${content}"`)
+    const object = fc.tuple(string, string).map(([a, b]) => `{${a}:[],${b}:{}}`)
+    const texts = fc.oneof(number, string, object, joined('[', ']', '{', '}', ',', '"a":', 'null'))
+    holds(
+      fc.property(texts, (text) => {
+        let expected = false
+        try {
+          // The space rules out the shortcut.
+          expected = canonical(` ${text}`) === text
+        } catch (error) {
+          assert(error instanceof RingKvError)
+        }
+        assert.equal(isCanonicalWithin(toUtf8(text), 64), expected)
+      }),
+      3000,
+    )
+  })
 
   it('has one form for all spellings of a double beyond the 64-bit integers', () => {
     const magnitude = fc.oneof(
