@@ -7,6 +7,7 @@ import {
   CHUNK_BYTES,
   chunksOf,
   encodeChunks,
+  heldChunks,
   type Chunks,
 } from '../../src/versions/types/list-chunks.ts'
 import { diffChunks } from '../../src/versions/types/list-diff.ts'
@@ -67,6 +68,16 @@ function expected(list: readonly Scalar[], edit: Edit): Scalar[] {
 }
 
 describe('a list that is held as chunks', () => {
+  it('is what a list becomes that grows by single elements', () => {
+    let list = plain([])
+    for (let i = 0n; i < 20n; i++) {
+      const result = editValue(list, { op: 'append', elements: [{ type: 'int', value: i }] }, 1000)
+      assert(result.kind === 'edited' && result.value.type === 'list')
+      list = result.value
+    }
+    assert.equal(heldChunks(list)?.count, 20)
+  })
+
   it('behaves like an array of its elements, and is not changed by an edit', () => {
     fc.assert(
       fc.property(aHistory, ([initial, edits]) => {

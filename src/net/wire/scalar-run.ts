@@ -32,6 +32,10 @@ const EXACT_VARINT_BYTES = 7
 
 /** The wire form of one chunk. */
 const scratch = new ByteWriter()
+/** The wire form of some of its elements, which is at most twice as long. */
+const converted = Buffer.alloc(2 * CHUNK_BYTES)
+/** The stored form of the elements that are being copied. */
+const stored = Buffer.alloc(CHUNK_BYTES)
 
 export class ScalarRun implements WireScalar {
   declare readonly kind?: never
@@ -65,40 +69,26 @@ export class ScalarRun implements WireScalar {
   }
 
   /**
-   * Copies the reader's next element if it is short, and is an integer, bytes or ASCII text. That
-   * is several times faster than decoding it. Returns false, and reads nothing, for any other.
+   * Copies the reader's next elements while they are short, and are integers, bytes or ASCII text.
+   * That is several times faster than decoding them. Returns false if it has read nothing.
    */
   copy(reader: WireReader): boolean {
-    const { buf, pos } = reader
-    const size = buf[pos]!
-    const tag = buf[pos + 1]
-    const end = pos + 1 + size
-    if (size >= ONE_BYTE || end > reader.len) return false
-    if (tag === WIRE_INT) return this.copyInt(reader, end)
-    if (buf[pos + 2] !== size - 2) return false
-    if (tag === WIRE_STRING) {
-      for (let at = pos + 3; at < end; at++) if (buf[at]! >= 0x80) return false
-    } else if (tag !== WIRE_BYTES) return false
-    const writer = this.next(size).u8(tag === WIRE_STRING ? TAG_ASCII : TAG_BYTES)
-    writer.rawRange(buf, pos + 2, end)
-    reader.pos = end
-    return true
-  }
-
-  private copyInt(reader: WireReader, end: number): boolean {
-    const { buf } = reader
-    const start = reader.pos + 2
-    if (start >= end || end - start > EXACT_VARINT_BYTES || buf[end - 1]! >= ONE_BYTE) return false
-    let zigzag = buf[end - 1]!
-    for (let at = end - 2; at >= start; at--) {
-      if (buf[at]! < ONE_BYTE) return false
-      zigzag = zigzag * ONE_BYTE + (buf[at]! - ONE_BYTE)
+    const { buf, len } = reader
+    const fieldTag = buf[reader.pos - 1]!
+    let size = 0
+    let count = 0
+    for (let pos = reader.pos; size <= CHUNK_BYTES - ONE_BYTE; pos++) {
+      const end = pos + 1 + buf[pos]!
+      const next = end <= len && end - pos <= ONE_BYTE ? store(buf, pos + 1, end, size) : undefined
+      if (next === undefined) break
+      size = next
+      count++
+      reader.pos = pos = end
+      // The last byte of a padded tag is 0.
+      if (fieldTag === 0 || buf[pos] !== fieldTag) break
     }
-    const int = (zigzag & 1) === 0 ? zigzag / 2 : -(zigzag + 1) / 2
-    const writer = this.next(1 + INT_BYTES).u8(TAG_INT)
-    writer.u32be(Math.floor(int / 2 ** 32) >>> 0).u32be(int >>> 0)
-    reader.pos = end
-    return true
+    if (count > 0) this.next(size, count).rawRange(stored, 0, size)
+    return count > 0
   }
 
   /** The generated encoders call this in place of `Scalar.encode`. */
@@ -107,11 +97,12 @@ export class ScalarRun implements WireScalar {
       const bytes = Buffer.from(text, 'latin1')
       scratch.reset()
       for (let at = 0; at < bytes.length;) {
+        if (bytes[at] !== TAG_INT && fieldTag < ONE_BYTE) at = writeShort(bytes, at, fieldTag)
+        if (at === bytes.length) break
         const end = endOfScalar(bytes, at)
         scratch.varint(fieldTag)
         if (bytes[at] === TAG_INT) writeInt(bytes.readInt32BE(at + 1), bytes.readInt32BE(at + 5))
         else {
-          // Both forms are a tag, a length and the content.
           scratch.varint(end - at).u8(bytes[at] === TAG_BYTES ? WIRE_BYTES : WIRE_STRING)
           scratch.rawRange(bytes, at + 1, end)
         }
@@ -123,11 +114,11 @@ export class ScalarRun implements WireScalar {
     scratch.reset().finish()
   }
 
-  /** The writer for one more element of at most this many bytes. */
-  private next(bytesMax: number): ByteWriter {
+  /** The writer for more elements, of at most this many bytes in all. */
+  private next(bytesMax: number, count = 1): ByteWriter {
     this.pending ??= new ByteWriter()
     if (this.pending.size + bytesMax > CHUNK_BYTES) this.cut()
-    this.count++
+    this.count += count
     return this.pending
   }
 
@@ -137,6 +128,49 @@ export class ScalarRun implements WireScalar {
     this.pending.reset()
     this.count = 0
   }
+}
+
+/** Copies the message [start, end) to `stored` at `to`. Returns where it ends there, if it can. */
+function store(buf: Uint8Array, start: number, end: number, to: number): number | undefined {
+  const tag = buf[start]
+  if (tag === WIRE_INT) return storeInt(buf, start + 1, end, to)
+  if (buf[start + 1] !== end - start - 2) return undefined
+  if (tag !== WIRE_STRING && tag !== WIRE_BYTES) return undefined
+  let bits = 0
+  stored[to] = tag === WIRE_STRING ? TAG_ASCII : TAG_BYTES
+  for (let at = start + 1; at < end; at++) bits |= stored[to + at - start] = buf[at]!
+  return tag === WIRE_STRING && bits >= 0x80 ? undefined : to + end - start
+}
+
+function storeInt(buf: Uint8Array, start: number, end: number, to: number): number | undefined {
+  if (start >= end || end - start > EXACT_VARINT_BYTES || buf[end - 1]! >= ONE_BYTE)
+    return undefined
+  let zigzag = buf[end - 1]!
+  for (let at = end - 2; at >= start; at--) {
+    if (buf[at]! < ONE_BYTE) return undefined
+    zigzag = zigzag * ONE_BYTE + (buf[at]! - ONE_BYTE)
+  }
+  const int = (zigzag & 1) === 0 ? zigzag / 2 : -(zigzag + 1) / 2
+  stored[to] = TAG_INT
+  stored.writeUInt32BE(Math.floor(int / 2 ** 32) >>> 0, to + 1)
+  return stored.writeUInt32BE(int >>> 0, to + 5)
+}
+
+/**
+ * Converts the short texts and byte strings from `start` on, and returns the offset after them.
+ * Both forms are a tag, a length and the content.
+ */
+function writeShort(bytes: Buffer, start: number, fieldTag: number): number {
+  let [at, to] = [start, 0]
+  while (at < bytes.length && bytes[at] !== TAG_INT && bytes[at + 1]! < ONE_BYTE - 2) {
+    const end = at + 2 + bytes[at + 1]!
+    converted[to++] = fieldTag
+    converted[to++] = end - at
+    converted[to++] = bytes[at++] === TAG_BYTES ? WIRE_BYTES : WIRE_STRING
+    while (at < end) converted[to++] = bytes[at++]!
+  }
+  scratch.rawRange(converted, 0, to)
+  return at
 }
 
 /** Writes the size and the message of a `Scalar`, given the two halves of a 64-bit integer. */

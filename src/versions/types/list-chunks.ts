@@ -11,7 +11,7 @@ import type { PackedElements } from '../packed-elements.ts'
 import type { Run } from '../numbered-sides.ts'
 import type { ListValue, Scalar } from '../value.ts'
 import { readTagged } from './encoding.ts'
-import { endOfScalar, SCALARS_BY_TAG, skipScalar, typeOfScalar } from './scalars.ts'
+import { checkedEndOfScalar, endOfScalar, SCALARS_BY_TAG, typeOfScalar } from './scalars.ts'
 import { TAG_ASCII } from './string.ts'
 
 /** A list is *long* if its encoded elements exceed this many bytes. */
@@ -174,15 +174,19 @@ export function encodeChunks(elements: Elements): Chunks {
  */
 export function readChunks(reader: ByteReader, count: number): Chunks {
   const chunks = new Chunks()
-  const ahead = reader.fork()
-  const cut = (end: number, upTo: number): Chunks =>
-    chunks.add({ text: reader.rawLatin1(end - reader.offset), count: upTo - chunks.count })
+  const bytes = reader.fork().raw(reader.remaining)
+  let [from, at] = [0, 0]
+  const cut = (upTo: number): Chunks =>
+    chunks.add({ text: reader.rawLatin1(at - from), count: upTo - chunks.count })
   for (let i = 0; i < count; i++) {
-    const start = ahead.offset
-    skipScalar(ahead)
-    if (ahead.offset - reader.offset > CHUNK_BYTES) cut(start, i)
+    const end = checkedEndOfScalar(bytes, at)
+    if (end - from > CHUNK_BYTES) {
+      cut(i)
+      from = at
+    }
+    at = end
   }
-  return cut(ahead.offset, count)
+  return cut(count)
 }
 
 function decoded({ items }: Chunks): Scalar[] {

@@ -6,6 +6,7 @@
  * The size-limit message is stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
+import { partitionPoint } from '../../base/binary-search.ts'
 import { MalformedBytes, varintBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
 import type { ListEdit } from '../edit.ts'
@@ -147,14 +148,18 @@ export const LIST: Type<ListValue> = {
   },
   /** Keeps as many leading elements as fit. */
   truncate(list, maxBytes) {
-    const kept: Scalar[] = []
-    let size = 0
-    for (const element of sliceList(list, 0, maxBytes).value) {
-      size += typeOfScalar(element).encodedBytes(element)
-      if (size > maxBytes) break
-      kept.push(element)
+    let count = 0
+    let room = maxBytes
+    for (const chunk of chunksOf(list).items) {
+      if (chunk.text.length > room) {
+        const { starts } = packChunks([chunk])
+        count += partitionPoint(chunk.count, (at) => starts[at + 1]! <= room)
+        break
+      }
+      count += chunk.count
+      room -= chunk.text.length
     }
-    return { type: 'list', value: kept }
+    return sliceList(list, 0, count)
   },
 }
 
@@ -221,9 +226,9 @@ function edited(list: ListValue, edit: EncodedEdit): ListValue | undefined {
   if (!('elements' in edit)) return undefined
   const { op, elements } = edit
   const isArray = heldChunks(list) === undefined && !(elements instanceof Chunks)
-  // A removal from an array compares every pair of elements.
-  const isCheap = isArray && (op !== 'remove' || list.value.length <= ARRAY_ELEMENTS_MAX)
-  if (isCheap) return listOf(editedArray(list.value, op, elements))
+  // An edit of an array copies every element, and a removal compares every pair.
+  if (isArray && list.value.length <= ARRAY_ELEMENTS_MAX)
+    return listOf(editedArray(list.value, op, elements))
   const [chunks, given] = [chunksOf(list), encodeChunks(elements)]
   switch (op) {
     case 'append':

@@ -1,5 +1,5 @@
 /** The scalar value types, which are the types that a list element can have. */
-import { MalformedBytes, type ByteReader } from '../../base/bytes.ts'
+import { ByteReader, MalformedBytes } from '../../base/bytes.ts'
 import type { Scalar } from '../value.ts'
 import { BYTES } from './bytes.ts'
 import { byTag } from './encoding.ts'
@@ -20,19 +20,23 @@ export function typeOfScalar(scalar: Scalar): Type<Scalar> {
 }
 
 /**
- * Moves past one encoded scalar. Every type but `int` has a length prefix.
+ * The offset after the scalar at `start`. Every type but `int` has a length prefix.
  * @throws MalformedBytes
  */
-export function skipScalar(reader: ByteReader): void {
-  const tag = reader.u8()
-  const type = SCALARS_BY_TAG[tag]
-  if (type === undefined) {
-    throw new MalformedBytes(`unknown value tag ${tag} at offset ${reader.offset - 1}`)
+export function checkedEndOfScalar(bytes: Buffer, start: number): number {
+  const tag = bytes[start]
+  if (tag === undefined || SCALARS_BY_TAG[tag] === undefined) {
+    throw new MalformedBytes(`unknown value tag ${tag} at offset ${start} of a list`)
   }
-  reader.skip(type === (INT as Type<Scalar>) ? INT_BYTES : reader.varint())
+  const first = bytes[start + 1] ?? 0
+  const end = tag === TAG_INT ? start + 1 + INT_BYTES : start + 2 + first
+  if (end <= bytes.length && (tag === TAG_INT || first < 0x80)) return end
+  const reader = new ByteReader(bytes, start + 1)
+  reader.skip(tag === TAG_INT ? INT_BYTES : reader.varint())
+  return reader.offset
 }
 
-/** The offset after the scalar at `start`, in bytes that `skipScalar` has accepted. */
+/** The offset after the scalar at `start`, in bytes that `checkedEndOfScalar` has accepted. */
 export function endOfScalar(bytes: Buffer, start: number): number {
   if (bytes[start] === TAG_INT) return start + 1 + INT_BYTES
   let length = 0
