@@ -158,12 +158,14 @@ describe('a leader’s proposals', () => {
   describe('that include a split', () => {
     const kinds = () => led.raft.batches.map(({ commands }) => commands.map(({ kind }) => kind))
 
-    it('end the entry with the split, and pause the shard until it is applied', () => {
+    it('give the split an entry of its own, and pause the shard until it is applied', () => {
       submit(write(operationId(1), put('a', 'v')))
       submit(split(led.machine, 7))
       submit(write(operationId(2), put('b', 'v')))
       proposals.closeBatch()
-      assert.deepEqual(kinds(), [['write', 'split']])
+      applyOldest()
+      proposals.closeBatch()
+      assert.deepEqual(kinds(), [['write'], ['split']])
       assert.equal(proposals.isSplitInFlight, true)
       applyOldest()
       assert.equal(proposals.isSplitInFlight, false)
@@ -187,10 +189,9 @@ describe('a leader’s proposals', () => {
       proposals.closeBatch()
       applyOldest()
       proposals.closeBatch()
-      assert.deepEqual(kinds(), [
-        ['write', 'write'],
-        ['write', 'split'],
-      ])
+      applyOldest()
+      proposals.closeBatch()
+      assert.deepEqual(kinds(), [['write', 'write'], ['write'], ['split']])
     })
   })
 
