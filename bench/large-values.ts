@@ -13,7 +13,7 @@ import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvdProgram } from '../test/e2e/harness/program.ts'
 import { NO_TIMEOUT, type ClusterNode } from '../test/e2e/harness/real-cluster.ts'
 import { CaseRunner, type Outcome } from './large-values/case-runner.ts'
-import { CASES, isRecovery, type Case } from './large-values/cases.ts'
+import { CASES, isAcrossShards, isRecovery, type Case } from './large-values/cases.ts'
 import { longestTurnMs, writeProbedProgram } from './large-values/stall-probe.ts'
 import { defineCollection } from './large-values/stored-set.ts'
 import { electionsOf, kvctl, pidsOf, startCluster } from './lib/cluster.ts'
@@ -134,7 +134,7 @@ function printRow(figures: readonly (number | string)[], name: string): void {
 
 async function runCase(testCase: Case): Promise<void> {
   const { name, shape, size, state } = testCase
-  if (shape === 'across shards') await splitOnce()
+  if (isAcrossShards(shape)) await splitOnce()
   if (!runner.isPrepared(testCase)) {
     await measure(`(storing values: ${size}, ${state})`, () => runner.prepare(testCase))
   }

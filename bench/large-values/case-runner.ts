@@ -1,6 +1,7 @@
 /** Prepares the stored values of a case and sends its requests, on real or simulated nodes. */
 import { RingKvError } from '../../src/base/errors.ts'
 import { keyOfText } from '../../src/base/ids.ts'
+import { slicesOf } from '../../src/base/iterators.ts'
 import {
   encodeOperation,
   type AnyOperation,
@@ -29,6 +30,8 @@ export interface Outcome {
 
 /** The share of a transaction's bytes that its values may take. */
 const VALUES_SHARE = 0.9
+/** The operations of each of many transactions. */
+const CALLER_OPERATIONS = 4
 const TOO_LARGE = ['TXN_TOO_LARGE', 'ANSWER_TOO_LARGE']
 
 export class CaseRunner {
@@ -72,6 +75,9 @@ export class CaseRunner {
       await Promise.all(uses.map((use) => action.each(this.kv, use, set).catch(note)))
     } else if (shape === 'many callers') {
       await Promise.all(uses.map((use) => this.sendAlone(action.build(use)).catch(note)))
+    } else if (shape === 'many across shards') {
+      const send = (some: readonly Use[]) => this.transact(some.map((use) => action.build(use)))
+      await Promise.all(slicesOf(uses, CALLER_OPERATIONS).map((some) => send(some).catch(note)))
     } else sent = await this.sendLargest(action, uses, note)
     const isWornOut = action.effect === 'edit' && (state === 'expired' || shape === 'one key')
     if (action.effect === 'replace' || isWornOut) {
@@ -90,7 +96,7 @@ export class CaseRunner {
   private countOf({ action, shape, size }: Case): number {
     const { callers, operations, transactionBytes, sets } = this.scale
     if (shape === 'many callers') return Math.ceil(callers * (action.callerShare ?? 1))
-    if (shape === 'one call') return sets[size].values
+    if (shape === 'one call' || shape === 'many across shards') return sets[size].values
     const kind = 'kind' in action ? action.kind : undefined
     // Each branch has one write.
     if (kind === 'condition') return operations - 2
@@ -108,7 +114,7 @@ export class CaseRunner {
       await this.transact(uses.map((use) => action.build(use)))
     } catch (error) {
       if (error instanceof RingKvError && TOO_LARGE.includes(error.code) && uses.length > 1) {
-        return this.sendLargest(action, uses.slice(0, Math.ceil(uses.length / 4)), note)
+        return this.sendLargest(action, uses.slice(0, Math.ceil(uses.length / 2)), note)
       }
       note(error as Error)
     }

@@ -11,7 +11,11 @@ const OPERATION_SHAPES = ['many callers', 'one shard', 'across shards', 'one key
 /** A transaction in one shard, which a follower misses, or after which a follower is killed. */
 const RECOVERY_SHAPES = ['catch-up', 'restart'] as const
 
-export type Shape = (typeof OPERATION_SHAPES | typeof RECOVERY_SHAPES)[number] | 'one call'
+/** Many callers, each with a transaction of a few edits across shards. */
+const CROWD = 'many across shards'
+
+export type Shape =
+  (typeof OPERATION_SHAPES | typeof RECOVERY_SHAPES)[number] | typeof CROWD | 'one call'
 
 export interface Case {
   readonly name: string
@@ -19,7 +23,7 @@ export interface Case {
   readonly shape: Shape
   readonly size: Size
   readonly state: State
-  /** In the sample, an action meets each size, and each shape except those of recovery. */
+  /** In the sample, an action meets each size, and each shape of `OPERATION_SHAPES`. */
   readonly isSampled: boolean
 }
 
@@ -32,12 +36,20 @@ const ALWAYS_SAMPLED = new Set([
   'remove, one key, 1 MB, uncached',
   'mergePatch, catch-up, 1 MB, indexed',
   'mergePatch, restart, 50 kB, indexed',
+  'length, one shard, 1 MB, uncached',
+  'mergePatch, many across shards, 1 MB, indexed',
   'commit after a count, many callers, 1 MB, indexed',
 ])
 
 function shapesOf(action: Case['action']): readonly Shape[] {
   if (!('build' in action)) return ['each' in action ? 'many callers' : 'one call']
-  return action.effect === 'read' ? OPERATION_SHAPES : [...OPERATION_SHAPES, ...RECOVERY_SHAPES]
+  if (action.effect === 'read') return OPERATION_SHAPES
+  const shapes = [...OPERATION_SHAPES, ...RECOVERY_SHAPES]
+  return action.effect === 'edit' ? [...shapes, CROWD] : shapes
+}
+
+export function isAcrossShards(shape: Shape): boolean {
+  return shape === 'across shards' || shape === CROWD
 }
 
 export function isRecovery(shape: Shape): boolean {
@@ -55,7 +67,7 @@ function casesOf(action: Case['action'], actionAt: number): Case[] {
         const name = `${action.name}, ${shape}, ${size}, ${state}`
         // The states take turns. Writes are slow, so their sizes take turns too.
         const turn = (actionAt + shapeAt + sizeAt) / (isWrite ? SIZES.length : 1)
-        const hasTurn = turn % states.length === stateAt && !isRecovery(shape)
+        const hasTurn = turn % states.length === stateAt && !isRecovery(shape) && shape !== CROWD
         const isSampled = hasTurn || ALWAYS_SAMPLED.has(name)
         return { name, action, shape, size, state, isSampled }
       }),
@@ -66,4 +78,4 @@ function casesOf(action: Case['action'], actionAt: number): Case[] {
 /** The cases across shards come last, because a split is permanent. */
 export const CASES: readonly Case[] = [...OPERATION_ACTIONS, ...REQUEST_ACTIONS]
   .flatMap(casesOf)
-  .sort((a, b) => Number(a.shape === 'across shards') - Number(b.shape === 'across shards'))
+  .sort((a, b) => Number(isAcrossShards(a.shape)) - Number(isAcrossShards(b.shape)))

@@ -33,6 +33,7 @@ import type { ConfState } from '../raft/messages.ts'
 import type { Row } from '../storage/engine.ts'
 import type { WriteBatch } from '../storage/write-batch.ts'
 import type { LockBlock, LockTable } from '../txn/locks.ts'
+import type { PreparedObserver } from '../txn/participant.ts'
 import type { DetectedConflict, PrepareRecord, RangeCheck, ReadCheck } from '../txn/types.ts'
 import type { Version } from '../versions/version.ts'
 import {
@@ -85,7 +86,7 @@ import type { IndexWriter } from './rows/index-writer.ts'
 import type { QueryPlan } from './reads/query-page.ts'
 import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
-import { decodePrepareRecord } from './rows/rows.ts'
+import { expectedRewrites } from './evaluation/intent-sizes.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
 import { newestSizes } from './reads/sizes.ts'
 import { stageRows } from './state/stage-rows.ts'
@@ -119,8 +120,6 @@ export interface ApplyOptions {
   /** False if no caller waits for the replies, which then omit the rows that were read. */
   readonly needsReplies?: boolean
   readonly limits?: ApplyLimits
-  /** The earlier entries must be staged before this one may pause. */
-  readonly mustStage?: boolean
 }
 
 const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [], conflicts: [] }
@@ -193,8 +192,7 @@ export class ShardMachine {
     const machine = new ShardMachine(new ShardState(decodeMeta(meta), caches))
     const { state } = machine
     const [prepared = [], outcomes = [], marks = [], conflicts = []] = tables
-    for (const { value } of prepared) {
-      const record = decodePrepareRecord(value, state.incarnation)
+    for (const record of state.preparedRows.load(prepared, state.incarnation)) {
       const isInherited = record.prepareTimestamp <= state.replacedAt
       state.prepared.restore(isInherited ? { ...record, inherited: true } : record)
     }
@@ -396,6 +394,16 @@ export class ShardMachine {
     return this.state.prepared.all()
   }
 
+  /** Reports the prepare records as they come and go, until `close`. */
+  observePrepared(observer: PreparedObserver): void {
+    this.state.prepared.observe(observer)
+  }
+
+  /** An estimate of the stored bytes that a prepare will rewrite; 0 if they are few. */
+  expectedRewrites({ writes }: CommandOf<'prepare'>): number {
+    return expectedRewrites(this.state, writes)
+  }
+
   /**
    * Up to `limit` cross-shard commits whose ids expired before `before` and that still await their
    * `forget`.
@@ -457,7 +465,7 @@ export class ShardMachine {
     index: number,
     term: number,
     batch: Batch | undefined,
-    { needsReplies = true, limits = NO_LIMITS, mustStage = false }: ApplyOptions = {},
+    { needsReplies = true, limits = NO_LIMITS }: ApplyOptions = {},
   ): ApplyResult {
     this.checkPosition(index, term)
     this.lastWork = 0
@@ -465,16 +473,15 @@ export class ShardMachine {
       this.advance(index, term)
       return NOTHING_APPLIED
     }
-    const run = this.run ?? this.begin(index, batch, limits, mustStage)
+    const run = this.run ?? this.begin(index, batch, limits)
     if (!(run instanceof EntryRun)) return run
     const { context, replies } = run
     if (this.run === undefined) context.needsReplies = needsReplies
     context.work = 0
-    context.stepWork = mustStage ? Infinity : limits.stepWork
+    context.stepWork = limits.stepWork
     const pause = run.step()
     this.lastWork = context.work
     if (pause !== undefined) {
-      assert(!mustStage, 'an entry has paused before the earlier ones were staged')
       this.run = run
       return pause === 'turn' ? PAUSED : { kind: 'needs', fetch: pause }
     }
@@ -489,12 +496,7 @@ export class ShardMachine {
   }
 
   /** Changes nothing unless it returns the run. */
-  private begin(
-    index: number,
-    batch: Batch,
-    limits: ApplyLimits,
-    mustStage: boolean,
-  ): EntryRun | ApplyResult {
+  private begin(index: number, batch: Batch, limits: ApplyLimits): EntryRun | ApplyResult {
     const { state } = this
     const { hasOutlines } = state.heads
     // The right-hand shard must not inherit outlines.
@@ -507,10 +509,9 @@ export class ShardMachine {
       if (this.fetch !== undefined) return { kind: 'needs', fetch: this.fetch }
     }
     // One entry at a time has outlines, so that scans get their turn in between.
-    const needsAllRows = mustStage || hasOutlines
-    if (needsAllRows && this.fetched?.isPartial === true) return BLOCKED
+    if (hasOutlines && this.fetched?.isPartial === true) return BLOCKED
     this.checkBatch(batch)
-    const keptBytes = needsAllRows || splits ? Infinity : limits.keptBytes
+    const keptBytes = hasOutlines || splits ? Infinity : limits.keptBytes
     const rows = new EntryRows(
       state,
       (operation, fetched) => missingHistory(state, batch, operation, fetched),
@@ -621,6 +622,7 @@ export class ShardMachine {
   /** Releases the replica's cache memory. */
   close(): void {
     this.state.heads.close()
+    this.state.prepared.observe(undefined)
   }
 
   // ---- reading ----------------------------------------------------------------------------------

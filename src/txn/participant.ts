@@ -11,6 +11,11 @@ import { LockTable, type Footprint } from './locks.ts'
 import { factsOf, type Participant, type ParticipantResponse, type PrepareRecord } from './types.ts'
 import { sameParticipants } from './votes.ts'
 
+export interface PreparedObserver {
+  added(record: PrepareRecord): void
+  released(record: PrepareRecord): void
+}
+
 export class PreparedTransactions {
   readonly locks = new LockTable()
   private readonly records = new OperationMap<PrepareRecord>()
@@ -20,6 +25,16 @@ export class PreparedTransactions {
   private readonly unwritten = new HighChurnMap<PrepareRecord, true>()
   /** Ids whose rows must be deleted. */
   private voided: OperationId[] = []
+  private observer: PreparedObserver | undefined = undefined
+
+  /** Reports the present records and all later changes, until the next call. */
+  observe(observer: PreparedObserver | undefined): void {
+    for (const record of this.all()) {
+      this.observer?.released(record)
+      observer?.added(record)
+    }
+    this.observer = observer
+  }
 
   get size(): number {
     return this.records.size
@@ -45,6 +60,7 @@ export class PreparedTransactions {
     assert(!this.records.has(id), () => `transaction ${operationKey(id)} is already prepared`)
     this.records.set(id, record)
     this.locks.acquire(record, footprintOf(record))
+    this.observer?.added(record)
   }
 
   /** Removes a record whose outcome is known. Returns the released locks. */
@@ -54,6 +70,7 @@ export class PreparedTransactions {
     if (!this.unwritten.delete(record)) this.voided.push(id)
     const footprint = this.locks.release(id)
     assert(footprint !== undefined, () => `transaction ${operationKey(id)} held no locks`)
+    this.observer?.released(record)
     return footprint
   }
 

@@ -94,6 +94,6 @@ function truncateClock(clock: VectorClock, limit: number): VectorClock {
 }
 
 /** Returns `value` itself if it is small enough, otherwise the longest prefix that fits. */
-function truncateValue(value: Value, limit: number): Value {
+export function truncateValue(value: Value, limit: number): Value {
   return valueBytes(value) <= limit ? value : typeOf(value).truncate(value, limit)
 }

@@ -9,6 +9,7 @@ import type {
   TransactOperation,
   WriteOperation,
 } from '../../src/shard/messages/command.ts'
+import { encodeCommandReply } from '../../src/shard/messages/reply-codec.ts'
 import { chunksOf } from '../../src/versions/types/list-chunks.ts'
 import type { Value } from '../../src/versions/value.ts'
 import { JoinedReplica } from './joined-replica.ts'
@@ -160,8 +161,83 @@ describe('large stored values at apply', () => {
     assert.equal(value?.type === 'list' && value.value.length, 502)
   })
 
-  it('counts a large prepare record as pending for the next batch', async () => {
+  it('stores a large prepare record in parts, and loads it whole', async () => {
     await store(names(6), list(MILLION))
+    const { id } = identity()
+    const [vote] = await run(shard.prepare(id, [append('k0'), ...names(6).map(append)]))
+    const staged = await replica.flush()
+    assert(staged < 10_000, `the batch has ${staged} bytes`)
+    assert.equal((await replica.rowsOf('prepared')).length, 1 + 6 + 1)
+    await replica.restart()
+    const [again] = await run(shard.resolve(id))
+    assert(encodeCommandReply(again!).equals(encodeCommandReply(vote!)))
+    await run(shard.commit(id, shard.prepareTimestampOf(vote)))
+    await replica.flush()
+    assert.deepEqual(await replica.rowsOf('prepared'), [])
+    const { value } = await replica.rowAt(keyOfText('k0'), log.now, RULES)
+    assert.equal(value?.type === 'list' && value.value.length, 502)
+  })
+
+  for (const ends of [true, false]) {
+    it(`leaves no part from before a crash if the replay ${ends ? 'ends' : 'keeps'} the transaction`, async () => {
+      await store(names(2), list(MILLION))
+      const { id } = identity()
+      const entry = log.entry(shard.prepare(id, names(2).map(quietAppend)))
+      await replica.apply(decodeBatch(entry))
+      await replica.crashBeforeBatch()
+      assert.equal((await replica.rowsOf('prepared')).length, 2)
+      await replica.apply(decodeBatch(entry))
+      if (ends) await run(shard.abort(id))
+      await replica.restart()
+      assert.equal((await replica.rowsOf('prepared')).length, ends ? 0 : 3)
+      assert.equal([...replica.machine.preparedRecords()].length, ends ? 0 : 1)
+    })
+  }
+
+  it('keeps only its share of a response in a vote', async () => {
+    await store(['a'], list(MILLION))
+    const [vote] = await run(
+      shard.prepare(identity().id, Array<WriteOperation>(30).fill(append('a'))),
+    )
+    assert(vote?.kind === 'participant' && vote.response.kind === 'prepared')
+    assert.equal(vote.response.results.filter(({ value }) => value !== undefined).length, 8)
+  })
+
+  it('returns one copy of a value that a transaction reads several times', async () => {
+    await store(names(5), list(MILLION))
+    const gets = names(5).map((name) => ({ op: 'get', ...place(name) }) as const)
+    const [reply] = await run(transact([...gets, ...gets, ...gets]))
+    assert(reply?.kind === 'transacted')
+    assert.equal(reply.results.length, 15)
+    assert.equal(new Set(reply.results.map(({ value }) => value)).size, 5)
+  })
+
+  it('loads no value a second time for a conditional write that cannot merge', async () => {
+    const keys = names(8)
+    await store(keys, list(MILLION))
+    const deletes = []
+    for (const name of keys) {
+      const { context } = await replica.rowAt(keyOfText(name), log.now, RULES)
+      deletes.push({ ...shard.remove(name), context })
+    }
+    let loads = 0
+    replica.onStep = ({ kind }) => {
+      if (kind === 'needs' && replica.machine.isMidEntry) loads++
+    }
+    await replica.restart()
+    const [refusal] = await run(
+      transact(keys.map((name) => shard.put(name, 'new', { ifAbsent: true }))),
+    )
+    assert(refusal?.kind === 'rejected')
+    const { theirs } = refusal.rejection.conflicts.at(-1)!.conflict
+    assert.deepEqual([theirs?.value?.value, theirs?.truncated], [list(4000).value, true])
+    assert.equal(kindOf((await run(transact(deletes)))[0]), 'transacted')
+    assert.equal(loads, 0)
+  })
+
+  it('counts a large prepare record of an earlier release as pending for the next batch', async () => {
+    await store(names(6), list(MILLION))
+    log.batchFields = { ...log.batchFields, evaluationVersion: 8 }
     await run(shard.prepare(identity().id, names(6).map(quietAppend)))
     assert(replica.machine.pendingBytes > 5 * MILLION, `${replica.machine.pendingBytes} bytes`)
   })

@@ -28,14 +28,17 @@ import {
   writeReadCheck,
 } from '../rows/field-codecs.ts'
 import { readParticipants } from '../rows/participant-lists.ts'
+import { storeInParts } from '../state/prepared-rows.ts'
 import type { CommandDefinition } from './definition.ts'
 import { readWriteOperation, writeOperation } from '../evaluation/operations.ts'
 
 type Prepare = CommandOf<'prepare'>
 
+/** A record that has rewritten more bytes than this is stored in parts. */
+const WHOLE_BYTES_MAX = 256 << 10
 /**
- * Most records are released before their batch. One that has rewritten more bytes than this is
- * written at once, so that no batch has many of them.
+ * Most records are released before their batch. One that cannot have parts and has rewritten more
+ * bytes than this is written at once, so that no batch has many of them.
  */
 const WAITING_BYTES_MAX = 4 << 20
 
@@ -116,7 +119,8 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
   const { prepared, outcomes } = context.state
   prepared.add(prepareRecord)
   const rewritten = context.producedBytes - producedBytes
-  if (rewritten > WAITING_BYTES_MAX) context.state.heads.pendingBytes += rewritten
+  if (rewritten > WHOLE_BYTES_MAX && context.evaluation.boundsPrepares) storeInParts(prepareRecord)
+  else if (rewritten > WAITING_BYTES_MAX) context.state.heads.pendingBytes += rewritten
   outcomes.advanceMark(command.id, command.lowWater, context.writeTimestamp)
   return participantReply(voteOf(prepareRecord, command.participants))
 }

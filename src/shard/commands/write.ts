@@ -79,7 +79,7 @@ function* loadAndWrite(
   entry: HeadEntry,
 ): Steps<CommandReply> {
   const { write, author } = command
-  yield* loadFor(context, write, entry, false)
+  yield* loadFor(context, write, entry, undefined)
   const evaluated = WRITES[write.op].evaluate(context, write, author, entry, undefined)
   if (evaluated.kind === 'write') yield* loadForDelta(context, entry, evaluated.version)
   return finish(context, command, entry, evaluated)

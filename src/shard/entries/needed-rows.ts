@@ -183,7 +183,7 @@ class RowSearch implements CommandVisitor {
 
   operation(operation: TransactOperation): void {
     if (this.rowKind === 'heads') {
-      this.head(operation.keyspace, operation.key)
+      this.head(operation.keyspace, operation.key, operation)
       if (isCompared(operation)) this.needsOnlyHeads = false
     } else if (isCompared(operation)) {
       if (this.rowKind === 'pages') this.pages(operation)
@@ -228,7 +228,7 @@ class RowSearch implements CommandVisitor {
     if (this.fetched?.conflicts?.found === undefined) this.isMissing = true
   }
 
-  private head(keyspace: KeyspaceId, key: Key): void {
+  private head(keyspace: KeyspaceId, key: Key, operation?: TransactOperation): void {
     if (this.state.heads.get(keyspace, key) !== undefined) return
     if (this.received?.has(keyspace, key) === true) return
     if (this.fetched?.heldHead({ keyspace, key }) !== undefined) return
@@ -236,7 +236,7 @@ class RowSearch implements CommandVisitor {
     if (rules === undefined || key.length < 1 || key.length > this.batch.limits.keyBytes) return
     const token = tokenOf(keyspace, key, rules.partition)
     if (rangeContains(this.state.descriptor.range, token)) {
-      this.wanted().wantHead(keyspace, key, token)
+      this.wanted().wantHead(keyspace, key, token, operation && isConditional(operation))
     }
   }
 

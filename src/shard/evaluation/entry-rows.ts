@@ -14,7 +14,7 @@ import type { Version } from '../../versions/version.ts'
 import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
 import { RowFetch } from '../reads/row-fetch.ts'
-import { isOutline, omittedAbove } from '../rows/outlines.ts'
+import { hasExcerpt, isOutline, omittedAbove } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
@@ -79,11 +79,19 @@ export class EntryRows {
       yield* this.loadValue(entry, entry.version!)
   }
 
-  /** Loads every version with which a put or delete may be compared. */
-  *loadVersions(entry: HeadEntry, operation: TransactOperation): Steps<void> {
+  /**
+   * Loads every version with which a put or delete may be compared.
+   * @param excerptSuffices the value of the head can at most appear in an explanation
+   */
+  *loadVersions(
+    entry: HeadEntry,
+    operation: TransactOperation,
+    excerptSuffices: boolean,
+  ): Steps<void> {
     const superseded = entry.history?.[0]?.packed
     if (isOutline(superseded)) yield* this.loadValue(entry, superseded as Version)
-    else yield* this.loadHead(entry)
+    else if (isOutline(entry.packed) && !(excerptSuffices && hasExcerpt(entry.version!)))
+      yield* this.loadHead(entry)
     this.history = this.fetched
     for (;;) {
       const fetch = this.missingHistory(operation, this.history)

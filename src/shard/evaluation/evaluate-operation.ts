@@ -19,11 +19,13 @@ import type { EvaluationRules } from '../../versions/evaluation-rules.ts'
 import { endOfTtl, hasPassed } from '../../versions/expiry.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { asList, notAList, popList } from '../../versions/list-access.ts'
+import { textBytesWithin } from '../../versions/types/json.ts'
 import type { Value } from '../../versions/value.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import { sideOf } from '../../versions/explain.ts'
 import type {
   ConflictExplanation,
+  ConflictSide,
   Context,
   Dot,
   Version,
@@ -31,6 +33,7 @@ import type {
 } from '../../versions/version.ts'
 import type { IncomingWrite, WriteInput } from '../../versions/write-input.ts'
 import type { OperationOf, PopOperation, WriteOperation } from '../messages/command.ts'
+import { storedBytes, withExcerpt } from '../rows/outlines.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import { successorOf, withEmptySince } from './successor.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -213,8 +216,9 @@ export function evaluateCompared(
       const version = successorOf(context, keyspace, current, created, isTentative)
       if (conflict !== undefined) {
         context.parsedBytes += parsedBytesOf(conflict, policy)
+        const explanation = withExcerpts(conflict)
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
-        context.recordConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
+        context.recordConflict({ keyspace, key, policy, outcome, explanation, merged })
       }
       // A write depends on the previous value if it was resolved, keeps the expiry, or would have
       // conflicted with an expiry.
@@ -234,8 +238,8 @@ export function evaluateCompared(
     case 'duplicate':
       return result
     case 'conflict': {
-      const { explanation } = result
-      context.parsedBytes += parsedBytesOf(explanation, policy)
+      const explanation = withExcerpts(result.explanation)
+      context.parsedBytes += parsedBytesOf(result.explanation, policy)
       const unresolved = { outcome: undefined, explanation, merged: undefined }
       if (!isPut || !isContention(write, explanation))
         context.recordConflict({ keyspace, key, policy, ...unresolved })
@@ -282,8 +286,14 @@ function parsedBytesOf(
 ): number {
   if (policy === 'abort' || policy === 'lww') return 0
   if (mine.value?.type !== 'json' || theirs?.value?.type !== 'json') return 0
-  const baseBytes = base?.value?.type === 'json' ? base.value.value.length : 0
-  return baseBytes + theirs.value.value.length + mine.value.value.length
+  const textBytes = (side: ConflictSide | undefined): number =>
+    side?.value?.type === 'json' ? textBytesWithin(storedBytes(side)) : 0
+  return textBytes(base) + textBytes(theirs) + textBytes(mine)
+}
+
+function withExcerpts(explanation: ConflictExplanation): ConflictExplanation {
+  const { base, theirs } = explanation
+  return { ...explanation, base: withExcerpt(base), theirs: withExcerpt(theirs) }
 }
 
 /** The context that a read of the key would return now. */

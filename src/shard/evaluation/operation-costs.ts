@@ -1,4 +1,6 @@
 /** What an operation needs of its key's stored value: whether it reads it, and at what work. */
+import { decodeContext } from '../../versions/context.ts'
+import type { Version } from '../../versions/version.ts'
 import { ITEM_WORK, type Steps } from './apply-limits.ts'
 import type { TransactOperation, WriteOperation } from '../messages/command.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -28,17 +30,33 @@ export function workOf(write: WriteOperation, storedBytes: number): number {
 
 /**
  * Loads what the evaluation of a write reads.
- * @param hasTentative an earlier operation of the transaction has written the key
+ * @param tentative what an earlier operation of the transaction has written to the key
  */
 export function* loadFor(
   context: EntryContext,
   write: WriteOperation,
   entry: HeadEntry,
-  hasTentative: boolean,
+  tentative: Version | undefined,
 ): Steps<void> {
-  if (isConditional(write)) yield* context.rows.loadVersions(entry, write)
-  else if (write.op !== 'put' && write.op !== 'delete' && !hasTentative)
+  if (isConditional(write))
+    yield* context.rows.loadVersions(entry, write, !mayMerge(context, write, entry, tentative))
+  else if (write.op !== 'put' && write.op !== 'delete' && tentative === undefined)
     yield* loadLive(context, entry)
+}
+
+/** Whether a conditional write may need more of the head's value than an explanation shows. */
+function mayMerge(
+  context: EntryContext,
+  write: WriteOperation,
+  entry: HeadEntry,
+  tentative: Version | undefined,
+): boolean {
+  if (context.keepsWholeConflicts || (write.op !== 'put' && write.op !== 'delete')) return true
+  if (write.op === 'put' && write.ifAbsent) return false
+  const current = tentative ?? context.head(entry)
+  if (current?.value === undefined) return write.op === 'put'
+  const seen = decodeContext(write.keyspace, write.key, write.context)
+  return tentative !== undefined || seen?.timestamp !== current.timestamp
 }
 
 /** Loads the value of the head, unless it has expired. */

@@ -22,6 +22,10 @@ import { editsEnd, isConditional } from './operation-costs.ts'
 const REWRITE_BYTES_MIN = 32 << 20
 const ENTRY_BYTES_MAX = 8 << 20
 
+/** The results in all votes of a transaction, as large as a response, and the least in each. */
+const VOTES_BYTES_MAX = 16 << 20
+const VOTE_BYTES_MIN = 256 << 10
+
 type Written = Extract<Evaluated, { kind: 'write' }>
 
 export function rewriteLimitOf({
@@ -29,6 +33,11 @@ export function rewriteLimitOf({
   limits,
 }: Pick<Batch, 'rewriteBytes' | 'limits'>): number {
   return Math.max(REWRITE_BYTES_MIN, rewriteBytes, limits.transactionBytes)
+}
+
+/** The bytes of edited values that a prepare stores and returns. A gateway rebuilds the others. */
+export function voteLimitOf(participants: number): number {
+  return Math.max(VOTE_BYTES_MIN, VOTES_BYTES_MAX / Math.max(1, participants))
 }
 
 export function rewritesTooMuch(limit: number): Rejection {

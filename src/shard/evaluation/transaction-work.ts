@@ -36,7 +36,7 @@ import { ITEM_WORK, type Steps } from './apply-limits.ts'
 import { storedBytes } from '../rows/outlines.ts'
 import { editsEnd, loadFor, loadLive, workOf } from './operation-costs.ts'
 import { writesOverQuota } from './quota.ts'
-import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch } from './rewrites.ts'
+import { countRewrite, isEdit, rewriteLimitOf, rewritesTooMuch, voteLimitOf } from './rewrites.ts'
 import type { HeadWrite } from './write-heads.ts'
 import { RangeValidation, validateRead } from '../reads/validation.ts'
 import { WRITES, CODECS } from './operations.ts'
@@ -94,17 +94,22 @@ export class TransactionWork {
   private readonly tentative = new Map<HeadEntry, TentativeWrite>()
   private readonly isPrepare: boolean
   private readonly rewriteLimit: number
+  private readonly resultLimit: number
   private rewrittenBytes = 0
   private readonly allResults: (WriteResult | ReadRow)[] = []
   /** Bytes of the values in the results. Those of a key that is read again count once. */
   private resultBytes = 0
-  private readKeys: Set<HeadEntry> | undefined = undefined
+  /** The keys that gets have read, with the row of the head. Each load of it would be a copy. */
+  private readKeys: Map<HeadEntry, ReadRow | undefined> | undefined = undefined
 
-  constructor(context: EntryContext, { kind, author }: CommandOf<'transact' | 'prepare'>) {
+  constructor(context: EntryContext, command: CommandOf<'transact' | 'prepare'>) {
+    const { kind, author } = command
     this.context = context
     this.author = author
     this.isPrepare = kind === 'prepare'
     this.rewriteLimit = rewriteLimitOf(context.batch)
+    this.resultLimit =
+      command.kind === 'prepare' ? voteLimitOf(command.participants.length) : this.rewriteLimit
   }
 
   /**
@@ -116,7 +121,7 @@ export class TransactionWork {
   }
 
   private get areResultsTooLarge(): boolean {
-    return this.resultBytes > this.rewriteLimit
+    return this.resultBytes > this.resultLimit
   }
 
   checkParticipants(count: number): Stop | undefined {
@@ -217,7 +222,8 @@ export class TransactionWork {
         yield* this.get(entry)
         continue
       }
-      if (rows.mayLack) yield* loadFor(context, operation, entry, this.tentative.has(entry))
+      if (rows.mayLack)
+        yield* loadFor(context, operation, entry, this.tentative.get(entry)?.version)
       const outcome = this.write(operation, entry)
       if (outcome?.kind === 'conflict') conflicts.push(outcome.rejected)
       else if (outcome !== undefined) return outcome
@@ -265,18 +271,23 @@ export class TransactionWork {
     const { context } = this
     const tentative = this.tentative.get(entry)?.version
     context.work += ITEM_WORK
-    this.readKeys ??= new Set()
+    this.readKeys ??= new Map()
     const isRepeated = this.readKeys.has(entry)
-    this.readKeys.add(entry)
+    if (!isRepeated) this.readKeys.set(entry, undefined)
     if (!isRepeated && !this.areResultsTooLarge) {
       const bytes = tentative === undefined ? context.liveBytes(entry) : storedBytes(tentative)
       this.resultBytes += bytes
       context.producedBytes += bytes
     }
     if (!context.needsReplies || this.areResultsTooLarge) return
-    if (tentative === undefined && context.rows.mayLack) yield* loadLive(context, entry)
-    const version = tentative ?? context.head(entry)
-    this.allResults.push(readRowOf(entry.keyspace, entry.key, version, context.state.incarnation))
+    let row = tentative === undefined ? this.readKeys.get(entry) : undefined
+    if (row === undefined) {
+      if (tentative === undefined && context.rows.mayLack) yield* loadLive(context, entry)
+      const version = tentative ?? context.head(entry)
+      row = readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
+      this.readKeys.set(entry, row)
+    }
+    this.allResults.push(row)
   }
 
   private write(

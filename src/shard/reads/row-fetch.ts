@@ -81,6 +81,8 @@ const PAGE_ROWS = 2048
 const RANGES_BYTES_MAX = 8 << 20
 /** Estimated memory of a decoded head beyond its key and value, in bytes. */
 const HEAD_BYTES = 400
+/** The most outlines of one fetch that have an excerpt, of 4 KiB each. */
+const EXCERPTS_MAX = 1024
 
 export class RowFetch {
   /** The engine keys that remain to be read. */
@@ -104,6 +106,7 @@ export class RowFetch {
   private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
   private foundRanges: Map<string, readonly RangeRow[]> | undefined
   private rangesBytes = 0
+  private excerpts = 0
   private held: Map<string, HeldHead> | undefined
   /** The pages of pruned clock entries that have been read. */
   private pages: Map<string, PrunedPage | undefined> | undefined
@@ -123,11 +126,14 @@ export class RowFetch {
     return this.keys.length + this.ranges.length === 0
   }
 
-  /** Requests a head for the cache. */
-  wantHead(keyspace: KeyspaceId, key: Key, token: Token): void {
+  /**
+   * Requests a head for the cache.
+   * @param mayConflict if it becomes an outline, that should have an excerpt
+   */
+  wantHead(keyspace: KeyspaceId, key: Key, token: Token, mayConflict = false): void {
     if (!this.isNew(`${keyspace}/${key}`)) return
     const place = { keyspace, key, token }
-    this.wantRow(place, (row) => this.takeHead(place, row))
+    this.wantRow(place, (row) => this.takeHead(place, row, mayConflict))
   }
 
   /** Requests a head row for the caller alone. */
@@ -271,11 +277,13 @@ export class RowFetch {
     return row.length > bytes && valueBytesIn(row) > bytes
   }
 
-  private decode(row: Buffer, isWhole: boolean): Version {
-    return (isWhole ? decodeHead : decodeOutline)(row, this.state.incarnation)
+  private decode(row: Buffer, isWhole: boolean, mayConflict = false): Version {
+    const { incarnation } = this.state
+    if (isWhole) return decodeHead(row, incarnation)
+    return decodeOutline(row, incarnation, mayConflict && this.excerpts++ < EXCERPTS_MAX)
   }
 
-  private takeHead(place: HeadPosition, row: Buffer | undefined): void {
+  private takeHead(place: HeadPosition, row: Buffer | undefined, mayConflict: boolean): void {
     const { purpose, state } = this
     const pins = purpose === 'entry' || purpose === 'prefetch'
     // Concurrent fetches of one key decode it only once.
@@ -289,7 +297,7 @@ export class RowFetch {
       this.cancel()
       return
     }
-    const version = row && this.decode(row, isWhole)
+    const version = row && this.decode(row, isWhole, mayConflict)
     if (isWhole) state.heads.fill(place, version, this.madeAt, pins)
     if (!isWhole) this.hold({ ...place, version })
     else if (purpose === 'outlines')

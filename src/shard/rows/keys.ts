@@ -236,6 +236,11 @@ export function preparedKey(segment: Segment, shard: ShardId, id: OperationId): 
   return ownPrefix(TABLE.prepared, segment, shard).rawLatin1(id.client).u64be(id.sequence).finish()
 }
 
+/** The timestamp keeps apart two uses of an id, because a part is written ahead of its record. */
+export function preparedPartKey(record: Buffer, preparedAt: Timestamp, index: number): Buffer {
+  return writer.reset().raw(record).u64be(preparedAt).u32be(index).finish()
+}
+
 export function outcomeKey(segment: Segment, shard: ShardId, index: number): Buffer {
   return ownPrefix(TABLE.outcomes, segment, shard).u64be(index).finish()
 }

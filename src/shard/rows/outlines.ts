@@ -2,14 +2,17 @@
  * The *outline* of a version: everything but the bytes of its value. That is enough to validate a
  * read, to evaluate a condition on the version, and to delete or overwrite it. Code that reads the
  * value of an outline fails an assertion, so it cannot compute a result that differs by replica.
+ *
+ * An outline may have an *excerpt*: the start of the value, as a conflict's explanation shows it.
  */
 import { AssertionError } from '../../base/assert.ts'
 import { ByteReader, MalformedBytes } from '../../base/bytes.ts'
 import type { PackedVersion } from '../../versions/packed-version.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
+import { SIDE_BOUNDS, truncateSide, truncateValue } from '../../versions/truncate-explanation.ts'
+import { valueBytes, withOwnBytes } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
 import { FLAG_TOMBSTONE, skipToValue } from '../../versions/version-codec.ts'
-import type { Version } from '../../versions/version.ts'
+import type { ConflictSide, Version } from '../../versions/version.ts'
 import type { LargeRule } from './large-rows.ts'
 import { decodeHead, versionOfHead } from './rows.ts'
 
@@ -21,8 +24,10 @@ const SMALL_VALUE = Buffer.alloc(9)
 class OmittedValue {
   readonly type: Value['type']
   readonly bytes: number
+  readonly excerpt: Value | undefined
 
-  constructor(type: Value['type'], bytes: number) {
+  constructor(type: Value['type'], bytes: number, excerpt?: Value) {
+    this.excerpt = excerpt
     this.type = type
     this.bytes = bytes
   }
@@ -45,9 +50,20 @@ export function isOutline(version: PackedVersion | undefined): boolean {
 }
 
 /** Like `valueBytes`, also for an outline; 0 for a tombstone. */
-export function storedBytes({ value }: Version): number {
+export function storedBytes({ value }: Pick<Version, 'value'>): number {
   if (value === undefined) return 0
   return value instanceof OmittedValue ? value.bytes : valueBytes(value)
+}
+
+export function hasExcerpt({ value }: Version): boolean {
+  return value instanceof OmittedValue && value.excerpt !== undefined
+}
+
+/** A side of a conflict as it is, or if that is an outline, as its truncation would be. */
+export function withExcerpt(side: ConflictSide | undefined): ConflictSide | undefined {
+  if (!(side?.value instanceof OmittedValue)) return side
+  const value = side.value.excerpt ?? side.value.value
+  return { ...truncateSide({ ...side, value: undefined }, SIDE_BOUNDS), value, truncated: true }
 }
 
 /** The version must have a value. */
@@ -71,8 +87,13 @@ export function valueBytesIn(row: Buffer): number {
  * Decodes a head row that has a value, without that value. The result does not retain the row.
  * @throws MalformedBytes
  */
-export function decodeOutline(row: Buffer, incarnation: string): Version {
+export function decodeOutline(row: Buffer, incarnation: string, wantsExcerpt = false): Version {
   const bytes = valueBytesIn(row)
+  if (wantsExcerpt && bytes > SIDE_BOUNDS.valueBytes) {
+    const whole = decodeHead(row, incarnation)
+    const excerpt = withOwnBytes(truncateValue(whole.value!, SIDE_BOUNDS.valueBytes))
+    return { ...whole, value: new OmittedValue(excerpt.type, bytes, excerpt) }
+  }
   const start = row.length - bytes
   const type = TYPES[row[start]!]
   if (type === undefined) throw new MalformedBytes(`unknown value tag ${row[start]}`)

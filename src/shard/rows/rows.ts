@@ -4,9 +4,10 @@
  * the server treats that as fatal.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
-import { token } from '../../base/ids.ts'
+import { token, type Timestamp } from '../../base/ids.ts'
 import type { Intent, PrepareRecord, WriteResult } from '../../txn/types.ts'
 import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
 import { readVersion, writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import {
@@ -67,7 +68,27 @@ function readChainBytes(reader: ByteReader): number {
   return reader.varint()
 }
 
-export function encodePrepareRecord(record: PrepareRecord, incarnation: string): Buffer {
+/** A value that is stored apart from its prepare record (state/prepared-rows.ts). */
+export interface RecordPart {
+  readonly bytes: number
+  readonly encode: () => Buffer
+}
+
+/** Smaller values stay in the record's row, in bytes. */
+const PART_BYTES_MIN = 1024
+/** No record starts with this byte, because no client id is empty. */
+const PART_MARK = 0
+
+export function isRecordPart(row: Buffer): boolean {
+  return row[0] === PART_MARK
+}
+
+/** @param parts receives the large values, in order; by default the row has all */
+export function encodePrepareRecord(
+  record: PrepareRecord,
+  incarnation: string,
+  parts?: RecordPart[],
+): Buffer {
   const writer = rowWriter.reset()
   writeOperationId(writer, record.id)
   writer.varint(record.age).varint(record.prepareTimestamp).varint(record.leastExpiry)
@@ -75,13 +96,20 @@ export function encodePrepareRecord(record: PrepareRecord, incarnation: string):
   writeList(writer, record.participants, writeParticipant)
   writeList(writer, record.reads, writeReadCheck)
   writeList(writer, record.ranges, writeRangeCheck)
-  writeList(writer, record.intents, (to, intent) => writeIntent(to, intent, incarnation))
-  writeList(writer, record.results, (to, result) => writePreparedResult(to, result, record.intents))
+  writeList(writer, record.intents, (to, intent) => writeIntent(to, intent, incarnation, parts))
+  writeList(writer, record.results, (to, result) =>
+    writePreparedResult(to, result, record.intents, parts),
+  )
   writeList(writer, record.conflicts, writeDetectedConflict)
   return writer.finish()
 }
 
-export function decodePrepareRecord(bytes: Buffer, incarnation: string): PrepareRecord {
+/** @param nextPart returns the row of the record's next part, given its prepare timestamp */
+export function decodePrepareRecord(
+  bytes: Buffer,
+  incarnation: string,
+  nextPart: (preparedAt: Timestamp) => Buffer = noPart,
+): PrepareRecord {
   const reader = new ByteReader(bytes)
   const id = readOperationId(reader)
   const age = readTimestamp(reader)
@@ -91,8 +119,14 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   const participants = readParticipants(reader)
   const reads = readList(reader, readReadCheck)
   const ranges = readList(reader, readRangeCheck)
-  const intents = readList(reader, (from) => readIntent(from, incarnation))
-  const results = readList(reader, (from) => readPreparedResult(from, intents))
+  const readPart: PartReader = (read) => {
+    const part = new ByteReader(nextPart(prepareTimestamp), 1)
+    const content = read(part)
+    part.expectEnd()
+    return content
+  }
+  const intents = readList(reader, (from) => readIntent(from, incarnation, readPart))
+  const results = readList(reader, (from) => readPreparedResult(from, intents, readPart))
   const conflicts = readList(reader, readDetectedConflict)
   reader.expectEnd()
   return {
@@ -110,41 +144,79 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   }
 }
 
+type PartReader = <Content>(read: (part: ByteReader) => Content) => Content
+
+function noPart(): never {
+  throw new MalformedBytes('a prepare record has parts')
+}
+
+/** Adds a part for the value if it should have one, and returns whether it did. */
+function addPart(
+  parts: RecordPart[] | undefined,
+  value: Version['value'],
+  write: (part: ByteWriter) => void,
+): boolean {
+  if (parts === undefined || value === undefined) return false
+  const bytes = valueBytes(value)
+  if (bytes < PART_BYTES_MIN) return false
+  const encode = (): Buffer => {
+    write(rowWriter.reset().u8(PART_MARK))
+    return rowWriter.finish()
+  }
+  parts.push({ bytes, encode })
+  return true
+}
+
 /** Flags of an intent. */
 const STORE_DOT = 1
 const RELATIVE_EXPIRY = 2
+const IN_PART = 4
 
-function writeIntent(writer: ByteWriter, intent: Intent, incarnation: string): void {
+function writeIntent(
+  writer: ByteWriter,
+  intent: Intent,
+  incarnation: string,
+  parts: RecordPart[] | undefined,
+): void {
+  const write = (to: ByteWriter): void => writeVersion(to, intent.version, incarnation)
+  const isInPart = addPart(parts, intent.version.value, write)
   writer.varint(intent.keyspace).latin1(intent.key).u32be(intent.token)
-  writer.u8((intent.storeDot ? STORE_DOT : 0) | (intent.relativeExpiry ? RELATIVE_EXPIRY : 0))
-  writeVersion(writer, intent.version, incarnation)
+  writer.u8(
+    (intent.storeDot ? STORE_DOT : 0) |
+      (intent.relativeExpiry ? RELATIVE_EXPIRY : 0) |
+      (isInPart ? IN_PART : 0),
+  )
+  if (!isInPart) write(writer)
 }
 
-function readIntent(reader: ByteReader, incarnation: string): Intent {
+function readIntent(reader: ByteReader, incarnation: string, readPart: PartReader): Intent {
   const keyspace = readKeyspace(reader)
   const key = readKey(reader)
   const keyToken = token(reader.u32be())
   const flags = reader.u8()
-  if (flags > (STORE_DOT | RELATIVE_EXPIRY))
+  if (flags > (STORE_DOT | RELATIVE_EXPIRY | IN_PART))
     throw new MalformedBytes(`invalid intent flags ${flags}`)
   const storeDot = (flags & STORE_DOT) !== 0
-  const version = readVersion(reader, incarnation)
+  const read = (from: ByteReader): Version => readVersion(from, incarnation)
+  const version = (flags & IN_PART) === 0 ? read(reader) : readPart(read)
   const intent = { keyspace, key, token: keyToken, storeDot, version }
   return (flags & RELATIVE_EXPIRY) === 0 ? intent : { ...intent, relativeExpiry: true }
 }
 
 /**
- * How a result's value is stored: not at all, as a reference to an intent (whose index follows), or
- * inline.
+ * How a result's value is stored: not at all, as a reference to an intent (whose index follows),
+ * inline, or in a part.
  */
 const VALUE_NONE = 0
 const VALUE_OF_INTENT = 1
 const VALUE_OWN = 2
+const VALUE_IN_PART = 3
 
 function writePreparedResult(
   writer: ByteWriter,
   result: WriteResult,
   intents: readonly Intent[],
+  parts: RecordPart[] | undefined,
 ): void {
   writer.u8(OUTCOMES.indexOf(result.outcome)).varint(result.timestamp)
   if (result.value === undefined) {
@@ -153,15 +225,22 @@ function writePreparedResult(
   }
   const intent = intents.findIndex(({ version }) => version.value === result.value)
   if (intent >= 0) writer.u8(VALUE_OF_INTENT).varint(intent)
+  else if (addPart(parts, result.value, (to) => writeOptionalValue(to, result.value)))
+    writer.u8(VALUE_IN_PART)
   else writeOptionalValue(writer.u8(VALUE_OWN), result.value)
 }
 
-function readPreparedResult(reader: ByteReader, intents: readonly Intent[]): WriteResult {
+function readPreparedResult(
+  reader: ByteReader,
+  intents: readonly Intent[],
+  readPart: PartReader,
+): WriteResult {
   const outcome = readMember(reader, OUTCOMES, 'outcome')
   const timestamp = readTimestamp(reader)
   const where = reader.u8()
   if (where === VALUE_NONE) return { outcome, timestamp, value: undefined }
   if (where === VALUE_OWN) return { outcome, timestamp, value: readOptionalValue(reader) }
+  if (where === VALUE_IN_PART) return { outcome, timestamp, value: readPart(readOptionalValue) }
   const intent = where === VALUE_OF_INTENT ? intents[reader.varint()] : undefined
   if (intent === undefined)
     throw new MalformedBytes(`invalid value reference of kind ${where} in a prepared result`)

@@ -30,6 +30,7 @@ import { PENDING, type HeadEntry } from './head-entry.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import type { MetaRow } from './meta-row.ts'
 import { OutcomeTable } from './outcomes.ts'
+import { PreparedRows } from './prepared-rows.ts'
 import { KeyspaceUsage } from './usage.ts'
 
 export class ShardState {
@@ -67,6 +68,7 @@ export class ShardState {
   readonly heads: HeadCache
   readonly outcomes: OutcomeTable
   readonly prepared = new PreparedTransactions()
+  readonly preparedRows = new PreparedRows()
   readonly conflicts: ConflictLog
   readonly garbage: Garbage
   readonly extraIndexRows: ExtraIndexRows

@@ -15,12 +15,11 @@ import {
   historyKey,
   largeKeyFor,
   metaKey,
-  preparedKey,
   versionRangesOf,
 } from '../rows/keys.ts'
 import { encodePointer, pointerBy, type Pointer } from '../rows/large-rows.ts'
 import { isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
-import { encodeHead, encodePrepareRecord } from '../rows/rows.ts'
+import { encodeHead } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
 import type { ShardState } from './shard-state.ts'
@@ -32,7 +31,7 @@ export function stageRows(
   batch: WriteBatch,
   index: IndexWriter | undefined,
 ): void {
-  const { segment, shard, incarnation, garbage, fieldRows } = state
+  const { segment, shard, garbage, fieldRows } = state
   const listsCreated = state.listedSince !== undefined
   const fields = index?.fields.isEmpty === false ? index.fields : undefined
   state.extraIndexRows.stage(batch, segment)
@@ -60,11 +59,7 @@ export function stageRows(
       batch.deleteRange(gte, lt)
     }
   }
-  state.prepared.drainChanges((id, record) => {
-    const key = preparedKey(segment, shard, id)
-    if (record === undefined) batch.delete(key)
-    else batch.put(key, encodePrepareRecord(record, incarnation))
-  })
+  state.preparedRows.stage(state, batch)
   state.outcomes.stage(batch)
   state.conflicts.stage(sequence, batch)
   batch.put(metaKey(shard), encodeMeta(state.meta()))

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { CaseRunner } from '../../../bench/large-values/case-runner.ts'
-import { CASES, isRecovery, type Case } from '../../../bench/large-values/cases.ts'
+import { CASES, isAcrossShards, isRecovery, type Case } from '../../../bench/large-values/cases.ts'
 import { defineCollection } from '../../../bench/large-values/stored-set.ts'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { ApplyMeters } from '../../../src/metrics/apply-meters.ts'
@@ -54,7 +54,7 @@ describe('requests on large stored values', () => {
 
   /** Leaves the values of the case in the engines only, and the meters at 0. */
   async function prepare(testCase: Case): Promise<void> {
-    if (testCase.shape === 'across shards' && cluster.shards.length === 1) {
+    if (isAcrossShards(testCase.shape) && cluster.shards.length === 1) {
       await splitShard(cluster, cluster.shards[0]!)
     }
     await cluster.waitFor(runner.prepare(testCase))
@@ -80,8 +80,25 @@ describe('requests on large stored values', () => {
   it('have a case for every operation in every shape of transaction', () => {
     for (const op of OPERATION_NAMES) {
       const shapes = SAMPLE.filter(({ action }) => action.name === op).map(({ shape }) => shape)
-      assert.equal(new Set(shapes.filter((shape) => !isRecovery(shape))).size, 4, op)
+      for (const shape of ['many callers', 'one shard', 'across shards', 'one key'] as const)
+        assert(shapes.includes(shape), `${op}, ${shape}`)
     }
+  })
+
+  it('load a value once for concurrent gets', async () => {
+    const value = 'v'.repeat(VALUE_BYTES)
+    await cluster.waitFor(kv.put('shared', value))
+    await cluster.time.pass(WRITTEN_WITHIN_MS)
+    const { node, replica } = cluster.leader(cluster.node(1).shardOf('shared'))
+    replica.machine.internals.heads.evict(Infinity)
+    let reads = 0
+    node.engineTap = (operation) => (reads += Number(/get/i.test(operation)))
+    const rows = await cluster.waitFor(
+      Promise.all(Array.from({ length: 20 }, () => kv.get('shared'))),
+    )
+    node.engineTap = () => undefined
+    assert(rows.every((row) => row?.value === value))
+    assert.equal(reads, 1)
   })
 
   for (const testCase of SAMPLE) {

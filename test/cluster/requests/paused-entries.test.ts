@@ -4,6 +4,7 @@ import type { ShardId } from '../../../src/base/ids.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
+import { beginSplit } from '../rig/split-shard.ts'
 import { Watching } from '../rig/watching.ts'
 
 const KEYS = Array.from({ length: 30 }, (_, i) => `key-${String(i).padStart(2, '0')}`)
@@ -74,6 +75,15 @@ describe('an entry that pauses', () => {
     await cluster.assertEqualReplicas(shard)
     const { sliceBytesMax } = cluster.leader(shard).replica.environment.meters.apply
     assert(sliceBytesMax > 0 && sliceBytesMax < 100_000, `${sliceBytesMax} bytes in one read`)
+  })
+
+  it('does not begin before the rows of a split are staged', async () => {
+    const { replica } = cluster.leader(shard)
+    await beginSplit(cluster, shard)
+    await cluster.time.until(() => replica.hasChildRows, 'the split')
+    const { appliedIndex } = replica
+    await cluster.time.until(() => replica.appliedIndex > appliedIndex, 'the next entry')
+    assert.equal(replica.hasChildRows, false)
   })
 
   it('is applied again after a crash', async () => {

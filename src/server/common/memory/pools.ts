@@ -45,6 +45,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     reads: new WaitingPool(...size(1 / 8, 5 / 8)),
     /** Values that replicas hold for log entries that are not applied yet. */
     apply: new Pool(...size(1 / 4, 1 / 2)),
+    /** Values of prepared transactions, until their commit or abort. */
+    intents: new Pool(...size(0, 1)),
     /** The watchers of the shards that this node leads. */
     watchers: new FixedPool(common.bytes, 0, common),
     /** The changes that those have buffered, and the keys that their searches have listed. */

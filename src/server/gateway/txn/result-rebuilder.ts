@@ -10,10 +10,12 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
+import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { Participant, ParticipantResponse, WriteResult } from '../../../txn/types.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
+import { valueBytes } from '../../../versions/value-codec.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { keysByKeyspace, qualifiedKey, groupByShard } from '../shared/shard-fragments.ts'
@@ -103,7 +105,7 @@ export class ResultRebuilder {
           return
         }
         const written = rebuildWriteResults(this.transaction, outcomes, before, after)
-        if (written === undefined) done('forgotten')
+        if (written === undefined || written === 'too-large') done(written ?? 'forgotten')
         else if (participants.length > 0) {
           done(multiShardResults(operations, written, before, at) ?? 'forgotten')
         } else done(singleShardResults(operations, written, before, after) ?? 'forgotten')
@@ -209,7 +211,8 @@ function rebuildWriteResults(
   outcomes: Outcomes,
   before: Rows,
   after: Rows,
-): WriteResult[] | undefined {
+): WriteResult[] | 'too-large' | undefined {
+  let bytes = 0
   const intermediate = new Map<string, IntermediateValue>()
   const isWrittenLater = laterWrites(operations)
   const written: WriteResult[] = []
@@ -238,6 +241,8 @@ function rebuildWriteResults(
     }
     const returned = isWrittenLater[i]! ? value : row?.timestamp === at ? valueIn(row, at) : 'lost'
     if (returned === 'lost' || returned === 'absent') return undefined
+    bytes += valueBytes(returned)
+    if (bytes > RESPONSE_BYTES_MAX) return 'too-large'
     written.push({ outcome, timestamp: at, value: returned })
   }
   return written

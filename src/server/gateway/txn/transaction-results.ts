@@ -43,7 +43,7 @@ export function gatherWriteResults(
   return byPosition
 }
 
-/** Whether a participant has left out the results of edits, because no response could hold them. */
+/** Whether a participant has left out the results of edits, because its vote had no room. */
 export function lacksValues(
   operations: readonly TransactOperation[],
   written: readonly WriteResult[],

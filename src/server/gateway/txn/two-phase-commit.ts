@@ -111,11 +111,13 @@ function respond(call: TransactionCall, plan: MultiShardPlan, result: Transactio
   const { at } = outcome
   const written = gatherWriteResults(fragments, results)
   // Some votes were not seen, or belong to another attempt. This attempt's reads may not be the
-  // ones that committed, so the results are rebuilt from the record.
-  if (written === undefined || isOtherRequest(call.writeIdentity, outcome)) {
+  // ones that committed, so the results are rebuilt from the record. So are those that did not fit.
+  if (
+    written === undefined ||
+    isOtherRequest(call.writeIdentity, outcome) ||
+    lacksValues(operations, written)
+  ) {
     call.respondFromRecord(outcome)
-  } else if (lacksValues(operations, written)) {
-    call.respondCommitted({ succeeded, results: [], timestamp: at, resultsTooLarge: true })
   } else {
     const operationResults = resultsOf(operations, written, rows, at)
     call.respondCommitted({ succeeded, results: operationResults, timestamp: at })

@@ -40,7 +40,9 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Replica } from '../multiraft/replica.ts'
 import type { Peers } from '../../common/peers/peers.ts'
 import type { NodeConditions } from '../replica/node-conditions.ts'
+import { HeadLoads } from '../replica/head-loads.ts'
 import { HotKeys } from '../replica/hot-keys.ts'
+import { IntentMemory } from '../replica/intent-memory.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaEvent } from '../replica/replica-event.ts'
 import { OpenCounts } from '../../../shard/reads/known-positions.ts'
@@ -142,6 +144,8 @@ export class Store extends Replicas implements ReplicaOwner {
       openCounts: new OpenCounts(),
       receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: this.commitBacklog,
+      headLoads: new HeadLoads(),
+      intents: new IntentMemory(context.pools.intents, context.scheduler, monotonic),
       hotKeys: this.hotKeys,
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,

@@ -10,7 +10,9 @@ import type { OpenCounts } from '../../../shard/reads/known-positions.ts'
 import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import { type NodeContext } from '../../common/context/node-context.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
+import type { HeadLoads } from './head-loads.ts'
 import type { HotKeys } from './hot-keys.ts'
+import type { IntentMemory } from './intent-memory.ts'
 import type { NodeConditions } from './node-conditions.ts'
 import type { ExportSearches } from './export-searches.ts'
 import type { ReceivedHeadsBudget } from './received-heads.ts'
@@ -56,6 +58,8 @@ export interface ReplicaEnvironment extends Pick<
   readonly openCounts: OpenCounts
   readonly receivedHeads: ReceivedHeadsBudget
   readonly commitBacklog: CommitBacklog
+  readonly headLoads: HeadLoads
+  readonly intents: IntentMemory
   readonly hotKeys: HotKeys
   /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void

@@ -33,6 +33,7 @@ import { decodeBatch } from '../../../shard/entries/command-codec.ts'
 import type { HeadsToSend } from '../../../shard/entries/stored-heads.ts'
 import type { Batch } from '../../../shard/messages/command.ts'
 import { allowsFollowerRead, type Read } from '../../../shard/messages/request.ts'
+import { heldBytesOf } from '../../../shard/evaluation/intent-sizes.ts'
 import type { WriteBatch } from '../../../storage/write-batch.ts'
 import type { DetectedConflict } from '../../../txn/types.ts'
 import type { CommandCall, ReadCall } from '../../common/calls/calls.ts'
@@ -118,6 +119,14 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
       environment.hotKeys,
     )
     this.followerReads = new FollowerReads(this)
+    const { intents } = environment
+    machine.observePrepared({
+      added(record) {
+        const bytes = heldBytesOf(record)
+        if (bytes > 0) intents.hold(record, bytes)
+      },
+      released: (record) => intents.release(record),
+    })
   }
 
   get state(): ReplicatedState {
@@ -407,6 +416,9 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   }
 
   apply(entry: Entry): ApplyWait | undefined {
+    // A snapshot may replace this state at any time, and needs the child's rows staged first. That
+    // is impossible once an entry has paused.
+    if (this.unstagedChildren.length > 0) return 'write'
     const { index, term } = entry
     const batch = entry.data.length === 0 ? undefined : this.batchOf(entry)
     const { config } = this.descriptor.epoch
@@ -419,8 +431,6 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
     const result = machine.apply(index, term, batch, {
       needsReplies: leader !== undefined,
       limits: this.environment.applyLimits,
-      // A snapshot may replace this state at any time, and needs the child's rows staged first.
-      mustStage: this.hasChildRows,
     })
     if (result.kind === 'needs') return result.fetch
     if (result.kind !== 'applied') return result.kind === 'paused' ? 'turn' : 'write'

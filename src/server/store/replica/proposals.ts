@@ -293,7 +293,7 @@ export class Proposals {
     if (proposal === undefined) return undefined
     this.proposed.delete(index)
     this.replica.environment.commitBacklog.remove(proposal.calls.length)
-    for (const { command } of proposal.calls) this.locks.completed(command)
+    for (const { command } of proposal.calls) this.completed(command)
     if (endsWithSplit(proposal.calls)) this.splitProposed = false
     if (proposal.term === term) return proposal
     // Another leader's entry has this index, so this proposal can never commit.
@@ -325,6 +325,8 @@ export class Proposals {
     this.open = []
     const count = proposals.reduce((sum, { calls }) => sum + calls.length, open.length)
     this.replica.environment.commitBacklog.remove(count)
+    for (const { command } of [...proposals.flatMap(({ calls }) => calls), ...open])
+      this.completed(command)
     const possiblyLogged = { ...rejection, maybeLogged: true }
     for (const { calls } of proposals) for (const call of calls) call.onOutcome(possiblyLogged)
     for (const call of open) call.onOutcome(rejection)
@@ -370,13 +372,18 @@ export class Proposals {
     return this.replica.environment.transferLog.admits(bytes.length) ? undefined : WRITES_SLOWED
   }
 
+  private completed(command: Command): void {
+    this.locks.completed(command)
+    if (command.kind === 'prepare') this.replica.environment.intents.release(command)
+  }
+
   private dropQueued(call: CommandCall, outcome: CallRejection): void {
     this.replica.environment.commitBacklog.remove(1)
     this.drop(call, outcome)
   }
 
   private drop(call: CommandCall, outcome: CallRejection): void {
-    this.locks.completed(call.command)
+    this.completed(call.command)
     call.onOutcome(outcome)
     this.dropped(call)
   }

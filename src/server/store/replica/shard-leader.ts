@@ -11,7 +11,7 @@ import { operationKey, timestamp, type KeyRef } from '../../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../../net/peer/transport.ts'
 import type { ReadState } from '../../../raft/index.ts'
 import type { ReleasedLocks } from '../../../shard/evaluation/entry-context.ts'
-import type { Batch } from '../../../shard/messages/command.ts'
+import type { Batch, CommandOf } from '../../../shard/messages/command.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import type { CommandCall, ReadCall } from '../../common/calls/calls.ts'
 import { DeferredForgets } from './deferred-forgets.ts'
@@ -183,6 +183,7 @@ export class ShardLeader {
     this.lockWaiters.rejectAll(rejection)
     this.reservations?.rejectAll(rejection)
     this.split.rejectAll(rejection)
+    this.replica.environment.intents.rejectAll(this, rejection)
     // Followers learn from the next entry that the split is committed.
     this.proposals.raiseReadBound(this.replica.environment.clock.peek())
   }
@@ -245,6 +246,7 @@ export class ShardLeader {
     this.reads.rejectAll(rejection)
     this.watches.end(rejection)
     this.split.rejectAll(rejection)
+    this.replica.environment.intents.rejectAll(this, rejection)
   }
 
   /** Retries a command that has been waiting. */
@@ -270,6 +272,10 @@ export class ShardLeader {
       this.lockWaiters.wait(call, { id: holder.id, age: holder.age, keyspace, key })
       return
     }
+    if (call.command.kind === 'prepare' && !this.hasMemoryFor(call, call.command)) {
+      this.lockWaiters.released(call.command.id)
+      return
+    }
     this.proposals.submit(call, this.canPiggyback(call))
     // Commands can be proposed right behind a commit or abort, without waiting for it to be
     // applied.
@@ -279,17 +285,29 @@ export class ShardLeader {
     if (this.proposals.mayPropose) this.wake()
   }
 
+  /** If not, the prepare waits for its turn (intent-memory.ts). */
+  private hasMemoryFor(call: CommandCall, prepare: CommandOf<'prepare'>): boolean {
+    const { machine, environment } = this.replica
+    const bytes = machine.expectedRewrites(prepare)
+    if (bytes === 0 || machine.isRecorded(prepare.id)) return true
+    return environment.intents.admits(prepare, bytes, {
+      owner: this,
+      resume: () => this.retry(call),
+      reject: (rejection) => call.onOutcome(rejection),
+    })
+  }
+
   /**
    * Whether a commit or abort can piggyback on the next entry instead of paying for its own. The
-   * client has its response before the locks are released, and commands for the same keys
-   * can follow the commit within one entry. So it is urgent only if a read, a watch or a split is
-   * waiting for it. The next tick flushes it at the latest, since a shard with locks does not
-   * hibernate. Likewise, the fence of a commit that a reservation has rejected should not delay the
-   * holder's commit.
+   * client has its response before the locks are released, and commands for the same keys can
+   * follow the commit within one entry. So it is urgent only if a read, a watch, a split or a
+   * prepare without memory is waiting for it. The next tick flushes it at the latest, since a shard
+   * with locks does not hibernate. Likewise, the fence of a commit that a reservation has rejected
+   * should not delay the holder's commit.
    */
   private canPiggyback({ command }: CommandCall): boolean {
     if (command.kind === 'resolve') return this.reservations?.isEmpty === false
-    if (!isCommitOrAbort(command)) return false
+    if (!isCommitOrAbort(command) || this.replica.environment.intents.hasWaiters) return false
     const isAwaited = this.reads.hasLockWaiters || !this.watches.isEmpty || !this.split.isIdle
     return !isAwaited && !this.replica.machine.locks.isEmpty
   }

@@ -530,7 +530,10 @@ export class ShardRead {
     const keepsValues = read.kind === 'get' && read.sizesOnly !== true
     const maxBytes = keepsValues ? LOADED_BYTES_MAX : Infinity
     this.enter('engine_read')
-    if (this.endIfAbandoned() || !this.admit(() => this.fetch(fetch, seenBytes))) return
+    const { headLoads } = environment
+    if (this.endIfAbandoned() || (keepsValues && headLoads.join(fetch, () => this.step()))) return
+    if (!this.admit(() => this.fetch(fetch, seenBytes))) return
+    const endLoad = keepsValues ? headLoads.begin(fetch) : undefined
     let meanBytes = seenBytes ?? (keepsValues ? machine.meanRowBytes(read.keyspace) : 0)
     const limit = fetch.keys.length + fetch.ranges.length
     const isFirst = seenBytes === undefined
@@ -555,16 +558,12 @@ export class ShardRead {
         })
     loading.then(
       (result) => {
+        endLoad?.()
         reads.release(this)
-        if (result === 'stopped') {
-          this.isolated(() => this.fetch(fetch, meanBytes))
-          return
-        }
-        if (result === 'too-large' && this.host.canServe) {
+        if (result === 'stopped') this.isolated(() => this.fetch(fetch, meanBytes))
+        else if (result === 'too-large' && this.host.canServe)
           this.respond(rejected('ANSWER_TOO_LARGE', LOAD_LIMIT_MESSAGE))
-          return
-        }
-        this.stepWith(fetch)
+        else this.stepWith(fetch)
       },
       (error: unknown) => readFailed(environment, error),
     )

@@ -26,6 +26,8 @@ import { CommitBacklog } from '../../../../src/server/common/calls/commit-backlo
 import type { NodeConditions } from '../../../../src/server/store/replica/node-conditions.ts'
 import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
 import type { ReplicaEnvironment } from '../../../../src/server/store/replica/environment.ts'
+import { HeadLoads } from '../../../../src/server/store/replica/head-loads.ts'
+import { IntentMemory } from '../../../../src/server/store/replica/intent-memory.ts'
 import { HotKeys } from '../../../../src/server/store/replica/hot-keys.ts'
 import { ShardLeader } from '../../../../src/server/store/replica/shard-leader.ts'
 import type {
@@ -200,6 +202,8 @@ export class TestReplicaContext implements ReplicaContext {
       transport: { sendStoredHeads: () => undefined },
       receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: new CommitBacklog(),
+      headLoads: new HeadLoads(),
+      intents: new IntentMemory(pools.intents, this.time, this.time),
       hotKeys: new HotKeys(),
       meters: new Meters(),
       wake: this.wake,
