@@ -147,7 +147,24 @@ class FieldCounter {
         this.count(type === 'Request' ? field.type : request, field.type, fieldEnd, own)
       }
       reader.pos = fieldEnd
+      if (field.type === 'Scalar') this.skipScalars(tag, end, counts)
     }
+  }
+
+  /** Counts the short list elements that follow, while none can be a reason to refuse. */
+  private skipScalars(tag: number, end: number, counts: Counts): void {
+    if (tag >= 0x80 || counts.scalars < ARRAY_ELEMENTS_MAX) return
+    const { buf } = this.reader
+    let { pos } = this.reader
+    let count = 0
+    for (; buf[pos] === tag; count++) {
+      const bytes = 2 + buf[pos + 1]!
+      if (!(bytes >= WIRE_SCALAR_BYTES && bytes < 0x80 && pos + bytes <= end)) break
+      pos += bytes
+    }
+    this.reader.pos = pos
+    counts.scalars += count
+    this.elementBytes += count * WIRE_SCALAR_BYTES
   }
 
   private addField(request: string, counts: Counts, isElement: boolean): void {

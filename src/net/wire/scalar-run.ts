@@ -15,7 +15,7 @@ import {
   elementsIn,
 } from '../../versions/types/list-chunks.ts'
 import { endOfScalar } from '../../versions/types/scalars.ts'
-import { STRING, TAG_ASCII } from '../../versions/types/string.ts'
+import { STRING, TAG_ASCII, TAG_UTF8 } from '../../versions/types/string.ts'
 import type { Scalar } from '../../versions/value.ts'
 import { wire, wireReader, type WireReader, type WireWriter } from './protobuf.ts'
 
@@ -27,8 +27,7 @@ const WIRE_STRING = 0x12
 const WIRE_BYTES = 0x1a
 /** A varint below this takes one byte. */
 const ONE_BYTE = 0x80
-/** Bytes of the longest varint that a number holds exactly. */
-const EXACT_VARINT_BYTES = 7
+const VARINT_BYTES_MAX = 10
 
 /** The wire form of one chunk. */
 const scratch = new ByteWriter()
@@ -36,6 +35,7 @@ const scratch = new ByteWriter()
 const converted = Buffer.alloc(2 * CHUNK_BYTES)
 /** The stored form of the elements that are being copied. */
 const stored = Buffer.alloc(CHUNK_BYTES)
+const storedView = new DataView(stored.buffer, stored.byteOffset, stored.length)
 
 export class ScalarRun implements WireScalar {
   declare readonly kind?: never
@@ -69,24 +69,11 @@ export class ScalarRun implements WireScalar {
   }
 
   /**
-   * Copies the reader's next elements while they are short, and are integers, bytes or ASCII text.
-   * That is several times faster than decoding them. Returns false if it has read nothing.
+   * Copies the reader's next elements while they are short and valid. That is many times faster
+   * than decoding them. Returns false if it has read nothing.
    */
   copy(reader: WireReader): boolean {
-    const { buf, len } = reader
-    const fieldTag = buf[reader.pos - 1]!
-    let size = 0
-    let count = 0
-    for (let pos = reader.pos; size <= CHUNK_BYTES - ONE_BYTE; pos++) {
-      const end = pos + 1 + buf[pos]!
-      const next = end <= len && end - pos <= ONE_BYTE ? store(buf, pos + 1, end, size) : undefined
-      if (next === undefined) break
-      size = next
-      count++
-      reader.pos = pos = end
-      // The last byte of a padded tag is 0.
-      if (fieldTag === 0 || buf[pos] !== fieldTag) break
-    }
+    const { size, count } = storeRun(reader)
     if (count > 0) this.next(size, count).rawRange(stored, 0, size)
     return count > 0
   }
@@ -130,30 +117,75 @@ export class ScalarRun implements WireScalar {
   }
 }
 
-/** Copies the message [start, end) to `stored` at `to`. Returns where it ends there, if it can. */
-function store(buf: Uint8Array, start: number, end: number, to: number): number | undefined {
-  const tag = buf[start]
-  if (tag === WIRE_INT) return storeInt(buf, start + 1, end, to)
-  if (buf[start + 1] !== end - start - 2) return undefined
-  if (tag !== WIRE_STRING && tag !== WIRE_BYTES) return undefined
-  let bits = 0
-  stored[to] = tag === WIRE_STRING ? TAG_ASCII : TAG_BYTES
-  for (let at = start + 1; at < end; at++) bits |= stored[to + at - start] = buf[at]!
-  return tag === WIRE_STRING && bits >= 0x80 ? undefined : to + end - start
+/** Copies up to a chunk of elements to `stored`. The reader is behind the tag of the first. */
+function storeRun(reader: WireReader): { size: number; count: number } {
+  const { buf, len } = reader
+  const to = stored
+  const fieldTag = buf[reader.pos - 1]!
+  let last = reader.pos
+  let size = 0
+  let count = 0
+  for (let pos = last; size <= CHUNK_BYTES - ONE_BYTE && pos + 2 < len; pos = last + 1) {
+    const end = pos + 1 + buf[pos]!
+    const tag = buf[pos + 1]!
+    if (end > len || end - pos > ONE_BYTE) break
+    if (tag === WIRE_INT) {
+      if (!storeInt(buf, pos + 2, end, size)) break
+      size += 1 + INT_BYTES
+    } else {
+      if ((tag !== WIRE_STRING && tag !== WIRE_BYTES) || buf[pos + 2] !== end - pos - 3) break
+      let bits = 0
+      for (let at = pos + 2; at < end; at++) bits |= to[size + at - pos - 1] = buf[at]!
+      if (tag === WIRE_BYTES) to[size] = TAG_BYTES
+      else if (bits < 0x80) to[size] = TAG_ASCII
+      else if (isShortUtf8(buf, pos + 3, end)) to[size] = TAG_UTF8
+      else break
+      size += end - pos - 1
+    }
+    count++
+    last = end
+    // The last byte of a padded tag is 0.
+    if (fieldTag === 0 || end === len || buf[end] !== fieldTag) break
+  }
+  reader.pos = last
+  return { size, count }
 }
 
-function storeInt(buf: Uint8Array, start: number, end: number, to: number): number | undefined {
-  if (start >= end || end - start > EXACT_VARINT_BYTES || buf[end - 1]! >= ONE_BYTE)
-    return undefined
-  let zigzag = buf[end - 1]!
-  for (let at = end - 2; at >= start; at--) {
-    if (buf[at]! < ONE_BYTE) return undefined
-    zigzag = zigzag * ONE_BYTE + (buf[at]! - ONE_BYTE)
+/** Like `isUtf8`, whose call costs more than the check of a short text. */
+function isShortUtf8(buf: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at < end;) {
+    const first = buf[at++]!
+    if (first < 0x80) continue
+    const more = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3
+    if (first < 0xc2 || first > 0xf4 || at + more > end) return false
+    let point = first & (0x3f >> more)
+    for (let i = 0; i < more; i++) {
+      if ((buf[at]! & 0xc0) !== 0x80) return false
+      point = (point << 6) | (buf[at++]! & 0x3f)
+    }
+    if (more === 2 && (point < 0x800 || (point >= 0xd800 && point <= 0xdfff))) return false
+    if (more === 3 && (point < 0x10000 || point > 0x10ffff)) return false
   }
-  const int = (zigzag & 1) === 0 ? zigzag / 2 : -(zigzag + 1) / 2
+  return true
+}
+
+function storeInt(buf: Uint8Array, start: number, end: number, to: number): boolean {
+  const size = end - start
+  if (size < 1 || size > VARINT_BYTES_MAX) return false
+  // The tenth byte has only bit 63.
+  if (buf[end - 1]! >= (size === VARINT_BYTES_MAX ? 2 : ONE_BYTE)) return false
+  let upper = 0
+  let lower = buf[end - 1]!
+  for (let at = end - 2; at >= start; at--) {
+    if (buf[at]! < ONE_BYTE) return false
+    upper = (upper << 7) | (lower >>> 25)
+    lower = (lower << 7) | (buf[at]! - ONE_BYTE)
+  }
+  const sign = -(lower & 1)
   stored[to] = TAG_INT
-  stored.writeUInt32BE(Math.floor(int / 2 ** 32) >>> 0, to + 1)
-  return stored.writeUInt32BE(int >>> 0, to + 5)
+  storedView.setInt32(to + 1, (upper >>> 1) ^ sign)
+  storedView.setInt32(to + 5, ((lower >>> 1) | (upper << 31)) ^ sign)
+  return true
 }
 
 /**

@@ -11,7 +11,7 @@ import { taggedBytes } from './encoding.ts'
 import type { Type } from './type.ts'
 
 export const TAG_ASCII = 1
-const TAG_UTF8 = 2
+export const TAG_UTF8 = 2
 
 export const STRING: Type<StringValue> = {
   noun: 'a string',

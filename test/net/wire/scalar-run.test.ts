@@ -77,6 +77,32 @@ describe('the elements of a list on a node', () => {
     assert.deepEqual(stored(decoded(bytes)), stored(decodeValue(wire.Value.decode(bytes))))
   })
 
+  it('are copied as protobuf decodes them, or rejected as it does, whatever their bytes', () => {
+    const EDGES = [0, 1, 2, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbb, 0xbf]
+    const FIRSTS = [0xc1, 0xc2, 0xdf, 0xe0, 0xed, 0xef, 0xf0, 0xf4, 0xf5, 0xff]
+    const outcomeOf = (decode: () => Value): Buffer | 'rejected' => {
+      try {
+        return stored(decode())
+      } catch {
+        return 'rejected'
+      }
+    }
+    const check = (element: Buffer): void => {
+      const bytes = listOf(empties(18), field(1, element), empties(1))
+      const expected = outcomeOf(() => decodeValue(wire.Value.decode(bytes)))
+      const found = outcomeOf(() => decoded(bytes))
+      assert.deepEqual(found, expected, element.toString('hex'))
+    }
+    const TAILS = [[], [0x80], [0xbf], [0x7f], [0x80, 0x80], [0xbf, 0xbf], [0x80, 0xc0]]
+    for (const second of EDGES) {
+      for (const first of [...FIRSTS, 0x80])
+        for (const tail of TAILS) check(field(2, Buffer.from([first, second, ...tail])))
+      for (let size = 0; size <= 10; size++)
+        for (const fill of [0x80, 0xd5, 0xff])
+          check(Buffer.from([0x08, ...Buffer.alloc(size, fill), second]))
+    }
+  })
+
   it('are rejected for an element without a value, invalid text or a cut, at any position', () => {
     for (const before of [0, 16, 40]) {
       const around = (element: Buffer) => listOf(empties(before), field(1, element), empties(40))
