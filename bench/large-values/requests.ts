@@ -1,5 +1,6 @@
 /** The requests that are not in the operation table, and what a case does to send them. */
 import type { RingKvClient } from '../../src/client/index.ts'
+import type { AnyValueInput } from '../../src/client/wire/values.ts'
 import type { OPERATIONS, OperationName } from '../../src/net/wire/operation-table.ts'
 import type { wire } from '../../src/net/wire/protobuf.ts'
 import type { Action, Use } from './operations.ts'
@@ -21,11 +22,28 @@ type Kind = Exclude<
 
 const IN_COLLECTION = ['indexed', 'expired'] as const
 const FOR_RANGES = 0.2
+const DENSE_VALUES = 8
 
 async function readUpTo(count: number, items: AsyncIterable<unknown>): Promise<void> {
   const iterator = items[Symbol.asyncIterator]()
   for (let read = 0; read < count && (await iterator.next()).done !== true;) read++
   await iterator.return?.()
+}
+
+/** As many new values as fit in a transaction, each of very small parts. */
+function denseTransaction(
+  parts: string,
+  valueOf: (bytes: number) => AnyValueInput,
+): Pick<Action, 'name' | 'states'> & Call {
+  return {
+    name: `transaction of ${parts}`,
+    states: ['uncached'],
+    all(kv, [use]) {
+      const value = valueOf(use!.valueBytes)
+      const put = (_: unknown, at: number) => ({ op: 'put', key: `{dense}${at}`, value }) as const
+      return kv.transactOnce({ then: Array.from({ length: DENSE_VALUES }, put) })
+    },
+  }
 }
 
 /** The compiler checks that no request is missing. Those without an action load no value. */
@@ -125,8 +143,12 @@ const REQUESTS: Record<Kind, readonly (Pick<Action, 'name'> & Partial<Action> & 
       all: (kv, _, { prefix }) => kv.deletePrefix(prefix),
     },
   ],
-  // It carries the operations and conditions of operations.ts.
-  transact: [],
+  // It also carries the operations and conditions of operations.ts.
+  transact: [
+    denseTransaction('empty elements', (bytes) => Array<string>(bytes / 2).fill('')),
+    denseTransaction('accented elements', (bytes) => Array<string>(bytes / 4).fill('é')),
+    denseTransaction('JSON tokens', (bytes) => ({ zeros: Array<number>(bytes / 2).fill(0) })),
+  ],
   begin: [],
   resolve: [],
   renew: [],

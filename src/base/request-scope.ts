@@ -28,6 +28,8 @@ export interface ReadAccount {
 }
 
 export interface RequestScope {
+  /** On a gateway: the bytes of the encoded request. */
+  readonly size?: number | undefined
   readonly account?: ReadAccount | undefined
   /** For a forwarded request whose stream has no room for a reply of this many bytes. */
   queueForReply?(bytes: number): MemoryQueue | undefined

@@ -24,6 +24,11 @@ export function patchField({ op, text, ifExists }: PatchText): wire.PatchRequest
   return { [field]: text }
 }
 
+export function patchTextOf(request: wire.PatchRequest.$Properties): string | undefined {
+  for (const { field } of FIELDS) if (typeof request[field] === 'string') return request[field]
+  return undefined
+}
+
 /** @throws RingKvError INVALID_ARGUMENT */
 export function patchOf(request: wire.PatchRequest.$Properties): PatchText {
   for (const { field, op, ifExists } of FIELDS) {

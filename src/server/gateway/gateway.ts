@@ -8,6 +8,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { bindToScope, currentScope, runInScope } from '../../base/request-scope.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
+import { DocumentQueue } from './codec/document-queue.ts'
 import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'
 import { WRITE_KINDS, type WriteKind } from '../../net/wire/operation-table.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -70,6 +71,7 @@ export class Gateway implements SessionHandler {
   private readonly listWaits: ListWaits
   private readonly reservations: GatewayReservations
   private readonly oneShots: OneShotReservations
+  private readonly documents: DocumentQueue
   private readonly handlers: RequestHandlers
   private readonly routes: RouteFeed
   private readonly observer: RequestObserver
@@ -87,6 +89,7 @@ export class Gateway implements SessionHandler {
     this.listWaits = new ListWaits(this.context)
     this.reservations = new GatewayReservations(this.context)
     this.oneShots = new OneShotReservations(this.context)
+    this.documents = new DocumentQueue(this.context.cluster, options.router.options.scheduler)
     const { watches, listWaits, reservations, oneShots } = this
     this.handlers = handlersOf(this.context, { watches, listWaits, reservations, oneShots })
     this.routes = routes
@@ -312,6 +315,14 @@ export class Gateway implements SessionHandler {
     const { access } = this.context.options
     if (access.isSecure) access.checkRequest(from, request)
     const scope = currentScope()
+    if (this.documents.isNeededFor(request, scope?.size)) {
+      const deadlineMs = this.context.deadlineOf(request)
+      this.documents.add(request, () => {
+        this.deductWait(request, deadlineMs)
+        this.handleRequest(from, request)
+      })
+      return
+    }
     if (scope instanceof MeteredRequest) scope.mapVersion = this.context.cluster.view.version
     // `RequestHandlers` guarantees that the handler matches the body's type.
     const handle = this.handlers[body] as Handler<unknown>

@@ -36,6 +36,7 @@ export class MeteredRequest implements Requester, RequestScope {
   /** The scope of the network layer, which handles exceptions. */
   private readonly outer = currentScope()
   readonly account = this.outer?.account
+  readonly size = this.outer?.size
   private isCounted = false
 
   constructor(observer: RequestObserver, from: Requester, request: wire.Request) {

@@ -3,7 +3,7 @@ import { collectionOfKey } from '../../../base/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
-import { patchOf } from '../../../net/wire/patch-codec.ts'
+import { patchOf, patchTextOf } from '../../../net/wire/patch-codec.ts'
 import type { WriteOperation } from '../../../shard/messages/command.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'
 import { parseJson } from '../../../versions/json/canonicalize.ts'
@@ -25,6 +25,29 @@ import { decodeValue } from '../../../net/wire/value-codec.ts'
 /** A patch may exceed the value size limit by this many bytes, for its operations and paths. */
 const PATCH_SPARE_BYTES = 64 * 1024
 
+/** A part of a request that has JSON text. */
+export type DocumentSource =
+  { readonly value: wire.Value.$Properties } | { readonly patch: wire.PatchRequest.$Properties }
+
+/** The results of `parseAhead`, by the message that has the text. */
+const parsedAhead = new WeakMap<object, { parsed: unknown } | { error: unknown }>()
+
+export function textLengthOf(source: DocumentSource): number {
+  return ('value' in source ? source.value.json : patchTextOf(source.patch))?.length ?? 0
+}
+
+/** Parses the text now. Decoding the request later uses the result, or throws the error. */
+export function parseAhead(context: VersionedContext, source: DocumentSource): void {
+  const isValue = 'value' in source
+  const message = isValue ? source.value : source.patch
+  try {
+    const parsed = isValue ? parseValue(context, source.value) : decodeEdit(context, source.patch)
+    parsedAhead.set(message, { parsed })
+  } catch (error) {
+    parsedAhead.set(message, { error })
+  }
+}
+
 /**
  * A value of any type, for a put or a condition on `key`.
  * @throws RingKvError UNIMPLEMENTED, INVALID_ARGUMENT, VALUE_TOO_LARGE
@@ -34,10 +57,13 @@ export function decodeValueOf(
   key: Key,
   value: wire.Value.$Properties | null | undefined,
 ): Value {
-  const text = value?.json
-  if (text === null || text === undefined) return decodeValue(value)
+  if (typeof value?.json !== 'string') return decodeValue(value)
   requireFeature(context.view, 'documents', 'a JSON document')
-  return forKey(key, () => parseJson(text, { bytes: textBytesWithin(context.limits.valueBytes) }))
+  return forKey(context, key, value, parseValue)
+}
+
+function parseValue({ limits }: VersionedContext, { json }: wire.Value.$Properties): Value {
+  return parseJson(json!, { bytes: textBytesWithin(limits.valueBytes) })
 }
 
 /** @throws RingKvError INVALID_ARGUMENT */
@@ -96,13 +122,16 @@ export function decodePatch(
   requireFeature(context.view, 'documents', 'a patch')
   const keyspace = keyspaceOf(context, request.keyspace).id
   const key = keyOf(context, request.key)
-  const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES
-  const edit = { ...forKey(key, () => decodeEdit(request, bytes)), keyspace, key }
+  const edit = { ...forKey(context, key, request, decodeEdit), keyspace, key }
   if (edit.ifExists) requireFeature(context.view, 'patchIfExists', 'a patch with ifExists')
   return request.omitValue === true ? { ...edit, omitValue: true } : edit
 }
 
-function decodeEdit(request: wire.PatchRequest.$Properties, bytes: number): DocumentEdit {
+function decodeEdit(
+  context: VersionedContext,
+  request: wire.PatchRequest.$Properties,
+): DocumentEdit {
+  const bytes = context.limits.valueBytes + PATCH_SPARE_BYTES
   const { op, text, ifExists } = patchOf(request)
   const edit =
     op === 'patch'
@@ -112,9 +141,17 @@ function decodeEdit(request: wire.PatchRequest.$Properties, bytes: number): Docu
 }
 
 /** Prefixes the error of `parse` with the key, because a request can have many. */
-function forKey<Parsed>(key: Key, parse: () => Parsed): Parsed {
+function forKey<Message extends object, Parsed>(
+  context: VersionedContext,
+  key: Key,
+  message: Message,
+  parse: (context: VersionedContext, message: Message) => Parsed,
+): Parsed {
   try {
-    return parse()
+    const ahead = parsedAhead.get(message)
+    if (ahead === undefined) return parse(context, message)
+    if ('error' in ahead) throw ahead.error
+    return ahead.parsed as Parsed
   } catch (error) {
     if (!(error instanceof RingKvError)) throw error
     throw new RingKvError(error.code, `key "${keyText(key)}": ${error.message}`)

@@ -1,0 +1,84 @@
+/**
+ * Parses the JSON of a large transaction or batch before the request is dispatched, a slice in each
+ * event-loop turn. Megabytes of short tokens take seconds. Requests take their turns one by one.
+ * A very large one waits here even without JSON, since decoding its lists may have taken a turn.
+ */
+import type { Scheduler } from '../../../base/clock.ts'
+import { bindToScope } from '../../../base/request-scope.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { parseAhead, textLengthOf, type DocumentSource } from './document-codec.ts'
+import type { VersionedContext } from './list-codec.ts'
+
+/** The characters of JSON after which a turn begins no further document. */
+const SLICE_LENGTH = 128 << 10
+
+const LARGE_REQUEST_BYTES = 2 << 20
+
+interface Waiting {
+  /** The last one is parsed first. */
+  readonly sources: DocumentSource[]
+  readonly done: () => void
+  /** The turn in which it was added has ended. */
+  isDue: boolean
+}
+
+export class DocumentQueue {
+  private readonly context: VersionedContext
+  private readonly scheduler: Pick<Scheduler, 'endOfTurn'>
+  private readonly waiting: Waiting[] = []
+  private readonly queued = new WeakSet<wire.Request>()
+
+  constructor(context: VersionedContext, scheduler: Pick<Scheduler, 'endOfTurn'>) {
+    this.context = context
+    this.scheduler = scheduler
+  }
+
+  /**
+   * Whether the request must be added before it is dispatched.
+   * @param bytes its encoded size
+   */
+  isNeededFor(request: wire.Request, bytes = 0): boolean {
+    const { body } = request
+    if (body !== 'transact' && body !== 'commit' && body !== 'batchPut') return false
+    if (bytes > LARGE_REQUEST_BYTES) return !this.queued.has(request)
+    const sources = sourcesOf(request)
+    if (sources.length < 2 || this.queued.has(request)) return false
+    return sources.reduce((sum, source) => sum + textLengthOf(source), 0) > SLICE_LENGTH
+  }
+
+  add(request: wire.Request, done: () => void): void {
+    this.queued.add(request)
+    const waiting = { sources: sourcesOf(request), done: bindToScope(done), isDue: false }
+    if (this.waiting.push(waiting) === 1) this.scheduler.endOfTurn(this.step)
+  }
+
+  private readonly step = (): void => {
+    const first = this.waiting[0]!
+    const { sources, done, isDue } = first
+    const isParsed = isDue && sources.length === 0
+    first.isDue = true
+    for (let length = 0; isDue && length < SLICE_LENGTH && sources.length > 0;) {
+      const source = sources.pop()!
+      parseAhead(this.context, source)
+      length += textLengthOf(source)
+    }
+    if (isParsed) this.waiting.shift()
+    if (this.waiting.length > 0) this.scheduler.endOfTurn(this.step)
+    if (isParsed) done()
+  }
+}
+
+function sourcesOf({ transact, commit, batchPut }: wire.Request): DocumentSource[] {
+  const sources: DocumentSource[] = []
+  for (const operations of [transact?.then, transact?.otherwise, commit?.writes]) {
+    for (const { put, patch } of operations ?? []) {
+      if (typeof put?.value?.json === 'string') sources.push({ value: put.value })
+      if (patch) sources.push({ patch })
+    }
+  }
+  for (const parts of [transact?.compare, batchPut?.puts]) {
+    for (const { value } of parts ?? [])
+      if (typeof value?.json === 'string') sources.push({ value })
+  }
+  return sources
+}
