@@ -1,5 +1,5 @@
 /** Crosses every action with the sizes and states of stored values, and the ways to send it. */
-import { OPERATION_ACTIONS, type OperationAction } from './operations.ts'
+import { OPERATION_ACTIONS, OUTDATED_ACTIONS, type OperationAction } from './operations.ts'
 import { REQUEST_ACTIONS, type RequestAction } from './requests.ts'
 import { typesIn, type State } from './stored-set.ts'
 
@@ -76,6 +76,10 @@ function casesOf(action: Case['action'], actionAt: number): Case[] {
 }
 
 /** The cases across shards come last, because a split is permanent. */
-export const CASES: readonly Case[] = [...OPERATION_ACTIONS, ...REQUEST_ACTIONS]
+export const CASES: readonly Case[] = [
+  ...OPERATION_ACTIONS,
+  ...REQUEST_ACTIONS,
+  ...OUTDATED_ACTIONS,
+]
   .flatMap(casesOf)
   .sort((a, b) => Number(isAcrossShards(a.shape)) - Number(isAcrossShards(b.shape)))

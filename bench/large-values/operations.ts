@@ -126,3 +126,18 @@ export const OPERATION_ACTIONS: readonly OperationAction[] = [
   }),
   ...OPERATION_NAMES.flatMap(actionsOf),
 ]
+
+/** Writes of a small value, or deletes, that the policy `abort` rejects. */
+export const OUTDATED_ACTIONS: readonly OperationAction[] = OPERATION_NAMES.filter(
+  (op) => 'context' in OPERATIONS[op].members,
+).map((op) => {
+  const [plain] = actionsOf(op) as [OperationAction]
+  return {
+    ...plain,
+    name: `${op} with an outdated context`,
+    states: ['with a merge base'],
+    effect: 'edit',
+    refusal: 'CONFLICT',
+    build: (use) => ({ ...plain.build(use), context: use.first!.context, onConflict: 'abort' }),
+  }
+})

@@ -235,6 +235,33 @@ describe('large stored values at apply', () => {
     assert.equal(loads, 0)
   })
 
+  it('loads each merge base once for writes that the policy abort rejects, and explains them alike', async () => {
+    const keys = names(4)
+    await store(keys, list(MILLION))
+    const puts: WriteOperation[] = []
+    for (const name of keys) {
+      const { context } = await replica.rowAt(keyOfText(name), log.now, RULES)
+      puts.push(shard.put(name, 'new', { context, policy: 'abort' }))
+    }
+    await store(keys, bytes(MILLION))
+    // The get loads a head, which must not stand in for the excerpt of its base.
+    const get = { op: 'get', ...place(keys.at(-1)!) } as const
+    const sidesOf = async () => {
+      await replica.restart()
+      const [refusal] = await run(transact([get, ...puts, ...puts, ...puts]))
+      assert(refusal?.kind === 'rejected')
+      return refusal.rejection.conflicts.map(({ conflict: { base, theirs } }) => [base, theirs])
+    }
+    let loads = 0
+    replica.onStep = ({ kind }) => {
+      if (kind === 'needs' && replica.machine.isMidEntry) loads++
+    }
+    const explained = await sidesOf()
+    assert(loads > 0 && loads <= keys.length + 1, `${loads} loads`)
+    replica.limits = { ...APPLY_LIMITS, keptBytes: Infinity }
+    assert.deepEqual(explained, await sidesOf())
+  })
+
   it('counts a large prepare record of an earlier release as pending for the next batch', async () => {
     await store(names(6), list(MILLION))
     log.batchFields = { ...log.batchFields, evaluationVersion: 8 }

@@ -13,7 +13,7 @@ import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TransactOperation } from '../messages/command.ts'
 import { dirtyInRange } from '../reads/cached-rows.ts'
-import { RowFetch } from '../reads/row-fetch.ts'
+import { EXCERPTS_MAX, RowFetch } from '../reads/row-fetch.ts'
 import { hasExcerpt, isOutline, omittedAbove } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -25,6 +25,9 @@ type MissingHistory = (
   operation: TransactOperation,
   fetched: RowFetch | undefined,
 ) => RowFetch | undefined
+
+/** Which values a conditional write needs whole. The others can only appear in an explanation. */
+export type NeededValues = 'none' | 'base' | 'all'
 
 export class EntryRows {
   /** The rows that were fetched before the entry began. */
@@ -42,6 +45,8 @@ export class EntryRows {
   private readonly keptBytes: number
   private supersededBytes = 0
   private loaded: Map<HeadEntry, Version> | undefined = undefined
+  /** The last fetch of each key whose merge base is only an excerpt. */
+  private excerpts: Map<HeadEntry, RowFetch> | undefined = undefined
   private shared: Set<HeadEntry> | undefined = undefined
 
   /** Puts the outlines of `fetched` into the cache. */
@@ -67,9 +72,8 @@ export class EntryRows {
 
   /** `version`, or the whole version if it is the key's outline and its value is loaded. */
   whole(entry: HeadEntry, version: Version): Version {
-    return this.loaded !== undefined && isOutline(version)
-      ? (this.loaded.get(entry) ?? version)
-      : version
+    const loaded = this.loaded?.get(entry)
+    return loaded?.timestamp === version.timestamp && isOutline(version) ? loaded : version
   }
 
   /** Loads the value of the key's head, if that is an outline. */
@@ -79,25 +83,21 @@ export class EntryRows {
       yield* this.loadValue(entry, entry.version!)
   }
 
-  /**
-   * Loads every version with which a put or delete may be compared.
-   * @param excerptSuffices the value of the head can at most appear in an explanation
-   */
-  *loadVersions(
-    entry: HeadEntry,
-    operation: TransactOperation,
-    excerptSuffices: boolean,
-  ): Steps<void> {
+  /** Loads every version with which a put or delete may be compared. */
+  *loadVersions(entry: HeadEntry, operation: TransactOperation, needed: NeededValues): Steps<void> {
     const superseded = entry.history?.[0]?.packed
     if (isOutline(superseded)) yield* this.loadValue(entry, superseded as Version)
-    else if (isOutline(entry.packed) && !(excerptSuffices && hasExcerpt(entry.version!)))
+    else if (isOutline(entry.packed) && (needed === 'all' || !hasExcerpt(entry.version!)))
       yield* this.loadHead(entry)
-    this.history = this.fetched
+    this.history = (needed === 'none' ? this.excerpts?.get(entry) : undefined) ?? this.fetched
     for (;;) {
       const fetch = this.missingHistory(operation, this.history)
       if (fetch === undefined) return
       yield* read(fetch)
       this.history = fetch
+      if (needed !== 'none' || (this.excerpts ??= new Map()).size >= EXCERPTS_MAX) continue
+      fetch.keepExcerpts()
+      this.excerpts.set(entry, fetch)
     }
   }
 

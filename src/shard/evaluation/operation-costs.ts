@@ -5,6 +5,7 @@ import { ITEM_WORK, type Steps } from './apply-limits.ts'
 import type { TransactOperation, WriteOperation } from '../messages/command.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import type { EntryContext } from './entry-context.ts'
+import type { NeededValues } from './entry-rows.ts'
 
 /** An edit at an end of a list copies only the array of its chunks. */
 const BYTES_PER_WORK_AT_END = 128
@@ -39,24 +40,24 @@ export function* loadFor(
   tentative: Version | undefined,
 ): Steps<void> {
   if (isConditional(write))
-    yield* context.rows.loadVersions(entry, write, !mayMerge(context, write, entry, tentative))
+    yield* context.rows.loadVersions(entry, write, neededValues(context, write, entry, tentative))
   else if (write.op !== 'put' && write.op !== 'delete' && tentative === undefined)
     yield* loadLive(context, entry)
 }
 
-/** Whether a conditional write may need more of the head's value than an explanation shows. */
-function mayMerge(
+function neededValues(
   context: EntryContext,
   write: WriteOperation,
   entry: HeadEntry,
   tentative: Version | undefined,
-): boolean {
-  if (context.keepsWholeConflicts || (write.op !== 'put' && write.op !== 'delete')) return true
-  if (write.op === 'put' && write.ifAbsent) return false
+): NeededValues {
+  if (context.keepsWholeConflicts || (write.op !== 'put' && write.op !== 'delete')) return 'all'
+  if ((write.policy ?? context.rules(write.keyspace)?.policy) === 'abort') return 'none'
+  if (write.op === 'put' && write.ifAbsent) return 'base'
   const current = tentative ?? context.head(entry)
-  if (current?.value === undefined) return write.op === 'put'
+  if (current?.value === undefined) return write.op === 'put' ? 'all' : 'base'
   const seen = decodeContext(write.keyspace, write.key, write.context)
-  return tentative !== undefined || seen?.timestamp !== current.timestamp
+  return tentative !== undefined || seen?.timestamp !== current.timestamp ? 'all' : 'base'
 }
 
 /** Loads the value of the head, unless it has expired. */

@@ -27,7 +27,7 @@ import {
   type KeyBounds,
   type HeadPosition,
 } from '../rows/keys.ts'
-import { decodeOutline, omittedAbove, valueBytesIn } from '../rows/outlines.ts'
+import { decodeOutline, excerptOf, omittedAbove, valueBytesIn } from '../rows/outlines.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
@@ -82,7 +82,7 @@ const RANGES_BYTES_MAX = 8 << 20
 /** Estimated memory of a decoded head beyond its key and value, in bytes. */
 const HEAD_BYTES = 400
 /** The most outlines of one fetch that have an excerpt, of 4 KiB each. */
-const EXCERPTS_MAX = 1024
+export const EXCERPTS_MAX = 1024
 
 export class RowFetch {
   /** The engine keys that remain to be read. */
@@ -225,6 +225,12 @@ export class RowFetch {
   cancel(): void {
     this.isPartial = true
     this.keys.length = this.ranges.length = this.onValue.length = this.onRows.length = 0
+  }
+
+  /** Replaces the versions that it has found with their excerpts. */
+  keepExcerpts(): void {
+    for (const [name, found] of this.foundVersions)
+      if (found) this.foundVersions.set(name, { ...found, version: excerptOf(found.version) })
   }
 
   hold(head: HeldHead): void {

@@ -66,6 +66,14 @@ export function withExcerpt(side: ConflictSide | undefined): ConflictSide | unde
   return { ...truncateSide({ ...side, value: undefined }, SIDE_BOUNDS), value, truncated: true }
 }
 
+/** The outline of a version with its excerpt, or the version if an explanation shows all of it. */
+export function excerptOf(version: Version): Version {
+  const bytes = storedBytes(version)
+  if (bytes <= SIDE_BOUNDS.valueBytes) return version
+  const excerpt = withOwnBytes(truncateValue(version.value!, SIDE_BOUNDS.valueBytes))
+  return { ...version, value: new OmittedValue(excerpt.type, bytes, excerpt) }
+}
+
 /** The version must have a value. */
 export function withoutValue(version: Version, bytes = storedBytes(version)): Version {
   return { ...version, value: new OmittedValue(version.value!.type, bytes) }
@@ -89,11 +97,7 @@ export function valueBytesIn(row: Buffer): number {
  */
 export function decodeOutline(row: Buffer, incarnation: string, wantsExcerpt = false): Version {
   const bytes = valueBytesIn(row)
-  if (wantsExcerpt && bytes > SIDE_BOUNDS.valueBytes) {
-    const whole = decodeHead(row, incarnation)
-    const excerpt = withOwnBytes(truncateValue(whole.value!, SIDE_BOUNDS.valueBytes))
-    return { ...whole, value: new OmittedValue(excerpt.type, bytes, excerpt) }
-  }
+  if (wantsExcerpt && bytes > SIDE_BOUNDS.valueBytes) return excerptOf(decodeHead(row, incarnation))
   const start = row.length - bytes
   const type = TYPES[row[start]!]
   if (type === undefined) throw new MalformedBytes(`unknown value tag ${row[start]}`)

@@ -451,6 +451,14 @@ export const TIMESTAMPS: MutantGroup = {
       caughtBy: { tests: ['test/shard/rewrite-limit.test.ts'] },
     },
     {
+      name: 'head-as-merge-base',
+      rule: 'a loaded value stands in only for the outline of its own version',
+      where: 'src/shard/evaluation/entry-rows.ts',
+      find: 'loaded?.timestamp === version.timestamp &&',
+      put: 'loaded !== undefined &&',
+      caughtBy: { tests: ['test/shard/rewrite-limit.test.ts'] },
+    },
+    {
       name: 'oldest-intents-wait',
       rule: 'the oldest transaction that holds memory never waits for more',
       where: 'src/server/store/replica/intent-memory.ts',
