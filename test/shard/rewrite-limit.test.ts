@@ -244,11 +244,11 @@ describe('large stored values at apply', () => {
       puts.push(shard.put(name, 'new', { context, policy: 'abort' }))
     }
     await store(keys, bytes(MILLION))
-    // The get loads a head, which must not stand in for the excerpt of its base.
-    const get = { op: 'get', ...place(keys.at(-1)!) } as const
+    // The second get loads a head, which must not stand in for the excerpt of its base.
+    const gets = keys.slice(0, 2).map((name) => ({ op: 'get', ...place(name) }) as const)
     const sidesOf = async () => {
       await replica.restart()
-      const [refusal] = await run(transact([get, ...puts, ...puts, ...puts]))
+      const [refusal] = await run(transact([...gets, ...puts, ...puts, ...puts]))
       assert(refusal?.kind === 'rejected')
       return refusal.rejection.conflicts.map(({ conflict: { base, theirs } }) => [base, theirs])
     }

@@ -78,7 +78,12 @@ describe('an entry that pauses', () => {
   })
 
   it('does not begin before the rows of a split are staged', async () => {
-    const { replica } = cluster.leader(shard)
+    const { node, replica } = cluster.leader(shard)
+    // A slow batch in flight delays the staging until the next entry is committed.
+    await cluster.waitFor(kv.put('first', 'x'))
+    node.engineLatencyMs = () => 2000
+    void node.node.driver.pump.caughtUp()
+    node.engineLatencyMs = () => 5
     await beginSplit(cluster, shard)
     await cluster.time.until(() => replica.hasChildRows, 'the split')
     const { appliedIndex } = replica
