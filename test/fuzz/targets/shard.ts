@@ -45,6 +45,7 @@ import { aBatch, aCommand, aRead, aReadReply, aReply } from '../../shard/arbitra
 import { KEYSPACE } from '../../shard/replica.ts'
 import { oneOf, samplesOf, type Decoder, type Target } from '../target.ts'
 import { sampleContexts, sampleRows } from './shard-rows.ts'
+import { decodeOutline, valueBytesIn } from '../../../src/shard/rows/outlines.ts'
 
 const aConfChange: fc.Arbitrary<ConfChange> = fc.record({
   transition: fc.constantFrom('auto', 'implicit', 'explicit'),
@@ -109,6 +110,9 @@ export const SHARD_TARGETS: readonly Target[] = [
   rows('garbage', 'key', decodeGarbageKey, decodeGarbageKey),
   rows('meta', 'value', decodeMeta, decodeMeta),
   rows('heads', 'value', decodeHead, (bytes) => decodeHead(bytes, INCARNATION)),
+  rows('heads', 'value', decodeOutline, (bytes) =>
+    valueBytesIn(bytes) > 0 ? decodeOutline(bytes, INCARNATION).timestamp : undefined,
+  ),
   {
     name: 'stored heads',
     covers: [decodeStoredHeads],
