@@ -89,6 +89,12 @@ const STEPS = 32
 /** Rows after which a batch takes no more shards: building it blocks the event loop. */
 const BATCH_ROWS = 500
 /**
+ * After this many steps without a batch, a shard with this many rows is written early. Batches thus
+ * grow with the load: they are short pauses at a moderate rate, and efficient at the highest.
+ */
+const BUSY_ROWS = 256
+const BUSY_STEPS = 3
+/**
  * Pending rows at which a shard is due at once, because its rows cannot be split across batches.
  */
 const SHARD_ROWS = 4000
@@ -116,6 +122,7 @@ export class EngineBatches {
   private pendingBytes = 0
   private writing = false
   private step = 0
+  private lastBatchStep = 0
   private lastDirtyOrder = 0
   /** Whether some lane has reached a size limit, and so is due early. */
   private hasFullLane = false
@@ -248,6 +255,7 @@ export class EngineBatches {
   private takeDueLanes(): BatchLane[] {
     const { isUrgent } = this
     const dueSince = this.step - STEPS
+    const hasPaused = this.step - this.lastBatchStep >= BUSY_STEPS
     const taken: BatchLane[] = []
     const left: BatchLane[] = []
     let rows = 0
@@ -256,7 +264,8 @@ export class EngineBatches {
     for (const lane of this.dirtyLanes) {
       const isLaneFull = isFull(lane)
       const hasCredit = taken.length + 1 <= this.credit
-      const isDue = isUrgent || hasCredit || isLaneFull || lane.dirtySince <= dueSince
+      const isEarly = hasPaused && taken.length === 0 && lane.target.state.pendingRows >= BUSY_ROWS
+      const isDue = isUrgent || hasCredit || isLaneFull || isEarly || lane.dirtySince <= dueSince
       if (lane.target.state.isMidEntry === true && !lane.removed && !lane.paused) {
         // Otherwise a shard whose every entry pauses might never be written.
         if (isDue) lane.isOverdue = true
@@ -282,6 +291,7 @@ export class EngineBatches {
     if (this.writing) return
     const lanes = this.takeDueLanes()
     if (lanes.length === 0) return
+    this.lastBatchStep = this.step
     const batch = new WriteBatch()
     const sequence = ++this.sequence
     for (const lane of lanes) {

@@ -158,6 +158,17 @@ describe('the writer of engine batches', () => {
     assert.deepEqual(slow.writes[1]?.rows, ['two=1'])
   })
 
+  it('writes a shard with many rows after a few steps, so that its batches follow the load', async () => {
+    one.state.versionsPerEntry = 300
+    for (const target of [one, two]) pump.enqueue(target, entries(1, 'a'), [])
+    pump.run()
+    await time.pass(DELAY_MS / 8)
+    assert.deepEqual(
+      slow.writes.map(({ rows }) => rows),
+      [['one=1']],
+    )
+  })
+
   it('counts as durable only what was written before the flush was called', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
