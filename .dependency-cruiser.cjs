@@ -76,13 +76,14 @@ const LAYERS = {
     process: ['common', 'store', 'control', 'node', 'services'],
   },
   'server/common': {
-    calls: [],
+    scheduling: [],
+    calls: ['scheduling'],
     indexes: [],
     memory: [],
     cluster: ['calls'],
-    context: ['cluster', 'indexes', 'memory'],
+    context: ['cluster', 'indexes', 'memory', 'scheduling'],
     peers: ['context'],
-    routing: ['calls', 'cluster', 'memory'],
+    routing: ['calls', 'cluster', 'memory', 'scheduling'],
   },
   'server/store': {
     engine: [],

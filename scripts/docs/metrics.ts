@@ -8,6 +8,8 @@ const LABELS: Readonly<Record<string, string>> = {
   pool: 'One of the [pools](../internals/overload.md#pools).',
   code: '`OK` or an [error code](errors.md). A `batch_put` is `OK` even if some of its puts fail. After 150 different pairs of kind and error code, further ones count as `OTHER`.',
   status: 'The class of an HTTP status: `2xx`, `3xx`, `4xx` or `5xx`.',
+  class:
+    'A [class of work](../internals/overload.md#scheduling): `write`, `read`, `page`, `large` or `background`.',
   direction: '`sent` or `received`.',
   stage:
     '`lock_wait`, `proposal_queue` (behind the previous entry), `log_write` (until the entry is durable on the leader), `replication` (from then until it is committed) or `apply`.',

@@ -30,6 +30,8 @@ export interface ReadAccount {
 export interface RequestScope {
   /** On a gateway: the bytes of the encoded request. */
   readonly size?: number | undefined
+  /** Identifies the client's connection, if the request came from one. */
+  readonly peer?: string
   readonly account?: ReadAccount | undefined
   /** For a forwarded request whose stream has no room for a reply of this many bytes. */
   queueForReply?(bytes: number): MemoryQueue | undefined

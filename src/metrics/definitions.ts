@@ -81,6 +81,11 @@ const WRITES = [
     by('stage', ({ meters }) => meters.writeStages),
   ),
   histogram(
+    'ringkv_scheduler_wait_seconds',
+    'Time that work waits for a turn of the event loop, by class. Work that starts at once is not measured.',
+    by('class', ({ meters }) => meters.schedulerWaits),
+  ),
+  histogram(
     'ringkv_log_sync_seconds',
     'Time to write a batch to the write-ahead log and make it durable.',
     ({ meters }) => meters.logWrites,

@@ -8,6 +8,7 @@ import { ELECTION_CAUSES } from '../base/election-cause.ts'
 import { WRITE_STAGES } from '../base/request-timing.ts'
 import { COUNT_SCALE, Histogram } from './histogram.ts'
 import { RequestMeters } from './request-meters.ts'
+import { WORK_CLASSES } from '../base/work-class.ts'
 
 const RESOLUTIONS = ['MERGED', 'WON', 'LOST'] as const
 const REJECTION_REASONS = [
@@ -48,6 +49,8 @@ export class Meters {
   slowRequests = 0
   /** One command of each Raft entry is measured. */
   readonly writeStages = recordOf(WRITE_STAGES, () => new Histogram())
+  /** Only work that has waited is measured. */
+  readonly schedulerWaits = recordOf(WORK_CLASSES, () => new Histogram())
   readonly logWrites = new Histogram()
   /** Raft entries per log write. */
   readonly logBatches = new Histogram(COUNT_SCALE)

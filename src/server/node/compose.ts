@@ -40,9 +40,13 @@ import { LatencyMonitor } from './latency-monitor.ts'
 import { LeaderFitness } from './leader-fitness.ts'
 import { NodeStats } from './node-stats.ts'
 import { RequestPath } from './request-path.ts'
+import type { Engine } from '../../storage/engine.ts'
+import { EngineThreads } from '../common/scheduling/engine-threads.ts'
+import { WorkScheduler } from '../common/scheduling/work-scheduler.ts'
 
 /** Election timeouts for which a node stays overloaded after it has stopped refusing calls. */
 const OVERLOAD_ELECTIONS = 4
+const THREADS = 8
 
 export class ComposedNode implements Subsystems {
   readonly self: NodeId
@@ -54,6 +58,7 @@ export class ComposedNode implements Subsystems {
   readonly load: NodeLoad
   readonly pools: Pools
   readonly pacer: Pacer
+  readonly work: WorkScheduler
   readonly peers: Peers
   readonly driver: RaftDriver
   readonly latency: LatencyMonitor
@@ -79,6 +84,7 @@ export class ComposedNode implements Subsystems {
     this.load = new NodeLoad({ clock, meters, idleMs, holdMs })
     this.pools = createPools(config)
     this.pacer = new Pacer(environment, this.load, config.snapshotRate)
+    this.work = new WorkScheduler({ ...environment, meters })
     this.ticker = new Ticker({
       clock,
       scheduler: environment.scheduler,
@@ -88,6 +94,11 @@ export class ComposedNode implements Subsystems {
     })
     const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
+    const engine: Engine = {
+      ...joinedEngine(environment.engine),
+      write: (batch) => keyIndex.write(batch),
+    }
+    const threads = new EngineThreads(this.work, environment.threads ?? THREADS)
     const context: NodeContext = {
       ...environment,
       self,
@@ -99,7 +110,10 @@ export class ComposedNode implements Subsystems {
       pacer,
       keyIndex,
       rawEngine: environment.engine,
-      engine: { ...joinedEngine(environment.engine), write: (batch) => keyIndex.write(batch) },
+      rawBackgroundEngine: threads.scheduled(environment.engine).background,
+      engine,
+      engines: threads.scheduled(engine),
+      work: this.work,
       meters,
       pools: this.pools,
       applyLimits: limitsWithin(environment.applyLimits ?? APPLY_LIMITS, this.pools.apply),
@@ -138,7 +152,7 @@ export class ComposedNode implements Subsystems {
     })
     const requests = new RequestPath(context, peers, store, this.pipelining)
     const { router } = requests
-    const maintenance = new Maintenance(context, { peers, driver, store, router })
+    const maintenance = new Maintenance(inBackground(context), { peers, driver, store, router })
 
     // A backup looks for a keyspace's versions only above its creation timestamp. That comes from
     // placement's log, so it is merged however far ahead it is.
@@ -229,4 +243,8 @@ export class ComposedNode implements Subsystems {
     this.peers.announcements.setLeading(shard, isServing ? leader.term : 0)
     if (isServing) this.membership.statusReporter.expedite()
   }
+}
+
+function inBackground(context: NodeContext): NodeContext {
+  return { ...context, engine: context.engines.background, rawEngine: context.rawBackgroundEngine }
 }

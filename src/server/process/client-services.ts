@@ -42,14 +42,14 @@ export class ClientServices {
 
   /** Adds the gRPC services to `server`, which must not be listening yet. */
   constructor(node: Node, server: Server, options: ClientServicesOptions) {
-    const { config, pools, load } = node
+    const { config, pools, load, work } = node
     const { gateway, access, meters } = node.requests
     const { log, security, audit } = options
     const { plan, shortage } = options.descriptors
     this.node = node
     this.server = server
     this.options = options
-    this.intake = new Intake({ ...TIME, pools, load, meters, log })
+    this.intake = new Intake({ ...TIME, pools, load, meters, work, log })
     this.connections = new Connections({
       slots: { ...plan, dialedToPeers: () => node.transport.dialedCount ?? 0 },
       perAddress: config.connectionsPerAddress,

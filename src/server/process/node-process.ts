@@ -58,6 +58,9 @@ import { ResourceMonitor } from './resource-monitor.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
 import { TABLE_CHECK_INTERVAL_MS, TableMemory } from './table-memory.ts'
 
+/** libuv's default. The `kvd` command sets more. */
+const LIBUV_THREADS = 4
+
 const READY_POLL_MS = 50
 /**
  * Interval of the readiness check once the node is ready. It is longer because the check visits
@@ -265,6 +268,7 @@ async function createAndStartNode(
     saveVersion: (version) => directory.saveVersion(version),
     resources: () => resources.latest,
     idleMs: () => performance.nodeTiming.idleTime,
+    threads: Number(process.env['UV_THREADPOOL_SIZE']) || LIBUV_THREADS,
     secrets: security.secure ? systemSecrets : undefined,
     certificates: security.certificates && {
       get own() {

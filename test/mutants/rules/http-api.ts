@@ -59,8 +59,8 @@ export const HTTP_API: MutantGroup = {
       name: 'all-calls-start-in-one-turn',
       rule: 'a burst of unary calls leaves Raft its turns',
       where: 'src/server/services/intake/call-queue.ts',
-      find: 'return hasRoom && this.startedInTurn < STARTS_PER_TURN',
-      put: 'return hasRoom',
+      find: 'this.options.work.charge(call.admissionClass, REQUEST_COST)',
+      put: 'this.options.work.charge(call.admissionClass, 0)',
       caughtBy: ADMISSION,
     },
     {

@@ -54,6 +54,7 @@ import { DEFINITIONS } from './definitions.ts'
 import { DIAGNOSTICS } from './diagnostics.ts'
 import { DIRECT_FRAMES } from './direct-frames.ts'
 import { WATCHES_GROUP } from './watches.ts'
+import { SCHEDULING } from './scheduling.ts'
 
 export const GROUPS: readonly MutantGroup[] = [
   CONSENSUS,
@@ -112,6 +113,7 @@ export const GROUPS: readonly MutantGroup[] = [
   DOCUMENT_COPIES,
   CLIENTS,
   HTTP_API,
+  SCHEDULING,
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [

@@ -8,6 +8,8 @@
  * ones, so one stuck shard does not delay it for long while other shards make progress.
  */
 import { assert } from '../../../base/assert.ts'
+import { LARGE_BYTES } from '../scheduling/work-costs.ts'
+import type { CommandCall } from './calls.ts'
 
 /**
  * A backlog of up to this many commands does not count as queueing. They can share one Raft round,
@@ -21,7 +23,12 @@ interface Waiter {
   readonly resume: () => void
 }
 
+type Sized = Pick<CommandCall, 'bytes'>
+
 export class CommitBacklog {
+  /** The size of its large commands. */
+  largeBytes = 0
+  private largeRemoved: (() => void) | undefined
   private added = 0
   private completed = 0
   /** In FIFO order. */
@@ -36,13 +43,24 @@ export class CommitBacklog {
     return this.length > COMMANDS_PER_ROUND
   }
 
-  add(): void {
+  add({ bytes }: Sized): void {
     this.added++
+    if (bytes.length > LARGE_BYTES) this.largeBytes += bytes.length
   }
 
-  /** Records that `count` commands were applied or rejected. */
-  remove(count: number): void {
-    this.completed += count
+  /** Sets the one listener for a fall of `largeBytes`. */
+  onLargeRemoved(listener: () => void): void {
+    this.largeRemoved = listener
+  }
+
+  /** Records that the commands were applied or rejected. */
+  remove(calls: readonly Sized[]): void {
+    this.completed += calls.length
+    for (const { bytes } of calls) {
+      if (bytes.length <= LARGE_BYTES) continue
+      this.largeBytes -= bytes.length
+      this.largeRemoved?.()
+    }
     assert(
       this.completed <= this.added,
       'more commands were removed from the backlog than were added',

@@ -86,6 +86,8 @@ export interface NodeEnvironment {
   readonly resources: () => Resources
   /** The total time for which the event loop has waited for events, in milliseconds. Default: 0. */
   readonly idleMs?: () => number
+  /** The size of the thread pool that runs log writes and engine calls. Default: 8. */
+  readonly threads?: number
   /** Problems of the process itself. Default: none. */
   readonly alarms?: () => readonly ProcessAlarm[]
   /** Records a gzipped CPU profile of the process. Absent in a simulation. */

@@ -16,6 +16,8 @@ import type { NodeEnvironment } from './environment.ts'
 import type { NodeLoad } from '../memory/node-load.ts'
 import { type Pacer } from '../memory/pacer.ts'
 import type { Ticker } from './ticker.ts'
+import type { ScheduledEngines } from '../scheduling/engine-threads.ts'
+import type { WorkScheduler } from '../scheduling/work-scheduler.ts'
 
 export interface NodeContext extends NodeEnvironment {
   readonly self: NodeId
@@ -26,6 +28,11 @@ export interface NodeContext extends NodeEnvironment {
   readonly engine: Engine
   /** The storage engine, with rows as they are stored. */
   readonly rawEngine: Engine
+  /** `engine` for everything but apply, whose reads never wait. */
+  readonly engines: ScheduledEngines
+  /** `rawEngine` for background work. */
+  readonly rawBackgroundEngine: Engine
+  readonly work: WorkScheduler
   readonly keyIndex: KeyIndex
   readonly transport: Transport
   readonly meters: Meters

@@ -4,7 +4,7 @@ import { responseMarginMs } from '../../../base/response-margin.ts'
 import { ERROR_TABLE } from '../../../base/errors.ts'
 import { unknownRequest } from '../../../base/version.ts'
 import { nodeId, type ShardId } from '../../../base/ids.ts'
-import { currentScope, runInScope } from '../../../base/request-scope.ts'
+import { bindToScope, currentScope, runInScope } from '../../../base/request-scope.ts'
 import { replicaTimes, type StageMark } from '../../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { ForwardRequest, ForwardResponse } from '../../../net/peer/transport.ts'
@@ -28,12 +28,18 @@ import { resultsBytes } from '../calls/row-bytes.ts'
 import { acquire, type Refusal } from '../memory/acquire.ts'
 import type { LocalShards } from './local-shards.ts'
 import { type RoutingOptions } from './retry-loop.ts'
+import { ELEMENT_COST, REQUEST_COST } from '../scheduling/work-costs.ts'
+import type { WorkScheduler } from '../scheduling/work-scheduler.ts'
+
+/** Most of a large read is its keys, which have about 16 bytes each. */
+const READ_BYTE_COST = ELEMENT_COST / 16
 
 export interface ForwardHandlerOptions extends Pick<
   RoutingOptions,
   'self' | 'clock' | 'scheduler' | 'isReachable' | 'transport'
 > {
   readonly shards: Pick<LocalShards, 'submit' | 'read'>
+  readonly work: Pick<WorkScheduler, 'run' | 'writeArrived'>
   /** The leader with the highest term known to this node. */
   readonly leaderOf: (shard: ShardId) => KnownLeader | undefined
   /** A response that took this many milliseconds reports its stages, even without a trace. */
@@ -56,7 +62,7 @@ export class ForwardHandler {
 
   /** Calls `respond` exactly once, synchronously or later. */
   handle(request: ForwardRequest, respond: (response: ForwardResponse) => void): void {
-    const { clock, shards } = this.options
+    const { clock, shards, work } = this.options
     if (request.relay && this.relay(request, respond)) return
     const { shard } = request
     let forwarded: ForwardedCall
@@ -77,9 +83,20 @@ export class ForwardHandler {
       respond(encodeRejection(outcome, undefined))
       return
     }
-    if (forwarded.isCommand) shards.submit(shard, forwarded)
-    else shards.read(shard, forwarded)
+    if (forwarded.isCommand) {
+      work.writeArrived()
+      shards.submit(shard, forwarded)
+    } else this.read(request, forwarded)
     if (!forwarded.hasResponded) this.pending.add(forwarded)
+  }
+
+  private read({ shard, read }: ForwardRequest, call: ForwardedCall): void {
+    const { shards, work } = this.options
+    const cost = REQUEST_COST + (read?.length ?? 0) * READ_BYTE_COST
+    const start = (): void => {
+      if (!call.hasResponded) shards.read(shard, call)
+    }
+    work.run('read', this, cost, bindToScope(start))
   }
 
   /**

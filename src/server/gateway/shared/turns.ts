@@ -1,10 +1,11 @@
 /**
  * Limits how many pages of one kind a gateway reads at once, where each would slow the others down.
- * The connections take turns, and the pages of a connection start in order of arrival.
+ * The connections share a `FairQueue`, and the pages of a connection start in order of arrival.
  */
 import type { Timer } from '../../../base/clock.ts'
 import { bindToScope } from '../../../base/request-scope.ts'
 import { acquire, type Refusal } from '../../common/memory/acquire.ts'
+import { FairQueue } from '../../common/scheduling/fair-queue.ts'
 
 type Time = Parameters<typeof acquire>[1]
 
@@ -48,8 +49,7 @@ class TurnQueue {
   readonly running = new Map<Turn, string>()
   /** The turns that run or wait. */
   readonly all = new Set<Turn>()
-  /** By connection. One that was served moves to the end. */
-  private readonly waiting = new Map<string, Set<() => void>>()
+  private readonly waiting = new FairQueue<() => void>()
   private readonly onEmpty: () => void
 
   constructor(limit: number, onEmpty: () => void) {
@@ -72,24 +72,15 @@ class TurnQueue {
 
   /** Returns a function that ends the wait. */
   enqueue(peer: string, start: () => void): () => void {
-    const starts = (this.waiting.get(peer) ?? new Set()).add(start)
-    this.waiting.set(peer, starts)
-    return () => {
-      if (starts.delete(start) && starts.size === 0) this.waiting.delete(peer)
-    }
+    this.waiting.add(peer, start)
+    return () => this.waiting.delete(start)
   }
 
   remove(turn: Turn): void {
     if (!this.all.delete(turn)) return
     this.running.delete(turn)
     if (this.all.size === 0) this.onEmpty()
-    for (const [peer, starts] of this.waiting) {
-      if (this.running.size >= this.limit) return
-      const [first] = starts
-      this.waiting.delete(peer)
-      this.waiting.set(peer, starts)
-      first!()
-    }
+    while (this.waiting.size > 0 && this.running.size < this.limit) this.waiting.shift()!()
   }
 }
 

@@ -22,6 +22,7 @@ import { METHODS, type RequestBody } from './kv-service.ts'
 import type { Evictable } from '../../common/memory/pool.ts'
 import { UNCOUNTED_BYTES } from '../../common/memory/pools.ts'
 import { ReceiveWindows } from './receive-windows.ts'
+import { admissionClassOf, type AdmissionClass } from '../intake/admission-class.ts'
 
 export interface GrpcStreamOptions {
   readonly intake: Intake
@@ -207,6 +208,10 @@ class IncomingStream implements WaitingCall, Evictable {
       }
       return wantsMore
     }
+  }
+
+  get admissionClass(): AdmissionClass {
+    return admissionClassOf(this.body)
   }
 
   start(waitedMs: number): void {

@@ -5,7 +5,6 @@
  */
 import { Metadata, type sendUnaryData, type ServerWritableStream } from '@grpc/grpc-js'
 import { RingKvError } from '../../../base/errors.ts'
-import { runInScope } from '../../../base/request-scope.ts'
 import { responseMarginMs } from '../../../base/response-margin.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import { cutOff, progressOf, streamOf } from '../../../net/grpc/grpc-internals.ts'
@@ -20,6 +19,7 @@ import type { Intake } from '../intake/intake.ts'
 import type { Evictable } from '../../common/memory/pool.ts'
 import { serveSession, type KvServiceOptions } from './session-server.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
+import { BYTE_COST } from '../../common/scheduling/work-costs.ts'
 
 export type RequestBody = NonNullable<wire.Request['body']>
 type ResponseBody = Exclude<NonNullable<wire.Response['body']>, 'error'>
@@ -177,7 +177,8 @@ class Call implements TicketOwner, Evictable {
   }
 
   respond(_id: number, response: wire.Response.$Properties): void {
-    runInScope(this.ticket, () => this.send(this.ticket!.checked(response)))
+    const ticket = this.ticket!
+    ticket.respondInTurn(BYTE_COST, () => this.send(ticket.checked(response)))
   }
 
   requestFailed(_ticket: Ticket, error: wire.Error.$Properties): void {

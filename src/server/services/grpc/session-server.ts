@@ -36,6 +36,14 @@ import type { Evictable } from '../../common/memory/pool.ts'
 import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
 import type { SessionHandler, SessionRequester } from '../../../net/session/request-handler.ts'
+import type { WorkClass } from '../../../base/work-class.ts'
+import {
+  BYTE_COST,
+  ELEMENT_COST,
+  LARGE_BYTES,
+  REQUEST_COST,
+} from '../../common/scheduling/work-costs.ts'
+import { admissionClassOf, type AdmissionClass } from '../intake/admission-class.ts'
 
 export interface SessionLimits {
   /** Maximum number of requests without a response. */
@@ -70,13 +78,6 @@ interface SessionChecks {
 
 /** A frame is closed once it reaches this many bytes. */
 const FRAME_BYTES = 1 << 18
-/**
- * Maximum requests handled per event loop turn; the rest of the frame waits for the next turn. This
- * lets Raft work run in between, and pipelines the batch with the client and other nodes.
- */
-const REQUESTS_PER_TURN = 64
-/** This many elements of a request count as one more request in its turn. */
-const ELEMENTS_PER_REQUEST = 64
 /** Bounds the memory used by a first frame that consists of empty hellos. */
 const HELLO_PARTS_MAX = 1024
 
@@ -124,8 +125,12 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   /** Once set, only counted requests are checked here. The gateway authorizes all of them. */
   private hasPassedChecks = false
   private draining = false
-  /** True while further requests wait for the next turn. */
-  private isYielding = false
+  /** The rest of the last frame. The stream is paused while there is one. */
+  private unread: WireReader | undefined
+  private isReading = false
+  private isWaitingForTurn = false
+  /** The class of the last request, which the next one probably has too. */
+  private lastClass: AdmissionClass = 'write'
   private leaving = false
   private isCutOff = false
   /** The slow-reader timeout; runs while responses are pending. */
@@ -170,11 +175,9 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   respond(id: number, response: wire.Response.$Properties): void {
     const ticket = this.open.get(id)
     if (ticket === undefined) return
-    const bytes = ticket.largeRowBytes
-    if (bytes === 0) this.complete(id, ticket, response)
+    if (!ticket.hasLargeResponse) this.complete(id, ticket, response)
     else {
-      // The ticket holds the memory of the rows while they wait.
-      this.intake.encoding.run(bytes, () => {
+      ticket.respondInTurn(BYTE_COST, () => {
         if (this.open.get(id) === ticket) this.complete(id, ticket, response)
       })
     }
@@ -238,61 +241,72 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private received(whole: Buffer): void {
     if (!this.connected || this.draining || !(this.hasHello || this.takeSlot())) return
     try {
-      const frame = this.hasHello ? whole : this.readHello(whole)
-      const reader = requestReader(frame)
-      let handled = 0
-      while (handled < REQUESTS_PER_TURN && reader.pos < reader.len) {
-        handled += 1 + Math.floor(this.field(reader) / ELEMENTS_PER_REQUEST)
-      }
-      // Also yield at the end of a frame: handling the next one would delay these responses.
-      if (handled >= REQUESTS_PER_TURN / 2) this.deferRemainder(frame.subarray(reader.pos))
+      this.unread = requestReader(this.hasHello ? whole : this.readHello(whole))
     } catch (error) {
-      const reason = messageOf(error)
-      this.intake.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
-      const details =
-        error instanceof RingKvError ? reason : `the frame cannot be decoded: ${reason}`
-      this.end({ code: status.INVALID_ARGUMENT, details })
+      this.endMalformed(error)
     }
+    this.readOn()
   }
 
   /**
-   * Yields to the event loop. The remainder of a frame is itself a valid frame, so it is pushed
-   * back into the stream ahead of later ones.
+   * Handles the rest of the frame, as far as the scheduler has room. As backpressure, it reads
+   * requests only while the client reads its responses.
    */
-  private deferRemainder(remainder: Buffer): void {
-    const { scheduler } = this.intake.options
-    this.isYielding = true
-    this.call.pause()
-    if (remainder.length > 0) this.call.unshift(remainder)
-    scheduler.afterTurn(() => {
-      scheduler.endOfTurn(() => {
-        this.isYielding = false
-        this.pauseOrResume()
-      })
-    })
-  }
-
-  /** Backpressure: reads requests only while the client reads its responses. */
-  private pauseOrResume(): void {
-    const waits = this.isYielding || this.responses.unsentBytes >= this.limits.openBytes / 4
+  private readOn(): void {
+    if (this.isReading) return
+    this.isReading = true
+    try {
+      while (this.unread !== undefined && this.mayRead) {
+        if (this.unread.pos < this.unread.len) this.field(this.unread)
+        else this.unread = undefined
+      }
+    } catch (error) {
+      this.endMalformed(error)
+    }
+    this.isReading = false
+    const waits = !this.mayRead
     if (!this.connected || waits === this.call.isPaused()) return
     if (waits) this.call.pause()
     else this.call.resume()
   }
 
-  /** Handles one field of a frame, and returns the number of its elements. */
-  private field(reader: WireReader): number {
+  private get mayRead(): boolean {
+    const { connected, isWaitingForTurn, responses, limits } = this
+    return connected && !isWaitingForTurn && responses.unsentBytes < limits.openBytes / 4
+  }
+
+  private endMalformed(error: unknown): void {
+    const reason = messageOf(error)
+    this.intake.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
+    const details = error instanceof RingKvError ? reason : `the frame cannot be decoded: ${reason}`
+    this.end({ code: status.INVALID_ARGUMENT, details })
+  }
+
+  private waitForTurn(workClass: WorkClass): void {
+    this.isWaitingForTurn = true
+    this.intake.options.work.wait(workClass, this, () => {
+      this.isWaitingForTurn = false
+      this.readOn()
+      if (this.draining) this.responses.scheduleFlush()
+    })
+  }
+
+  /** Handles one field of a frame, unless it has to wait for the scheduler. */
+  private field(reader: WireReader): void {
+    const { pos } = reader
     const tag = reader.tag()
     const field = tag >>> 3
     const wireType = tag & 7
-    if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_REQUESTS)
-      return this.request(reader)
-    if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_HELLO) {
+    if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_REQUESTS) {
+      if (!this.request(reader)) reader.pos = pos
+    } else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_HELLO) {
       throw invalid('a session must send only one hello')
     } else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_RENEWAL) {
       this.renew(wire.Renewal.decode(reader, reader.size()).token)
-    } else reader.skipType(wireType, 0, field)
-    return 0
+    } else {
+      reader.skipType(wireType, 0, field)
+      this.intake.options.work.charge('write', ELEMENT_COST)
+    }
   }
 
   /**
@@ -335,19 +349,40 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     this.identity = next
   }
 
-  /** Returns the number of its elements. */
-  private request(reader: WireReader): number {
+  /** Returns false if the request has to wait. Those behind it wait too, to keep their order. */
+  private request(reader: WireReader): boolean {
     const size = reader.size()
     const start = reader.pos
     const end = start + size
     if (end > reader.len) throw new RangeError('a request extends beyond its frame')
+    const { work } = this.intake.options
+    if (size > LARGE_BYTES || !work.hasRoom(this.lastClass)) {
+      const workClass =
+        size > LARGE_BYTES
+          ? 'large'
+          : admissionClassOf(summaryOf(reader.buf.subarray(start, end)).body)
+      if (!work.hasRoom(workClass)) {
+        this.waitForTurn(workClass)
+        return false
+      }
+    }
     this.intake.bytes.received += size
     const isCheckDue = !this.hasPassedChecks || size > UNCOUNTED_REQUEST_BYTES
     const elements = isCheckDue ? this.check(reader.buf.subarray(start, end)) : 0
     const request = elements === undefined ? undefined : this.decode(reader, size)
+    this.charge(request?.body, size, elements ?? 0)
     if (request !== undefined) this.accept(request, size, elements!)
     reader.pos = end
-    return elements ?? 0
+    return true
+  }
+
+  private charge(body: wire.Request['body'], size: number, elements: number): void {
+    const { work } = this.intake.options
+    const cost = REQUEST_COST + elements * ELEMENT_COST + size * BYTE_COST
+    this.lastClass = admissionClassOf(body)
+    const workClass = size > LARGE_BYTES ? 'large' : this.lastClass
+    if (this.lastClass === 'write') work.writeArrived(this.peer)
+    work.charge(workClass, cost * work.discountOf(workClass, this.peer))
   }
 
   /** Returns the number of elements if the request may be decoded now. If not, deals with it. */
@@ -489,12 +524,13 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
 
   /** Ends a draining call once its last response has been sent. */
   private flushed(): void {
-    const { unsentBytes, pendingBytes } = this.responses
+    const { pendingBytes } = this.responses
     this.intake.pools.responses.hold(this, pendingBytes)
     if (!this.connected) return
     if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
-    this.pauseOrResume()
-    if (this.draining && unsentBytes === 0 && this.open.size + this.waiting === 0) {
+    if (this.call.isPaused()) this.readOn()
+    const isDone = this.unread === undefined && this.open.size + this.waiting === 0
+    if (this.draining && isDone && this.responses.unsentBytes === 0) {
       this.draining = false
       this.call.end()
     }
@@ -527,6 +563,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private disconnect(): void {
     if (!this.connected) return
     this.connected = false
+    this.unread = undefined
     this.slowReaderTimer?.cancel()
     this.responses.stop()
     this.intake.pools.responses.hold(this, 0)

@@ -1,7 +1,6 @@
 /** One HTTP request as the sender of requests to the gateway, with its ticket and its deadline. */
 import type { Socket } from 'node:net'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
-import { runInScope } from '../../../base/request-scope.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
@@ -12,15 +11,13 @@ import type { Ticket, TicketOwner } from '../intake/ticket.ts'
 import { NotationReader } from '../../../versions/json/notation.ts'
 import { SLICE_LENGTH } from '../../../versions/json/reader.ts'
 import type { ApiOptions } from './options.ts'
-import type { Pacer } from './pacer.ts'
 import { errorOfResponse } from './replies.ts'
+import { JSON_BYTE_COST } from '../../common/scheduling/work-costs.ts'
 
 type Response = wire.Response.$Properties
 type Message<Body extends RequestBody> = NonNullable<wire.Request.$Properties[Body]>
 
-/**
- * Admission control starts few enough requests in a turn that bodies of this size need no pacing.
- */
+/** The admission of a request has paid for a body of this size. */
 const UNPACED_BYTES = 4096
 
 export class Exchange implements TicketOwner {
@@ -31,7 +28,6 @@ export class Exchange implements TicketOwner {
   /** Whether the gateway has received a request, and so has counted it. */
   hasAsked = false
   readonly options: ApiOptions
-  private readonly pacer: Pacer
   private readonly socket: Socket
   private ticket: Ticket | undefined = undefined
   /** Set while a request to the gateway has no response. */
@@ -39,9 +35,8 @@ export class Exchange implements TicketOwner {
   private deadlineMs = 0
   private isEnded = false
 
-  constructor(options: ApiOptions, pacer: Pacer, socket: Socket, peer: string) {
+  constructor(options: ApiOptions, socket: Socket, peer: string) {
     this.options = options
-    this.pacer = pacer
     this.socket = socket
     this.peer = peer
   }
@@ -118,7 +113,8 @@ export class Exchange implements TicketOwner {
   /** Waits for a turn in which this many bytes may be processed at once. */
   async turnFor(bytes: number): Promise<void> {
     if (bytes <= UNPACED_BYTES) return
-    await this.pacer.turnFor(bytes)
+    const { work } = this.options.intake.options
+    await new Promise<void>((start) => work.run('large', this.peer, bytes * JSON_BYTE_COST, start))
     if (!this.connected) throw rejectionError('DEADLINE', 'the client has disconnected')
   }
 
@@ -166,7 +162,8 @@ export class Exchange implements TicketOwner {
   }
 
   respond(_id: number, response: Response): void {
-    runInScope(this.ticket, () => this.settle?.(this.ticket!.checked(response)))
+    const ticket = this.ticket!
+    ticket.respondInTurn(JSON_BYTE_COST, () => this.settle?.(ticket.checked(response)))
   }
 
   requestFailed(_ticket: Ticket, error: wire.Error.$Properties): void {

@@ -16,12 +16,12 @@ import { awaitTurn } from './protocol.ts'
 import { Exchange } from './exchange.ts'
 import { mediaTypeOf } from './media-types.ts'
 import type { ApiOptions } from './options.ts'
-import type { Pacer } from './pacer.ts'
 import { problemReply, type Reply } from './replies.ts'
 import { validated } from './request-schemas.ts'
 import { Responder } from './responder.ts'
 import { KEY_PATH, type Route } from './route.ts'
 import { bytesOfParameter, percentDecoded, queryOf, utf8Of } from './target.ts'
+import { admissionClassOf } from '../intake/admission-class.ts'
 
 /** The limit on the body of a request that needs no credentials, in bytes. */
 const ANONYMOUS_BYTES_MAX = 8 << 10
@@ -30,7 +30,6 @@ const NO_BYTES = Buffer.alloc(0)
 /** What all requests of a server share. */
 export interface Serving {
   readonly options: ApiOptions
-  readonly pacer: Pacer
   readonly isStopping: () => boolean
 }
 
@@ -53,13 +52,13 @@ export class Call {
   private readonly responder: Responder
 
   constructor(serving: Serving, route: Route, request: FastifyRequest, reply: FastifyReply) {
-    const { options, pacer, isStopping } = serving
+    const { options, isStopping } = serving
     this.serving = serving
     this.route = route
     this.request = request
     this.reply = reply
     this.connection = options.connections.of(request.raw.socket)
-    this.exchange = new Exchange(options, pacer, request.raw.socket, this.connection.peer)
+    this.exchange = new Exchange(options, request.raw.socket, this.connection.peer)
     this.responder = new Responder(options, reply, isStopping)
   }
 
@@ -118,7 +117,12 @@ export class Call {
     const { queue, pools } = this.serving.options.intake
     let start!: (waitedMs?: number) => void
     const started = new Promise<number | undefined>((resolve) => (start = resolve))
-    queue.submit({ timeoutMs, start, refuse: start })
+    queue.submit({
+      admissionClass: admissionClassOf(this.route.kind),
+      timeoutMs,
+      start,
+      refuse: start,
+    })
     if (queue.waiting === 0 || !hasBody(raw)) return started
     // Up to 64 KiB of the body arrive meanwhile, without an event.
     const upload = { evict: start }

@@ -13,7 +13,6 @@ import { contextOptionsOf } from '../../../security/tls-options.ts'
 import { listenOn } from '../intake/listen.ts'
 import { HEADER_BYTES_MAX, protocolError } from './protocol.ts'
 import type { ApiOptions } from './options.ts'
-import { Pacer } from './pacer.ts'
 import { badRequest, problemReply } from './replies.ts'
 import { Responder } from './responder.ts'
 import { KEY_PATH } from './route.ts'
@@ -41,8 +40,7 @@ export async function startApi(listen: string, options: ApiOptions): Promise<Api
   let closed: Promise<void> | undefined
   // Includes those within their TLS handshake, which the HTTP server does not know yet.
   const sockets = new Set<Socket>()
-  const pacer = new Pacer(options.scheduler)
-  const app = application({ options, pacer, isStopping: () => closed !== undefined })
+  const app = application({ options, isStopping: () => closed !== undefined })
   await app.ready()
   const { server } = app
   server.on('connection', (socket: Socket) => {

@@ -2,16 +2,20 @@
  * The queue for calls that carry one request: unary gRPC and HTTP. Unlike the SDK, their
  * clients do not hold back, and receiving such a call costs about as much as executing it.
  *
- * Calls start in order of arrival, a limited number in each event-loop turn, so that Raft runs in
- * between. The others wait here and not in socket buffers, where their delay could not be measured.
+ * Writes and reads each start in order of arrival, as the node's scheduler has room for them. The
+ * others wait here and not in socket buffers, where their delay could not be measured.
  * The queue absorbs a burst. Once it is both long and slow, each new call displaces the oldest,
  * which is refused before any work is done for it. The faster calls arrive, the shorter the wait.
  */
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import type { Pool } from '../../common/memory/pool.ts'
+import { REQUEST_COST } from '../../common/scheduling/work-costs.ts'
+import type { WorkScheduler } from '../../common/scheduling/work-scheduler.ts'
+import type { AdmissionClass } from './admission-class.ts'
 
 export interface WaitingCall {
+  readonly admissionClass: AdmissionClass
   /** How long its client waits for the response, in milliseconds. */
   readonly timeoutMs: number
   /** Reads the call's message, and then executes it under `CallQueue.run`. Must not throw. */
@@ -30,12 +34,12 @@ export interface CallQueueOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
   readonly load: Load
+  readonly work: Pick<WorkScheduler, 'hasRoom' | 'charge' | 'wait' | 'writeArrived'>
 }
 
 /** This many commands share one Raft round, so running more calls only adds latency. */
 const CONCURRENCY_MAX = 1024
-/** A Raft heartbeat and its response take several turns, which must fit in an election timeout. */
-const STARTS_PER_TURN = 64
+/** Even refusals take time, and a Raft heartbeat needs several turns within an election timeout. */
 const REFUSALS_PER_TURN = 128
 /** Beyond this many postponed refusals, a turn takes more, or they would outlast their clients. */
 const EXCESS_MAX = 8 * REFUSALS_PER_TURN
@@ -70,6 +74,14 @@ interface Queued {
   readonly sinceMs: number
 }
 
+/** The waiting calls of one class. */
+interface Lane {
+  readonly admissionClass: AdmissionClass
+  readonly queue: Queued[]
+  /** Whether it waits for the scheduler. */
+  isWaiting: boolean
+}
+
 /** The running calls that started in one interval. */
 interface Generation {
   readonly number: number
@@ -81,13 +93,13 @@ export class CallQueue {
   private readonly pool: Pool
   /** The limit on running calls. */
   private readonly callsMax: number
-  private readonly queue: Queued[] = []
+  private readonly writes: Lane = { admissionClass: 'write', queue: [], isWaiting: false }
+  private readonly reads: Lane = { admissionClass: 'read', queue: [], isWaiting: false }
   /** Calls that were displaced from the queue, and are refused in the next turns. */
   private readonly excess: WaitingCall[] = []
   private running = 0
   private current: Generation = { number: 0, running: 0 }
   private previous: Generation | undefined
-  private startedInTurn = 0
   private isTurnScheduled = false
   private recheck: Timer | undefined
 
@@ -99,14 +111,15 @@ export class CallQueue {
 
   /** The number of calls that have not started yet. */
   get waiting(): number {
-    return this.queue.length + this.excess.length
+    return this.writes.queue.length + this.reads.queue.length + this.excess.length
   }
 
   /** Starts or refuses the call, now or later. */
   submit(call: WaitingCall): void {
-    const { queue } = this
+    const { queue, admissionClass } = call.admissionClass === 'write' ? this.writes : this.reads
     const nowMs = this.options.clock.monotonicMs()
-    if (queue.length === 0 && this.mayStart(nowMs)) {
+    if (admissionClass === 'write') this.options.work.writeArrived()
+    if (queue.length === 0 && this.hasSlot(nowMs) && this.options.work.hasRoom(admissionClass)) {
       this.start(call, 0)
       return
     }
@@ -133,7 +146,7 @@ export class CallQueue {
     return () => {
       generation.running--
       this.running--
-      if (this.queue.length > 0) this.scheduleTurn()
+      if (this.waiting > 0) this.scheduleTurn()
     }
   }
 
@@ -145,16 +158,14 @@ export class CallQueue {
     this.current = { number, running: 0 }
   }
 
-  private mayStart(nowMs: number): boolean {
+  private hasSlot(nowMs: number): boolean {
     this.advance(nowMs)
     const recent = this.current.running + (this.previous?.running ?? 0)
-    const hasRoom = recent < CONCURRENCY_MAX && this.running < this.callsMax
-    return hasRoom && this.startedInTurn < STARTS_PER_TURN
+    return recent < CONCURRENCY_MAX && this.running < this.callsMax
   }
 
   private start(call: WaitingCall, waitedMs: number): void {
-    this.startedInTurn++
-    this.scheduleTurn()
+    this.options.work.charge(call.admissionClass, REQUEST_COST)
     call.start(waitedMs)
   }
 
@@ -171,28 +182,46 @@ export class CallQueue {
 
   private readonly endTurn = (): void => {
     this.isTurnScheduled = false
-    this.startedInTurn = 0
     for (const call of this.excess.splice(0, REFUSALS_PER_TURN)) this.refuse(this.dequeued(call))
     if (this.excess.length > 0) this.scheduleTurn()
-    if (this.queue.length === 0) return
-    this.startWaiting()
-    if (this.queue.length === 0 || this.startedInTurn > 0) return
+    for (const lane of [this.writes, this.reads]) if (!lane.isWaiting) this.startWaiting(lane)
+  }
+
+  private startWaiting(lane: Lane): void {
+    const { queue, admissionClass } = lane
+    const { clock, work } = this.options
+    const nowMs = clock.monotonicMs()
+    let taken = 0
+    let refused = 0
+    for (const { call, sinceMs } of queue) {
+      if (isTooLate(call, nowMs - sinceMs)) {
+        if (refused++ === REFUSALS_PER_TURN) break
+        this.refuse(this.dequeued(call))
+      } else if (this.hasSlot(nowMs) && work.hasRoom(admissionClass))
+        this.start(this.dequeued(call), nowMs - sinceMs)
+      else break
+      taken++
+    }
+    queue.splice(0, taken)
+    if (queue.length === 0) return
+    if (refused > REFUSALS_PER_TURN) this.scheduleTurn()
+    else if (this.hasSlot(nowMs)) this.awaitScheduler(lane)
+    else this.recheckLater()
+  }
+
+  private awaitScheduler(lane: Lane): void {
+    lane.isWaiting = true
+    this.options.work.wait(lane.admissionClass, this, () => {
+      lane.isWaiting = false
+      this.startWaiting(lane)
+    })
+  }
+
+  private recheckLater(): void {
     this.recheck ??= this.options.scheduler.after(RECHECK_MS, () => {
       this.recheck = undefined
       this.scheduleTurn()
     })
-  }
-
-  private startWaiting(): void {
-    const nowMs = this.options.clock.monotonicMs()
-    let taken = 0
-    for (const { call, sinceMs } of this.queue) {
-      if (isTooLate(call, nowMs - sinceMs)) this.refuse(this.dequeued(call))
-      else if (this.mayStart(nowMs)) this.start(this.dequeued(call), nowMs - sinceMs)
-      else break
-      if (++taken === STARTS_PER_TURN + REFUSALS_PER_TURN) break
-    }
-    this.queue.splice(0, taken)
   }
 
   private dequeued(call: WaitingCall): WaitingCall {

@@ -9,13 +9,12 @@ import { type NodeContext } from '../../common/context/node-context.ts'
 import { REQUESTS } from '../../gateway/access/request-table.ts'
 import { CallQueue, type Load } from './call-queue.ts'
 import { Decoding } from './decoding.ts'
-import { Encoding } from './encoding.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
 import { Ticket, type TicketOwner } from './ticket.ts'
 
 export interface IntakeOptions extends Pick<
   NodeContext,
-  'clock' | 'scheduler' | 'pools' | 'meters'
+  'clock' | 'scheduler' | 'pools' | 'meters' | 'work'
 > {
   readonly load: Load
   readonly log: NetLog
@@ -36,7 +35,6 @@ export class Intake {
   /** Where unary calls and HTTP requests wait before their messages are read. */
   readonly queue: CallQueue
   readonly decoding: Decoding
-  readonly encoding: Encoding
   /** The total size of encoded requests and responses. */
   readonly bytes: { received: number; sent: number }
   /** The number of tickets that are not released. */
@@ -47,7 +45,6 @@ export class Intake {
     this.pools = options.pools
     this.queue = new CallQueue(options, options.pools.calls)
     this.decoding = new Decoding(options)
-    this.encoding = new Encoding(options.scheduler)
     this.bytes = options.meters.clientBytes
   }
 

@@ -19,6 +19,8 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
 import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
 import type { Decoding } from './decoding.ts'
+import { LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
+import type { WorkScheduler } from '../../common/scheduling/work-scheduler.ts'
 
 /** The session or call on which a request arrived. */
 export interface TicketOwner extends Requester {
@@ -28,7 +30,11 @@ export interface TicketOwner extends Requester {
 
 interface Issuer {
   readonly pools: Pools
-  readonly options: { readonly log: NetLog; readonly scheduler: Scheduler }
+  readonly options: {
+    readonly log: NetLog
+    readonly scheduler: Scheduler
+    readonly work: Pick<WorkScheduler, 'run'>
+  }
   readonly queue: { run(): () => void }
   readonly decoding: Decoding
   tickets: number
@@ -70,9 +76,9 @@ export class Ticket implements RequestScope, ReadAccount {
     return this.body === 'watch' || this.body === 'listWait' ? undefined : this
   }
 
-  /** The bytes of the rows that its response will have, if they are many; otherwise 0. */
-  get largeRowBytes(): number {
-    return this.rowBytes > SMALL_BYTES ? this.rowBytes : 0
+  /** Whether encoding its response must wait for the scheduler. */
+  get hasLargeResponse(): boolean {
+    return this.rowBytes > 2 * LARGE_BYTES
   }
 
   get isAbandoned(): boolean {
@@ -84,6 +90,16 @@ export class Ticket implements RequestScope, ReadAccount {
     this.id = request.id
     this.body = request.body
     runInScope(this, () => handler.request(this.owner, request))
+  }
+
+  /**
+   * Calls `respond` in this scope. While a large response waits, the ticket holds its rows.
+   * @param byteCost of encoding a byte of the rows
+   */
+  respondInTurn(byteCost: number, respond: () => void): void {
+    const run = (): void => runInScope(this, respond)
+    if (!this.hasLargeResponse) run()
+    else this.intake.options.work.run('large', this.peer, this.rowBytes * byteCost, run)
   }
 
   /** Holds further bytes until `release`. Returns false if they do not fit. */

@@ -60,6 +60,8 @@ import { MapReconciler } from './map-reconciler.ts'
 import { PlacementLifecycle, type PlacementLifecycleOptions } from './placement-lifecycle.ts'
 import { ReplicaRemoval } from './replica-removal.ts'
 import { Replicas } from './replicas.ts'
+import type { CommandCall } from '../../common/calls/calls.ts'
+import { LargeCommands } from '../replica/large-commands.ts'
 
 export interface StoreDependencies {
   readonly peers: Pick<Peers, 'clock' | 'isLive' | 'isUnresponsive'>
@@ -78,6 +80,7 @@ export class Store extends Replicas implements ReplicaOwner {
   readonly reconciler: MapReconciler
   private readonly options: ReplicaLifecycleOptions & PlacementLifecycleOptions
   readonly keyIndex: KeyIndex
+  private readonly largeCommands: LargeCommands
   private readonly caches: HeadCacheBudget
   private readonly logTruncator: LogTruncator
   private readonly transferLog: TransferLog
@@ -104,6 +107,12 @@ export class Store extends Replicas implements ReplicaOwner {
     }
     this.options = options
     this.keyIndex = context.keyIndex
+    this.largeCommands = new LargeCommands({
+      ...context,
+      backlog: this.commitBacklog,
+      entriesInFlight: () => conditions.pipelining.entriesInFlightMax,
+      waitingBytesMax: config.raftMaxUncommitted,
+    })
     this.watched = new WatchedShards(context.pools)
     this.caches = new HeadCacheBudget(config.cacheHeads)
     this.logTruncator = new LogTruncator(raftLog)
@@ -132,6 +141,7 @@ export class Store extends Replicas implements ReplicaOwner {
     })
     const environment = {
       ...context,
+      engine: context.engines.page,
       monotonic,
       conditions,
       clock: peers.clock,
@@ -171,7 +181,7 @@ export class Store extends Replicas implements ReplicaOwner {
     return new SnapshotSender({
       ...context,
       // Rows are sent as they are stored.
-      engine: context.rawEngine,
+      engine: context.rawBackgroundEngine,
       peers,
       catchUps,
       driver: this.options.driver,
@@ -193,6 +203,11 @@ export class Store extends Replicas implements ReplicaOwner {
       bytesPerSecond: config.snapshotRate,
       abort: (catchUp) => this.snapshots.abort(catchUp),
     })
+  }
+
+  override submit(shard: ShardId, call: CommandCall): void {
+    if (!this.largeCommands.mayDelay(call) || !this.leads(shard)) super.submit(shard, call)
+    else this.largeCommands.admit(call, () => super.submit(shard, call))
   }
 
   /** Whether `start` has restored all replicas. */

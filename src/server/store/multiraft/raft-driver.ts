@@ -49,6 +49,7 @@ export interface RaftDriverOptions
     LogWriterOptions,
     SnapshotInstallerOptions {
   readonly clock: Clock
+  readonly work: Pick<NodeContext['work'], 'raftRan'>
   readonly meters: LogWriterOptions['meters'] & Pick<NodeContext['meters'], 'apply'>
   readonly peerHeartbeats: PeerHeartbeats
   /** The election timeout, in ticks. */
@@ -377,6 +378,7 @@ export class RaftDriver implements Delivery {
     }
     this.logWriter.flush()
     this.options.peerHeartbeats.outbox.flush()
+    this.options.work.raftRan()
     this.inTurn = false
     if (this.hasMoreWork) this.scheduleTurn()
   }

@@ -37,8 +37,10 @@ export interface OutgoingSnapshots {
 
 export interface ReplicaEnvironment extends Pick<
   NodeContext,
-  'self' | 'engine' | 'keyIndex' | 'scheduler' | 'pools' | 'meters' | 'applyLimits'
+  'self' | 'engines' | 'keyIndex' | 'scheduler' | 'pools' | 'meters' | 'applyLimits'
 > {
+  /** Its reads are scheduled as pages. */
+  readonly engine: NodeContext['engine']
   readonly transport: Pick<Transport, 'sendStoredHeads'>
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>

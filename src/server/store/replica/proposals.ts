@@ -189,7 +189,7 @@ export class Proposals {
       atMs: this.replica.environment.monotonic.monotonicMs(),
     })
     this.open.push(call)
-    this.replica.environment.commitBacklog.add()
+    this.replica.environment.commitBacklog.add(call)
     this.openBytes += call.bytes.length
     if (!canPiggyback) this.isAwaited = true
     this.locks.proposed(command)
@@ -292,7 +292,7 @@ export class Proposals {
     const proposal = this.proposed.get(index)
     if (proposal === undefined) return undefined
     this.proposed.delete(index)
-    this.replica.environment.commitBacklog.remove(proposal.calls.length)
+    this.replica.environment.commitBacklog.remove(proposal.calls)
     for (const { command } of proposal.calls) this.completed(command)
     if (endsWithSplit(proposal.calls)) this.splitProposed = false
     if (proposal.term === term) return proposal
@@ -323,10 +323,9 @@ export class Proposals {
     const { open } = this
     this.proposed.clear()
     this.open = []
-    const count = proposals.reduce((sum, { calls }) => sum + calls.length, open.length)
-    this.replica.environment.commitBacklog.remove(count)
-    for (const { command } of [...proposals.flatMap(({ calls }) => calls), ...open])
-      this.completed(command)
+    const pending = [...proposals.flatMap(({ calls }) => calls), ...open]
+    this.replica.environment.commitBacklog.remove(pending)
+    for (const { command } of pending) this.completed(command)
     const possiblyLogged = { ...rejection, maybeLogged: true }
     for (const { calls } of proposals) for (const call of calls) call.onOutcome(possiblyLogged)
     for (const call of open) call.onOutcome(rejection)
@@ -378,7 +377,7 @@ export class Proposals {
   }
 
   private dropQueued(call: CommandCall, outcome: CallRejection): void {
-    this.replica.environment.commitBacklog.remove(1)
+    this.replica.environment.commitBacklog.remove([call])
     this.drop(call, outcome)
   }
 

@@ -409,7 +409,7 @@ export class ShardRead {
       this.wait('lock')
       return
     }
-    exportPage(machine, environment, read).then(
+    exportPage(machine, { ...environment, engine: environment.engines.background }, read).then(
       (outcome) =>
         this.isolated(() => {
           if (this.host.canServe) this.respond(outcome)
@@ -549,7 +549,8 @@ export class ShardRead {
       return true
     }
     reads.hold(this, charge())
-    const { engine, applyLimits } = environment
+    const { applyLimits } = environment
+    const engine = environment.engines.read
     const loading = keepsValues
       ? loadRows(engine, fetch, maxBytes, { firstKeys, mayContinue })
       : loadInSlices(engine, fetch, applyLimits, (bytes) => {

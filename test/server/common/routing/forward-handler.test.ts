@@ -10,6 +10,7 @@ import type { KnownLeader } from '../../../../src/server/common/cluster/leader-t
 import { ForwardHandler } from '../../../../src/server/common/routing/forward-handler.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
 import { encodeRead } from '../../../../src/shard/messages/request-codec.ts'
+import { testWork } from '../scheduling/support.ts'
 
 const TIMEOUT_MS = 2_000
 const UNREACHED = nodeId(3)
@@ -34,6 +35,7 @@ describe('the handler for forwarded requests', () => {
       shards: { submit: park, read: park },
       clock: systemClock,
       scheduler: systemScheduler,
+      work: testWork(),
       reportFromMs: Infinity,
       leaderOf: () => leader,
       isReachable: (node) => node !== UNREACHED,

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { z } from 'zod'
-import { systemScheduler } from '../../../../src/base/clock.ts'
 import { RingKvError } from '../../../../src/base/errors.ts'
 import type { Sliced } from '../../../../src/base/sliced.ts'
 import { stringifyExactly } from '../../../../src/client/wire/documents.ts'
 import { readEnvelope } from '../../../../src/server/services/http/json-reader.ts'
 import { jsonText, type RawJson } from '../../../../src/server/services/http/json-writer.ts'
 import { jsonOfValue } from '../../../../src/server/services/http/notation.ts'
-import { Pacer } from '../../../../src/server/services/http/pacer.ts'
 import { validatedBody } from '../../../../src/server/services/http/request-schemas.ts'
 import { checkJson } from '../../../../src/syntax/exact-json.ts'
 import * as kvctl from '../../../../src/syntax/values.ts'
@@ -136,21 +134,5 @@ describe('JSON in requests to the HTTP API', () => {
       message: 'a[3] in the body: is negative',
     })
     assert.equal(checked, 4)
-  })
-
-  it('is parsed in separate turns if several large bodies arrive together', async () => {
-    let turn = 0
-    const pacer = new Pacer({
-      ...systemScheduler,
-      endOfTurn: (work) =>
-        systemScheduler.endOfTurn(() => {
-          turn++
-          work()
-        }),
-    })
-    const turns = [2 ** 20, 2 ** 20, 5000, 5000].map((bytes) =>
-      pacer.turnFor(bytes).then(() => turn),
-    )
-    assert.deepEqual(await Promise.all(turns), [1, 2, 3, 3])
   })
 })

@@ -23,6 +23,7 @@ import { NodeLoad } from '../../../../src/server/common/memory/node-load.ts'
 import { listen, newServer, RecordingLog, until } from '../../../net/support.ts'
 import { serviceOptions, testConnections, testIntake, testPools } from './support.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
+import { testWork } from '../../common/scheduling/support.ts'
 
 const MIB = 2 ** 20
 
@@ -41,11 +42,15 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
     return { cancel: () => undefined }
   }
   const clock = { monotonicMs: () => state.nowMs }
+  /** Every turn is so long that the scheduler skips none. */
+  let readings = 0
+  const longTurns = { monotonicMs: () => (readings += 100) }
   const idleMs = () => (isBusy ? 0 : state.nowMs)
   const load = new NodeLoad({ clock, idleMs, meters: new Meters(), holdMs: 2000 })
   const intake = testIntake({
     clock: { ...systemClock, ...clock },
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
+    work: testWork({ clock: longTurns, scheduler: { afterTurn: later } }),
     load,
     pools: testPools({ calls: new FixedPool(bytesMax) }),
     log,
@@ -55,10 +60,11 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
   return Object.assign(state, {
     intake,
     admission,
-    submit(count: number, { timeoutMs = 60_000 } = {}) {
+    submit(count: number, { timeoutMs = 60_000, isWrite = true } = {}) {
       for (let i = 0; i < count; i++) {
         const own = id++
         admission.submit({
+          admissionClass: isWrite ? 'write' : 'read',
           timeoutMs,
           refuse: () => state.refused.push(own),
           start: () => {
@@ -82,6 +88,13 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
 }
 
 describe('the queue of calls', () => {
+  it('starts a write ahead of the reads that wait', () => {
+    const node = manual()
+    node.submit(500, { isWrite: false })
+    node.submit(1)
+    assert.equal(node.started.at(-1), 500)
+  })
+
   it('absorbs a burst, and starts it in order over several turns', () => {
     const node = manual()
     node.submit(3000)

@@ -18,6 +18,7 @@ import type {
   KvServiceOptions,
   SessionLimits,
 } from '../../../../src/server/services/grpc/session-server.ts'
+import { testWork } from '../../common/scheduling/support.ts'
 
 const MEMORY = 512 << 20
 const ignore = (): void => undefined
@@ -40,6 +41,7 @@ export function testIntake(overrides: Partial<IntakeOptions> = {}): Intake {
     pools: testPools(),
     load: { idleMs: 0, isOverloaded: false, recordRefusal: ignore },
     meters: new Meters(),
+    work: testWork(),
     log: ignore,
     ...overrides,
   })

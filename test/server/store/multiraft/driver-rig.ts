@@ -199,6 +199,7 @@ export class DriverRig {
       raftLog,
       engine: new MemoryStore().open(),
       meters: new Meters(),
+      work: { raftRan: () => undefined },
       applyLimits: APPLY_LIMITS,
       pools: testPools(),
       self: nodeId(1),

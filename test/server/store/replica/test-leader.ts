@@ -182,6 +182,7 @@ export class TestReplicaContext implements ReplicaContext {
     this.environment = {
       self: nodeId(1),
       engine: this.engine,
+      engines: { read: this.engine, page: this.engine, background: this.engine },
       keyIndex: new KeyIndex(this.engine, () => undefined),
       clock: this.clock,
       monotonic: this.time,

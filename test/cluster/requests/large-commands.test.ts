@@ -1,0 +1,60 @@
+/** Small writes overtake the large ones of other clients. */
+import assert from 'node:assert/strict'
+import type { RigClient } from '../rig/rig-client.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import type { RigNode } from '../rig/rig-node.ts'
+
+const LARGE = 'x'.repeat(500_000)
+
+describe('a burst of large writes', () => {
+  let cluster: RigCluster
+  let leader: RigNode
+  let other: RigClient
+
+  beforeEach(async () => {
+    cluster = await RigCluster.started({
+      nodes: 3,
+      seed: 7,
+      settings: { initialShards: 1 },
+    })
+    leader = cluster.leader(cluster.shards[0]!).node
+    other = Object.assign(cluster.client(leader.id), { peer: 'other' })
+    await cluster.waitFor(other.put('first', 'v'))
+  })
+
+  afterEach(() => cluster.assertHealthy())
+
+  const burst = (client: RigClient, count = 16): Promise<number[]> =>
+    Promise.all(Array.from({ length: count }, (_, i) => client.put(`large ${i}`, LARGE)))
+
+  /** How many of the large writes have an earlier timestamp. */
+  const behind = (timestamp: number, large: number[]): number =>
+    large.filter((each) => each < timestamp).length
+
+  it('is overtaken by another client, but not by its own, and keeps its order', async () => {
+    const client = cluster.client(leader.id)
+    const [large, own, small] = await cluster.waitFor(
+      Promise.all([burst(client), client.put('own', 'v'), other.put('small', 'v')]),
+    )
+    assert.deepEqual([behind(small, large), behind(own, large)], [5, 16])
+    assert.deepEqual(large, large.toSorted())
+  })
+
+  it('is not overtaken on one of its keys, also through another node', async () => {
+    const client = cluster.client(cluster.nodes.find((node) => node !== leader)!.id)
+    const [large, , small] = await cluster.waitFor(
+      Promise.all([burst(client), client.put('large 15', 'last'), client.put('small', 'v')]),
+    )
+    assert(behind(small, large) < 16)
+    assert.equal(await cluster.waitFor(other.get('large 15')), 'last')
+  })
+
+  it('completes on the next leader if it waits on one that is deposed', async () => {
+    cluster.network.isolate(leader.id)
+    const written = burst(other)
+    await cluster.time.pass(1500)
+    assert.equal(leader.node.store.commitBacklog.largeBytes, 0)
+    cluster.network.heal()
+    assert.equal(new Set(await cluster.waitFor(written)).size, 16)
+  })
+})
