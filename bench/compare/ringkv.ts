@@ -27,6 +27,7 @@ import { sum } from '../lib/statistics.ts'
 
 export interface RingKvSystem extends LoadableSystem {
   readonly leaders: () => Promise<readonly number[]>
+  readonly endpoints: readonly string[]
   readonly kv: RingKvClient
   readonly admin: AdminClient
   /** Returns the total number of entries in all Raft logs so far. */
@@ -174,6 +175,7 @@ export async function startRingKv(
       whileStopped?.()
       await cluster.revive()
     },
+    endpoints: cluster.endpoints,
     kv,
     admin,
     leaders: async () => {

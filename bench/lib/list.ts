@@ -26,6 +26,7 @@ export const BENCHMARKS = {
   'partition-queries': 'packets and rows of a query of one partition on 3 and 192 nodes, simulated',
   peers: 'sockets and memory of a node for each of 999 idle peers, on the real transport',
   placement: 'cost and quality of planning for 1,000 nodes and 100,000 shards',
+  priority: 'latency of small puts beside scans, gets and uploads, and their rates, beside etcd',
   publish: 'the tables and plots of the performance page and the README',
   'query-costs': 'rows and memory of queries beside expired, wide, deleted and changing data',
   queue: 'rows that a work queue reads per job, behind a backlog and behind finished jobs',

@@ -8,6 +8,7 @@ const PAGE_OF_BLOCK = {
   headline: 'README.md',
   'headline-transfers': 'README.md',
   comparison: 'docs/performance.md',
+  priority: 'docs/performance.md',
   transfers: 'docs/performance.md',
   'round-trips': 'docs/performance.md',
   ycsb: 'docs/performance.md',
