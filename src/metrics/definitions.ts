@@ -80,9 +80,14 @@ const WRITES = [
     'Time that writes spend in each stage on the shard leader. One write of each Raft entry is measured.',
     by('stage', ({ meters }) => meters.writeStages),
   ),
-  histogram(
-    'ringkv_scheduler_wait_seconds',
-    'Time that work waits for a turn of the event loop, by class. Work that starts at once is not measured.',
+  counter(
+    'ringkv_scheduler_wait_seconds_total',
+    'Time that work has waited for a turn of the event loop.',
+    by('class', ({ meters }) => meters.schedulerWaitSeconds),
+  ),
+  counter(
+    'ringkv_scheduler_waits_total',
+    'Number of those waits. Requests that wait behind each other in a connection count as one.',
     by('class', ({ meters }) => meters.schedulerWaits),
   ),
   histogram(

@@ -49,8 +49,9 @@ export class Meters {
   slowRequests = 0
   /** One command of each Raft entry is measured. */
   readonly writeStages = recordOf(WRITE_STAGES, () => new Histogram())
-  /** Only work that has waited is measured. */
-  readonly schedulerWaits = recordOf(WORK_CLASSES, () => new Histogram())
+  /** How often work has waited for a turn of the event loop, and for how many seconds in all. */
+  readonly schedulerWaits = counters(WORK_CLASSES)
+  readonly schedulerWaitSeconds = counters(WORK_CLASSES)
   readonly logWrites = new Histogram()
   /** Raft entries per log write. */
   readonly logBatches = new Histogram(COUNT_SCALE)

@@ -82,7 +82,7 @@ describe('the metrics exporter', () => {
     // The rest is for trusted CAs and the runtime, whose series depend on the Node.js version, on
     // the kinds of garbage collection so far and on the open handles: about 50 to 130.
     const own = series.filter((line) => line.startsWith('ringkv_'))
-    assert.ok(own.length <= 1360, `${own.length} series of RingKV`)
+    assert.ok(own.length <= 1370, `${own.length} series of RingKV`)
     assert.ok(series.length <= 1500, `${series.length} series`)
     const total = (name: string): number =>
       series

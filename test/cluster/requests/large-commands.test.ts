@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import type { RigClient } from '../rig/rig-client.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
+import { shardId } from '../../../src/base/ids.ts'
 
 const LARGE = 'x'.repeat(500_000)
 
@@ -25,7 +26,7 @@ describe('a burst of large writes', () => {
   afterEach(() => cluster.assertHealthy())
 
   const burst = (client: RigClient, count = 16): Promise<number[]> =>
-    Promise.all(Array.from({ length: count }, (_, i) => client.put(`large ${i}`, LARGE)))
+    Promise.all(Array.from({ length: count }, (_, i) => client.put(`{t}${i}`, LARGE)))
 
   /** How many of the large writes have an earlier timestamp. */
   const behind = (timestamp: number, large: number[]): number =>
@@ -43,10 +44,28 @@ describe('a burst of large writes', () => {
   it('is not overtaken on one of its keys, also through another node', async () => {
     const client = cluster.client(cluster.nodes.find((node) => node !== leader)!.id)
     const [large, , small] = await cluster.waitFor(
-      Promise.all([burst(client), client.put('large 15', 'last'), client.put('small', 'v')]),
+      Promise.all([burst(client), client.put('{t}15', 'last'), client.put('small', 'v')]),
     )
     assert(behind(small, large) < 16)
-    assert.equal(await cluster.waitFor(other.get('large 15')), 'last')
+    assert.equal(await cluster.waitFor(other.get('{t}15')), 'last')
+  })
+
+  it('is not overtaken by the deletion of a range', async () => {
+    const client = cluster.client(leader.id)
+    const large = burst(client)
+    const deleteRange = {
+      header: client.header(),
+      prefix: Buffer.from('{t}'),
+      partitionOf: Buffer.from('{t}'),
+    }
+    await cluster.waitFor(Promise.all([large, client.ask({ deleteRange })]))
+    assert.equal(await cluster.waitFor(other.get('{t}15')), undefined)
+  })
+
+  it('is not held up by another shard that cannot commit', async () => {
+    const stuck = { bytes: new Uint8Array(8 << 20) }
+    leader.node.store.commitBacklog.add(shardId(99), stuck)
+    assert.equal(new Set(await cluster.waitFor(burst(other))).size, 16)
   })
 
   it('completes on the next leader if it waits on one that is deposed', async () => {

@@ -187,8 +187,8 @@ export const DEDUPLICATION: MutantGroup = {
       name: 'deposed-commands-stay-in-backlog',
       rule: 'the commands of a deposed leader are removed from the backlog that probes measure',
       where: 'src/server/store/replica/proposals.ts',
-      find: 'commitBacklog.remove(pending)',
-      put: 'commitBacklog.remove(pending.slice(open.length))',
+      find: 'commitBacklog.remove(this.replica.shard, pending)',
+      put: 'commitBacklog.remove(this.replica.shard, pending.slice(open.length))',
       caughtBy: { tests: ['test/cluster/transactions/commit-backlog.test.ts'] },
     },
     {

@@ -10,6 +10,7 @@
 import { assert } from '../../../base/assert.ts'
 import { LARGE_BYTES } from '../scheduling/work-costs.ts'
 import type { CommandCall } from './calls.ts'
+import type { ShardId } from '../../../base/ids.ts'
 
 /**
  * A backlog of up to this many commands does not count as queueing. They can share one Raft round,
@@ -28,6 +29,7 @@ type Sized = Pick<CommandCall, 'bytes'>
 export class CommitBacklog {
   /** The size of its large commands. */
   largeBytes = 0
+  private readonly largeByShard = new Map<ShardId, number>()
   private largeRemoved: (() => void) | undefined
   private added = 0
   private completed = 0
@@ -43,9 +45,13 @@ export class CommitBacklog {
     return this.length > COMMANDS_PER_ROUND
   }
 
-  add({ bytes }: Sized): void {
+  add(shard: ShardId, { bytes }: Sized): void {
     this.added++
-    if (bytes.length > LARGE_BYTES) this.largeBytes += bytes.length
+    if (bytes.length > LARGE_BYTES) this.countLarge(shard, bytes.length)
+  }
+
+  hasLarge(shard: ShardId): boolean {
+    return this.largeByShard.has(shard)
   }
 
   /** Sets the one listener for a fall of `largeBytes`. */
@@ -54,11 +60,11 @@ export class CommitBacklog {
   }
 
   /** Records that the commands were applied or rejected. */
-  remove(calls: readonly Sized[]): void {
+  remove(shard: ShardId, calls: readonly Sized[]): void {
     this.completed += calls.length
     for (const { bytes } of calls) {
       if (bytes.length <= LARGE_BYTES) continue
-      this.largeBytes -= bytes.length
+      this.countLarge(shard, -bytes.length)
       this.largeRemoved?.()
     }
     assert(
@@ -82,5 +88,12 @@ export class CommitBacklog {
     const waiter = { resumeAt: this.added - COMMANDS_PER_ROUND, resume }
     this.waiters.add(waiter)
     return () => void this.waiters.delete(waiter)
+  }
+
+  private countLarge(shard: ShardId, change: number): void {
+    const bytes = (this.largeByShard.get(shard) ?? 0) + change
+    if (bytes === 0) this.largeByShard.delete(shard)
+    else this.largeByShard.set(shard, bytes)
+    this.largeBytes += change
   }
 }

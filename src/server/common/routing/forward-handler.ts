@@ -39,7 +39,7 @@ export interface ForwardHandlerOptions extends Pick<
   'self' | 'clock' | 'scheduler' | 'isReachable' | 'transport'
 > {
   readonly shards: Pick<LocalShards, 'submit' | 'read'>
-  readonly work: Pick<WorkScheduler, 'run' | 'writeArrived'>
+  readonly work: Pick<WorkScheduler, 'hasRoom' | 'charge' | 'wait' | 'writeArrived'>
   /** The leader with the highest term known to this node. */
   readonly leaderOf: (shard: ShardId) => KnownLeader | undefined
   /** A response that took this many milliseconds reports its stages, even without a trace. */
@@ -54,6 +54,8 @@ export interface ForwardHandlerOptions extends Pick<
 export class ForwardHandler {
   private readonly options: ForwardHandlerOptions
   private readonly pending: Deadlines<ForwardedCall>
+  /** The reads that wait for the scheduler, in order of arrival. */
+  private readonly reads: (() => void)[] = []
 
   constructor(options: ForwardHandlerOptions) {
     this.options = options
@@ -94,9 +96,22 @@ export class ForwardHandler {
     const { shards, work } = this.options
     const cost = REQUEST_COST + (read?.length ?? 0) * READ_BYTE_COST
     const start = (): void => {
-      if (!call.hasResponded) shards.read(shard, call)
+      if (call.hasResponded) return
+      work.charge('read', cost)
+      shards.read(shard, call)
     }
-    work.run('read', this, cost, bindToScope(start))
+    if (this.reads.length === 0 && work.hasRoom('read')) start()
+    else if (this.reads.push(bindToScope(start)) === 1) work.wait('read', this, this.startReads)
+  }
+
+  /** Like a session, it takes all that the budget has left. */
+  private readonly startReads = (): void => {
+    const { reads } = this
+    const { work } = this.options
+    let started = 0
+    while (started < reads.length && work.hasRoom('read')) reads[started++]!()
+    reads.splice(0, started)
+    if (reads.length > 0) work.wait('read', this, this.startReads)
   }
 
   /**

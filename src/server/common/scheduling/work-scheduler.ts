@@ -14,7 +14,7 @@ import { FairQueue } from './fair-queue.ts'
 export interface WorkSchedulerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Pick<Scheduler, 'afterTurn'>
-  readonly meters: Pick<Meters, 'schedulerWaits'>
+  readonly meters: Pick<Meters, 'schedulerWaits' | 'schedulerWaitSeconds' | 'apply'>
 }
 
 /**
@@ -40,6 +40,8 @@ const SKIPPED_TURNS_MAX = 2
  * as in a flood of calls, and waiting work would only lose its share.
  */
 const SKIPPING_MS = 10
+
+const SEVERAL = Symbol('several connections')
 
 interface Waiter {
   readonly sinceMs: number
@@ -68,9 +70,11 @@ export class WorkScheduler {
   /** When the present budgets were first used. */
   private budgetSinceMs = 0
   private hasNewWrite = false
-  private lastWriteMs = 0
-  /** The connection of all recent writes, if they had the same. */
-  private onlyWriter: string | undefined
+  private lastWriteMs = -Infinity
+  /** The work of apply so far. It tells a follower that there are writes. */
+  private appliedWork = 0
+  /** The connection on which all recent writes have arrived; undefined if none has. */
+  private writer: string | typeof SEVERAL | undefined
 
   constructor(options: WorkSchedulerOptions) {
     this.options = options
@@ -111,8 +115,8 @@ export class WorkScheduler {
    * A client's write has arrived, so turns must be short.
    * @param connection undefined if it is unknown
    */
-  writeArrived(connection?: string): void {
-    this.onlyWriter = !this.hasWrites || connection === this.onlyWriter ? connection : undefined
+  writeArrived(connection: string | typeof SEVERAL = SEVERAL): void {
+    this.writer = (this.writer ?? connection) === connection ? connection : SEVERAL
     this.hasWrites = this.hasNewWrite = true
     this.schedule()
   }
@@ -122,8 +126,7 @@ export class WorkScheduler {
    * client's writes, and count as if the turns were long.
    */
   discountOf(workClass: WorkClass, connection: string | undefined): number {
-    const isOnlyWriter =
-      this.hasWrites && connection !== undefined && connection === this.onlyWriter
+    const isOnlyWriter = connection !== undefined && connection === this.writer
     return isOnlyWriter ? BUDGETS[workClass].short / BUDGETS[workClass].long : 1
   }
 
@@ -152,9 +155,7 @@ export class WorkScheduler {
     }
     this.isScheduled = false
     this.skippedTurns = 0
-    if (this.hasNewWrite) this.lastWriteMs = nowMs
-    else if (nowMs - this.lastWriteMs >= WRITES_HOLD_MS) this.hasWrites = false
-    this.hasNewWrite = false
+    this.checkWrites(nowMs)
     for (const workClass of WORK_CLASSES) {
       const lane = this.lanes[workClass]
       lane.spent = 0
@@ -162,13 +163,23 @@ export class WorkScheduler {
     }
   }
 
+  private checkWrites(nowMs: number): void {
+    const { work } = this.options.meters.apply
+    if (this.hasNewWrite || work !== this.appliedWork) this.lastWriteMs = nowMs
+    this.hasNewWrite = false
+    this.appliedWork = work
+    this.hasWrites = nowMs - this.lastWriteMs < WRITES_HOLD_MS
+    if (!this.hasWrites) this.writer = undefined
+  }
+
   private serve(workClass: WorkClass, lane: Lane, nowMs: number): void {
-    const waits = this.options.meters.schedulerWaits[workClass]
+    const { schedulerWaits, schedulerWaitSeconds } = this.options.meters
     this.serving = lane
     for (let left = lane.waiting.size; left > 0 && this.hasRoom(workClass); left--) {
       const { sinceMs, run } = lane.waiting.shift()!
       this.waiters--
-      waits.observe(nowMs - sinceMs)
+      schedulerWaits[workClass]++
+      schedulerWaitSeconds[workClass] += (nowMs - sinceMs) / 1000
       run()
     }
     this.serving = undefined

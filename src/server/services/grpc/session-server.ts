@@ -43,7 +43,7 @@ import {
   LARGE_BYTES,
   REQUEST_COST,
 } from '../../common/scheduling/work-costs.ts'
-import { admissionClassOf, type AdmissionClass } from '../intake/admission-class.ts'
+import { admissionClassOf } from '../intake/admission-class.ts'
 
 export interface SessionLimits {
   /** Maximum number of requests without a response. */
@@ -129,8 +129,6 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private unread: WireReader | undefined
   private isReading = false
   private isWaitingForTurn = false
-  /** The class of the last request, which the next one probably has too. */
-  private lastClass: AdmissionClass = 'write'
   private leaving = false
   private isCutOff = false
   /** The slow-reader timeout; runs while responses are pending. */
@@ -356,7 +354,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     const end = start + size
     if (end > reader.len) throw new RangeError('a request extends beyond its frame')
     const { work } = this.intake.options
-    if (size > LARGE_BYTES || !work.hasRoom(this.lastClass)) {
+    if (size > LARGE_BYTES || !work.hasRoom('read') || !work.hasRoom('write')) {
       const workClass =
         size > LARGE_BYTES
           ? 'large'
@@ -379,9 +377,9 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private charge(body: wire.Request['body'], size: number, elements: number): void {
     const { work } = this.intake.options
     const cost = REQUEST_COST + elements * ELEMENT_COST + size * BYTE_COST
-    this.lastClass = admissionClassOf(body)
-    const workClass = size > LARGE_BYTES ? 'large' : this.lastClass
-    if (this.lastClass === 'write') work.writeArrived(this.peer)
+    const admissionClass = admissionClassOf(body)
+    const workClass = size > LARGE_BYTES ? 'large' : admissionClass
+    if (admissionClass === 'write') work.writeArrived(this.peer)
     work.charge(workClass, cost * work.discountOf(workClass, this.peer))
   }
 

@@ -206,8 +206,8 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   override submit(shard: ShardId, call: CommandCall): void {
-    if (!this.largeCommands.mayDelay(call) || !this.leads(shard)) super.submit(shard, call)
-    else this.largeCommands.admit(call, () => super.submit(shard, call))
+    if (!this.largeCommands.mayDelay(shard, call) || !this.leads(shard)) super.submit(shard, call)
+    else this.largeCommands.admit(shard, call, () => super.submit(shard, call))
   }
 
   /** Whether `start` has restored all replicas. */

@@ -11,14 +11,15 @@ import { rejected, type CommandCall } from '../../common/calls/calls.ts'
 import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import { LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
 import { nameOf, writtenKeys } from './command-keys.ts'
+import type { ShardId } from '../../../base/ids.ts'
 
 export interface LargeCommandsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Pick<Scheduler, 'endOfTurn'>
-  readonly backlog: Pick<CommitBacklog, 'largeBytes' | 'onLargeRemoved'>
+  readonly backlog: Pick<CommitBacklog, 'largeBytes' | 'hasLarge' | 'onLargeRemoved'>
   /** More than one on a slow link, which needs more bytes in flight. */
   readonly entriesInFlight: () => number
-  /** Commands beyond this many waiting bytes are rejected. */
+  /** Commands beyond this many waiting bytes of a shard are rejected. */
   readonly waitingBytesMax: number
 }
 
@@ -34,6 +35,9 @@ const TOO_MANY = rejected(
 )
 const TOO_LATE = rejected('DEADLINE', 'the write has waited behind large writes until its deadline')
 
+/** The name of a range deletion, which may write any key of its shard. */
+const ANY_KEY = ''
+
 interface Waiting {
   readonly call: CommandCall
   readonly submit: () => void
@@ -42,13 +46,42 @@ interface Waiting {
   readonly names: readonly string[]
 }
 
+/** The waiting commands of one shard. */
+class Queue {
+  /** In order of arrival. */
+  readonly commands = new Set<Waiting>()
+  bytes = 0
+  /** How many of them have each name. */
+  private readonly names = new Map<string, number>()
+
+  hasAny(names: readonly string[]): boolean {
+    return names.some((name) => this.names.has(name))
+  }
+
+  add(waiting: Waiting): void {
+    this.commands.add(waiting)
+    this.count(waiting, 1)
+  }
+
+  delete(waiting: Waiting): void {
+    this.commands.delete(waiting)
+    this.count(waiting, -1)
+  }
+
+  private count({ call, names }: Waiting, change: 1 | -1): void {
+    this.bytes += change * call.bytes.length
+    for (const name of names) {
+      const count = (this.names.get(name) ?? 0) + change
+      if (count === 0) this.names.delete(name)
+      else this.names.set(name, count)
+    }
+  }
+}
+
 export class LargeCommands {
   private readonly options: LargeCommandsOptions
-  /** In order of arrival. */
-  private readonly waiting = new Set<Waiting>()
-  /** How many waiting commands have each name. */
-  private readonly names = new Map<string, number>()
-  private waitingBytes = 0
+  /** None is empty. */
+  private readonly queues = new Map<ShardId, Queue>()
   private isScheduled = false
 
   constructor(options: LargeCommandsOptions) {
@@ -57,59 +90,53 @@ export class LargeCommands {
   }
 
   /** Cheap, and false for most calls. */
-  mayDelay(call: CommandCall): boolean {
-    return this.waiting.size > 0 || (isLarge(call) && !this.hasRoom)
+  mayDelay(shard: ShardId, call: CommandCall): boolean {
+    return this.queues.has(shard) || (isLarge(call) && !this.hasRoom(shard))
   }
 
   /** Calls `submit` now or later, or rejects the call. Requires `mayDelay`. */
-  admit(call: CommandCall, submit: () => void): void {
+  admit(shard: ShardId, call: CommandCall, submit: () => void): void {
     const scope = currentScope()
+    const queue = this.queues.get(shard) ?? new Queue()
     const names = writtenKeys(call.command).map(nameOf)
+    const isRange = call.command.kind === 'delete-range'
     // Commands that end a transaction name no keys, and must not keep its locks waiting.
-    if (names.length > 0 && scope?.peer !== undefined) names.push(scope.peer)
-    if (!isLarge(call) && !names.some((name) => this.names.has(name))) submit()
-    else if (this.waitingBytes >= this.options.waitingBytesMax) call.onOutcome(TOO_MANY)
+    if ((isRange || names.length > 0) && scope?.peer !== undefined) names.push(scope.peer)
+    const isBehind = isRange || (names.length > 0 && queue.hasAny([...names, ANY_KEY]))
+    if (!isLarge(call) && !isBehind) submit()
+    else if (queue.bytes >= this.options.waitingBytesMax) call.onOutcome(TOO_MANY)
     else {
-      const waiting = { call, submit, scope, names }
-      this.waiting.add(waiting)
-      this.count(waiting, 1)
+      queue.add({ call, submit, scope, names: isRange ? [...names, ANY_KEY] : names })
+      this.queues.set(shard, queue)
     }
   }
 
-  private get hasRoom(): boolean {
+  /** Every shard may have one, so that a shard that is stuck does not hold up the others. */
+  private hasRoom(shard: ShardId): boolean {
     const { backlog, entriesInFlight } = this.options
-    return backlog.largeBytes < UNCOMMITTED_BYTES * entriesInFlight()
-  }
-
-  private count({ call, names }: Waiting, change: 1 | -1): void {
-    this.waitingBytes += change * call.bytes.length
-    for (const name of names) {
-      const count = (this.names.get(name) ?? 0) + change
-      if (count === 0) this.names.delete(name)
-      else this.names.set(name, count)
-    }
+    return backlog.largeBytes < UNCOMMITTED_BYTES * entriesInFlight() || !backlog.hasLarge(shard)
   }
 
   /** Not within apply. */
   private schedule(): void {
-    if (this.isScheduled || this.waiting.size === 0) return
+    if (this.isScheduled || this.queues.size === 0) return
     this.isScheduled = true
     this.options.scheduler.endOfTurn(() => {
       this.isScheduled = false
-      this.submitWaiting()
+      for (const [shard, queue] of this.queues) this.submitWaiting(shard, queue)
     })
   }
 
-  private submitWaiting(): void {
+  private submitWaiting(shard: ShardId, queue: Queue): void {
     const nowMs = this.options.clock.monotonicMs()
-    for (const waiting of this.waiting) {
+    for (const waiting of queue.commands) {
       const { call, scope, submit } = waiting
       const isLate = nowMs >= call.deadlineMs
-      if (!isLate && isLarge(call) && !this.hasRoom) return
-      this.waiting.delete(waiting)
-      this.count(waiting, -1)
+      if (!isLate && isLarge(call) && !this.hasRoom(shard)) return
+      queue.delete(waiting)
       runInScope(scope, isLate ? () => call.onOutcome(TOO_LATE) : submit)
     }
+    this.queues.delete(shard)
   }
 }
 

@@ -189,7 +189,7 @@ export class Proposals {
       atMs: this.replica.environment.monotonic.monotonicMs(),
     })
     this.open.push(call)
-    this.replica.environment.commitBacklog.add(call)
+    this.replica.environment.commitBacklog.add(this.replica.shard, call)
     this.openBytes += call.bytes.length
     if (!canPiggyback) this.isAwaited = true
     this.locks.proposed(command)
@@ -292,7 +292,7 @@ export class Proposals {
     const proposal = this.proposed.get(index)
     if (proposal === undefined) return undefined
     this.proposed.delete(index)
-    this.replica.environment.commitBacklog.remove(proposal.calls)
+    this.replica.environment.commitBacklog.remove(this.replica.shard, proposal.calls)
     for (const { command } of proposal.calls) this.completed(command)
     if (endsWithSplit(proposal.calls)) this.splitProposed = false
     if (proposal.term === term) return proposal
@@ -324,7 +324,7 @@ export class Proposals {
     this.proposed.clear()
     this.open = []
     const pending = [...proposals.flatMap(({ calls }) => calls), ...open]
-    this.replica.environment.commitBacklog.remove(pending)
+    this.replica.environment.commitBacklog.remove(this.replica.shard, pending)
     for (const { command } of pending) this.completed(command)
     const possiblyLogged = { ...rejection, maybeLogged: true }
     for (const { calls } of proposals) for (const call of calls) call.onOutcome(possiblyLogged)
@@ -377,7 +377,7 @@ export class Proposals {
   }
 
   private dropQueued(call: CommandCall, outcome: CallRejection): void {
-    this.replica.environment.commitBacklog.remove([call])
+    this.replica.environment.commitBacklog.remove(this.replica.shard, [call])
     this.drop(call, outcome)
   }
 

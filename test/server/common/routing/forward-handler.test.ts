@@ -10,7 +10,7 @@ import type { KnownLeader } from '../../../../src/server/common/cluster/leader-t
 import { ForwardHandler } from '../../../../src/server/common/routing/forward-handler.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
 import { encodeRead } from '../../../../src/shard/messages/request-codec.ts'
-import { testWork } from '../scheduling/support.ts'
+import { ManualLoop } from '../scheduling/support.ts'
 
 const TIMEOUT_MS = 2_000
 const UNREACHED = nodeId(3)
@@ -20,11 +20,13 @@ describe('the handler for forwarded requests', () => {
   let calls: (CommandCall | ReadCall)[]
   let responses: ForwardResponse[]
   let handler: ForwardHandler
+  let loop: ManualLoop
   let leader: KnownLeader | undefined
   let passedOn: { readonly to: number; readonly request: ForwardRequest }[]
 
   beforeEach(() => {
     clock = sinon.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+    loop = new ManualLoop()
     calls = []
     responses = []
     leader = undefined
@@ -35,7 +37,7 @@ describe('the handler for forwarded requests', () => {
       shards: { submit: park, read: park },
       clock: systemClock,
       scheduler: systemScheduler,
-      work: testWork(),
+      work: loop.work,
       reportFromMs: Infinity,
       leaderOf: () => leader,
       isReachable: (node) => node !== UNREACHED,
@@ -73,6 +75,16 @@ describe('the handler for forwarded requests', () => {
     at: timestamp(0),
   })
   const command = encodeCommand({ kind: 'forget', ids: [] })
+
+  it('starts reads as the scheduler has room, and spends none on those that have expired', async () => {
+    for (let i = 0; i < 1000; i++) ask({ read })
+    const started = calls.length
+    assert(started <= 64)
+    clock.tick(TIMEOUT_MS)
+    for (let i = 0; i < 10; i++) ask({ read })
+    await loop.turn(2)
+    assert.deepEqual([responses.length, calls.length], [1000, started + 10])
+  })
 
   it('repeats a read whose reply had no room, unless half of its time has passed', () => {
     const turns: (() => void)[] = []

@@ -60,6 +60,13 @@ describe('the scheduler of a node', () => {
     }
   })
 
+  it('shortens the turns of a follower, which only applies writes', async () => {
+    loop.meters.apply.work += 256
+    submit('read', 100)
+    await loop.turn(20)
+    assert.deepEqual(perTurn('read'), [64, 16, 16, 4])
+  })
+
   it('does not hold back the reads of the only writer, until another one writes', () => {
     const discounts = () => ['a', 'b', undefined].map((each) => loop.work.discountOf('read', each))
     loop.work.writeArrived('a')
@@ -122,8 +129,8 @@ describe('the scheduler of a node', () => {
   it('measures the wait of each class', async () => {
     submit('background', 3, 1, 20_000)
     await loop.turn(5)
-    const { background, read } = loop.meters.schedulerWaits
-    assert.deepEqual([background.sum, read.sum], [2 + 4, 0])
+    const { schedulerWaits: waits, schedulerWaitSeconds: seconds } = loop.meters
+    assert.deepEqual([waits.background, seconds.background, waits.read], [2, 0.002 + 0.004, 0])
   })
 })
 
