@@ -16,7 +16,7 @@ describe('a burst of large writes', () => {
     cluster = await RigCluster.started({
       nodes: 3,
       seed: 7,
-      settings: { initialShards: 1 },
+      settings: { initialShards: 1, diskReserve: 1 << 20 },
     })
     leader = cluster.leader(cluster.shards[0]!).node
     other = Object.assign(cluster.client(leader.id), { peer: 'other' })
@@ -66,6 +66,14 @@ describe('a burst of large writes', () => {
     const stuck = { bytes: new Uint8Array(8 << 20) }
     leader.node.store.commitBacklog.add(shardId(99), stuck)
     assert.equal(new Set(await cluster.waitFor(burst(other))).size, 16)
+  })
+
+  it('is rejected once the disks are full, even if the log is stuck', async () => {
+    leader.node.store.commitBacklog.add(cluster.shards[0]!, { bytes: new Uint8Array(8 << 20) })
+    const rejected = assert.rejects(other.put('large', LARGE), { code: 'DISK_FULL' })
+    await cluster.time.pass(100)
+    for (const node of cluster.nodes) node.reportedFreeBytesMax = 1
+    await cluster.waitFor(rejected)
   })
 
   it('completes on the next leader if it waits on one that is deposed', async () => {

@@ -111,6 +111,7 @@ export class Store extends Replicas implements ReplicaOwner {
       ...context,
       backlog: this.commitBacklog,
       entriesInFlight: () => conditions.pipelining.entriesInFlightMax,
+      isDiskShort: () => conditions.isAnyDiskShort,
       waitingBytesMax: config.raftMaxUncommitted,
     })
     this.watched = new WatchedShards(context.pools)
@@ -243,6 +244,7 @@ export class Store extends Replicas implements ReplicaOwner {
     this.reconciler.tick()
     this.transferLog.tick()
     this.deletedRanges.tick()
+    this.largeCommands.recheck()
   }
 
   /** Cluster time has become known, so replicas may serve. */

@@ -19,6 +19,8 @@ export interface LargeCommandsOptions {
   readonly backlog: Pick<CommitBacklog, 'largeBytes' | 'hasLarge' | 'onLargeRemoved'>
   /** More than one on a slow link, which needs more bytes in flight. */
   readonly entriesInFlight: () => number
+  /** Then nothing waits: the log may be stuck, and the shard must be able to reject commands. */
+  readonly isDiskShort: () => boolean
   /** Commands beyond this many waiting bytes of a shard are rejected. */
   readonly waitingBytesMax: number
 }
@@ -86,7 +88,7 @@ export class LargeCommands {
 
   constructor(options: LargeCommandsOptions) {
     this.options = options
-    options.backlog.onLargeRemoved(() => this.schedule())
+    options.backlog.onLargeRemoved(() => this.recheck())
   }
 
   /** Cheap, and false for most calls. */
@@ -113,12 +115,13 @@ export class LargeCommands {
 
   /** Every shard may have one, so that a shard that is stuck does not hold up the others. */
   private hasRoom(shard: ShardId): boolean {
-    const { backlog, entriesInFlight } = this.options
-    return backlog.largeBytes < UNCOMMITTED_BYTES * entriesInFlight() || !backlog.hasLarge(shard)
+    const { backlog, entriesInFlight, isDiskShort } = this.options
+    if (!backlog.hasLarge(shard) || isDiskShort()) return true
+    return backlog.largeBytes < UNCOMMITTED_BYTES * entriesInFlight()
   }
 
-  /** Not within apply. */
-  private schedule(): void {
+  /** Submits what no longer has to wait, but not within apply. Also call it once a second. */
+  recheck(): void {
     if (this.isScheduled || this.queues.size === 0) return
     this.isScheduled = true
     this.options.scheduler.endOfTurn(() => {
