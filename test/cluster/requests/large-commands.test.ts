@@ -16,7 +16,7 @@ describe('a burst of large writes', () => {
     cluster = await RigCluster.started({
       nodes: 3,
       seed: 7,
-      settings: { initialShards: 1, diskReserve: 1 << 20 },
+      settings: { initialShards: 1 },
     })
     leader = cluster.leader(cluster.shards[0]!).node
     other = Object.assign(cluster.client(leader.id), { peer: 'other' })
@@ -68,11 +68,16 @@ describe('a burst of large writes', () => {
     assert.equal(new Set(await cluster.waitFor(burst(other))).size, 16)
   })
 
-  it('is rejected once the disks are full, even if the log is stuck', async () => {
+  it('is rejected once the disk is full, even if the log is stuck', async () => {
+    const settings = { initialShards: 1, replicas: 1, diskReserve: 1 << 20 }
+    cluster = await RigCluster.started({ nodes: 1, seed: 7, settings })
+    leader = cluster.node(1)
+    other = cluster.client(1)
+    await cluster.waitFor(other.put('first', 'v'))
     leader.node.store.commitBacklog.add(cluster.shards[0]!, { bytes: new Uint8Array(8 << 20) })
     const rejected = assert.rejects(other.put('large', LARGE), { code: 'DISK_FULL' })
     await cluster.time.pass(100)
-    for (const node of cluster.nodes) node.reportedFreeBytesMax = 1
+    leader.reportedFreeBytesMax = 1
     await cluster.waitFor(rejected)
   })
 

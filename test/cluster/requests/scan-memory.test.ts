@@ -155,7 +155,7 @@ describe('the reads of scans', () => {
     assert.equal(gateway().requests.gateway.context.walks.size, 0)
   })
 
-  it('that read all keys take turns by connection', async () => {
+  it('that read all keys take turns by connection, and every other one by age', async () => {
     sinon.stub(KeyIndex.prototype, 'serves').returns(false)
     const order: string[] = []
     const pages = ['a', 'a', 'a', 'a', 'b'].map(async (peer) => {
@@ -164,7 +164,7 @@ describe('the reads of scans', () => {
       order.push(peer)
     })
     await data.run(Promise.all(pages))
-    assert.deepEqual(order, ['a', 'a', 'b', 'a', 'a'])
+    assert.deepEqual(order, ['a', 'a', 'a', 'b', 'a'])
   })
 
   it('learn that the index is missing without waiting for memory', async () => {
