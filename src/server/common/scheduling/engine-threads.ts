@@ -1,6 +1,7 @@
 /**
  * Shares the thread pool between the engine reads of point reads, pages and background work. Beside
- * writes they never occupy all threads, so log writes and apply do not queue behind them.
+ * writes they leave a thread to log writes and apply. The reads of a connection that is the node's
+ * only writer are exempt from that limit (`WorkScheduler.discountOf`).
  */
 import { currentScope } from '../../../base/request-scope.ts'
 import {
