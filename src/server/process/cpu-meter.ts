@@ -32,7 +32,7 @@ export interface CpuSample {
   readonly processMs: number
   /** Idle time of the cores on which the process may run; NaN if unknown. */
   readonly coresIdleMs: number
-  readonly quota: Quota | undefined
+  readonly quotas: readonly Quota[]
 }
 
 export function sampleCpu(read: ReadFile = readOrEmpty): CpuSample {
@@ -42,25 +42,26 @@ export function sampleCpu(read: ReadFile = readOrEmpty): CpuSample {
     loopIdleMs: performance.nodeTiming.idleTime,
     processMs: (user + system) / 1000,
     coresIdleMs: coresIdleMs(read),
-    quota: lowestQuota(read),
+    quotas: quotasOf(read),
   }
 }
 
 export function cpuLoadBetween(from: CpuSample, to: CpuSample): CpuLoad {
   const shareOf = (ms: number): number => ms / (to.atMs - from.atMs)
   const loopBusy = 1 - shareOf(to.loopIdleMs - from.loopIdleMs)
-  const { quota } = to
-  if (quota === undefined) {
-    const idleCores = shareOf(to.coresIdleMs - from.coresIdleMs)
-    const available = Number.isNaN(idleCores) ? 1 : idleCores / IDLE_CORES_AMPLE
-    return { busy: clamp(loopBusy), spare: clamp(Math.min(1 - loopBusy, available)) }
+  const usedShareOf = ({ group, cores, usedMs }: Quota): number => {
+    const groupMs = usedMs - (from.quotas.find((each) => each.group === group)?.usedMs ?? NaN)
+    return shareOf(Number.isNaN(groupMs) ? to.processMs - from.processMs : groupMs) / cores
   }
-  // The quota is taken to be available, however busy the host is.
-  const groupMs = from.quota?.group === quota.group ? quota.usedMs - from.quota.usedMs : NaN
-  const usedMs = Number.isNaN(groupMs) ? to.processMs - from.processMs : groupMs
-  const busy = clamp(Math.max(loopBusy, shareOf(usedMs) / quota.cores))
-  const load = { busy, spare: 1 - busy, eventLoop: clamp(loopBusy) }
-  return quota.cores < 1 ? { ...load, quota: quota.cores } : load
+  const busy = clamp(Math.max(loopBusy, ...to.quotas.map(usedShareOf)))
+  const eventLoop = clamp(loopBusy)
+  const quota = Math.min(...to.quotas.map(({ cores }) => cores))
+  // A part of a core is taken to be available, however busy the host is.
+  if (quota < 1) return { busy, spare: 1 - busy, eventLoop, quota }
+  const idleCores = shareOf(to.coresIdleMs - from.coresIdleMs)
+  const available = Number.isNaN(idleCores) ? 1 : idleCores / IDLE_CORES_AMPLE
+  const spare = clamp(Math.min(1 - busy, available))
+  return to.quotas.length === 0 ? { busy, spare } : { busy, spare, eventLoop }
 }
 
 function clamp(share: number): number {
@@ -77,12 +78,12 @@ function coresIdleMs(read: ReadFile): number {
   return cores.reduce((sum, [, , idle, ioWait]) => sum + (idle! + ioWait!) * JIFFY_MS, 0)
 }
 
-/** The lowest quota of the process's cgroup and its ancestors, with cgroups v1 or v2. */
-function lowestQuota(read: ReadFile): Quota | undefined {
+/** The quotas of the process's cgroup and its ancestors, with cgroups v1 or v2. */
+function quotasOf(read: ReadFile): Quota[] {
   const groups = read('/proc/self/cgroup')
   const v1 = /[:,]cpu(?:,\w+)*:(\/.*)/.exec(groups)?.[1]
   const own = v1 ?? /^0::(\/.*)/m.exec(groups)?.[1]
-  let lowest: Quota | undefined
+  const quotas: Quota[] = []
   for (let path = own; path !== undefined; path = path === '/' ? undefined : dirname(path)) {
     const group = join(CGROUP_ROOT, v1 === undefined ? '' : 'cpu', path)
     const file = (name: string): string => read(join(group, name))
@@ -92,14 +93,14 @@ function lowestQuota(read: ReadFile): Quota | undefined {
         : [file('cpu.cfs_quota_us'), file('cpu.cfs_period_us')]
     // No quota is "max" or -1.
     const cores = Number(micros) / Number(period)
-    if (!(cores > 0 && cores < (lowest?.cores ?? Infinity))) continue
+    if (!(cores > 0)) continue
     const usedMs =
       v1 === undefined
         ? Number(/^usage_usec (\d+)/m.exec(file('cpu.stat'))?.[1]) / 1e3
         : parseFloat(file('cpuacct.usage')) / 1e6
-    lowest = { group, cores, usedMs }
+    quotas.push({ group, cores, usedMs })
   }
-  return lowest
+  return quotas
 }
 
 function readOrEmpty(path: string): string {

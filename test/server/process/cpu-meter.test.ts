@@ -61,6 +61,29 @@ describe('CPU meter', () => {
     })
   })
 
+  it('finds a node short of CPU if the larger quota of a parent is used up', () => {
+    for (const own of [50_000, 100_000]) {
+      const used = (micros: number) => ({
+        '/proc/self/cgroup': '0::/pod/kv\n',
+        '/sys/fs/cgroup/pod/kv/cpu.max': `${own} 100000\n`,
+        '/sys/fs/cgroup/pod/cpu.max': '200000 100000\n',
+        '/sys/fs/cgroup/pod/cpu.stat': `usage_usec ${micros}\n`,
+      })
+      assert.equal(verdict(0.2, 0.2, used(0), used(2e6)), 'short')
+      assert.equal(verdict(0.2, 0.2, used(0), used(1e6)), 'room')
+    }
+  })
+
+  it('finds no room in a quota of whole cores that other processes keep busy', () => {
+    const idle = (jiffies: number) => ({
+      ...host('0-1', jiffies, jiffies),
+      '/proc/self/cgroup': '0::/kv\n',
+      '/sys/fs/cgroup/kv/cpu.max': '800000 100000\n',
+    })
+    assert.equal(verdict(0.2, 0.2, idle(0), idle(0)), 'neither')
+    assert.equal(verdict(0.2, 0.2, idle(0), idle(80)), 'room')
+  })
+
   it('counts all processes under the lowest cgroup v2 quota of its ancestors', () => {
     const used = (micros: number) => ({
       '/proc/self/cgroup': '0::/pod/kv/main\n',
