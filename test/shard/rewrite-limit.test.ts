@@ -262,6 +262,45 @@ describe('large stored values at apply', () => {
     assert.deepEqual(explained, await sidesOf())
   })
 
+  /** Deletes that are based on a list of 1 MB, which `stored` has replaced since. */
+  async function outdatedDeletes(count: number, stored: Value): Promise<WriteOperation[]> {
+    await store(names(count), list(MILLION))
+    const deletes: WriteOperation[] = []
+    for (const name of names(count)) {
+      const { context } = await replica.rowAt(keyOfText(name), log.now, RULES)
+      deletes.push({ ...shard.remove(name), context } as WriteOperation)
+    }
+    await store(names(count), stored)
+    return deletes
+  }
+
+  it('defers conditional writes once an entry has read 8 MiB of merge bases', async () => {
+    const deletes = await outdatedDeletes(10, bytes(10))
+    const kinds = async () =>
+      (await run(...[...deletes, shard.remove('x')].map(single))).map(kindOf)
+    assert.deepEqual((await kinds()).slice(8), ['CONFLICT', 'deferred', 'written'])
+    log.batchFields = { ...log.batchFields, evaluationVersion: 8 }
+    assert.deepEqual((await kinds()).slice(8), ['CONFLICT', 'CONFLICT', 'written'])
+  })
+
+  it('looks for no more conflicts once their merge bases exceed the limit', async () => {
+    const deletes = await outdatedDeletes(36, bytes(10))
+    const conflicts = async () => {
+      const [refusal] = await run(transact(deletes))
+      assert(refusal?.kind === 'rejected')
+      return refusal.rejection.conflicts.length
+    }
+    assert.equal(await conflicts(), 34)
+    log.batchFields = { ...log.batchFields, evaluationVersion: 8 }
+    assert.equal(await conflicts(), 36)
+  })
+
+  it('evaluates every write of a transaction without a conflict, whatever its merge bases', async () => {
+    const [reply] = await run(transact(await outdatedDeletes(36, list(MILLION))))
+    assert(reply?.kind === 'transacted')
+    assert.equal(reply.results.length, 36)
+  })
+
   it('counts a large prepare record of an earlier release as pending for the next batch', async () => {
     await store(names(6), list(MILLION))
     log.batchFields = { ...log.batchFields, evaluationVersion: 8 }

@@ -57,7 +57,10 @@ function applyWrite(context: EntryContext, command: Write): CommandReply | Steps
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
   const { write } = command
-  if (context.parsedBytes + context.producedBytes > 0 && isDeferred(context, [write]))
+  if (
+    context.parsedBytes + context.producedBytes + context.baseBytes > 0 &&
+    isDeferred(context, [write])
+  )
     return DEFERRED
   const entry = context.locate(write.keyspace, write.key)
   if (entry === 'elsewhere') return STALE_EPOCH

@@ -61,6 +61,8 @@ export class EntryContext {
   parsedBytes = 0
   /** Bytes of stored values that the entry has rewritten or returned. Replicas agree on them. */
   producedBytes = 0
+  /** Bytes of the merge bases that it has read. Replicas agree on them too. */
+  baseBytes = 0
   /** The work of the current step (apply-limits.ts), and the work at which it ends. */
   work = 0
   stepWork = Infinity

@@ -202,6 +202,7 @@ export function evaluateCompared(
   let builtOnExpiry = NEVER
   if (result.kind === 'need-base') {
     const base = context.pastVersion(entry, result.timestamp)
+    if (base !== 'gone') context.baseBytes += storedBytes(base)
     if (base !== 'gone' && base.expiry > writeTimestamp) builtOnExpiry = liveExpiry(base)
     const baseSupersededAt =
       base === 'gone' ? undefined : context.supersededAt(entry, base.timestamp)

@@ -3,7 +3,8 @@
  * has the whole entry, and a command of a few bytes can produce a megabyte.
  *
  * - A transaction that rewrites more than the entry's `rewriteBytes` in one shard is rejected.
- * - Once an entry has rewritten or returned enough, further such commands are deferred.
+ * - One that has a conflict looks for no more of them once it has read as much of merge bases.
+ * - Once an entry has rewritten, returned or compared enough, further such commands are deferred.
  *
  * The counts depend only on the log. The rejection message is stored in abort records and must not
  * change (see txn/stored-messages.ts).
@@ -54,10 +55,11 @@ export function isEdit({ op }: TransactOperation): boolean {
 
 /** Whether the operations must wait for a later entry. */
 export function exceedsEntry(
-  { producedBytes, evaluation }: EntryContext,
+  { producedBytes, baseBytes, evaluation }: EntryContext,
   operations: readonly TransactOperation[],
 ): boolean {
-  if (producedBytes < ENTRY_BYTES_MAX || !evaluation.limitsRewrites) return false
+  if (Math.max(producedBytes, baseBytes) < ENTRY_BYTES_MAX || !evaluation.limitsRewrites)
+    return false
   return operations.some(needsValue)
 }
 

@@ -209,7 +209,7 @@ export class TransactionWork {
   /** Evaluates the operations in order. Each one sees the results of those before it. */
   *run(operations: readonly TransactOperation[]): Steps<Stop | undefined> {
     const { context, rewriteLimit } = this
-    const { parsedBytes: parsedBefore, batch, evaluation, rows } = context
+    const { parsedBytes: parsedBefore, baseBytes: basesBefore, batch, evaluation, rows } = context
     if (evaluation.limitsRewrites && this.editedBytes(operations) > rewriteLimit)
       return { kind: 'rejected', rejection: rewritesTooMuch(rewriteLimit) }
     const conflicts: RejectedWrite[] = []
@@ -233,6 +233,7 @@ export class TransactionWork {
           return parsesTooMuch(batch.limits.transactionBytes)
       } else if (this.rewrittenBytes > rewriteLimit || parsed > MERGED_SIDES * rewriteLimit)
         return { kind: 'rejected', rejection: rewritesTooMuch(rewriteLimit) }
+      else if (conflicts.length > 0 && context.baseBytes - basesBefore > rewriteLimit) break
     }
     if (conflicts.length > 0) return { kind: 'rejected', rejection: conflictRejection(conflicts) }
     const full = writesOverQuota(context, this.tentative.values())

@@ -110,6 +110,12 @@ export const APPLY_STEPS: MutantGroup = {
       ],
     ),
     mutant(
+      'merge-bases-cut-a-transaction',
+      'only a transaction that is rejected anyway ends before its last write',
+      LIMITS,
+      ['shard/evaluation/transaction-work.ts', 'conflicts.length > 0 && context', 'context'],
+    ),
+    mutant(
       'rewrites-deferred-before-their-version',
       'an older entry defers only documents',
       LIMITS,
