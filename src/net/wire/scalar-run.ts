@@ -122,10 +122,11 @@ function storeRun(reader: WireReader): { size: number; count: number } {
   const { buf, len } = reader
   const to = stored
   const fieldTag = buf[reader.pos - 1]!
+  const sizeMax = CHUNK_BYTES - ONE_BYTE
   let last = reader.pos
   let size = 0
   let count = 0
-  for (let pos = last; size <= CHUNK_BYTES - ONE_BYTE && pos + 2 < len; pos = last + 1) {
+  for (let pos = last; size <= sizeMax && pos + 2 < len; pos = last + 1) {
     const end = pos + 1 + buf[pos]!
     const tag = buf[pos + 1]!
     if (end > len || end - pos > ONE_BYTE) break
@@ -133,14 +134,16 @@ function storeRun(reader: WireReader): { size: number; count: number } {
       if (!storeInt(buf, pos + 2, end, size)) break
       size += 1 + INT_BYTES
     } else {
-      if ((tag !== WIRE_STRING && tag !== WIRE_BYTES) || buf[pos + 2] !== end - pos - 3) break
+      const length = buf[pos + 2]!
+      if ((tag !== WIRE_STRING && tag !== WIRE_BYTES) || length !== end - pos - 3) break
+      to[size + 1] = length
       let bits = 0
-      for (let at = pos + 2; at < end; at++) bits |= to[size + at - pos - 1] = buf[at]!
+      for (let at = pos + 3; at < end; at++) bits |= to[size + at - pos - 1] = buf[at]!
       if (tag === WIRE_BYTES) to[size] = TAG_BYTES
       else if (bits < 0x80) to[size] = TAG_ASCII
       else if (isShortUtf8(buf, pos + 3, end)) to[size] = TAG_UTF8
       else break
-      size += end - pos - 1
+      size += 2 + length
     }
     count++
     last = end

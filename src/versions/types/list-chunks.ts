@@ -175,18 +175,31 @@ export function encodeChunks(elements: Elements): Chunks {
 export function readChunks(reader: ByteReader, count: number): Chunks {
   const chunks = new Chunks()
   const bytes = reader.fork().raw(reader.remaining)
-  let [from, at] = [0, 0]
-  const cut = (upTo: number): Chunks =>
-    chunks.add({ text: reader.rawLatin1(at - from), count: upTo - chunks.count })
-  for (let i = 0; i < count; i++) {
-    const end = checkedEndOfScalar(bytes, at)
-    if (end - from > CHUNK_BYTES) {
-      cut(i)
-      from = at
-    }
+  while (chunks.count < count) {
+    const next = measureChunk(bytes, chunks.bytes, count - chunks.count)
+    chunks.add({ text: reader.rawLatin1(next.size), count: next.count })
+  }
+  return chunks
+}
+
+/** The elements from `start` on that fit in a chunk: at least one, and at most `countMax`. */
+function measureChunk(
+  bytes: Buffer,
+  start: number,
+  countMax: number,
+): { size: number; count: number } {
+  const limit = Math.min(start + CHUNK_BYTES, bytes.length)
+  const ascii = TAG_ASCII
+  let at = checkedEndOfScalar(bytes, start)
+  let count = 1
+  for (; count < countMax && at + 1 < limit; count++) {
+    const length = bytes[at + 1]!
+    const isShortText = bytes[at] === ascii && length < 0x80
+    const end = isShortText ? at + 2 + length : checkedEndOfScalar(bytes, at)
+    if (end > limit) break
     at = end
   }
-  return cut(count)
+  return { size: at - start, count }
 }
 
 function decoded({ items }: Chunks): Scalar[] {
