@@ -1,5 +1,5 @@
 /**
- * The node's one measure of how busy it is. Background work slows down with it, and an overloaded
+ * How busy the node is with its clients. Background work slows down with it, and an overloaded
  * node lengthens its timeouts.
  *
  * Event loop lag is the delay of the node's own ticks: a monitoring timer would wake idle nodes.

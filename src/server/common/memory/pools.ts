@@ -65,8 +65,8 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
 
 /** The bytes that are on their way through the node. Each is copied several times. */
 export function bytesInTransit(pools: Pools): number {
-  const { requests, uploads, responses, reads, apply, searches } = pools
-  const passing = [requests, uploads, responses, reads, apply, searches]
+  const { requests, uploads, responses, reads, apply, intents, searches } = pools
+  const passing = [requests, uploads, responses, reads, apply, intents, searches]
   return passing.reduce((sum, { usedBytes }) => sum + usedBytes, 0) - longPollBytes(pools)
 }
 

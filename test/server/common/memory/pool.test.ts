@@ -70,6 +70,12 @@ describe('the pools of a node', () => {
     assert.deepEqual(totals, [247, 117])
   })
 
+  it('count prepared values as in transit, because their commit copies them', () => {
+    const pools = testPools()
+    pools.intents.force(1000)
+    assert.equal(bytesInTransit(pools), 1000)
+  })
+
   it('admit requests beside idle watches, however much they are lowered', () => {
     const pools = testPools()
     for (const pool of [pools.watches, pools.requests]) pool.force(pools.watches.limit)
