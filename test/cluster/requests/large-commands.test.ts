@@ -37,7 +37,7 @@ describe('a burst of large writes', () => {
     const [large, own, small] = await cluster.waitFor(
       Promise.all([burst(client), client.put('own', 'v'), other.put('small', 'v')]),
     )
-    assert.deepEqual([behind(small, large), behind(own, large)], [5, 16])
+    assert.deepEqual([behind(small, large), behind(own, large)], [2, 16])
     assert.deepEqual(large, large.toSorted())
   })
 

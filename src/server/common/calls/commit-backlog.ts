@@ -26,6 +26,10 @@ interface Waiter {
 
 type Sized = Pick<CommandCall, 'bytes'>
 
+export function isLarge({ bytes }: Sized): boolean {
+  return bytes.length > LARGE_BYTES
+}
+
 export class CommitBacklog {
   /** The size of its large commands. */
   largeBytes = 0
@@ -45,9 +49,9 @@ export class CommitBacklog {
     return this.length > COMMANDS_PER_ROUND
   }
 
-  add(shard: ShardId, { bytes }: Sized): void {
+  add(shard: ShardId, call: Sized): void {
     this.added++
-    if (bytes.length > LARGE_BYTES) this.countLarge(shard, bytes.length)
+    if (isLarge(call)) this.countLarge(shard, call.bytes.length)
   }
 
   hasLarge(shard: ShardId): boolean {
@@ -62,9 +66,9 @@ export class CommitBacklog {
   /** Records that the commands were applied or rejected. */
   remove(shard: ShardId, calls: readonly Sized[]): void {
     this.completed += calls.length
-    for (const { bytes } of calls) {
-      if (bytes.length <= LARGE_BYTES) continue
-      this.countLarge(shard, -bytes.length)
+    for (const call of calls) {
+      if (!isLarge(call)) continue
+      this.countLarge(shard, -call.bytes.length)
       this.largeRemoved?.()
     }
     assert(

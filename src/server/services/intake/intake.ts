@@ -10,6 +10,7 @@ import { REQUESTS } from '../../gateway/access/request-table.ts'
 import { CallQueue, type Load } from './call-queue.ts'
 import { Decoding } from './decoding.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
+import { LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
 import { Ticket, type TicketOwner } from './ticket.ts'
 
 export interface IntakeOptions extends Pick<
@@ -22,6 +23,8 @@ export interface IntakeOptions extends Pick<
 
 /** The retry delay suggested when memory is short, in milliseconds. */
 const RETRY_AFTER_MS = 50
+/** The share of `requestsMax` that large requests may take, so that small ones have room. */
+const LARGE_SHARE = 15 / 16
 
 export function tooManyOpen(
   message = 'this node has reached its limit of in-flight requests across all clients',
@@ -39,6 +42,8 @@ export class Intake {
   readonly bytes: { received: number; sent: number }
   /** The number of tickets that are not released. */
   tickets = 0
+  /** The encoded size of the large requests among them. */
+  largeBytes = 0
 
   constructor(options: IntakeOptions) {
     this.options = options
@@ -58,7 +63,10 @@ export class Intake {
    * @param size of the encoded request, in bytes
    */
   admit(owner: TicketOwner, size: number): Ticket | RingKvError {
-    if (!this.pools.requests.take(REQUEST_BYTES + size)) return tooManyOpen()
+    const bytes = REQUEST_BYTES + size
+    const isLarge = size > LARGE_BYTES
+    if (!(isLarge ? this.takeLarge(bytes) : this.takeSmall(bytes))) return tooManyOpen()
+    if (isLarge) this.largeBytes += size
     this.tickets++
     return new Ticket(this, owner, size)
   }
@@ -66,5 +74,21 @@ export class Intake {
   /** Counts a request that was rejected before it reached the gateway, which counts the others. */
   rejected(body: wire.Request['body'], code: string): void {
     this.options.meters.requests.countError(body ? REQUESTS[body].metric : 'unknown', code)
+  }
+
+  private takeLarge(bytes: number): boolean {
+    const { requests } = this.pools
+    const leavesRoom = this.largeBytes + bytes <= requests.bytesMax * LARGE_SHARE
+    return (leavesRoom || this.largeBytes === 0) && requests.take(bytes)
+  }
+
+  /** A limit that was lowered after large requests were admitted must not keep out small ones. */
+  private takeSmall(bytes: number): boolean {
+    const { requests } = this.pools
+    if (requests.take(bytes)) return true
+    const fits =
+      requests.fits(bytes - this.largeBytes) && requests.usedBytes + bytes <= requests.bytesMax
+    if (fits) requests.force(bytes)
+    return fits
   }
 }

@@ -38,6 +38,7 @@ interface Issuer {
   readonly queue: { run(): () => void }
   readonly decoding: Decoding
   tickets: number
+  largeBytes: number
 }
 
 export class Ticket implements RequestScope, ReadAccount {
@@ -157,6 +158,7 @@ export class Ticket implements RequestScope, ReadAccount {
     if (this.bytes === 0) return
     this.intake.pools.requests.release(this.bytes)
     this.intake.tickets--
+    if (this.size > LARGE_BYTES) this.intake.largeBytes -= this.size
     this.bytes = 0
     if (this.hasElements) this.intake.decoding.release(this)
     if (this.heldBytes > 0) this.keepRows(0, 0)

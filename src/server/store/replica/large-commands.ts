@@ -1,6 +1,6 @@
 /**
  * Keeps a node's log from filling with large commands, behind which small ones would wait. Only a
- * few megabytes of them are uncommitted at a time, and the others wait here, before their shard
+ * few of them are uncommitted at a time, and the others wait here, before their shard
  * has seen them. To the protocol, that is a delay in the network.
  *
  * A command overtakes them unless it comes from the same connection or writes one of their keys.
@@ -8,8 +8,7 @@
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { currentScope, runInScope, type RequestScope } from '../../../base/request-scope.ts'
 import { rejected, type CommandCall } from '../../common/calls/calls.ts'
-import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
-import { LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
+import { isLarge, type CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import { nameOf, writtenKeys } from './command-keys.ts'
 import type { ShardId } from '../../../base/ids.ts'
 
@@ -17,7 +16,7 @@ export interface LargeCommandsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Pick<Scheduler, 'endOfTurn'>
   readonly backlog: Pick<CommitBacklog, 'largeBytes' | 'hasLarge' | 'onLargeRemoved'>
-  /** More than one on a slow link, which needs more bytes in flight. */
+  /** More than one on a slow link. */
   readonly entriesInFlight: () => number
   /** Then nothing waits: the log may be stuck, and the shard must be able to reject commands. */
   readonly isDiskShort: () => boolean
@@ -25,8 +24,10 @@ export interface LargeCommandsOptions {
   readonly waitingBytesMax: number
 }
 
-/** Enough for the next command to be sent while the followers write one. */
-const UNCOMMITTED_BYTES = 2 << 20
+/** A small write waits for these bytes, and for the command that exceeds them. */
+const UNCOMMITTED_BYTES = 512 << 10
+/** A slow link needs more bytes in flight. */
+const PIPELINED_BYTES = 8 << 20
 
 const TOO_MANY = rejected(
   'OVERLOADED',
@@ -117,7 +118,7 @@ export class LargeCommands {
   private hasRoom(shard: ShardId): boolean {
     const { backlog, entriesInFlight, isDiskShort } = this.options
     if (!backlog.hasLarge(shard) || isDiskShort()) return true
-    return backlog.largeBytes < UNCOMMITTED_BYTES * entriesInFlight()
+    return backlog.largeBytes < (entriesInFlight() > 1 ? PIPELINED_BYTES : UNCOMMITTED_BYTES)
   }
 
   /** Submits what no longer has to wait, but not within apply. Also call it once a second. */
@@ -141,8 +142,4 @@ export class LargeCommands {
     }
     this.queues.delete(shard)
   }
-}
-
-function isLarge({ bytes }: CommandCall): boolean {
-  return bytes.length > LARGE_BYTES
 }

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { limitPools } from '../../../../src/server/common/memory/pools.ts'
+import type { Intake } from '../../../../src/server/services/intake/intake.ts'
+import { Ticket, type TicketOwner } from '../../../../src/server/services/intake/ticket.ts'
+import { testIntake } from './support.ts'
+
+/** Admits requests of this size until one is refused. */
+function fill(intake: Intake, size: number): Ticket[] {
+  const tickets = []
+  for (;;) {
+    const ticket = intake.admit({} as TicketOwner, size)
+    if (!(ticket instanceof Ticket)) return tickets
+    tickets.push(ticket)
+  }
+}
+
+describe('an intake that is full of large requests', () => {
+  for (const share of [1, 1 / 8]) {
+    it(`admits small ones within requestsMax, with ${share} of its pools`, () => {
+      const intake = testIntake()
+      const { requests } = intake.pools
+      fill(intake, 100_000)
+      limitPools(intake.pools, share)
+      assert(fill(intake, 100).length > 1000)
+      assert(requests.usedBytes <= requests.bytesMax)
+    })
+  }
+
+  it('keeps small ones within a lowered limit once the large ones have ended', () => {
+    const intake = testIntake()
+    const { requests } = intake.pools
+    for (const ticket of fill(intake, 1_000_000)) ticket.release()
+    limitPools(intake.pools, 1 / 8)
+    fill(intake, 100)
+    assert(requests.usedBytes <= requests.bytesMax / 8)
+  })
+})
