@@ -31,6 +31,7 @@ export interface Case {
 const ALWAYS_SAMPLED = new Set([
   'compare exists, one shard, 1 MB, uncached',
   'put with a context, one shard, 1 MB, with a merge base',
+  'delete with a context, one shard, 1 MB, with a merge base',
   'delete, catch-up, 1 MB, uncached',
   'delete, restart, 1 MB, indexed',
   'remove, one key, 1 MB, uncached',

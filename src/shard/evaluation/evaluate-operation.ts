@@ -212,9 +212,8 @@ export function evaluateCompared(
   switch (result.kind) {
     case 'write': {
       const { outcome, storeDot, conflict } = result
-      const isTentative = tentative !== undefined
       const created = withEmptySince(context, entry, result.version)
-      const version = successorOf(context, keyspace, current, created, isTentative)
+      const version = successorOf(context, keyspace, current, created, tentative !== undefined)
       if (conflict !== undefined) {
         context.parsedBytes += parsedBytesOf(conflict, policy)
         const explanation = withExcerpts(conflict)
