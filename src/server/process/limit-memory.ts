@@ -32,7 +32,8 @@ export function limitMemory(node: Node, connections: Connections, log: NodeLog):
   const flushed = (): void => (flushing = undefined)
   load.onTick((lateMs) => {
     const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
-    load.recordBacklog(inTransit, lateMs)
+    // Prepared values may be waiting for an election, which an overloaded node would delay.
+    load.recordBacklog(inTransit - pools.intents.usedBytes, lateMs)
     limiter.reserve(connections.peerBytes / Math.max(1, config.cacheHeads + config.logCache))
     const wasUnderPressure = limiter.isUnderPressure
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())

@@ -398,8 +398,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * applied, or resolved against concurrent changes by the conflict policy. Afterwards the session
    * has the newest versions and can be used further. `kv` must be connected with this session's
    * `actor`. A call waits for an earlier `commit`, `redo` or `takeTheirs` of the session.
-   * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains each
-   *   such key (see `isConflict`). Call `redo` or `takeTheirs` for them, then commit again.
+   * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains such
+   *   keys (see `isConflict`). Call `redo` or `takeTheirs` for them, and repeat until it commits.
    * @throws `RETRY` if other writers kept the keys busy until the timeout; nothing is written.
    * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
    * @throws `CLOCK_AHEAD` if the device's clock had run ahead. The edits now have new timestamps,

@@ -23,7 +23,7 @@ export interface IntakeOptions extends Pick<
 
 /** The retry delay suggested when memory is short, in milliseconds. */
 const RETRY_AFTER_MS = 50
-/** The share of `requestsMax` that large requests may take, so that small ones have room. */
+/** Large requests fill `requestsMax` only up to this share, so that small ones have room. */
 const LARGE_SHARE = 15 / 16
 
 export function tooManyOpen(
@@ -78,7 +78,7 @@ export class Intake {
 
   private takeLarge(bytes: number): boolean {
     const { requests } = this.pools
-    const leavesRoom = this.largeBytes + bytes <= requests.bytesMax * LARGE_SHARE
+    const leavesRoom = requests.usedBytes + bytes <= requests.bytesMax * LARGE_SHARE
     return (leavesRoom || this.largeBytes === 0) && requests.take(bytes)
   }
 

@@ -19,9 +19,10 @@ describe('an intake that is full of large requests', () => {
     it(`admits small ones within requestsMax, with ${share} of its pools`, () => {
       const intake = testIntake()
       const { requests } = intake.pools
-      fill(intake, 100_000)
+      requests.force(requests.bytesMax / 20)
+      fill(intake, 33_000)
       limitPools(intake.pools, share)
-      assert(fill(intake, 100).length > 1000)
+      assert(fill(intake, 100).length > 400)
       assert(requests.usedBytes <= requests.bytesMax)
     })
   }
