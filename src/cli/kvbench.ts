@@ -1,121 +1,188 @@
 /** kvbench: generates load on a cluster and reports throughput and latency. */
+import { existsSync, writeFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { EventRecorder, pollEvents } from './kvbench/cluster-events.ts'
-import { clusterFactsOf } from './kvbench/cluster-facts.ts'
-import { planOf, workersOf, type Flags } from './kvbench/flags.ts'
+import { compareRuns } from './kvbench/compare.ts'
+import {
+  delayOf,
+  limitOf,
+  planOf,
+  workersOf,
+  type Flags,
+  type OutputFlags,
+} from './kvbench/flags.ts'
 import { IntervalLog } from './kvbench/interval-log.ts'
-import { encodeInterval, type EncodedInterval } from './kvbench/intervals.ts'
-import { summarizeEvents } from './kvbench/periods.ts'
+import { keyRangeOf } from './kvbench/keys.ts'
+import { measure } from './kvbench/measure.ts'
 import type { BenchPlan, Workload } from './kvbench/plan.ts'
 import { buildProgram } from './kvbench/program.ts'
-import {
-  describeSummary,
-  prepareOut,
-  summarize,
-  summaryJson,
-  writeReport,
-} from './kvbench/report.ts'
-import { fillKeys } from './kvbench/runner.ts'
-import {
-  cellsOf,
-  pointOf,
-  TIMELINE_TITLES,
-  timelineLine,
-  type TimelinePoint,
-} from './kvbench/timeline.ts'
-import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
+import { prepareOut, writeReport } from './kvbench/report-files.ts'
+import { describeSummary, reportOf, summaryJson, type Report } from './kvbench/report.ts'
+import { readRun, type RunRecord, type SavedRun } from './kvbench/saved-run.ts'
+import { STEP_TITLES, stepCells } from './kvbench/search-report.ts'
+import { searchRate } from './kvbench/search.ts'
+import { sumOfRuns } from './kvbench/sum.ts'
+import { cellsOf, pointOf, TIMELINE_TITLES, timelineLine } from './kvbench/timeline.ts'
+import { isWorkerProcess, serveAsWorker, Workers } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
-import { CliError, EXIT_FAILED } from '../base/exit.ts'
-import { AdminClient } from '../client/api/admin/admin-client.ts'
+import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../base/exit.ts'
+import { printableLines } from '../base/printable.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
 import { handleOutputErrors } from './kvctl/output/output-errors.ts'
 
-async function fill(plan: BenchPlan): Promise<void> {
+/** npx forwards Ctrl-C, so signals within this many milliseconds are one key press. */
+const SAME_PRESS_MS = 500
+
+async function fill(plan: BenchPlan, workers: Workers): Promise<void> {
+  const { first, end } = keyRangeOf(plan)
+  const keys = end - first
   let rows = 0
   const line = new ProgressLine(process.stderr, (elapsedMs) => {
-    return `loading keys ${renderProgress({ rows, fraction: rows / plan.keys }, elapsedMs)}`
+    return `loading keys ${renderProgress({ rows, fraction: rows / keys }, elapsedMs)}`
   })
   line.printAbove(
-    `loading ${plan.keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`,
+    `loading ${keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`,
   )
   try {
-    await fillKeys(plan, () => rows++)
+    await workers.fill(plan, (count) => (rows += count))
   } catch (error) {
-    line.printAbove(`nothing was measured: only ${rows} of ${plan.keys} keys could be loaded`)
+    line.printAbove(`nothing was measured: only ${rows} of ${keys} keys could be loaded`)
     throw error
   } finally {
     line.end()
   }
 }
 
-/** Runs `work`, and records what the cluster is like and what it does meanwhile. */
-async function observed<Result>(plan: BenchPlan, work: () => Promise<Result>) {
-  const { endpoints, timeoutMs, tls, login } = plan
-  const admin = new AdminClient(endpoints, { timeoutMs, tls, ...login, discover: true })
-  const ended = new AbortController()
-  const cluster = await clusterFactsOf(admin)
-  const status =
-    'unknown' in cluster ? undefined : await admin.call('Status').catch(() => undefined)
-  const recorder = new EventRecorder(status === undefined ? 0 : status.clock / 1000 - Date.now())
-  const polled = pollEvents(admin, recorder, ended.signal).finally(() => admin.close())
-  const result = await work().finally(() => ended.abort())
-  return { ...result, cluster, recorder, problem: await polled }
+/** The first Ctrl-C aborts the signal, and a later one ends the process. */
+function catchInterrupt(): AbortSignal {
+  const controller = new AbortController()
+  process.on('SIGINT', function interrupt() {
+    if (controller.signal.aborted) return
+    process.stderr.write('finishing the operations in flight; Ctrl-C again discards the results\n')
+    controller.abort()
+    setTimeout(() => process.off('SIGINT', interrupt), SAME_PRESS_MS).unref()
+  })
+  return controller.signal
 }
 
-async function measure(plan: BenchPlan, workers: number, flags: Flags, log?: IntervalLog) {
-  const timeline: TimelinePoint[] = []
-  const intervals: EncodedInterval[] = []
+/** Returns a function that prints a row of progress, if that is wanted. */
+function progressTable(flags: Flags, titles: readonly string[]): (cells: string[]) => void {
   let lines = 0
-  const print = (cells: readonly string[]): void => {
-    if (lines++ === 0) process.stderr.write(`${timelineLine(TIMELINE_TITLES)}\n`)
+  return (cells) => {
+    if (!(flags.progress ?? process.stderr.isTTY)) return
+    if (lines++ === 0) process.stderr.write(`${timelineLine(titles)}\n`)
     process.stderr.write(`${timelineLine(cells)}\n`)
   }
-  const results = await runWorkers(plan, workers, fileURLToPath(import.meta.url), (interval) => {
-    const point = pointOf(interval, plan.durationMs)
-    if (flags.progress ?? process.stderr.isTTY) print(cellsOf(point))
-    if (point.phase === 'warm-up') return
-    log?.add(interval)
-    intervals.push(encodeInterval(interval))
-    timeline.push(point)
-  })
-  return { results, timeline, intervals }
 }
 
-async function main(): Promise<void> {
-  const program = buildProgram().parse()
-  const flags = program.opts<Flags>()
-  const plan = planOf(program.args[0] as Workload, flags)
-  const workers = workersOf(plan, flags)
-  // Check the output path before the run, so that a bad path does not lose the results.
+function publish(record: RunRecord, flags: OutputFlags, log?: IntervalLog): Report {
+  const report = reportOf(record)
+  const text =
+    flags.output === 'json'
+      ? summaryJson(record, report.summary)
+      : printableLines(describeSummary(record, report.summary))
+  process.stdout.write(`${text}\n`)
+  if (flags.out !== undefined) writeReport(flags.out, record, report, log)
+  return report
+}
+
+/** Publishes a new run, and throws unless it succeeded. */
+function conclude(
+  record: RunRecord | undefined,
+  flags: Flags,
+  interrupted: AbortSignal,
+  log?: IntervalLog,
+): void {
+  if (!record) throw new CliError(EXIT_INTERRUPTED, 'interrupted before anything was measured')
+  const { firstError, summary } = publish(record, flags, log)
+  if (interrupted.aborted) throw new CliError(EXIT_INTERRUPTED, '')
+  if (firstError !== undefined) throw new CliError(EXIT_FAILED, `first error: ${firstError}`)
+  if (record.search?.rate === null) throw new CliError(EXIT_FAILED, 'no rate was confirmed')
+  if (summary.operations === 0)
+    throw new CliError(EXIT_FAILED, 'no operation completed within the measured time')
+}
+
+async function runOnce(plan: BenchPlan, workers: Workers, flags: Flags): Promise<void> {
+  const interrupted = catchInterrupt()
+  const print = progressTable(flags, TIMELINE_TITLES)
+  const log = flags.out === undefined ? undefined : new IntervalLog(`${flags.out}.hlog`)
+  if (flags.startAt !== undefined) process.stderr.write(`waiting until ${flags.startAt}\n`)
+  const record = await measure(plan, workers, interrupted, (interval) => {
+    print(cellsOf(pointOf(interval, plan.durationMs)))
+    if (interval.startMs >= 0) log?.add(interval)
+  })
+  conclude(record, flags, interrupted, log)
+}
+
+async function runSearch(
+  plan: BenchPlan,
+  limitMs: number,
+  workers: Workers,
+  flags: Flags,
+): Promise<void> {
+  const interrupted = catchInterrupt()
+  const print = progressTable(flags, STEP_TITLES)
+  let last: RunRecord | undefined
+  const measureStep = async (load: Partial<BenchPlan>) => {
+    const record = await measure({ ...plan, ...load }, workers, interrupted)
+    last = record ?? last
+    return record && !interrupted.aborted ? reportOf(record).summary : undefined
+  }
+  const search = await searchRate(plan, limitMs, measureStep, (step) => print(stepCells(step)))
+  conclude(last && { ...last, search }, flags, interrupted)
+}
+
+async function run(workload: Workload, flags: Flags): Promise<void> {
+  const plan = planOf(workload, flags)
+  const count = workersOf(plan, flags)
+  const limitMs = limitOf(plan, flags)
+  // Check these first, so that a bad start does not load keys, nor a bad path lose the results.
+  delayOf(plan, Date.now())
   if (flags.out !== undefined) prepareOut(flags.out)
   const reads =
-    ['get', 'mixed', 'query', 'scan', 'scan-deleted', 'txn'].includes(plan.workload) ||
-    isYcsb(plan.workload)
-  if (flags.fill && reads) await fill(plan)
-  const log = flags.out === undefined ? undefined : new IntervalLog(`${flags.out}.hlog`)
-  const run = await observed(plan, () => measure(plan, workers, flags, log))
-  const { results, timeline, intervals, cluster, recorder, problem } = run
-  const setup = { plan, workers, cluster }
-  const events = recorder.events(intervals[0]!.dateMs)
-  const report = summarize(results)
-  const summary = { ...report.summary, ...summarizeEvents({ events, problem }, intervals) }
-  const describe = flags.output === 'json' ? summaryJson : describeSummary
-  process.stdout.write(`${describe(setup, summary)}\n`)
-  if (flags.out !== undefined) writeReport(flags.out, setup, { ...report, summary, timeline })
-  log?.check()
-  const { firstError } = report
-  if (firstError !== undefined) throw new CliError(EXIT_FAILED, `first error: ${firstError}`)
-  if (report.summary.operations === 0)
-    throw new CliError(EXIT_FAILED, 'no operation completed within the measured time')
+    ['get', 'mixed', 'query', 'scan', 'scan-deleted', 'txn'].includes(workload) || isYcsb(workload)
+  const workers = new Workers(count, fileURLToPath(import.meta.url))
+  try {
+    if (flags.fill && reads) await fill(plan, workers)
+    if (limitMs === undefined) await runOnce(plan, workers, flags)
+    else await runSearch(plan, limitMs, workers, flags)
+  } finally {
+    workers.close()
+  }
+}
+
+function readRuns(paths: readonly string[]): Promise<SavedRun[]> {
+  if (paths.length < 2) throw usageError('name at least two saved runs')
+  return Promise.all(paths.map(readRun))
+}
+
+async function sum(paths: string[], flags: OutputFlags): Promise<void> {
+  const runs = await readRuns(paths)
+  const record = sumOfRuns(runs)
+  const { out } = flags
+  if (out !== undefined) {
+    if (runs.some(({ name }) => resolve(name) === resolve(out))) throw overwrites(out)
+    prepareOut(out)
+  }
+  publish(record, flags)
+}
+
+async function compare(paths: string[], { output, out }: OutputFlags): Promise<void> {
+  const comparison = compareRuns(await readRuns(paths))
+  if (out !== undefined) {
+    if (existsSync(`${out}.run`)) throw overwrites(out)
+    prepareOut(out)
+    writeFileSync(`${out}.json`, `${comparison.json}\n`)
+    writeFileSync(`${out}.html`, comparison.html)
+  }
+  process.stdout.write(`${comparison[output]}\n`)
+}
+
+function overwrites(out: string): CliError {
+  return usageError(`--out would overwrite the run ${out}; choose another path`)
 }
 
 handleOutputErrors()
 if (isWorkerProcess()) serveAsWorker()
-else {
-  try {
-    await main()
-  } catch (error) {
-    await reportFailure(error)
-  }
-}
+else await buildProgram({ run, sum, compare }).parseAsync().catch(reportFailure)

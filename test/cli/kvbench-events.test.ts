@@ -3,7 +3,11 @@ import { RingKvError } from '../../src/base/errors.ts'
 import { EventRecorder, pollEvents } from '../../src/cli/kvbench/cluster-events.ts'
 import { newHistogram } from '../../src/cli/kvbench/histogram.ts'
 import { htmlReport } from '../../src/cli/kvbench/html-report.ts'
-import { encodeInterval } from '../../src/cli/kvbench/intervals.ts'
+import {
+  encodeInterval,
+  IntervalRecorder,
+  type EncodedInterval,
+} from '../../src/cli/kvbench/intervals.ts'
 import { eventRows, summarizeEvents } from '../../src/cli/kvbench/periods.ts'
 import { lineOf } from '../../src/cli/kvbench/summary-row.ts'
 
@@ -19,13 +23,20 @@ function ended(id: number, by: string, from: number, to: number, text = 'move a 
 
 /** A run of 30 s, whose one operation in second N takes N + 1 microseconds. */
 function summaryOf(recorder: EventRecorder) {
-  const intervals = Array.from({ length: 30 }, (_, second) => {
-    const latencies = newHistogram()
-    latencies.recordValue(second + 1)
-    const times = { startMs: second * 1000, lengthMs: 1000, dateMs: local(second) }
-    return encodeInterval({ ...times, latencies, errors: second === 6 ? 2 : 0 })
+  const intervals: EncodedInterval[] = []
+  const run = new IntervalRecorder({ warmUpMs: 0, durationMs: 30_000 }, START_MS, (interval) => {
+    intervals.push(encodeInterval(interval))
   })
-  return summarizeEvents({ events: recorder.events(START_MS), problem: undefined }, intervals)
+  for (let second = 0; second < 30; second++) {
+    run.succeeded(second * 1000, second + 1, second * 1000)
+    if (second === 6) for (const atMs of [6001, 6002]) run.failed(atMs, 1000, atMs)
+  }
+  run.finish(30_000)
+  return summarizeEvents(
+    { events: recorder.events(START_MS), problem: undefined },
+    intervals,
+    30_000,
+  )
 }
 
 describe("the cluster's events in kvbench", () => {

@@ -27,8 +27,8 @@ function record(warmUpMs: number, durationMs: number, ends: [atMs: number, micro
     intervals.push(one)
   })
   for (const [atMs, micros] of ends) {
-    if (micros === undefined) recorder.failed(atMs)
-    else recorder.succeeded(atMs, micros)
+    if (micros === undefined) recorder.failed(atMs, 1, atMs)
+    else recorder.succeeded(atMs, micros, atMs)
   }
   recorder.finish(Math.max(durationMs, ...ends.map(([atMs]) => atMs)))
   return intervals
@@ -175,7 +175,7 @@ describe('the timeline of kvbench', () => {
       writeFileSync(path, 'older,log\n')
       const log = new IntervalLog(path)
       for (const interval of stalled()) log.add(interval)
-      log.check()
+      log.finish(['a note'])
       const reader = new HistogramLogReader(readFileSync(path, 'utf8'))
       const read = [0, 1, 2].map(() => {
         const { startTimeStampMsec, totalCount, maxValue } = reader.nextIntervalHistogram()!
@@ -192,7 +192,10 @@ describe('the timeline of kvbench', () => {
     it('reports a failed write after the run instead of ending it', () => {
       const log = new IntervalLog(directory)
       for (const interval of stalled()) log.add(interval)
-      assert.throws(() => log.check(), { message: /^cannot write .*EISDIR/, exitCode: 1 })
+      assert.throws(() => log.finish(['a note']), {
+        message: /^cannot write .*EISDIR/,
+        exitCode: 1,
+      })
     })
   })
 })

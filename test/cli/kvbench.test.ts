@@ -2,50 +2,27 @@ import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
 import sinon from 'sinon'
 import { clusterFactsOf, describeCluster } from '../../src/cli/kvbench/cluster-facts.ts'
-import { planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
+import { delayOf, limitOf, planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
 import { buildProgram } from '../../src/cli/kvbench/program.ts'
 import { encodeHistogram, newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
-import { keyPicker } from '../../src/cli/kvbench/keys.ts'
+import { keyPicker, keyRangeOf } from '../../src/cli/kvbench/keys.ts'
 import type { BenchPlan, BenchResult, Workload } from '../../src/cli/kvbench/plan.ts'
 import {
   describeFailure,
   describeSummary,
-  prepareOut,
   summarize,
   summaryJson,
 } from '../../src/cli/kvbench/report.ts'
+import { prepareOut } from '../../src/cli/kvbench/report-files.ts'
+import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
+import type { Dispatcher } from '../../src/client/dispatch/dispatcher.ts'
 import { stepOf } from '../../src/cli/kvbench/ycsb.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { fakeAdmin } from '../client/fake-admin.ts'
+import { PLAN, setupOf } from './kvbench-support.ts'
 
-const PLAN: BenchPlan = {
-  workload: 'put',
-  endpoints: [],
-  keyspace: '',
-  inFlight: 256,
-  rate: 0,
-  durationMs: 10_000,
-  warmUpMs: 0,
-  valueBytes: 256,
-  keys: 10_000,
-  zipf: 0,
-  readFraction: 0.5,
-  hot: false,
-  connections: 1,
-  timeoutMs: 1000,
-  seed: 1,
-}
-
-const CLUSTER = {
-  releases: ['1.2.3'],
-  clusterVersion: 7,
-  nodes: 3,
-  nodesUp: 3,
-  shards: 12,
-  replicas: 3,
-}
-const setupOf = (plan: BenchPlan, workers: number) => ({ plan, workers, cluster: CLUSTER })
+const ONE_SHARD = { routes: { shardOf: () => 1 } } as unknown as Dispatcher
 
 function measured(
   latenciesMs: readonly number[],
@@ -53,7 +30,12 @@ function measured(
 ): BenchResult {
   const histogram = newHistogram()
   for (const latency of latenciesMs) recordMicros(histogram, latency * 1000)
+  const failed = newHistogram()
+  for (const count of Object.values(errors)) failed.recordValueWithCount(1_000_000, count)
   return {
+    failed: encodeHistogram(failed),
+    abandoned: 0,
+    generator: { late: encodeHistogram(newHistogram()), busy: 0, isLimit: false },
     operations: latenciesMs.length,
     measuredMs: 10_000,
     histogram: encodeHistogram(histogram),
@@ -92,9 +74,10 @@ describe('kvbench', () => {
     const lines = describeSummary(setupOf(PLAN, 2), summary).split('\n')
     assert.equal(lines[0], 'put, 256 B values, 10,000 keys, 256 in flight, 2 workers, 10 s')
     assert.match(lines[2]!, /p50 2\.00 {2}p90 2\.00 {2}p99 2\.00 {2}p99\.9 2\.00 {2}max 2\.00/)
-    assert.equal(lines[3], '  errors      OVERLOADED 4')
+    assert.match(lines[3]!, /^ {2}with failed p50 1000\./)
+    assert.equal(lines[4], '  errors      OVERLOADED 4')
     assert.equal(
-      lines[4],
+      lines[5],
       '  cluster     RingKV 1.2.3, cluster version 7, 3 nodes, 12 shards with 3 replicas',
     )
   })
@@ -172,6 +155,17 @@ describe('kvbench', () => {
     '--lock',
     '--list-length 5',
     '--work 1s',
+    '--part 0/2',
+    '--part 3/2',
+    '--part 2',
+    '--part 1/3 --keys 5',
+    '--max-p99 20',
+    '--max-p99 0ms',
+    '--max-p99 1s --duration 10ms',
+    '--max-p99 1s --rate 0.5',
+    '--start-at soon',
+    '--start-at 2027-01-01T11:59:59Z',
+    '--start-at 2027-03-01T12:00:00Z',
   ]) {
     it(`rejects mixed ${line}, and names the flag`, () => {
       const words = line.split(' ')
@@ -179,7 +173,12 @@ describe('kvbench', () => {
         .parse(['mixed', ...words], { from: 'user' })
         .opts<Flags>()
       const rejection = { exitCode: 2, message: new RegExp(`^${words[0]!} `) }
-      assert.throws(() => workersOf(planOf('mixed', flags), flags), rejection)
+      assert.throws(() => {
+        const plan = planOf('mixed', flags)
+        workersOf(plan, flags)
+        limitOf(plan, flags)
+        delayOf(plan, Date.parse('2027-01-01T12:00:00Z'))
+      }, rejection)
     })
   }
 
@@ -187,6 +186,44 @@ describe('kvbench', () => {
     const program = buildProgram().configureOutput({ writeErr: () => undefined })
     const words = ['put', '--rate', '100', '--in-flight', '4']
     assert.throws(() => program.parse(words, { from: 'user' }), /--rate.*--in-flight/)
+  })
+
+  it('gives a report its own options, and rejects those of a run', () => {
+    const actions = { run: sinon.stub(), sum: sinon.stub(), compare: sinon.stub() }
+    const parse = (line: string) => buildProgram(actions).parse(line.split(' '), { from: 'user' })
+    assert.throws(() => parse('--rate 5 sum a b'), { exitCode: 2, message: /^--rate / })
+    parse('sum a b --out c')
+    assert.deepEqual(actions.sum.args, [[['a', 'b'], { output: 'table', out: 'c' }]])
+  })
+
+  it('divides the keys, so that each part reads exactly those that it loads', () => {
+    for (const workload of ['get', 'ycsb-c', 'ycsb-d'] as const) {
+      const loaded = [1, 2, 3].flatMap((number) => {
+        const plan = { ...PLAN, workload, keys: 10, part: { number, of: 3 } }
+        const source = new TaskSource(plan, ONE_SHARD, new SeededRandom(1), Buffer.of())
+        const { first, end } = keyRangeOf(plan)
+        const own = Array.from({ length: end - first }, (_, at) => source.fill(first + at).key)
+        const reads = Array.from({ length: 100 }, source.next()).filter(
+          ({ kind }) => kind === 'read',
+        )
+        assert.deepEqual(new Set(reads.map(({ key }) => key)), new Set(own))
+        return own
+      })
+      assert.deepEqual([loaded.length, new Set(loaded).size], [10, 10])
+    }
+  })
+
+  it('advises against a split if txn2 finds only one shard', () => {
+    const source = new TaskSource(
+      { ...PLAN, workload: 'txn2' },
+      ONE_SHARD,
+      new SeededRandom(1),
+      Buffer.of(),
+    )
+    assert.throws(() => source.next(), {
+      exitCode: 2,
+      message: /measure txn .*splits are permanent/,
+    })
   })
 
   it('summarizes a run in which no operation completed', () => {

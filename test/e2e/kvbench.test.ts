@@ -5,6 +5,7 @@ import { HistogramLogReader } from 'hdr-histogram-js'
 import { VERSION } from '../../src/base/version.ts'
 import { EventRecorder, pollEvents } from '../../src/cli/kvbench/cluster-events.ts'
 import type { Summary } from '../../src/cli/kvbench/report.ts'
+import type { Search } from '../../src/cli/kvbench/search.ts'
 import { accountKey } from '../../src/cli/kvbench/sdk-workloads.ts'
 import { Child } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
@@ -35,6 +36,7 @@ describe('kvbench against a cluster', () => {
     ['get --hot --value-bytes 1MiB', 'bench:hot'],
     ['scan --keys 3 --workers 2', '{bench:0}:2'],
     ['get --keys 102 --partitioned', '{bench:1}:101'],
+    ['get --keys 2000 --part 100/100 --workers 2', 'bench:1999'],
     ['txn --keys 500', 'bench:{t499}:b'],
   ] as const) {
     it(`preloads the keys that it reads: ${line}`, async () => {
@@ -145,6 +147,28 @@ describe('kvbench against a cluster', () => {
     assert.match(html, /3 nodes, 2 shards with 3 replicas/)
     assert.ok(html.includes('<td>0</td><td>-</td>'), 'the second without operations')
     assert.ok(html.includes(`<td>${latencyMs['max']!.toFixed(2)}</td>`), 'the slowest operation')
+  })
+
+  it('saves an interrupted run, and compares it with a search that no rate passes', async () => {
+    const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
+    const start = (line: string) =>
+      new Child(kvbenchProgram(), line.split(' '), { environment, cwd: cluster.directory })
+    const load = 'put --workers 2 --warm-up 0s --timeout 50s'
+    const long = start(`${load} --rate 20 --duration 1h --progress --out long`)
+    await eventually('a second is measured', () => long.stderr.includes('p99 ms'), 60_000).finally(
+      () => long.signal('SIGINT'),
+    )
+    assert.equal((await long.exit(60_000)).code, 130, long.stderr)
+    assert.match(long.stdout, /p99[^]*Interrupted after \d+ of 3600 s/)
+
+    const failing = start(`${load} --rate 1 --duration 1s --max-p99 0.001ms -o json --out search`)
+    assert.equal((await failing.exit(120_000)).code, 1, failing.stderr)
+    const { search } = JSON.parse(failing.stdout) as { search: Search }
+    assert.deepEqual([search.rate, search.steps.length], [null, 2])
+
+    const compared = start('compare long search.run --out both')
+    assert.equal((await compared.exit(60_000)).code, 0, compared.stderr)
+    assert.match(readFileSync(join(cluster.directory, 'both.html'), 'utf8'), /A: Interrupted/)
   })
 
   it('measures the queries and the indexed writes apart', async () => {

@@ -17,10 +17,10 @@ const SMOKE = ['first-use', 'readme', 'kill-and-restore', 'crashes', 'leader-kil
   (name) => `test/e2e/${name}.test.ts`,
 )
 
-/** These need the npm registry, or another product: systemd, Chromium, Prometheus, nginx or S3. */
+/** These need the npm registry, or another product such as systemd, Chromium, nginx or Java. */
 export const OUTSIDE = [
   ...['installation', 'newest-node', 'package'],
-  ...['hosts', 'console', 'monitoring', 'nginx', 's3-store'],
+  ...['hosts', 'console', 'monitoring', 'nginx', 's3-store', 'hdr-histogram'],
 ].map((name) => `test/operations/${name}.test.ts`)
 
 /** Linux gives each of its dozen services as much CPU as a whole other test with its cluster. */

@@ -11,6 +11,8 @@ export interface Series {
   readonly color?: string
   /** A value to compare with, not a measurement. It is drawn dashed and without dots. */
   readonly isReference?: boolean
+  /** Drawn as large dots without a line. */
+  readonly isMarks?: boolean
 }
 
 export interface Axis {
@@ -41,7 +43,8 @@ const [WIDTH, HEIGHT] = [800, 320]
 /** The edges of the plot area, in pixels. */
 const [LEFT, RIGHT, TOP, BOTTOM] = [76, 770, 56, 270]
 /** From the palette of Okabe and Ito, which color-blind readers can tell apart. */
-const COLORS = ['#0072b2', '#e69f00', '#d55e00', '#009e73']
+const COLORS = ['#0072b2', '#e69f00', '#d55e00', '#009e73', '#cc79a7', '#56b4e9', '#000', '#999']
+export const SERIES_MAX = COLORS.length
 /** A series with more points than this gets smaller dots. */
 const FEW_POINTS = 100
 /** Approximate width of a character of the legend, in pixels. */
@@ -83,7 +86,7 @@ export function drawChart({ title, x, y, series, bands = [] }: Chart): string {
     ...(series.length > 1 ? legendOf(series) : []),
     ...series.map((one, index) => {
       const placed = one.points.map((point) => point && place(point))
-      return lineOf(placed, strokeOf(one, index), one.isReference !== true)
+      return lineOf(placed, strokeOf(one, index), one)
     }),
     '</svg>',
   ].join('\n')
@@ -140,12 +143,16 @@ export function roundTicks(values: readonly number[]): number[] {
   return Array.from({ length: Math.ceil(greatest / step) + 1 }, (_, at) => at * step)
 }
 
-function lineOf(points: readonly (Point | undefined)[], stroke: string, hasDots: boolean): string {
+function lineOf(
+  points: readonly (Point | undefined)[],
+  stroke: string,
+  { isReference, isMarks }: Series,
+): string {
   const line = points.map((point, at) => point && `${points[at - 1] ? 'L' : 'M'}${point.join(' ')}`)
   // A dot is a line of length 0 with round ends. It shows a point between two gaps.
-  const dots = hasDots ? points.map((point) => point && `M${point.join(' ')}h0`) : []
-  const dotWidth = points.length > FEW_POINTS ? 2.5 : 4
-  return `<g ${stroke} fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`
+  const dots = isReference ? [] : points.map((point) => point && `M${point.join(' ')}h0`)
+  const dotWidth = isMarks ? 10 : points.length > FEW_POINTS ? 2.5 : 4
+  return `<g ${stroke} fill="none" stroke-linecap="round" stroke-linejoin="round"><path d="${isMarks ? '' : line.join('')}" stroke-width="1.5"/><path d="${dots.join('')}" stroke-width="${dotWidth}"/></g>`
 }
 
 /** @param band in pixels */
@@ -164,7 +171,10 @@ function legendOf(series: readonly Series[]): string[] {
     const { name } = one
     const at = next
     next += 40 + name.length * CHARACTER_WIDTH
-    const sample = `<path d="M${at} 38h16" ${strokeOf(one, index)} stroke-width="3"/>`
+    const stroke = strokeOf(one, index)
+    const sample = one.isMarks
+      ? lineOf([[at + 10, 38]], stroke, one)
+      : `<path d="M${at} 38h16" ${stroke} stroke-width="3"/>`
     return [sample, text(at + 21, 42, name, '')]
   })
 }

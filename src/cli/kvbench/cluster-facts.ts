@@ -5,6 +5,7 @@ import { counted } from '../../syntax/counted.ts'
 
 export type ClusterFacts =
   | {
+      readonly id: string
       /** The releases that the nodes run; several during an upgrade. */
       readonly releases: readonly string[]
       readonly clusterVersion: number
@@ -28,6 +29,7 @@ export async function clusterFactsOf(admin: AdminClient): Promise<ClusterFacts> 
       node.version && node.state !== 'removed' ? [node.version] : [],
     )
     return {
+      id: status.clusterId,
       releases: [...new Set([status.version, ...releases])],
       clusterVersion: version,
       nodes: status.nodes,

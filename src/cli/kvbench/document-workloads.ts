@@ -1,7 +1,7 @@
 /** The workloads for JSON documents. They use the SDK, since encoding is part of their cost. */
 import type { Random } from '../../base/random.ts'
 import type { RingKvClient } from '../../client/index.ts'
-import { keyPicker } from './keys.ts'
+import { ownKeyPicker } from './keys.ts'
 import type { BenchPlan } from './plan.ts'
 
 export interface Cart {
@@ -26,7 +26,7 @@ export function cartOf(bytes: number): Cart {
 
 /** Puts a document and gets it back. */
 export function putAndGet(kv: RingKvClient, plan: BenchPlan, random: Random): () => Promise<void> {
-  const pick = keyPicker(plan.keys, plan.zipf, random)
+  const pick = ownKeyPicker(plan, random)
   const cart = cartOf(plan.valueBytes)
   return async () => {
     const key = `bench:document:${pick()}`

@@ -7,12 +7,20 @@ import {
   findLogin,
   type CertificateFlags,
 } from '../kvctl/common/session.ts'
+import { quoted } from '../../base/printable.ts'
+import { parseInstant } from '../../base/instant.ts'
+import { durationOf } from '../../base/quantities.ts'
 import { parseBytes, parseCount, parseDuration } from '../../syntax/units.ts'
-import { WORKLOADS, type BenchPlan, type Workload } from './plan.ts'
+import { WORKLOADS, type BenchPlan, type Part, type Workload } from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import { isYcsb, YCSB_ZIPF } from './ycsb.ts'
 
-export interface Flags extends CertificateFlags {
+export interface OutputFlags {
+  readonly output: 'table' | 'json'
+  readonly out?: string
+}
+
+export interface Flags extends CertificateFlags, OutputFlags {
   readonly keyspace: string
   readonly inFlight: string
   readonly rate: string
@@ -32,8 +40,9 @@ export interface Flags extends CertificateFlags {
   readonly timeout: string
   readonly seed: string
   readonly fill: boolean
-  readonly output: 'table' | 'json'
-  readonly out?: string
+  readonly maxP99?: string
+  readonly startAt?: string
+  readonly part?: string
   readonly progress?: boolean
 }
 
@@ -49,6 +58,11 @@ const SPECIFIC_FLAGS: readonly (readonly [keyof Flags, string, readonly Workload
   ['listLength', '--list-length', ['append', 'queue']],
   ['work', '--work', ['slow-txn']],
 ]
+/** The workloads in which all generators use the same key or partition. */
+const UNDIVIDED: readonly Workload[] = ['merge', 'rmw', 'patch', 'scan-deleted']
+/** The rate at which a search starts without `--rate`, in operations per second. */
+const FIRST_RATE = 500
+const DAY_MS = 86_400_000
 const MIB = 2 ** 20
 /** Bytes for a value's type and length, which count toward the size limit (1 MiB by default). */
 const VALUE_HEAD_BYTES = 4
@@ -65,11 +79,13 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     login: findLogin(process.env),
     keyspace: flags.keyspace,
     inFlight: parseCount(flags.inFlight, '--in-flight'),
-    rate: parseAmount(flags.rate, '--rate'),
+    rate: parseAmount(flags.rate, '--rate') || (flags.maxP99 === undefined ? 0 : FIRST_RATE),
     durationMs: parseDuration(flags.duration),
     warmUpMs: parseDuration(flags.warmUp),
     valueBytes: valueBytes === MIB ? MIB - VALUE_HEAD_BYTES : valueBytes,
     keys: hot ? 1 : parseCount(flags.keys, '--keys'),
+    part: flags.part === undefined ? undefined : parsePart(flags.part),
+    startAtMs: flags.startAt === undefined ? undefined : parseStart(flags.startAt),
     zipf: parseAmount(flags.zipf, '--zipf') || (isYcsb(workload) ? YCSB_ZIPF : 0),
     readFraction: parseAmount(flags.readFraction, '--read-fraction'),
     hot,
@@ -94,6 +110,12 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
   if (workload.startsWith('transfer') && plan.keys < 2) {
     throw usageError('--keys must be at least 2 for transfers')
   }
+  if (plan.part && (hot || UNDIVIDED.includes(workload))) {
+    throw usageError(`--part does not apply to ${hot ? '--hot' : workload}, whose keys are shared`)
+  }
+  if (plan.part && plan.keys < 2 * plan.part.of) {
+    throw usageError('--part needs at least two --keys for each part')
+  }
   const hasList = workload === 'append' || workload === 'queue'
   if (hasList && (plan.listLength ?? LIST_LENGTH_DEFAULT) * (valueBytes + 1) > REQUEST_BYTES_MAX) {
     throw usageError(
@@ -108,6 +130,40 @@ export function workersOf({ rate, inFlight }: BenchPlan, flags: Flags): number {
   const workers = parseCount(flags.workers, '--workers')
   if (rate === 0 && workers > inFlight) throw usageError('--workers must be at most --in-flight')
   return workers
+}
+
+/** The latency limit of a search in milliseconds, or undefined for a single run. */
+export function limitOf({ durationMs, rate }: BenchPlan, { maxP99 }: Flags): number | undefined {
+  if (maxP99 === undefined) return undefined
+  // Elsewhere a bare number means seconds, which nobody expects of a latency.
+  const limitMs = durationOf(maxP99, 0)
+  if (!limitMs) throw usageError('--max-p99 must be a time above 0 with a unit, such as 20ms')
+  if (durationMs < 1000) throw usageError('--max-p99 needs a --duration of at least 1s')
+  if (!Number.isInteger(rate))
+    throw usageError('--max-p99 needs a whole number as its first --rate')
+  return limitMs
+}
+
+/** Milliseconds until the start. Throws a usage error if it has passed or is far ahead. */
+export function delayOf({ startAtMs }: BenchPlan, nowMs: number): number {
+  const delayMs = (startAtMs ?? nowMs) - nowMs
+  if (delayMs > DAY_MS) throw usageError('--start-at must be within a day from now')
+  if (delayMs >= 0) return delayMs
+  throw usageError(
+    `--start-at passed ${Math.ceil(-delayMs / 1000)} s ago; allow time to load the keys and connect`,
+  )
+}
+
+function parseStart(text: string): number {
+  const nanos = parseInstant(text)
+  if (nanos !== undefined) return Number(nanos / 1_000_000n)
+  throw usageError(`--start-at must be a time such as 2027-01-31T12:00:00Z, not ${quoted(text)}`)
+}
+
+function parsePart(text: string): Part {
+  const [, number = 0, of = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? []
+  if (number >= 1 && number <= of) return { number, of }
+  throw usageError(`--part must be from 1/N to N/N, such as 2/3, not ${quoted(text)}`)
 }
 
 function parseAmount(text: string, flag: string): number {

@@ -58,6 +58,13 @@ export function mergeHistograms(encoded: readonly string[]): Histogram {
   return sum
 }
 
+/** Comment lines for HdrHistogram's text formats. */
+export function commentsOf(notes: readonly string[]): string {
+  return notes.map((note) => `#[${note}]\n`).join('')
+}
+
+export type NamedHistogram = readonly [name: string, micros: Histogram]
+
 /** Milliseconds, keyed by `p50`, `p90`, `p99`, `p99.9`, `max` and `mean`. */
 export type LatencyMs = Readonly<Record<string, number>>
 

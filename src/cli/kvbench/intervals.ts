@@ -4,7 +4,8 @@
  * and a second in which nothing completes has its interval too.
  */
 import type { Histogram } from 'hdr-histogram-js'
-import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
+import { addTo } from '../../base/maps.ts'
+import { encodeHistogram, mergeHistograms, newHistogram, recordMicros } from './histogram.ts'
 import type { BenchPlan } from './plan.ts'
 
 export const INTERVAL_MS = 1000
@@ -19,6 +20,17 @@ export interface Interval {
   readonly latencies: Histogram
   /** Number of operations that failed or were skipped. */
   readonly errors: number
+  /** Completed operations by when they were due. Each is here or in the next interval. */
+  readonly due: readonly DuePart[]
+}
+
+/** Some of the operations that were due in one second of the measured time. */
+export interface DuePart {
+  /** The start of that second's interval. */
+  readonly startMs: number
+  /** Encoded histograms, as in `BenchResult`. */
+  readonly latencies: string
+  readonly failed?: string | undefined
 }
 
 /** An interval in the compact form in which it is sent between processes and kept. */
@@ -28,15 +40,20 @@ export function encodeInterval(interval: Interval): EncodedInterval {
   return { ...interval, latencies: encodeHistogram(interval.latencies) }
 }
 
+export function decodeInterval(interval: EncodedInterval): Interval {
+  return { ...interval, latencies: mergeHistograms([interval.latencies]) }
+}
+
 /** All times are milliseconds from the start of the measured time. */
 export class IntervalRecorder {
-  private readonly durationMs: number
+  private durationMs: number
   private readonly originDateMs: number
   private readonly onInterval: (interval: Interval) => void
   private startMs: number
   private endMs: number
   private latencies = newHistogram()
   private errors = 0
+  private readonly due = new Map<number, { latencies: Histogram; failed?: Histogram }>()
 
   /** @param dateMs the wall-clock time at which the warm-up starts */
   constructor(
@@ -51,14 +68,25 @@ export class IntervalRecorder {
     this.endMs = this.boundaryAfter(this.startMs)
   }
 
-  succeeded(atMs: number, micros: number): void {
+  succeeded(atMs: number, micros: number, dueMs: number): void {
     this.advance(atMs)
     recordMicros(this.latencies, micros)
+    if (dueMs >= 0) recordMicros(this.dueAt(dueMs).latencies, micros)
   }
 
-  failed(atMs: number): void {
+  failed(atMs: number, micros: number, dueMs: number): void {
     this.advance(atMs)
     this.errors++
+    if (dueMs >= 0) recordMicros((this.dueAt(dueMs).failed ??= newHistogram()), micros)
+  }
+
+  /**
+   * Ends the run with the current interval, so that the workers keep common boundaries.
+   * @returns the new end of the measured time
+   */
+  endEarly(atMs: number): number {
+    this.advance(atMs)
+    return (this.durationMs = Math.min(this.durationMs, this.endMs))
   }
 
   /** Reports the intervals that have ended. */
@@ -72,14 +100,36 @@ export class IntervalRecorder {
     if (this.latencies.totalCount + this.errors > 0) this.report(Math.floor(atMs) + 1)
   }
 
+  private dueAt(dueMs: number) {
+    const startMs = Math.floor(dueMs / INTERVAL_MS) * INTERVAL_MS
+    let part = this.due.get(startMs)
+    if (part === undefined) this.due.set(startMs, (part = { latencies: newHistogram() }))
+    return part
+  }
+
+  private takeDue(beforeMs: number): DuePart[] {
+    return [...this.due]
+      .filter(([startMs]) => startMs < beforeMs)
+      .map(([startMs, { latencies, failed }]) => {
+        this.due.delete(startMs)
+        return {
+          startMs,
+          latencies: encodeHistogram(latencies),
+          failed: failed && encodeHistogram(failed),
+        }
+      })
+  }
+
   private report(endMs: number): void {
     const { startMs, latencies, errors } = this
+    // The current second waits for its last operations, so that most seconds are encoded once.
+    const due = this.takeDue(endMs < this.durationMs ? startMs : Infinity)
     this.startMs = endMs
     this.endMs = this.boundaryAfter(endMs)
     this.latencies = newHistogram()
     this.errors = 0
     const dateMs = this.originDateMs + startMs
-    this.onInterval({ startMs, lengthMs: endMs - startMs, dateMs, latencies, errors })
+    this.onInterval({ startMs, lengthMs: endMs - startMs, dateMs, latencies, errors, due })
   }
 
   private boundaryAfter(startMs: number): number {
@@ -114,11 +164,29 @@ export class IntervalMerger {
 
   private report(parts: readonly Interval[]): void {
     this.open.delete(parts[0]!.startMs)
-    this.onInterval(parts.reduce(sumOf))
+    this.onInterval(sumOfIntervals(parts))
   }
 }
 
-function sumOf(sum: Interval, { latencies, lengthMs, errors }: Interval): Interval {
-  sum.latencies.add(latencies)
-  return { ...sum, lengthMs: Math.max(sum.lengthMs, lengthMs), errors: sum.errors + errors }
+/** Adds up intervals that have the same start. */
+export function sumOfIntervals(parts: readonly Interval[]): Interval {
+  const latencies = newHistogram()
+  for (const part of parts) latencies.add(part.latencies)
+  const due = new Map<number, DuePart[]>()
+  for (const part of parts.flatMap((each) => each.due)) addTo(due, part.startMs, part)
+  const merged = (encoded: string[]): string => encodeHistogram(mergeHistograms(encoded))
+  return {
+    ...parts[0]!,
+    lengthMs: Math.max(...parts.map(({ lengthMs }) => lengthMs)),
+    latencies,
+    errors: parts.reduce((sum, { errors }) => sum + errors, 0),
+    due: [...due].map(([startMs, same]) => {
+      const failed = same.flatMap((part) => part.failed ?? [])
+      return {
+        startMs,
+        latencies: merged(same.map((part) => part.latencies)),
+        failed: failed.length > 0 ? merged(failed) : undefined,
+      }
+    }),
+  }
 }

@@ -1,9 +1,33 @@
 /** Seeded key selection with a uniform or Zipfian distribution. */
 import type { Random } from '../../base/random.ts'
+import type { BenchPlan, Part } from './plan.ts'
 
 export type PickKey = () => number
 
 const STRIDES = [104_729, 1_299_709]
+
+/** The key numbers from `first` to `end − 1`. */
+export interface KeyRange {
+  readonly first: number
+  readonly end: number
+}
+
+export function divide({ first, end }: KeyRange, { number, of }: Part): KeyRange {
+  const boundary = (parts: number): number => first + Math.floor(((end - first) * parts) / of)
+  return { first: boundary(number - 1), end: boundary(number) }
+}
+
+/** The keys of this generator: all of them, or its `--part`. */
+export function keyRangeOf({ keys, part }: Pick<BenchPlan, 'keys' | 'part'>): KeyRange {
+  return divide({ first: 0, end: keys }, part ?? { number: 1, of: 1 })
+}
+
+/** Picks among the keys of this generator. */
+export function ownKeyPicker(plan: BenchPlan, random: Random): PickKey {
+  const { first, end } = keyRangeOf(plan)
+  const pick = keyPicker(end - first, plan.zipf, random)
+  return () => first + pick()
+}
 
 /** Returns a generator of key numbers from 0 to `count − 1`. */
 export function keyPicker(count: number, zipf: number, random: Random): PickKey {

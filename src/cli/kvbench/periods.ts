@@ -1,7 +1,10 @@
-/** Divides a run into the periods before, during, between and after the cluster's events. */
+/**
+ * Divides a run into the periods before, during, between and after the cluster's events. An
+ * operation belongs to the period in which it was due, so a backlog counts where it arose.
+ */
 import { addTo } from '../../base/maps.ts'
 import type { ClusterEvent, ClusterEvents } from './cluster-events.ts'
-import { latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
+import { latencyOf, mergeHistograms, type LatencyMs, type NamedHistogram } from './histogram.ts'
 import type { EncodedInterval } from './intervals.ts'
 import type { SummaryRow } from './summary-row.ts'
 
@@ -20,6 +23,7 @@ interface Period {
   readonly operations: number
   readonly errors: number
   readonly latencyMs: LatencyMs
+  readonly latencyWithFailedMs: LatencyMs
 }
 
 export interface EventSummary {
@@ -34,12 +38,23 @@ export interface EventSummary {
 export function summarizeEvents(
   { events: all, problem }: ClusterEvents,
   intervals: readonly EncodedInterval[],
-): EventSummary {
+  measuredMs: number,
+): EventSummary & { readonly byPeriod: readonly NamedHistogram[] } {
   const startMs = intervals[0]!.dateMs
   const endMs = intervals.at(-1)!.dateMs + intervals.at(-1)!.lengthMs
   const events = all.filter(({ fromMs }) => fromMs < endMs)
   const parts = new Map<Period['period'], EncodedInterval[]>()
-  if (events.length > 0) for (const each of intervals) addTo(parts, periodOf(each, events), each)
+  const measured = intervals.filter((each) => each.startMs < measuredMs)
+  if (events.length > 0) for (const each of measured) addTo(parts, periodOf(each, events), each)
+  const periods = [...parts].map(([period, part]) => {
+    const starts = new Set(part.map((each) => each.startMs))
+    const due = intervals.flatMap((each) => each.due).filter((each) => starts.has(each.startMs))
+    const succeeded = mergeHistograms(due.map(({ latencies }) => latencies))
+    const withFailed = mergeHistograms(due.flatMap(({ failed }) => failed ?? []))
+    withFailed.add(succeeded)
+    const seconds = part.reduce((sum, { lengthMs }) => sum + lengthMs, 0) / 1000
+    return { period, seconds, succeeded, withFailed }
+  })
   return {
     events: events.map(({ kind, text, fromMs, toMs }) => ({
       kind,
@@ -50,16 +65,15 @@ export function summarizeEvents(
       toSecond: Math.round(Math.min(toMs, endMs) - startMs) / 1000,
     })),
     eventsProblem: problem,
-    periods: [...parts].map(([period, part]) => {
-      const histogram = mergeHistograms(part.map(({ latencies }) => latencies))
-      return {
-        period,
-        seconds: part.reduce((sum, { lengthMs }) => sum + lengthMs, 0) / 1000,
-        operations: histogram.totalCount,
-        errors: part.reduce((sum, { errors }) => sum + errors, 0),
-        latencyMs: latencyOf(histogram),
-      }
-    }),
+    periods: periods.map(({ period, seconds, succeeded, withFailed }) => ({
+      period,
+      seconds,
+      operations: succeeded.totalCount,
+      errors: withFailed.totalCount - succeeded.totalCount,
+      latencyMs: latencyOf(succeeded),
+      latencyWithFailedMs: latencyOf(withFailed),
+    })),
+    byPeriod: periods.map(({ period, withFailed }) => [period, withFailed]),
   }
 }
 
@@ -84,10 +98,12 @@ export function eventRows(summary: Partial<EventSummary>): SummaryRow[] {
   return [
     ...(eventsProblem === undefined ? [] : [{ label: 'events', text: eventsProblem }]),
     ...events.map((event) => ({ label: 'event', text: describeEvent(event) })),
-    ...periods.map(({ period: label, seconds, operations, errors, latencyMs }) => {
+    ...periods.flatMap((period): SummaryRow[] => {
+      const { period: label, seconds, operations, errors, latencyMs } = period
       const text = `(${Math.round(seconds)} s, ${errors} failed)`
-      if (operations === 0) return { label, text: `no operation succeeded  ${text}` }
-      return { label, latencyMs, text }
+      if (operations === 0) return [{ label, text: `no operation succeeded  ${text}` }]
+      const withFailed = { label: 'with failed', latencyMs: period.latencyWithFailedMs }
+      return [{ label, latencyMs, text }, ...(errors > 0 ? [withFailed] : [])]
     }),
   ]
 }

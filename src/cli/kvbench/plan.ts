@@ -1,6 +1,7 @@
 /** The parameters and results of a benchmark run. They are plain data, exchanged with workers. */
 import type { LoginOptions } from '../../client/api/connection/login-options.ts'
 import type { ClientFiles } from '../../client/api/connection/tls.ts'
+import type { GeneratorResult } from './generator.ts'
 
 /** The workloads whose requests kvbench builds itself (workloads.ts). */
 export const WORKLOADS = [
@@ -32,6 +33,12 @@ export function isTransactional(workload: Workload): boolean {
   return ['txn', 'txn2', 'transfer-once', 'rmw', 'transfer', 'slow-txn'].includes(workload)
 }
 
+/** One of several equal parts, numbered from 1. */
+export interface Part {
+  readonly number: number
+  readonly of: number
+}
+
 export interface BenchPlan {
   readonly workload: Workload
   readonly endpoints: readonly string[]
@@ -49,6 +56,10 @@ export interface BenchPlan {
   readonly valueBytes: number
   /** Number of distinct keys. */
   readonly keys: number
+  /** The part of the keys that this generator loads and uses. Default: all. */
+  readonly part?: Part | undefined
+  /** When the warm-up starts, in milliseconds since the epoch. Default: once connected. */
+  readonly startAtMs?: number | undefined
   /** Exponent of the zipfian distribution of keys; 0 = uniform. */
   readonly zipf: number
   /** Fraction of reads in the workloads `mixed` and `query`. */
@@ -89,6 +100,7 @@ export interface Observer {
 export interface BenchResult {
   /** Number of operations that succeeded within the measured time. */
   readonly operations: number
+  /** Less than the plan's duration if the run was interrupted. */
   readonly measuredMs: number
   /**
    * Latencies in microseconds, as HdrHistogram's compressed base64. Includes operations still in
@@ -97,6 +109,11 @@ export interface BenchResult {
   readonly histogram: string
   /** The same, for reads and writes apart. */
   readonly byAccess?: Readonly<Record<Access, string>>
+  /** The same for failed operations. Each counts as the timeout, or its own time if longer. */
+  readonly failed: string
+  /** Number of transactions that conflicted after the measured time, and were not retried. */
+  readonly abandoned: number
+  readonly generator: GeneratorResult
   /** The message of the first error. */
   readonly firstError?: string | undefined
   /** Number of errors by error code. */

@@ -1,7 +1,7 @@
 /** The workload `query`: pages of an owner's newest documents, and writes that move index rows. */
 import type { Random } from '../../base/random.ts'
 import type { RingKvClient } from '../../client/index.ts'
-import { keyPicker } from './keys.ts'
+import { ownKeyPicker } from './keys.ts'
 import type { BenchPlan, Operation } from './plan.ts'
 
 const COLLECTION = 'kvbench'
@@ -22,7 +22,7 @@ export async function putQueried(kv: RingKvClient, plan: BenchPlan, id: number):
 }
 
 export function queryOrPut(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
-  const pick = keyPicker(plan.keys, plan.zipf, random)
+  const pick = ownKeyPicker(plan, random)
   return async (observer) => {
     if (random.float() >= plan.readFraction) return putQueried(kv, plan, pick())
     observer.access = 'reads'

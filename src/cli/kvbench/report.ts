@@ -1,20 +1,22 @@
-/** Formats benchmark results as text and as JSON, and writes the files of `--out`. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { cpus } from 'node:os'
-import { dirname, sep } from 'node:path'
+/** Summarizes the results of a run, as text and as JSON. */
 import type { Histogram } from 'hdr-histogram-js'
-import { usageError } from '../../base/exit.ts'
-import { formatCount } from '../../syntax/counted.ts'
-import { describeCluster, type ClusterFacts } from './cluster-facts.ts'
-import { latencyOf, mergeHistograms, type LatencyMs } from './histogram.ts'
-import { htmlReport } from './html-report.ts'
-import { eventRows, type EventSummary } from './periods.ts'
+import { counted, formatCount } from '../../syntax/counted.ts'
+import { describeCluster } from './cluster-facts.ts'
+import {
+  describeGenerator,
+  GENERATOR_WARNING,
+  summarizeGenerator,
+  type GeneratorSummary,
+} from './generator.ts'
+import { latencyOf, mergeHistograms, type LatencyMs, type NamedHistogram } from './histogram.ts'
+import { eventRows, summarizeEvents, type EventSummary } from './periods.ts'
 import { ACCESSES, isTransactional, type Access, type BenchPlan, type BenchResult } from './plan.ts'
+import { describePart, type RunRecord, type Setup } from './saved-run.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
+import { describeSearch, searchWarnings } from './search-report.ts'
 import { lineOf, type SummaryRow } from './summary-row.ts'
-import type { TimelinePoint } from './timeline.ts'
 
-const HGRM_TICKS = 5
+export const FAILED_RULE = 'A failed operation counts as the timeout, or as its own time if longer.'
 
 interface AccessSummary {
   readonly operations: number
@@ -24,7 +26,16 @@ interface AccessSummary {
 export interface Summary extends Partial<EventSummary & Record<Access, AccessSummary>> {
   readonly operations: number
   readonly operationsPerSecond: number
+  readonly measuredMs: number
+  /** Of the operations that succeeded. */
   readonly latencyMs: LatencyMs
+  readonly latencyWithFailedMs: LatencyMs
+  /** A sentence that says what `latencyMs` leaves out. */
+  readonly omits: string
+  readonly generator: GeneratorSummary
+  /** Reasons not to take the figures at face value. */
+  readonly warnings: readonly string[]
+  readonly abandoned: number
   readonly errors: Readonly<Record<string, number>>
   readonly retries: number
   /** All attempts divided by the operations that succeeded; 0 if none did. */
@@ -32,27 +43,35 @@ export interface Summary extends Partial<EventSummary & Record<Access, AccessSum
   readonly misses: number
 }
 
-/** The conditions of a run. */
-export interface Setup {
-  readonly plan: BenchPlan
-  readonly workers: number
-  /** As it was when the run started. */
-  readonly cluster: ClusterFacts
-}
-
 export interface Report {
   readonly summary: Summary
   readonly histogram: Histogram
+  readonly withFailed: Histogram
+  readonly byPeriod?: readonly NamedHistogram[]
   /** The histograms of the reads and of the writes, if there were any. */
   readonly byAccess: readonly (readonly [Access, Histogram])[]
   /** The message of a worker's first error. */
   readonly firstError: string | undefined
 }
 
+export function reportOf({ plan, results, events, intervals, search }: RunRecord): Report {
+  const report = summarize(results)
+  const { measuredMs } = report.summary
+  const { byPeriod, ...periods } = summarizeEvents(events, intervals, measuredMs)
+  const warnings = [...(search ? searchWarnings(search) : []), ...report.summary.warnings]
+  if (measuredMs < plan.durationMs)
+    warnings.push(`Interrupted after ${measuredMs / 1000} of ${plan.durationMs / 1000} s.`)
+  return { ...report, byPeriod, summary: { ...report.summary, ...periods, warnings } }
+}
+
 export function summarize(results: readonly BenchResult[]): Report {
   const histogram = mergeHistograms(results.map((result) => result.histogram))
   const operations = results.reduce((sum, result) => sum + result.operations, 0)
-  const seconds = Math.max(...results.map((result) => result.measuredMs)) / 1000
+  const measuredMs = Math.max(...results.map((result) => result.measuredMs))
+  const withFailed = mergeHistograms(results.map((result) => result.failed))
+  withFailed.add(histogram)
+  const abandoned = results.reduce((sum, result) => sum + result.abandoned, 0)
+  const generator = summarizeGenerator(results.map((result) => result.generator))
   const errors: Record<string, number> = {}
   for (const result of results) {
     for (const [code, count] of Object.entries(result.errors)) {
@@ -70,12 +89,20 @@ export function summarize(results: readonly BenchResult[]): Report {
   const misses = results.reduce((sum, result) => sum + result.misses, 0)
   const attempts = results.reduce((sum, result) => sum + result.attempts, 0)
   const attemptsPerCommit = histogram.totalCount === 0 ? 0 : attempts / histogram.totalCount
-  const operationsPerSecond = operations / seconds
+  // An interrupt can reach the workers in different seconds.
+  const scaled = results.map((result) => result.operations * (measuredMs / result.measuredMs))
+  const operationsPerSecond = scaled.reduce((sum, count) => sum + count) / (measuredMs / 1000)
   return {
     summary: {
       operations,
       operationsPerSecond,
+      measuredMs,
       latencyMs: latencyOf(histogram),
+      latencyWithFailedMs: latencyOf(withFailed),
+      omits: describeOmitted(withFailed.totalCount - histogram.totalCount, abandoned),
+      generator,
+      warnings: generator.isLimit ? [GENERATOR_WARNING] : [],
+      abandoned,
       errors,
       retries,
       attemptsPerCommit,
@@ -84,8 +111,17 @@ export function summarize(results: readonly BenchResult[]): Report {
     },
     byAccess,
     histogram,
+    withFailed,
     firstError: results.find(({ firstError }) => firstError !== undefined)?.firstError,
   }
+}
+
+export function describeOmitted(failed: number, abandoned: number): string {
+  const omitted = ['the warm-up']
+  if (failed > 0) omitted.push(counted(failed, 'failed operation'))
+  if (abandoned > 0)
+    omitted.push(`${counted(abandoned, 'transaction')} still in conflict at the end`)
+  return `The latencies omit ${new Intl.ListFormat('en-US').format(omitted)}.`
 }
 
 /** What went wrong in a run, as a heading and its details. Empty if nothing did. */
@@ -104,28 +140,36 @@ export function describeFailure({ summary, histogram, firstError }: Report): str
     `${formatCount(failed)} of ${formatCount(all)} operations failed (${share})`,
     errors.map(([code, times]) => `${code} ${formatCount(times)}`).join(', '),
     ...(firstError === undefined ? [] : [`First error: ${firstError}`]),
-    'The rates and latencies below cover only the operations that succeeded.',
+    `Only the figures marked "with failed" include them. ${FAILED_RULE}`,
   ]
 }
 
 /** Formats the summary as text. */
 export function describeSummary(setup: Setup, summary: Summary): string {
-  return [describeRun(setup), ...summaryRows(setup, summary).map(lineOf)].join('\n')
+  const warnings = summary.warnings.map((text) => ({ label: 'WARNING', text }))
+  return [
+    ...(setup.search ? [describeSearch(setup.search)] : []),
+    describeRun(setup),
+    ...[...summaryRows(setup, summary), ...warnings].map(lineOf),
+  ].join('\n')
 }
 
-function describeRun({ plan, workers }: Setup): string {
+export function describeRun({ plan, workers, sources }: Setup): string {
+  const parts = sources.flatMap(({ part }) => (part ? describePart(part) : []))
   const load =
     plan.rate > 0 ? `${formatCount(plan.rate)} ops/s offered` : `${plan.inFlight} in flight`
   return [
     plan.lock === true ? `${plan.workload} with lock` : plan.workload,
     ...describeData(plan),
+    ...(parts.length > 0 ? [`part ${parts.join(' + ')}`] : []),
     load,
+    ...(sources.length > 1 ? [counted(sources.length, 'generator')] : []),
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
     `${plan.durationMs / 1000} s`,
   ].join(', ')
 }
 
-function summaryRows({ plan, cluster }: Setup, summary: Summary): SummaryRow[] {
+export function summaryRows({ plan, cluster }: Setup, summary: Summary): SummaryRow[] {
   const { latencyMs, reads, writes, retries, attemptsPerCommit, misses } = summary
   const rate = formatCount(Math.round(summary.operationsPerSecond))
   const rows: SummaryRow[] = [{ label: 'ops/s', text: rate }]
@@ -134,6 +178,10 @@ function summaryRows({ plan, cluster }: Setup, summary: Summary): SummaryRow[] {
   if (reads && writes) {
     rows.push({ label: '  reads', latencyMs: reads.latencyMs })
     rows.push({ label: '  writes', latencyMs: writes.latencyMs })
+  }
+  if (Object.keys(summary.errors).length > 0) {
+    const text = '(each as at least the timeout)'
+    rows.push({ label: 'with failed', latencyMs: summary.latencyWithFailedMs, text })
   }
   if (retries > 0) rows.push({ label: 'retries', text: formatCount(retries) })
   if (isTransactional(plan.workload) && attemptsPerCommit > 0)
@@ -144,6 +192,7 @@ function summaryRows({ plan, cluster }: Setup, summary: Summary): SummaryRow[] {
     ...rows,
     { label: 'errors', text: errors.join(', ') || 'none' },
     { label: 'cluster', text: describeCluster(cluster) },
+    { label: 'generator', text: describeGenerator(summary.generator) },
     ...eventRows(summary),
   ]
 }
@@ -164,50 +213,10 @@ function describeData(plan: BenchPlan): string[] {
   ]
 }
 
-/** Creates the directory for `writeReport`. Throws a usage error if it is not writable. */
-export function prepareOut(path: string): void {
-  if (path.endsWith(sep)) throw usageError(`--out needs a file name prefix, e.g. ${path}run`)
-  const trial = `${path}.trial-${process.pid}`
-  try {
-    mkdirSync(dirname(path), { recursive: true })
-    writeFileSync(trial, '')
-    rmSync(trial)
-  } catch (error) {
-    const why = (error as NodeJS.ErrnoException).code
-    throw usageError(`--out: cannot write to ${dirname(path)} (${why}); choose another path`)
-  }
-}
-
-/** Writes the `.hgrm` files for HdrHistogram's plotters, `<path>.json` and `<path>.html`. */
-export function writeReport(
-  path: string,
-  setup: Setup,
-  report: Report & { readonly timeline: readonly TimelinePoint[] },
-): void {
-  const json = summaryJson(setup, report.summary)
-  const failure = describeFailure(report)
-  const { events = [] } = report.summary
-  const html = htmlReport({
-    ...report,
-    events,
-    title: describeRun(setup),
-    summary: summaryRows(setup, report.summary),
-    json,
-    failure,
-    offeredRate: setup.plan.rate,
-  })
-  const hgrm = (micros: Histogram): string => micros.outputPercentileDistribution(HGRM_TICKS, 1000)
-  writeFileSync(`${path}.hgrm`, hgrm(report.histogram))
-  for (const access of ACCESSES) rmSync(`${path}.${access}.hgrm`, { force: true })
-  for (const [access, part] of report.byAccess) writeFileSync(`${path}.${access}.hgrm`, hgrm(part))
-  writeFileSync(`${path}.json`, `${json}\n`)
-  writeFileSync(`${path}.html`, html)
-}
-
 /** Formats the summary as JSON. Omits the password and token, because results get shared. */
-export function summaryJson({ plan: whole, workers, cluster }: Setup, summary: Summary): string {
-  const plan = { ...whole, login: undefined }
-  const machine = { cpus: cpus().length, cpu: cpus()[0]?.model ?? '', node: process.version }
-  const document = { date: new Date().toISOString(), machine, cluster, workers, plan, ...summary }
+export function summaryJson(setup: Setup, summary: Summary): string {
+  const { date, machine, cluster, workers, sources, search } = setup
+  const plan = { ...setup.plan, login: undefined }
+  const document = { date, machine, cluster, workers, sources, plan, ...summary, search }
   return JSON.stringify(document, undefined, 2)
 }

@@ -8,27 +8,15 @@
  * promises, and one closure per slot rather than per operation.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { keyBytes } from '../../base/ids.ts'
-import { SeededRandom } from '../../base/random.ts'
 import type { Done } from '../../client/dispatch/call.ts'
 import type { WireResponse } from '../../client/dispatch/session.ts'
 import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import { pauseAfterLossMs } from '../../client/api/transactions/transaction-backoff.ts'
-import { connect } from '../../client/api/connection/connect.ts'
-import type { RingKvClient } from '../../client/index.ts'
+import { GeneratorMeter, PROBE_MS, type Runtime } from './generator.ts'
 import { encodeHistogram, mergeHistograms, newHistogram, recordMicros } from './histogram.ts'
 import { IntervalRecorder, type Interval } from './intervals.ts'
-import {
-  isSdkWorkload,
-  type Access,
-  type BenchPlan,
-  type BenchResult,
-  type Observer,
-  type Operation,
-} from './plan.ts'
-import { defineQueried, putQueried } from './query-workload.ts'
-import { fillDeleted, sdkOperation } from './sdk-workloads.ts'
-import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts'
+import type { Access, BenchPlan, BenchResult, Observer, Operation } from './plan.ts'
+import type { NextTask, Task } from './workloads.ts'
 
 /** Open loop: maximum number of operations overdue or in flight. Further ones are skipped. */
 const OPEN_LOOP_MAX = 200_000
@@ -37,104 +25,14 @@ const OPEN_LOOP_MAX = 200_000
  * Without it, each long turn would lengthen the next until all operations time out in the worker.
  */
 const STARTS_PER_TURN = 1024
-/** Limits on the writes and (approximately) the bytes in flight while keys are loaded. */
-const FILL_IN_FLIGHT = 512
-const FILL_BYTES = 4 * 2 ** 20
 const TOO_SLOW = 'the cluster or this worker cannot keep up: lower --rate or raise --workers'
-const NO_CONTEXT = new Uint8Array()
-/** Milliseconds between checks for the end of an interval while no operation completes. */
-const INTERVAL_CHECK_MS = 100
 
 /** The load of one client. */
-type Lane = TaskLane | { readonly operation: Operation }
+export type Lane = TaskLane | { readonly operation: Operation }
 
 interface TaskLane {
   readonly dispatcher: Dispatcher
   readonly next: NextTask
-}
-
-export interface RunListener {
-  /** Called when the clients have connected. The load starts when it resolves. */
-  readonly ready?: () => Promise<void>
-  readonly interval: (interval: Interval) => void
-}
-
-/** Connects, warms up and measures. Throws if the cluster is unreachable. */
-export async function runWorker(plan: BenchPlan, listener: RunListener): Promise<BenchResult> {
-  const clients = await Promise.all(
-    Array.from({ length: plan.connections }, () => connectFor(plan)),
-  )
-  try {
-    const base = plan.workload === 'merge' ? await putMergeBase(clients[0]!) : NO_CONTEXT
-    const lanes = await Promise.all(clients.map((client, i) => laneOf(plan, client, i, base)))
-    await listener.ready?.()
-    return await new Run(plan, lanes, listener.interval).measure()
-  } finally {
-    await Promise.all(clients.map((client) => client.close()))
-  }
-}
-
-function connectFor({
-  endpoints,
-  timeoutMs,
-  keyspace,
-  tls,
-  login,
-}: BenchPlan): Promise<RingKvClient> {
-  return connect(endpoints, { timeoutMs, keyspace, tls, ...login })
-}
-
-/** Writes the base version of all merges and returns its context. */
-async function putMergeBase(client: RingKvClient): Promise<Uint8Array> {
-  const key = keyBytes(MERGED_KEY)
-  await client.put(key, 0n)
-  return (await client.get(key))!.context
-}
-
-async function laneOf(
-  plan: BenchPlan,
-  client: RingKvClient,
-  index: number,
-  base: Uint8Array,
-): Promise<Lane> {
-  const { dispatcher } = client
-  const { workload } = plan
-  const random = new SeededRandom(plan.seed * 1000 + index)
-  return isSdkWorkload(workload)
-    ? { operation: await sdkOperation(workload, client, plan, random) }
-    : { dispatcher, next: new TaskSource(plan, dispatcher, random, base).next() }
-}
-
-/** Writes every key once and calls `onePut` for each. Rejects with the first error. */
-export async function fillKeys(plan: BenchPlan, onePut: () => void): Promise<void> {
-  const client = await connectFor(plan)
-  if (plan.workload === 'scan-deleted') {
-    return fillDeleted(client, plan, onePut).finally(() => client.close())
-  }
-  const { dispatcher } = client
-  const source = new TaskSource(plan, dispatcher, new SeededRandom(plan.seed * 1000), NO_CONTEXT)
-  const put = async (index: number): Promise<void> => {
-    if (plan.workload === 'query') return putQueried(client, plan, index)
-    const error = await new Promise<RingKvError | undefined>((done) => {
-      submit(plan, dispatcher, source.fill(index), done)
-    })
-    if (error !== undefined) throw error
-  }
-  let next = 0
-  const putOneByOne = async (): Promise<void> => {
-    while (next < plan.keys) {
-      await put(next++)
-      onePut()
-    }
-  }
-  const length = Math.min(FILL_IN_FLIGHT, Math.ceil(FILL_BYTES / plan.valueBytes))
-  try {
-    if (plan.workload === 'query') await defineQueried(client)
-    await Promise.all(Array.from({ length }, putOneByOne))
-  } finally {
-    next = plan.keys
-    await client.close()
-  }
 }
 
 /** Starts one operation. @param age cluster time of a transaction's first attempt */
@@ -169,10 +67,13 @@ export function isMiss({ get, scan, transact }: WireResponse): boolean {
   return transact?.results?.some(({ row }) => row && !row.value) ?? false
 }
 
-class Run {
+export class Run {
+  readonly runtime: Runtime
   private readonly plan: BenchPlan
   private readonly lanes: readonly Lane[]
   private readonly latencies = { reads: newHistogram(), writes: newHistogram() }
+  private readonly failed = newHistogram()
+  private readonly meter: GeneratorMeter
   private readonly intervals: IntervalRecorder
   private readonly errors: Record<string, number> = {}
   private firstError: string | undefined
@@ -180,40 +81,61 @@ class Run {
   private retries = 0
   private attempts = 0
   private misses = 0
+  private abandoned = 0
   private inFlight = 0
   /** Open loop: operations scheduled before the end are still started, however late. */
   private hasMoreToStart = false
   private turn = 0
-  private recordFromMs = 0
-  private endMs = 0
+  private readonly recordFromMs: number
+  /** The plan's duration, until the run is interrupted. Negative if that was in the warm-up. */
+  private durationMs: number
   private finished: () => void = () => undefined
 
-  constructor(plan: BenchPlan, lanes: readonly Lane[], onInterval: RunListener['interval']) {
+  /** The warm-up starts now. */
+  constructor(
+    plan: BenchPlan,
+    lanes: readonly Lane[],
+    runtime: Runtime,
+    onInterval: (interval: Interval) => void,
+  ) {
     this.plan = plan
     this.lanes = lanes
-    this.intervals = new IntervalRecorder(plan, Date.now(), onInterval)
+    this.runtime = runtime
+    this.meter = new GeneratorMeter(runtime, plan.rate > 0)
+    this.intervals = new IntervalRecorder(plan, runtime.clock.wallMicros() / 1000, onInterval)
+    this.recordFromMs = this.nowMs + plan.warmUpMs
+    this.durationMs = plan.durationMs
   }
 
-  async measure(): Promise<BenchResult> {
+  async measure(interrupted: AbortSignal): Promise<BenchResult> {
     const ended = new Promise<void>((resolve) => {
       this.finished = resolve
     })
-    const startMs = performance.now()
-    this.recordFromMs = startMs + this.plan.warmUpMs
-    this.endMs = this.recordFromMs + this.plan.durationMs
-    if (this.plan.rate > 0) this.openLoop(startMs)
+    const stop = (): void => void (this.durationMs = this.intervals.endEarly(this.elapsedMs))
+    interrupted.addEventListener('abort', stop)
+    if (interrupted.aborted) stop()
+    if (this.plan.rate > 0) this.openLoop(this.recordFromMs - this.plan.warmUpMs)
     else for (let i = 0; i < this.plan.inFlight; i++) new Slot(this, this.nextLane()).start()
-    const timer = setInterval(() => this.intervals.advance(this.elapsedMs), INTERVAL_CHECK_MS)
+    const timer = this.runtime.scheduler.every(PROBE_MS, () => {
+      this.meter.probe(this.elapsedMs, this.durationMs)
+      this.intervals.advance(this.elapsedMs)
+    })
     await ended
-    clearInterval(timer)
+    timer.cancel()
+    interrupted.removeEventListener('abort', stop)
+    this.meter.probe(this.elapsedMs, this.durationMs)
     this.intervals.finish(this.elapsedMs)
+    const failed = encodeHistogram(this.failed)
     const reads = encodeHistogram(this.latencies.reads)
     const writes = encodeHistogram(this.latencies.writes)
     return {
       operations: this.operations,
-      measuredMs: this.plan.durationMs,
+      measuredMs: Math.max(0, this.durationMs),
       histogram: encodeHistogram(mergeHistograms([reads, writes])),
       byAccess: { reads, writes },
+      failed,
+      abandoned: this.abandoned,
+      generator: this.meter.result(mergeHistograms([reads, writes, failed])),
       errors: this.errors,
       firstError: this.firstError,
       retries: this.retries,
@@ -232,16 +154,22 @@ class Run {
 
   /** Records the completion of an operation that was scheduled for `dueMs`. */
   record(dueMs: number, error: RingKvError | undefined, attempts: number, access: Access): void {
-    const nowMs = performance.now()
+    const { nowMs } = this
     const atMs = nowMs - this.recordFromMs
-    if (error === undefined) this.intervals.succeeded(atMs, (nowMs - dueMs) * 1000)
-    else this.intervals.failed(atMs)
-    if (nowMs < this.recordFromMs) return
-    this.attempts += attempts
-    if (error === undefined) {
-      if (nowMs < this.endMs) this.operations++
-      recordMicros(this.latencies[access], (nowMs - dueMs) * 1000)
-    } else this.countError(error.code, error.message)
+    if (atMs >= 0) this.attempts += attempts
+    if (error !== undefined) {
+      this.recordFailure(dueMs, error)
+      return
+    }
+    const micros = (nowMs - dueMs) * 1000
+    this.intervals.succeeded(atMs, micros, dueMs - this.recordFromMs)
+    if (atMs < 0) return
+    if (atMs < this.durationMs) this.operations++
+    recordMicros(this.latencies[access], micros)
+  }
+
+  abandon(): void {
+    this.abandoned++
   }
 
   ended(): void {
@@ -250,20 +178,28 @@ class Run {
   }
 
   missed(): void {
-    if (performance.now() >= this.recordFromMs) this.misses++
+    if (this.nowMs >= this.recordFromMs) this.misses++
   }
 
   retried(): void {
     this.retries++
   }
 
+  get nowMs(): number {
+    return this.runtime.clock.monotonicMs()
+  }
+
   get over(): boolean {
-    return performance.now() >= this.endMs
+    return this.nowMs >= this.endMs
+  }
+
+  private get endMs(): number {
+    return this.recordFromMs + this.durationMs
   }
 
   /** Milliseconds since the start of the measured time. */
   private get elapsedMs(): number {
-    return performance.now() - this.recordFromMs
+    return this.nowMs - this.recordFromMs
   }
 
   private openLoop(startMs: number): void {
@@ -271,7 +207,7 @@ class Run {
     const free: Slot[] = []
     let started = 0
     const begin = (): void => {
-      const nowMs = performance.now()
+      const { nowMs } = this
       // The first operation is due at the start.
       const due = Math.floor((Math.min(nowMs + intervalMs, this.endMs) - startMs) / intervalMs)
       for (let budget = STARTS_PER_TURN; started < due && budget > 0; started++) {
@@ -279,15 +215,15 @@ class Run {
         if (this.inFlight + due - started <= OPEN_LOOP_MAX) {
           const lane = this.nextLane()
           const slot = free.pop() ?? new Slot(this, lane, free)
+          if (nowMs >= this.recordFromMs) this.meter.sent(this.nowMs - dueMs)
           slot.startAt(dueMs, lane)
           budget--
         } else if (dueMs >= this.recordFromMs) {
-          this.intervals.failed(nowMs - this.recordFromMs)
-          this.countError('TOO_SLOW', TOO_SLOW)
+          this.recordFailure(dueMs, { code: 'TOO_SLOW', message: TOO_SLOW })
         }
       }
-      if (started < due) setImmediate(begin)
-      else if (nowMs < this.endMs) setTimeout(begin, 1)
+      if (started < due) this.runtime.scheduler.endOfTurn(begin)
+      else if (nowMs < this.endMs) this.runtime.scheduler.after(1, begin)
       else {
         this.hasMoreToStart = false
         if (this.inFlight === 0) this.finished()
@@ -297,7 +233,13 @@ class Run {
     begin()
   }
 
-  private countError(code: string, message: string): void {
+  private recordFailure(dueMs: number, { code, message }: { code: string; message: string }): void {
+    const atMs = this.elapsedMs
+    // At its own latency, a quick rejection would improve the percentiles.
+    const micros = Math.max(this.nowMs - dueMs, this.plan.timeoutMs) * 1000
+    this.intervals.failed(atMs, micros, dueMs - this.recordFromMs)
+    if (atMs < 0) return
+    recordMicros(this.failed, micros)
     this.firstError ??= message
     this.errors[code] = (this.errors[code] ?? 0) + 1
   }
@@ -336,7 +278,7 @@ class Slot implements Observer {
   }
 
   start(): void {
-    this.startAt(performance.now(), this.lane)
+    this.startAt(this.run.nowMs, this.lane)
   }
 
   startAt(dueMs: number, lane: Lane): void {
@@ -367,7 +309,7 @@ class Slot implements Observer {
   }
 
   private attempt(): void {
-    this.attemptMs = performance.now()
+    this.attemptMs = this.run.nowMs
     this.access = this.task!.kind === 'read' ? 'reads' : 'writes'
     this.run.submit(this.lane as TaskLane, this.task!, this.done, this.age, this.losses > 0)
   }
@@ -382,12 +324,14 @@ class Slot implements Observer {
   private onError(error: RingKvError | undefined): void {
     if (error?.code !== 'RETRY') this.ended(error)
     // A transaction that conflicts after the end is not retried and does not count as failed.
-    else if (this.run.over) this.release()
-    else {
+    else if (this.run.over) {
+      this.run.abandon()
+      this.release()
+    } else {
       this.retried()
       const { random } = (this.lane as TaskLane).dispatcher
-      const tookMs = performance.now() - this.attemptMs
-      setTimeout(this.again, pauseAfterLossMs(this.losses, tookMs, random))
+      const tookMs = this.run.nowMs - this.attemptMs
+      this.run.runtime.scheduler.after(pauseAfterLossMs(this.losses, tookMs, random), this.again)
     }
   }
 

@@ -8,7 +8,7 @@ import type { ClientCore } from '../../client/api/client-core.ts'
 import { transactOnce } from '../../client/api/transactions/transact-once.ts'
 import type { RingKvClient, Transaction } from '../../client/index.ts'
 import { patchShared, putAndGet } from './document-workloads.ts'
-import { keyPicker, pairPicker } from './keys.ts'
+import { keyRangeOf, ownKeyPicker, pairPicker } from './keys.ts'
 import type { BenchPlan, Observer, Operation, SdkWorkload } from './plan.ts'
 import { queryOrPut } from './query-workload.ts'
 
@@ -76,10 +76,17 @@ export function accountKey(index: number): string {
   return `bench:account:${index}`
 }
 
+/** Returns a generator of the keys of two different accounts. */
+function accountPicker(plan: BenchPlan, random: Random): () => string[] {
+  const { first, end } = keyRangeOf(plan)
+  const pickPair = pairPicker(end - first, plan.zipf, random)
+  return () => pickPair().map((index) => accountKey(first + index))
+}
+
 function transfer(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
-  const pickPair = pairPicker(plan.keys, plan.zipf, random)
+  const pickPair = accountPicker(plan, random)
   return (observer) => {
-    const [from, to] = pickPair().map(accountKey) as [string, string]
+    const [from, to] = pickPair() as [string, string]
     return transact(kv, plan, [from, to], observer, async (tx) => {
       const [source = 0n, target = 0n] = await Promise.all([tx.getInt(from), tx.getInt(to)])
       tx.put(from, source - 1n)
@@ -89,11 +96,11 @@ function transfer(kv: RingKvClient, plan: BenchPlan, random: Random): Operation 
 }
 
 function transferOnce(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
-  const pickPair = pairPicker(plan.keys, plan.zipf, random)
+  const pickPair = accountPicker(plan, random)
   const options = { timeoutMs: plan.timeoutMs, lock: plan.lock === true }
   return async (observer) => {
-    const then = pickPair().map((index, i) => {
-      return { op: 'increment', key: accountKey(index), by: i === 0 ? -1n : 1n } as const
+    const then = pickPair().map((key, i) => {
+      return { op: 'increment', key, by: i === 0 ? -1n : 1n } as const
     })
     await transactOnce(countingAttempts(kv.core, observer), { then }, options)
   }
@@ -113,7 +120,7 @@ function countingAttempts(core: ClientCore, observer: Observer): ClientCore {
 /** Reads a counter, works and resets it, while increments of that counter keep arriving. */
 function slowTransaction(kv: RingKvClient, plan: BenchPlan, random: Random): Operation {
   const { workMs = WORK_MS_DEFAULT } = plan
-  const pick = keyPicker(plan.keys, plan.zipf, random)
+  const pick = ownKeyPicker(plan, random)
   return async (observer) => {
     const key = `bench:slow:${pick()}`
     let isRunning = true
@@ -184,10 +191,11 @@ export async function fillDeleted(
   kv: RingKvClient,
   plan: Pick<BenchPlan, 'keys'>,
   onePut: () => void,
+  range = keyRangeOf(plan),
 ): Promise<void> {
   const partitionOf = deletedPartition(plan)
-  for (let first = 0; first < plan.keys; first += FILL_BATCH_KEYS) {
-    const length = Math.min(FILL_BATCH_KEYS, plan.keys - first)
+  for (let first = range.first; first < range.end; first += FILL_BATCH_KEYS) {
+    const length = Math.min(FILL_BATCH_KEYS, range.end - first)
     const keys = Array.from({ length }, (_, i) => `${partitionOf}${first + i}`)
     await kv.transactOnce({ then: keys.map((key) => ({ op: 'put', key, value: '' })) })
     await kv.transactOnce({ then: keys.map((key) => ({ op: 'delete', key })) })

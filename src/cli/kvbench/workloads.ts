@@ -9,7 +9,7 @@ import type { CallKind, Header } from '../../client/dispatch/call.ts'
 import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import type { WireRequest } from '../../client/dispatch/session.ts'
 import { usageError } from '../../base/exit.ts'
-import { keyPicker, rankPicker, type PickKey } from './keys.ts'
+import { keyRangeOf, ownKeyPicker, rankPicker, type KeyRange, type PickKey } from './keys.ts'
 import type { BenchPlan } from './plan.ts'
 import { stepOf, type Step } from './ycsb.ts'
 
@@ -32,7 +32,10 @@ const VALUES = 16
 /** Number of keys per partition, and therefore per scan. */
 export const PARTITION_KEYS = 100
 
-const ONE_SHARD = 'txn2 needs keys on two shards: raise --keys, or split the shard'
+const ONE_SHARD =
+  'txn2 needs keys on two shards, but all are on one. If the cluster has several, raise --keys. ' +
+  'If not, its transactions never cross shards: measure txn instead, or run txn2 on a test ' +
+  'cluster. Do not split a shard for a benchmark, because splits are permanent'
 
 const HOT_KEY = keyOfText('bench:hot')
 /** The key that `merge` writes. */
@@ -42,6 +45,7 @@ export class TaskSource {
   private readonly plan: BenchPlan
   private readonly dispatcher: Dispatcher
   private readonly random: Random
+  private readonly range: KeyRange
   private readonly pick: PickKey
   private readonly values: readonly { bytes: Buffer }[]
   /** The context of the base version of every merge. */
@@ -57,7 +61,8 @@ export class TaskSource {
     this.dispatcher = dispatcher
     this.random = random
     this.base = base
-    this.pick = keyPicker(plan.keys, plan.zipf, random)
+    this.range = keyRangeOf(plan)
+    this.pick = ownKeyPicker(plan, random)
     this.values = Array.from({ length: VALUES }, () => ({ bytes: this.randomBytes() }))
   }
 
@@ -91,7 +96,7 @@ export class TaskSource {
       case 'merge':
         return () => this.merge()
       default: {
-        const pickRank = rankPicker(plan.keys, plan.zipf, this.random)
+        const pickRank = rankPicker(this.range.end - this.range.first, plan.zipf, this.random)
         return () => this.step(stepOf(plan.workload, this.random.float()), pickRank)
       }
     }
@@ -131,8 +136,8 @@ export class TaskSource {
 
   /** Rank 0 is the newest key that is known to exist. */
   private latest(rank: number): Key {
-    const { inserted, plan } = this
-    return this.keyOf(inserted.at(-1 - rank) ?? plan.keys + inserted.length - 1 - rank)
+    const { inserted, range } = this
+    return this.keyOf(inserted.at(-1 - rank) ?? range.end + inserted.length - 1 - rank)
   }
 
   private put(key: Key): Task {
@@ -221,9 +226,10 @@ export class TaskSource {
   }
 
   private hasTwoShards(): boolean {
-    const { keyspace, keys } = this.plan
-    const shard = this.dispatcher.routes.shardOf(keyspace, this.keyOf(0))
-    for (let index = 1; index < keys; index++) if (!this.isOn(this.keyOf(index), shard)) return true
+    const { first, end } = this.range
+    const shard = this.dispatcher.routes.shardOf(this.plan.keyspace, this.keyOf(first))
+    for (let index = first + 1; index < end; index++)
+      if (!this.isOn(this.keyOf(index), shard)) return true
     // Without a route, assume that there are two shards.
     return shard === undefined
   }

@@ -1,0 +1,95 @@
+/** The result and the steps of a search, as text and as a section of the report. */
+import { formatCount } from '../../syntax/counted.ts'
+import { drawChart, escapeMarkup, type Series } from './chart.ts'
+import { GENERATOR_REMEDY } from './generator.ts'
+import { FAILURE_COLOR, htmlTable, REFERENCE_COLOR } from './html-page.ts'
+import { describeEvent } from './periods.ts'
+import type { Failure, Search, Step } from './search.ts'
+import { timelineLine } from './timeline.ts'
+
+export const STEP_TITLES = [
+  'offered/s',
+  'seconds',
+  'ops/s',
+  'p50 ms',
+  'p99 ms',
+  'errors',
+  'verdict',
+]
+const REASONS: Readonly<Record<Failure, string>> = {
+  generator: 'the generator was the limit',
+  errors: 'operations failed',
+  backlog: 'the backlog grew',
+  latency: 'the p99 was too high',
+}
+
+export function stepCells(step: Step): string[] {
+  return [
+    formatCount(step.rate),
+    String(step.durationMs / 1000),
+    formatCount(Math.round(step.operationsPerSecond)),
+    ...['p50', 'p99'].map((name) => step.latencyWithFailedMs[name]!.toFixed(2)),
+    formatCount(Object.values(step.errors).reduce((sum, count) => sum + count, 0)),
+    step.verdict,
+  ]
+}
+
+function describeResult({ rate, maxP99Ms, limitedBy }: Search): string {
+  const limit = `a p99 within ${maxP99Ms} ms`
+  if (limitedBy === 'interrupted') return `No rate with ${limit} was confirmed yet.`
+  if (rate === null) return `No rate passed with ${limit}: ${REASONS[limitedBy]}.`
+  const found = `${limitedBy === 'generator' ? 'at least ' : ''}${formatCount(rate)} ops/s`
+  return `Highest rate with ${limit}: ${found}. Above it, ${REASONS[limitedBy]}.`
+}
+
+function lastRunTitle({ rate }: Search): string {
+  return rate === null ? 'The last run' : 'The confirming run'
+}
+
+export function searchWarnings({ limitedBy, steps }: Search): string[] {
+  const events = new Set(steps.flatMap((step) => step.events.map(describeEvent)))
+  return [
+    ...(limitedBy === 'interrupted' ? ['The search was interrupted.'] : []),
+    ...(limitedBy === 'generator'
+      ? [`The generator limited the search, so the cluster may take more. ${GENERATOR_REMEDY}`]
+      : []),
+    ...(events.size > 0
+      ? [`The cluster changed during the search: ${[...events].join('; ')}.`]
+      : []),
+  ]
+}
+
+export function describeSearch(search: Search): string {
+  const table = [STEP_TITLES, ...search.steps.map(stepCells)].map(timelineLine)
+  return [...table, '', describeResult(search), '', `${lastRunTitle(search)}:`].join('\n')
+}
+
+export function searchSection(search: Search): string {
+  const steps = search.steps.toSorted((a, b) => a.rate - b.rate)
+  // A step without any operation has no place on a logarithmic axis.
+  const pointsOf = (some: readonly Step[], name: string) =>
+    some
+      .map((step) => [step.rate, step.latencyWithFailedMs[name]!] as const)
+      .filter(([, ms]) => ms > 0)
+  const marks = (name: string, color: string, has: (step: Step) => boolean): Series => {
+    return { name, color, isMarks: true, points: pointsOf(steps.filter(has), 'p99') }
+  }
+  const limit = [0, steps.at(-1)?.rate ?? 0].map((rate) => [rate, search.maxP99Ms] as const)
+  const series = [
+    ...['p50', 'p99'].map((name) => ({ name, points: pointsOf(steps, name) })),
+    { name: 'limit', points: limit, color: REFERENCE_COLOR, isReference: true },
+    marks(
+      'failed',
+      FAILURE_COLOR,
+      ({ verdict }) => verdict !== 'passed' && verdict !== 'generator',
+    ),
+    marks('limited by the generator', '#999', ({ verdict }) => verdict === 'generator'),
+    marks('confirmed', '#009e73', (step) => search.rate !== null && step === search.steps.at(-1)),
+  ].filter(({ points }) => points.length > 0)
+  const axes = { x: { title: 'offered ops/s' }, y: { title: 'ms', isLogarithmic: true } }
+  return `<h2>${escapeMarkup(describeResult(search))}</h2>
+${drawChart({ title: 'Latency by rate, with failed operations', ...axes, series })}
+${htmlTable([STEP_TITLES, ...search.steps.map(stepCells)])}
+<h2>${lastRunTitle(search)}</h2>
+`
+}

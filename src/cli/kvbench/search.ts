@@ -1,0 +1,120 @@
+/**
+ * Searches for the highest rate within a latency limit. It doubles the rate until a step fails,
+ * bisects, and confirms the result in a longer run.
+ */
+import type { GeneratorSummary } from './generator.ts'
+import type { LatencyMs } from './histogram.ts'
+import type { TimelineEvent } from './periods.ts'
+import type { BenchPlan } from './plan.ts'
+
+/** The bisection ends when its bounds differ by this share. */
+const PRECISION = 0.05
+/** A confirmation lasts this many times as long as a step. */
+const CONFIRMATION_FACTOR = 3
+/** The backlog grows if this share of the offered operations does not complete within a step. */
+const SHORTFALL_MAX = 0.02
+
+export type Failure = 'generator' | 'errors' | 'backlog' | 'latency'
+
+/** The part of a run's summary by which it is judged. */
+interface Measured {
+  readonly operationsPerSecond: number
+  readonly latencyWithFailedMs: LatencyMs
+  readonly errors: Readonly<Record<string, number>>
+  readonly generator: GeneratorSummary
+  readonly events?: readonly TimelineEvent[]
+}
+
+export interface Step extends Required<Measured> {
+  readonly rate: number
+  readonly durationMs: number
+  readonly verdict: 'passed' | Failure
+}
+
+export interface Search {
+  readonly maxP99Ms: number
+  /** The confirmed rate; null if there is none. */
+  readonly rate: number | null
+  /** Why the next higher rate failed. */
+  readonly limitedBy: Failure | 'interrupted'
+  readonly steps: readonly Step[]
+}
+
+type Load = Pick<BenchPlan, 'rate' | 'durationMs'>
+
+/**
+ * @param first the load of the first step
+ * @param measure runs an open loop; resolves to undefined if it was interrupted
+ */
+export async function searchRate(
+  first: Load,
+  maxP99Ms: number,
+  measure: (load: Load) => Promise<Measured | undefined>,
+  onStep: (step: Step) => void,
+): Promise<Search> {
+  const steps: Step[] = []
+  const loads = loadsToTry(first)
+  let limitedBy: Failure = 'latency'
+  let next = loads.next(false)
+  while (!next.done) {
+    const measured = await measure(next.value)
+    if (measured === undefined) return { maxP99Ms, rate: null, limitedBy: 'interrupted', steps }
+    const { operationsPerSecond, latencyWithFailedMs, errors, generator, events = [] } = measured
+    const verdict = verdictOf(next.value, measured, maxP99Ms)
+    steps.push({
+      ...next.value,
+      verdict,
+      operationsPerSecond,
+      latencyWithFailedMs,
+      errors,
+      generator,
+      events,
+    })
+    onStep(steps.at(-1)!)
+    // The latest failure is the closest to the result.
+    if (verdict !== 'passed') limitedBy = verdict
+    next = loads.next(verdict === 'passed')
+  }
+  return { maxP99Ms, rate: next.value, limitedBy, steps }
+}
+
+/** Yields each load, receives whether it passed, and returns the confirmed rate. */
+function* loadsToTry({ rate, durationMs }: Load): Generator<Load, number | null, boolean> {
+  let passed = 0
+  /** The rates above it that have failed once, in descending order. */
+  const failed: number[] = []
+  for (;;) {
+    const isRepeat = rate === failed.at(-1)
+    if (yield { rate, durationMs }) {
+      passed = rate
+      if (isRepeat) failed.pop()
+    } else if (isRepeat) break
+    else failed.push(rate)
+    const bound = failed.at(-1)
+    if (bound === undefined) rate = 2 * passed
+    // The final bound must fail again, or a cold cluster or one pause would decide the result.
+    else if (bound - passed <= Math.max(1, passed * PRECISION)) rate = bound
+    else rate = Math.floor((passed + bound) / 2)
+  }
+  for (let cut = PRECISION; passed > 0; cut = Math.min(0.5, 2 * cut)) {
+    if (yield { rate: passed, durationMs: CONFIRMATION_FACTOR * durationMs }) return passed
+    passed = Math.floor(passed * (1 - cut))
+  }
+  return null
+}
+
+function verdictOf(
+  { rate, durationMs }: Load,
+  measured: Measured,
+  maxP99Ms: number,
+): Step['verdict'] {
+  // One operation can fall on either side of each end of the measured time.
+  const leastRate = rate * (1 - SHORTFALL_MAX) - 2000 / durationMs
+  let failure: Failure
+  if (Object.keys(measured.errors).length > 0) failure = 'errors'
+  else if (measured.operationsPerSecond <= Math.max(0, leastRate)) failure = 'backlog'
+  else if (measured.latencyWithFailedMs['p99']! > maxP99Ms) failure = 'latency'
+  // A slow generator only adds latency, so a step that passes in spite of it is valid.
+  else return 'passed'
+  return measured.generator.isLimit ? 'generator' : failure
+}

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict'
+import { sleep } from '../../src/base/sleep.ts'
+import { summarize } from '../../src/cli/kvbench/report.ts'
+import {
+  describeSearch,
+  searchSection,
+  searchWarnings,
+} from '../../src/cli/kvbench/search-report.ts'
+import { searchRate, type Search } from '../../src/cli/kvbench/search.ts'
+import { queueOf, simulate, type Service } from './kvbench-support.ts'
+
+function search(rate: number, limitMs: number, measure: Parameters<typeof searchRate>[2]) {
+  return searchRate({ rate, durationMs: 1000 }, limitMs, measure, () => undefined)
+}
+
+function searchOf(service: Service, rate: number, limitMs: number): Promise<Search> {
+  return search(
+    rate,
+    limitMs,
+    async (load) => summarize((await simulate(load, service)).results).summary,
+  )
+}
+
+function measured(rate: number, p99: number, errors = {}) {
+  const generator = { busy: 0, isLimit: false, lateMs: {} }
+  return Promise.resolve({
+    operationsPerSecond: rate,
+    latencyWithFailedMs: { p50: 1, p99 },
+    errors,
+    generator,
+  })
+}
+
+function assertNear({ rate }: Search, capacity: number): void {
+  assert.ok(Math.abs(rate! / capacity - 1) <= 0.1, `found ${rate} for a capacity of ${capacity}`)
+}
+
+describe("kvbench's search for the highest rate", () => {
+  it('finds the capacity of a simulated service within 10%, and confirms it', async () => {
+    const found = await searchOf(queueOf(330), 100, 20)
+    assertNear(found, 330)
+    const { rate, durationMs, verdict } = found.steps.at(-1)!
+    assert.deepEqual([rate, durationMs, verdict], [found.rate, 3000, 'passed'])
+    assert.deepEqual(searchWarnings(found), [])
+    assert.match(searchSection(found), /"Latency by rate[^]*>limit<[^]*>failed<[^]*>confirmed</)
+  })
+
+  it('fails a step whose backlog grows, even within the latency limit', async () => {
+    const found = await searchOf(queueOf(130), 200, 60_000)
+    assertNear(found, 130)
+    assert.equal(found.limitedBy, 'backlog')
+  })
+
+  it('reports a lower bound if the generator is the limit', async () => {
+    const costly: Service = (host) => () => {
+      host.compute(5)
+      return sleep(host, 1)
+    }
+    const found = await searchOf(costly, 120, 50)
+    assert.match(describeSearch(found), /at least \d+ ops\/s\. Above it, the generator/)
+    assert.match(searchWarnings(found).join(), /--workers/)
+  })
+
+  it('fails a step with a single error, at any capacity', async () => {
+    for (const capacity of [1, 7, 499, 500, 12_345, 1_000_000]) {
+      const found = await search(500, 20, ({ rate }) =>
+        measured(rate, 1, rate > capacity ? { OVERLOADED: 1 } : {}),
+      )
+      assertNear(found, capacity)
+      assert.equal(found.limitedBy, 'errors')
+    }
+  })
+
+  it('lowers a rate that only short runs sustain', async () => {
+    const found = await search(500, 20, ({ rate, durationMs }) =>
+      measured(rate, rate > (durationMs > 1000 ? 900 : 1000) ? 21 : 20),
+    )
+    assertNear(found, 900)
+    assert.ok(found.rate! <= 900)
+  })
+
+  it('is not misled by a cold start', async () => {
+    let steps = 0
+    assertNear(
+      await search(500, 20, ({ rate }) => measured(rate, steps++ < 3 || rate > 3000 ? 99 : 1)),
+      3000,
+    )
+  })
+
+  it('confirms nothing if no rate passes, or if it is interrupted', async () => {
+    const none = await search(500, 20, ({ rate }) => measured(rate, 21))
+    assert.match(describeSearch(none), /No rate passed .*: the p99 was too high/)
+    const cut = await search(500, 20, async ({ rate }) =>
+      rate > 500 ? undefined : measured(rate, 1),
+    )
+    assert.deepEqual(
+      [none.rate, cut.rate, cut.limitedBy, cut.steps.length],
+      [null, null, 'interrupted', 1],
+    )
+    assert.doesNotMatch(searchSection({ ...cut, steps: [] }), /NaN|Infinity|undefined/)
+  })
+})
