@@ -1,5 +1,4 @@
 /** The comparison with etcd: its table, the plot of latencies, and the README's table. */
-import { VERSION } from '../../src/base/version.ts'
 import { percentileChart } from '../../src/cli/kvbench/chart.ts'
 import {
   isContended,
@@ -12,24 +11,20 @@ import { attemptsPerCommit } from '../compare/report.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
 import type { System } from '../compare/system.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
-import { latenciesOf, median, percentileMs, ratios, sum } from '../lib/statistics.ts'
+import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'
-import {
-  conditions,
-  layoutOf,
-  loadedKeys,
-  shardsText,
-  uncountedMs,
-  type Settings,
-} from './settings.ts'
+import { conditions, layoutOf, loadedKeys, uncountedMs, type Settings } from './settings.ts'
 
 const PLOTTED_IN_FLIGHT = 256
 
-interface Result {
+interface Row {
   readonly title: string
-  readonly measure: Measure
   readonly own: readonly Block[]
   readonly etcd: readonly Block[]
+}
+
+interface Result extends Row {
+  readonly measure: Measure
 }
 
 /** Not compared with etcd, whose rate of gets keeps falling while puts take turns with them. */
@@ -86,18 +81,10 @@ async function write(
     costTable(results),
     pages.plot('latency', chart),
   )
-  const shards = sum(await ringKv.leaders())
-  await pages.write(
-    'headline',
-    `Operations per second with ${shown(settings.keys)} keys, in RingKV ${VERSION} with ${shardsText(shards)}. The ratio is the median of ${results[0]!.own.length} rounds, with their range.`,
-    table(
-      ['Workload', 'RingKV', `etcd ${etcd.version}`, 'Ratio', 'p99 ms, RingKV / etcd'],
-      results.map(headlineRow),
-    ),
-  )
+  await pages.writeHeadline('comparison', results.map(headlineRow))
 }
 
-function both({ own, etcd }: Result, figure: (blocks: readonly Block[]) => number): string {
+function both({ own, etcd }: Row, figure: (blocks: readonly Block[]) => number): string {
   return `${shown(figure(own))} / ${shown(figure(etcd))}`
 }
 
@@ -126,7 +113,7 @@ function costTable(results: readonly Result[]): string {
   return table(['RingKV / etcd', ...titles], rows)
 }
 
-function headlineRow(result: Result): string[] {
+export function headlineRow(result: Row): string[] {
   return [
     result.title,
     shown(rateOf(result.own)),
@@ -136,7 +123,7 @@ function headlineRow(result: Result): string[] {
   ]
 }
 
-function ratioOf({ own, etcd }: Result): string {
+function ratioOf({ own, etcd }: Row): string {
   return shownSpread(ratios(own, etcd, ({ rate }) => rate))
 }
 

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { format, resolveConfig } from 'prettier'
 import { drawChart, type Chart } from '../../src/cli/kvbench/chart.ts'
+import { table } from '../lib/report.ts'
 
 const PAGE_OF_BLOCK = {
   headline: 'README.md',
-  'headline-transfers': 'README.md',
   comparison: 'docs/performance.md',
   priority: 'docs/performance.md',
   transfers: 'docs/performance.md',
@@ -20,6 +20,16 @@ const PAGE_OF_BLOCK = {
 }
 type Block = keyof typeof PAGE_OF_BLOCK
 
+const HEADLINE_TITLES = [
+  'Operations per second',
+  'RingKV',
+  'etcd',
+  'Ratio',
+  'p99 ms, RingKV / etcd',
+]
+/** Starts the titles of the rows that the transfers contribute to the README's table. */
+export const TRANSFER_ROW = 'Transfer: '
+
 export class Pages {
   private readonly project: string
   private readonly target: string
@@ -31,7 +41,7 @@ export class Pages {
   constructor(project: string, target: string) {
     this.project = project
     this.target = target
-    for (const block of Object.keys(PAGE_OF_BLOCK) as Block[]) this.pageWith(block, '')
+    for (const block of Object.keys(PAGE_OF_BLOCK) as Block[]) this.cut(block)
   }
 
   async write(block: Block, ...paragraphs: readonly string[]): Promise<void> {
@@ -39,7 +49,21 @@ export class Pages {
     console.log(`${markdown}\n`)
     const filepath = PAGE_OF_BLOCK[block]
     const style = await resolveConfig(join(this.project, filepath))
-    this.save(filepath, await format(this.pageWith(block, markdown), { ...style, filepath }))
+    const { before, after } = this.cut(block)
+    this.save(
+      filepath,
+      await format(`${before}\n\n${markdown}\n\n${after}`, { ...style, filepath }),
+    )
+  }
+
+  /** Replaces one part's rows in the README's table, and keeps those of the other part. */
+  async writeHeadline(part: 'comparison' | 'transfers', rows: readonly string[][]): Promise<void> {
+    const lines = this.cut('headline').content.trim().split('\n').slice(2)
+    const kept = lines
+      .map((line) => line.split(/ *\| */).slice(1, -1))
+      .filter(([title]) => title!.startsWith(TRANSFER_ROW) !== (part === 'transfers'))
+    const all = part === 'transfers' ? [...kept, ...rows] : [...rows, ...kept]
+    await this.write('headline', table(HEADLINE_TITLES, all))
   }
 
   /** Writes a plot beside the performance page, and returns the Markdown that shows it there. */
@@ -49,14 +73,15 @@ export class Pages {
     return `![${chart.title}](${file})`
   }
 
-  private pageWith(block: Block, markdown: string): string {
+  private cut(block: Block): Record<'before' | 'content' | 'after', string> {
     const path = PAGE_OF_BLOCK[block]
     const directory = existsSync(join(this.target, path)) ? this.target : this.project
     const page = readFileSync(join(directory, path), 'utf8')
     const [start, end] = [`<!-- ${block} start -->`, `<!-- ${block} end -->`]
     const [from, to] = [page.indexOf(start), page.indexOf(end)]
     if (from < 0 || to < from) throw new Error(`${path} lacks ${start} or ${end}`)
-    return `${page.slice(0, from)}${start}\n\n${markdown}\n\n${page.slice(to)}`
+    const inner = from + start.length
+    return { before: page.slice(0, inner), content: page.slice(inner, to), after: page.slice(to) }
   }
 
   private save(path: string, text: string): void {

@@ -1,10 +1,10 @@
 /** The tables of transfers and of round trips. Each starts its own clusters. */
-import { VERSION } from '../../src/base/version.ts'
 import { installedEtcd } from '../compare/etcd-cluster.ts'
 import { checkTargets } from '../lib/targets.ts'
 import { measureRoundTrips, ROUND_TRIP_DEFAULTS } from '../round-trips/measure.ts'
 import { measureTransfers, transfersTable } from '../transfers/measure.ts'
-import type { Pages } from './pages.ts'
+import { headlineRow } from './comparison.ts'
+import { TRANSFER_ROW, type Pages } from './pages.ts'
 import { conditions, type Settings } from './settings.ts'
 
 export async function publishTransfers(settings: Settings, pages: Pages): Promise<void> {
@@ -12,11 +12,10 @@ export async function publishTransfers(settings: Settings, pages: Pages): Promis
   const etcd = `etcd ${installedEtcd()!}`
   const rounds = `${settings.rounds} × ${settings.roundSeconds} s`
   await pages.write('transfers', conditions(etcd, rounds), transfersTable(layouts))
-  await pages.write(
-    'headline-transfers',
-    `Transactions per second in RingKV ${VERSION} and ${etcd}, which depend on [whether they cross shards](docs/performance.md#cost-of-crossing-shards):`,
-    transfersTable(layouts.slice(0, 2)),
-  )
+  const rows = layouts
+    .slice(0, 2)
+    .map((layout) => headlineRow({ ...layout, title: TRANSFER_ROW + layout.name.toLowerCase() }))
+  await pages.writeHeadline('transfers', rows)
 }
 
 export async function publishRoundTrips(

@@ -16,8 +16,6 @@ describe('the publish benchmark', () => {
   it('replaces one part of the real page at a time, and keeps everything else', async () => {
     const read = (root: string) => readFileSync(join(root, 'docs/performance.md'), 'utf8')
     const prose = (page: string) => page.replaceAll(/<!-- (cost|ycsb) start[^]*?end -->/g, '')
-    const markers = (name: string) => `<!-- ${name} start --><!-- ${name} end -->`
-    writeFileSync(join(directory, 'README.md'), markers('headline') + markers('headline-transfers'))
     const before = read(PROJECT)
     const log = sinon.stub(console, 'log')
     try {
@@ -30,6 +28,19 @@ describe('the publish benchmark', () => {
     assert.match(read(directory), /ycsb start -->\s+first\s+<[^]*cost start -->\s+third\s+</)
     assert.equal(prose(read(directory)), prose(before))
     assert.equal(read(PROJECT), before)
+  })
+
+  it("keeps the other part's rows in the README's table", async () => {
+    const pages = new Pages(PROJECT, directory)
+    const log = sinon.stub(console, 'log')
+    try {
+      await pages.writeHeadline('transfers', [['Transfer: new', '1', '2', '3', '4']])
+      await pages.writeHeadline('comparison', [['Put', '5', '6', '7', '8']])
+    } finally {
+      log.restore()
+    }
+    const page = readFileSync(join(directory, 'README.md'), 'utf8').replaceAll(/[ |]+/g, ' ')
+    assert.match(page, /-: \n Put 5 6 7 8 \n Transfer: new 1 2 3 4 \n\n<!-- headline end/)
   })
 
   it('refuses a page without its markers before it measures', () => {
