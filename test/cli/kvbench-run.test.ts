@@ -72,6 +72,16 @@ describe('a run of kvbench', () => {
     })
   }
 
+  it('blames a starved generator whose responses also wait for its next pause', async () => {
+    const run = await simulate({}, (host) => {
+      for (const atMs of [0, 1000, 2000]) host.after(atMs, () => host.stall(900))
+      return taking(150)(host)
+    })
+    const { generator, latencyMs } = reportOf(run).summary
+    assert.ok(generator.lateMs['p99']! < latencyMs['p99']! / 2)
+    assert.ok(generator.isLimit)
+  })
+
   it('measures nothing if it is interrupted in the warm-up', async () => {
     const { results } = await simulate({ warmUpMs: 60_000 }, (host) => {
       host.after(10, () => host.interrupt.abort())

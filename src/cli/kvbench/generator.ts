@@ -16,8 +16,11 @@ export const PROBE_MS = 10
 const BUSY_MAX = 0.9
 /** Timers and garbage collection cause delays of up to this many microseconds at any load. */
 const LATE_MICROS_MIN = 5000
-/** A longer delay is the limit if it is this share of the latency at the same percentile. */
-const LATE_SHARE = 0.5
+/**
+ * A longer delay is the limit if it is this share of the latency at the same percentile. The share
+ * is low because a starved generator also delays writing the request and reading the response.
+ */
+const LATE_SHARE = 0.2
 /** A closed loop measures throughput, which rare delays do not change. */
 const PERCENTILES = { open: [50, 90, 99], closed: [75] }
 
