@@ -50,7 +50,7 @@ fails, or the backlog grows. A run three times as long confirms the result, and 
 a cluster split shards, which is permanent; "kvctl config set loadSplitReplicas=0" prevents that.
 
 "generator" shows how busy the busiest worker was, and how late operations were sent (in a closed
-loop, how late they could have been). A warning says if kvbench itself was the limit. "with failed"
+loop, how late they could have been). A warning says if the generator was the limit. "with failed"
 counts each failed operation as at least --timeout; the other latencies omit them. Ctrl-C ends the
 run, waits for the operations in flight, and reports the results so far.
 

@@ -12,7 +12,7 @@ import type { EncodedInterval } from './intervals.ts'
 import type { BenchPlan, BenchResult, Part } from './plan.ts'
 import type { Search } from './search.ts'
 
-const FORMAT = 'kvbench run, format 1'
+const FORMAT = 'RingKV benchmark run, format 1'
 
 /** The conditions of a run. A sum has the date and machine of its first run. */
 export interface Setup {
@@ -87,7 +87,7 @@ export async function readRun(path: string): Promise<SavedRun> {
     const why = (error as NodeJS.ErrnoException).code
     throw usageError(`cannot read ${file} (${why}); name the .run file that --out wrote`)
   }
-  if (lines.shift() !== FORMAT) throw usageError(`${file} is not a run that this kvbench can read`)
+  if (lines.shift() !== FORMAT) throw usageError(`${file} is not a run that this release can read`)
   const checksum = lines.pop()
   const hash = createHash('sha256')
   for (const line of lines) hash.update(line)
