@@ -88,6 +88,7 @@ export const FEATURES = {
   actualDeletions: applied(13, 'conflicts with exactly the deletions and expiries that took place'),
   dialAlarms: gated(13, 'alarms for nodes that cannot dial a peer'),
   slowNodes: gated(13, 'a health flag and alarms for nodes that are much slower than their peers'),
+  successors: gated(13, 'replacing a node with a successor'),
   rangeReservations: gated(13, 'reservations of ranges'),
   filteredRanges: applied(13, 'validating a query despite expiries outside its filter'),
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),

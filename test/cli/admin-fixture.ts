@@ -168,6 +168,8 @@ const PLANNED: wire.PlannedTask.$Properties = {
   ],
   bytes: 3 * 2 ** 20,
   seconds: 90,
+  shardsBefore: 3,
+  shardsAfter: 3,
   failuresBefore: 1,
   failuresDuring: 1,
   failuresAfter: 1,
@@ -180,6 +182,7 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListTasks: { tasks: TASKS },
   ListEvents: { events: EVENTS },
   DrainNode: PLANNED,
+  ReplaceNode: PLANNED,
   RestNode: { leaders: 3 },
   MoveReplica: { ...PLANNED, task: TASKS[0], existed: true },
   SetReplicas: {
@@ -192,7 +195,14 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
     failuresAfter: 0,
     warnings: ['2 replicas tolerate no more failures than 1'],
   },
-  Rebalance: { planned: { ...PLANNED, plan: '5ad8d0a3e6b0c1f2' } },
+  Rebalance: {
+    planned: {
+      ...PLANNED,
+      plan: '5ad8d0a3e6b0c1f2',
+      splits: [{ shard: 2, token: 9 }],
+      shardsAfter: 4,
+    },
+  },
   ListMaintenance: { windows: [{ labels: { zone: 'a' }, until: ASKED_AT, nodes: [2, 5] }] },
   SetMaintenance: { nodes: [2, 5] },
   CheckRemoval: { problems: [] },

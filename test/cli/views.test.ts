@@ -19,6 +19,7 @@ const COMMANDS = [
   'config set clockActors=128 --plan',
   ...['task list', 'task show 4', 'task wait 3', 'events', 'node drain 3 --plan'],
   ...['shard move 3 --from 3 --to 4', 'node safe-to-remove 3', 'rebalance --plan'],
+  'node replace 3 --with 10.0.0.4:7401 --plan',
   ...['maintenance list', 'maintenance on --zone a --for 1h'],
   ...['cluster show', 'cluster finalize --plan', 'cluster replicas 2 --plan'],
   ...['user list', 'user show ada', 'role list', 'role show readers', 'whoami'],

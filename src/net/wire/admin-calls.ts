@@ -74,6 +74,7 @@ export const ADMIN_CALLS = {
   ShowProfile: read('operate', 'always'),
   SplitShard: change('operate'),
   DrainNode: change('operate'),
+  ReplaceNode: change('operate'),
   RestNode: change('operate'),
   UndrainNode: change('operate'),
   MoveReplica: change('operate'),

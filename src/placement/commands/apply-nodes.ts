@@ -6,10 +6,17 @@ import { nodeId, PLACEMENT_SHARD, timestamp, type NodeId, type ShardId } from '.
 import { replicaOn } from '../../shard/descriptor.ts'
 import { unsupportedVersionProblem } from './cluster-version.ts'
 import type { PlacementRejection, Command } from './command.ts'
-import { profileOf, sameProfile, type NodeBoot, type NodeRecord } from '../state/nodes.ts'
+import {
+  isBeingReplaced,
+  profileOf,
+  sameProfile,
+  type NodeBoot,
+  type NodeRecord,
+} from '../state/nodes.ts'
 import { reject, type Outcome, type PlacementState } from '../state/placement-state.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { shardName } from '../state/shard-name.ts'
+import { predecessorAt, withSuccessor } from '../state/successors.ts'
 
 /** Maximum number of blocking shards that a rejected removal lists. */
 const NAMED_SHARDS = 5
@@ -28,7 +35,9 @@ export function registerNode(state: PlacementState, command: RegisterNode): Outc
     const id = command.node > 0 ? command.node : nodeId(state.next.node++)
     const { boot, at } = command
     const fresh = { liveness: 'up', intent: 'member', boot, registeredAt: at } as const
-    return changed({ id, identity, ...profile, ...fresh })
+    const node = { id, identity, ...profile, ...fresh }
+    const old = predecessorAt(view, state.tasks.values(), profile.addresses.rpc)
+    return old?.successor === 0 ? changed(node, withSuccessor(old, id)) : changed(node)
   }
   if (isRegistered(known, command)) return { reply: { kind: 'node', node: known } }
   return changed({ ...known, identity, ...profile, boot: command.boot })
@@ -76,6 +85,11 @@ export function setNodeIntent(
 ): Outcome {
   const node = state.view.node(id)
   if (node === undefined) return reject('NOT_FOUND', `there is no node ${id}`)
+  if (to === 'member' && isBeingReplaced(node)) {
+    const member = { ...node, intent: to }
+    delete member.successor
+    return changed(member)
+  }
   if (node.intent === to) return { reply: { kind: 'node', node } }
   if (node.intent === 'removed') return rejectRemoved(id)
   if (to === 'removed') {
@@ -162,6 +176,6 @@ function shardsOn(view: ClusterView, node: NodeId): ShardId[] {
   return shards
 }
 
-function changed(node: NodeRecord): Outcome {
-  return { reply: { kind: 'node', node }, changes: { nodes: [node] } }
+function changed(node: NodeRecord, ...others: NodeRecord[]): Outcome {
+  return { reply: { kind: 'node', node }, changes: { nodes: [node, ...others] } }
 }

@@ -2,7 +2,7 @@
  * Applies the commands that start and end tasks. A task and the node intent that it implies change
  * atomically, in one log entry.
  */
-import { timestamp, type Timestamp } from '../../base/ids.ts'
+import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
@@ -13,9 +13,16 @@ import {
   type Outcome,
   type PlacementState,
 } from '../state/placement-state.ts'
-import { moveProblem, type NodeOrShardRequest, type Task, type TaskRequest } from '../state/task.ts'
+import {
+  moveProblem,
+  successorAddress,
+  type NodeOrShardRequest,
+  type Task,
+  type TaskRequest,
+} from '../state/task.ts'
 import { readyMoves } from '../state/planned-splits.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
+import { nodeAt, successionProblem, withSuccessor } from '../state/successors.ts'
 
 /**
  * Number of finished tasks retained for the event history, and the maximum number of running tasks.
@@ -55,14 +62,28 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   const conflicting = running.find(
     (other) => 'node' in other.request && other.request.node === node,
   )
-  if (conflicting !== undefined) {
+  const address = successorAddress(request)
+  // A wrong address can be corrected. Cancelling the task first would let balancing begin.
+  const isCorrection = address !== undefined && state.view.node(node)?.successor === 0
+  if (conflicting !== undefined && !isCorrection) {
     return reject(
       'ALREADY_EXISTS',
       `task ${conflicting.id} is already running on node ${node}: cancel it first`,
     )
   }
+  if (address !== undefined)
+    return startReplacement(state, { ...(conflicting ?? task), request }, node, address)
   const intent = setNodeIntent(state, { kind: 'set-node-intent', node, to: 'draining' })
   return intent.reply.kind === 'error' ? intent : storeTask(state, task, intent.changes)
+}
+
+function startReplacement(state: PlacementState, task: Task, id: NodeId, address: string): Outcome {
+  const { view, tasks } = state
+  const node = view.node(id)
+  if (node === undefined) return reject('NOT_FOUND', `there is no node ${id}`)
+  const problem = successionProblem(view, tasks.values(), id, address)
+  if (problem !== undefined) return reject('CONFLICT', problem)
+  return storeTask(state, task, { nodes: [withSuccessor(node, nodeAt(view, address)?.id ?? 0)] })
 }
 
 /**
@@ -168,8 +189,10 @@ function problemOf(
 function requestOf(request: NodeOrShardRequest): NodeOrShardRequest {
   switch (request.kind) {
     case 'drain':
-    case 'remove':
-      return { kind: request.kind, node: request.node }
+    case 'remove': {
+      const successor = successorAddress(request)
+      return { kind: request.kind, node: request.node, ...(successor && { successor }) }
+    }
     case 'split':
       return { kind: 'split', shard: request.shard, token: request.token }
     case 'move': {

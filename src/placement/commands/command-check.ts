@@ -18,6 +18,7 @@ import type { Command, PlacementCommand } from './command.ts'
 import {
   bootProblem,
   identityProblem,
+  isAddress,
   isNodeIntent,
   isNodeLiveness,
   profileProblem,
@@ -246,6 +247,8 @@ function taskProblem(request: unknown): string | undefined {
   switch (request['kind']) {
     case 'drain':
     case 'remove':
+      if ('successor' in request && !isAddress(request['successor']))
+        return 'the successor is not host:port'
       return idProblem('node', request['node'], 1)
     case 'split':
       return idProblem('shard', request['shard'], 1) ?? requestShapeProblem(request)

@@ -141,13 +141,16 @@ export class BalanceScheduler {
 
 /**
  * Whether a plan may split shards. A cluster keeps its initial count until a node joins or is
- * removed. Splits are permanent, so they also wait while a member is unavailable.
+ * removed, other than in a replacement. Splits are permanent, so they also wait while a member is
+ * unavailable.
  */
 export function maySplitForBalance(view: ClusterView, hosts: ReplicaHosts): boolean {
   const nodes = view.nodes()
+  const successors = new Set(nodes.map(({ successor }) => successor))
   // The initial members are registered at the same time.
-  const hasChanged = nodes.some(({ id, registeredAt }) => {
-    return hosts.isRemoved(id) || registeredAt !== nodes[0]!.registeredAt
+  const hasChanged = nodes.some(({ id, registeredAt, successor }) => {
+    if (hosts.isRemoved(id) && successor === undefined) return true
+    return registeredAt !== nodes[0]!.registeredAt && !successors.has(id)
   })
   const isSettled = nodes.every(({ id, intent }) => intent !== 'member' || hosts.isLive(id))
   return hasFeature(view, 'fewShards') && hasChanged && isSettled

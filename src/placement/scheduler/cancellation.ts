@@ -28,6 +28,7 @@ export function cancellationReason(
   if (action.kind !== 'replace' || !mayCancel(operator, descriptor)) return undefined
   const { add, remove } = action
   if (add !== 0 && hosts.indexOf(add) === undefined) return `node ${add} is not accepting replicas`
+  if (reason === 'balance' && hosts.isSuccessor(add)) return `node ${add} replaces another node`
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
   // An older placement leader started the operator, or labels or settings have changed since.
   const staying = voters.filter(({ replica }) => replica !== remove).map(({ node }) => node)
@@ -66,12 +67,14 @@ export function cancellationReason(
 export function retargetReason(
   operator: Operator,
   { shards, targets, backoff, bytesOf }: RoundContext,
+  hosts: ReplicaHosts,
 ): string | undefined {
   const { action, reason, shard } = operator
   if (action.kind !== 'replace' || !isMoreUrgent(reason, 'asked')) return undefined
   if (refusedTargetOf(operator) === undefined) return undefined
   const descriptor = shards.byShard(shard)
   if (descriptor === undefined || !mayCancel(operator, descriptor)) return undefined
+  if (reason === 'vacate' && hosts.isSuccessor(action.add)) return undefined
   // The full target is refused rather than excluded, so that no failure domain is relaxed.
   const present = descriptor.replicas.filter(({ node }) => node !== action.add)
   const staying = present.filter(({ replica }) => replica !== action.remove)

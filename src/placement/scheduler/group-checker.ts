@@ -12,6 +12,7 @@ import type { Operator, OperatorReason, OperatorRequest } from '../state/operato
 import { ReplicaHosts } from './replica-hosts.ts'
 import { blockingLabel, neededFix } from './replica-checker.ts'
 import { NOTHING_OBSERVED } from './observations.ts'
+import { successorTarget } from './successor-target.ts'
 import { TargetSelector } from './target-selector.ts'
 import type { Waiting, WaitingCode } from './waiting.ts'
 
@@ -65,11 +66,12 @@ export function groupChange(
     const staying = present.filter((node) => node !== leaving?.node)
     const loads = new Int32Array(hosts.list.length)
     const policy = { strict: reason === 'domains', preferWaiting: false }
-    const target = new TargetSelector(hosts, loads, 1, size, () => true).choose(
-      staying,
-      present,
-      policy,
-    )
+    const targets = new TargetSelector(hosts, loads, 1, size, () => true)
+    const add = successorTarget(fix, group, hosts, targets, 0)
+    if (typeof add === 'number') return { reason, request: { kind: 'replace', add, remove } }
+    // The group's failure domains differ from those of the shards, and may exclude the successor.
+    if (add?.code === 'NODE_DOWN' || add?.code === 'SHARD_BUSY') return waits(add.code, add.detail)
+    const target = targets.choose(staying, present, policy)
     if (target.kind === 'node') {
       return { reason, request: { kind: 'replace', add: target.node, remove } }
     }

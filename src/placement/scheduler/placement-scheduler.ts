@@ -11,6 +11,7 @@ import type { ShardId, Timestamp } from '../../base/ids.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { scatterBound } from '../state/scatter-width.ts'
 import { countsAsLive } from '../state/live-voters.ts'
+import { isBeingReplaced } from '../state/nodes.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import type { Operator, OperatorReason } from '../state/operator.ts'
 import type { ReplicaMove } from '../balance/plan.ts'
@@ -113,7 +114,7 @@ export class PlacementScheduler {
     for (const operator of running) {
       const reason =
         cancellationReason(operator, shards.byShard(operator.shard), hosts, replicas, broken) ??
-        retargetReason(operator, round.context)
+        retargetReason(operator, round.context, hosts)
       if (reason !== undefined) round.cancel(operator, reason)
     }
     const context = { round, hosts, nodes, replicas, observations }
@@ -127,7 +128,9 @@ export class PlacementScheduler {
     for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
-    if (this.planProgress.isAdvancing(input.tasks, running, shards, now)) this.balancer.discard()
+    if (nodes.some(isBeingReplaced)) this.balancer.discard()
+    else if (this.planProgress.isAdvancing(input.tasks, running, shards, now))
+      this.balancer.discard()
     else if (view.settings.balance === 1) {
       const version = view.version
       const observed = observations.shards
@@ -141,7 +144,9 @@ export class PlacementScheduler {
       }
       this.balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
     }
-    if (input.isFollowUp !== true) this.splitChecker.propose(round, view, observations)
+    // Copies cost CPU, and a shortage that they cause is no reason for a permanent split.
+    if (input.isFollowUp !== true && !hosts.hasSuccessors)
+      this.splitChecker.propose(round, view, observations)
     return {
       commands: round.commands,
       waiting: round.waiting,

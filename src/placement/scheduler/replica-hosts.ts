@@ -24,6 +24,7 @@ export class ReplicaHosts {
   readonly rule: DomainRule | undefined
   private readonly room: DomainRoom | undefined
   private readonly indexes = new Map<NodeId, number>()
+  private readonly successors = new Map<NodeId, NodeId>()
   private readonly records: ReadonlyMap<NodeId, NodeRecord>
   private readonly observations: Pick<Observations, 'nodes' | 'maintenance'>
 
@@ -38,6 +39,8 @@ export class ReplicaHosts {
     this.observations = observations
     this.list = nodes.filter((node) => mayHoldReplicas(node) && !this.hasDeadDisk(node.id))
     this.list.forEach(({ id }, index) => this.indexes.set(id, index))
+    for (const { id, intent, successor } of nodes)
+      if (successor && intent === 'draining') this.successors.set(id, successor)
     this.domains = new FailureDomains(this.list, replicas, rule)
     this.rule = rule
     this.room = rule && new DomainRoom(rule, [...this.indexes.keys()])
@@ -66,6 +69,20 @@ export class ReplicaHosts {
 
   isDraining(node: NodeId): boolean {
     return this.records.get(node)?.intent === 'draining'
+  }
+
+  /** The node that is to get all replicas of this one; undefined if none has joined. */
+  successorOf(node: NodeId): NodeId | undefined {
+    return this.successors.get(node)
+  }
+
+  /** Whether the node is receiving the replicas of one that it replaces. */
+  isSuccessor(node: NodeId | 0): boolean {
+    return [...this.successors.values()].some((successor) => successor === node)
+  }
+
+  get hasSuccessors(): boolean {
+    return this.successors.size > 0
   }
 
   get hasDraining(): boolean {

@@ -10,6 +10,7 @@ import type { ReplicaHosts } from './replica-hosts.ts'
 import { blockingLabel, type ReplicaFix } from './replica-checker.ts'
 import type { Observations } from './observations.ts'
 import type { Round } from './round.ts'
+import { successorTarget } from './successor-target.ts'
 import type { Target } from './target-selector.ts'
 
 export interface FixContext {
@@ -84,6 +85,7 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     round.wait(reason, shard, 'THROTTLED')
     return
   }
+  if (moveToSuccessor(fix, descriptor, context)) return
   const target = targetBeside(descriptor.replicas, fix, round)
   if (target.kind === 'node') {
     const remove = leaving?.replica ?? 0
@@ -97,6 +99,20 @@ export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: Fi
     // Once the broken replica is removed, its node can accept a new one.
     removeOnly(fix, descriptor, context)
   } else waitForTarget(target, fix, round)
+}
+
+/** Returns whether the replica is for a successor, and so must not go to another node. */
+function moveToSuccessor(fix: ReplicaFix, descriptor: Descriptor, context: FixContext): boolean {
+  const { round, hosts } = context
+  const { shard, reason, leaving } = fix
+  const { targets, limiter, backoff, bytesOf } = round.context
+  const target = successorTarget(fix, descriptor, hosts, targets, bytesOf(shard))
+  if (target === undefined) return false
+  if (typeof target === 'object') round.wait(reason, shard, target.code, target.detail)
+  else if (reason === 'repair' && backoff.refusedTargets(shard).includes(target)) return false
+  else if (!limiter.mayReceive(target)) round.wait(reason, shard, 'THROTTLED')
+  else round.propose(reason, shard, { kind: 'replace', add: target, remove: leaving!.replica })
+  return true
 }
 
 /** The target of the fix's new replica, if the shard's replicas are at these places. */

@@ -19,6 +19,11 @@ export interface TaskProgress {
   readonly dropped: number
 }
 
+interface TaskEnd {
+  readonly state: 'done' | 'failed'
+  readonly note: string
+}
+
 /** The remaining moves and splits that administrators requested, in request order. */
 export function requestedWork(
   tasks: readonly Task[],
@@ -91,17 +96,27 @@ export function endedTasks(
   const isNeeded = ({ request }: Task): boolean => {
     if (request.kind === 'replicas')
       return isGroupBusy || hasOrphanedLearner(view.shards, operators)
+    if (request.kind === 'remove' && view.node(request.node)?.successor === 0) return true
     const leaves = request.kind === 'remove' || (request.kind === 'drain' && isGroupBusy)
     return leaves && view.placement?.replicas.some(({ node }) => node === request.node) === true
   }
   return tasks
-    .filter((task) => task.state === 'running' && !isNeeded(task))
+    .filter((task) => task.state === 'running')
     .flatMap((task) => {
-      const end = endOf(task, view, operators)
+      const end =
+        lostSuccessor(task, view) ?? (isNeeded(task) ? undefined : endOf(task, view, operators))
       return end === undefined
         ? []
         : [{ kind: 'task-end', at: now, task: task.id, ...end } as const]
     })
+}
+
+/** A replacement fails if its successor has been removed. The old node is then a member again. */
+function lostSuccessor({ request }: Task, view: Pick<ClusterView, 'node'>): TaskEnd | undefined {
+  const successor = request.kind === 'remove' ? view.node(request.node)?.successor : undefined
+  return successor && view.node(successor)?.intent === 'removed'
+    ? { state: 'failed', note: `its successor, node ${successor}, was removed` }
+    : undefined
 }
 
 /** Whether a learner that a cancelled operator has added is still to be removed. */
@@ -120,7 +135,7 @@ function endOf(
   task: Task,
   view: Pick<ClusterView, 'node' | 'shards'>,
   operators: readonly Operator[],
-): { readonly state: 'done' | 'failed'; readonly note: string } | undefined {
+): TaskEnd | undefined {
   const { request } = task
   if (request.kind !== 'move') {
     const { done, total } = progressOf(task, view.shards)

@@ -9,6 +9,8 @@ export type WaitingCode =
   | 'THROTTLED'
   /** No node can accept the replica. Detail: the failure domain that lacks one. */
   | 'NO_TARGET'
+  /** The successor of a node has not joined yet. Detail: its address. */
+  | 'NO_SUCCESSOR'
   /** The replica does not fit on the disk of its target. Detail: the node's id. */
   | 'NO_SPACE'
   /** The failure-domain rule forbids every free node. Detail: the label, such as `host`. */

@@ -2,7 +2,7 @@
 import { hasFeature } from '../../base/features.ts'
 import { DomainRule, FAILURE_DOMAIN_LABELS } from '../balance/domain-rule.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
-import type { NodeRecord } from './nodes.ts'
+import { isBeingReplaced, type NodeRecord } from './nodes.ts'
 
 const FIVE = 5
 const THREE = 3
@@ -15,10 +15,14 @@ const THREE = 3
  * @param replicas the replication factor
  */
 export function groupSize(
-  view: Pick<ClusterView, 'nodes' | 'clusterVersion'>,
+  view: Pick<ClusterView, 'nodes' | 'clusterVersion' | 'placement'>,
   replicas: number,
 ): number {
   const members = view.nodes().filter(({ intent }) => intent === 'member')
+  // While the nodes of a host are replaced one by one, both hosts have members.
+  const mayGrow = !view.nodes().some(isBeingReplaced)
+  const voters = view.placement?.replicas.filter(({ role }) => role === 'voter').length ?? 0
+  if (!mayGrow && voters <= THREE) return members.length >= THREE ? THREE : 1
   if (domainCount(members) >= FIVE) return FIVE
   if (replicas >= FIVE && hasFeature(view, 'domainRule')) {
     const hosts = DomainRule.of(members, FIVE)?.capacity ?? members.length

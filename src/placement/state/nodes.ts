@@ -64,6 +64,8 @@ export interface NodeRecord extends NodeProfile {
    * no eviction.
    */
   readonly restsUntil?: Timestamp
+  /** The node that replaces this one, or has; 0 = it has yet to join. Absent = no replacement. */
+  readonly successor?: NodeId | 0
   /** Time of the first registration. */
   readonly registeredAt: Timestamp
 }
@@ -91,6 +93,11 @@ export function mayHoldReplicas({
   intent,
 }: Pick<NodeRecord, 'liveness' | 'intent'>): boolean {
   return intent === 'member' && liveness !== 'down'
+}
+
+/** Whether a task is replacing the node, or waits for its successor to join. */
+export function isBeingReplaced({ intent, successor }: NodeRecord): boolean {
+  return successor !== undefined && intent !== 'removed'
 }
 
 /** Whether a leader eviction is in effect on the node. */
@@ -178,7 +185,7 @@ export function profileProblem(profile: NodeProfile): string | undefined {
   return invalid && `label ${invalid[0]} must be a string of 1 to ${TEXT_MAX} characters`
 }
 
-function isAddress(value: unknown): boolean {
+export function isAddress(value: unknown): boolean {
   return typeof value === 'string' && value.length <= TEXT_MAX && ADDRESS.test(value)
 }
 

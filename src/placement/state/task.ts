@@ -19,8 +19,11 @@ export interface TaskMove {
 export type NodeOrShardRequest =
   /** Moves all replicas off the node, which stays in the cluster. */
   | { readonly kind: 'drain'; readonly node: NodeId }
-  /** Drains the node, then removes it permanently. */
-  | { readonly kind: 'remove'; readonly node: NodeId }
+  /**
+   * Drains the node, then removes it permanently. With `successor`, all its replicas go to the node
+   * that has or joins with this address (successors.ts).
+   */
+  | { readonly kind: 'remove'; readonly node: NodeId; readonly successor?: string }
   /**
    * Executes exactly these moves. `plan` is the id of the plan shown to the administrator
    * (plan-id.ts), or empty. Shards are first split at the tokens `splits` (planned-splits.ts).
@@ -55,6 +58,11 @@ export interface Task {
   readonly createdAt: Timestamp
   /** 0 while the task is running. */
   readonly endedAt: Timestamp
+}
+
+/** The address of the successor; undefined unless the request replaces a node. */
+export function successorAddress(request: TaskRequest): string | undefined {
+  return request.kind === 'remove' ? request.successor : undefined
 }
 
 /** Maximum number of moves per task. */

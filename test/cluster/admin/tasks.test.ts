@@ -107,7 +107,7 @@ describe('the tasks of a cluster', () => {
     await rejected(
       drain(3),
       'CONFLICT',
-      /drained: no node is left to take the replicas of shards \d[^;]*: add a node first$/,
+      /drained: no node is left to take the replicas of shards \d[^;]*: add a node first\. To exchange [^;]*"kvctl node replace"$/,
     )
     assert.equal(intentOf(3), 'member')
   })

@@ -228,6 +228,7 @@ export const ADMIN_REQUESTS: Readonly<Record<string, WellFormed>> = {
   RenameKeyspace: (newName) => ({ name: 'default', newName }),
   SplitShard: (each, { shard }) => ({ shard, key: { key: b(each) }, plan: true }),
   DrainNode: (by) => ({ node: 1, plan: true, by }),
+  ReplaceNode: (address) => ({ node: 1, address, plan: true }),
   RestNode: () => ({ node: 1, forMs: 1000, plan: true }),
   UndrainNode: () => ({ node: 1, plan: true }),
   CheckRemoval: () => ({ nodes: [1] }),

@@ -55,3 +55,9 @@ const REASONS: Readonly<Record<string, string>> = {
 function shardText({ shard }: { readonly shard?: number | null }): string {
   return shard ? String(shard) : 'placement group'
 }
+
+/** The line of a plan that gives the number of shards in the cluster. */
+export function shardCountText(before: number, after: number): string {
+  const warning = after > before ? '; splits are permanent, because shards never merge' : ''
+  return `shards: ${before} before, ${after} after${warning}`
+}

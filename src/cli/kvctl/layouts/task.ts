@@ -25,6 +25,7 @@ const WAITS = new Map<string, (detail: string) => string>(
     CATCHING_UP: (progress) => withDetail('catching up', progress === '0/0' ? '' : progress),
     THROTTLED: () => 'throttled',
     NO_TARGET: (domain) => withDetail('no target node', domain),
+    NO_SUCCESSOR: (address) => `no node has joined at ${address}`,
     NO_SPACE: (node) => `no space on node ${node}`,
     SHARED_DOMAIN: (label) => `no target node in another ${label}`,
     SHARD_BUSY: (id) => (id === '' ? 'busy' : `busy with operator ${id}`),
@@ -101,6 +102,7 @@ export function timeLeftText({ left, lately, bytesLeft, bytesLately, latelyMs }:
 export function waitsText({ waiting }: Task): string {
   const [first, ...more] = waiting ?? []
   if (first === undefined) return ''
+  if (first.code === 'NO_SUCCESSOR') return waitingText(first)
   const others = more.length === 0 ? '' : `, and ${more.length} more`
   const whose = first.shard ? `shard ${first.shard}` : 'placement group'
   return `${whose}: ${waitingText(first)}${others}`

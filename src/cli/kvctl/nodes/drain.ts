@@ -66,7 +66,7 @@ export async function drain(
  * Tasks are read from the placement leader, but listings from the responding node's copy of the
  * cluster map, which follows a moment later.
  */
-async function awaitListed(
+export async function awaitListed(
   session: CliSession,
   nodes: readonly number[],
   remove: boolean,
@@ -121,12 +121,14 @@ function mergedPlan(all: readonly Planned[]): Planned {
   const moving = all.filter(({ moves }) => (moves ?? []).length > 0)
   const least = (field: 'failuresBefore' | 'failuresDuring' | 'failuresAfter'): number =>
     moving.length === 0 ? 0 : Math.min(...moving.map((planned) => planned[field] ?? 0))
+  const shards = moving[0]?.shardsBefore
   return {
     nothing: all.every(({ nothing }) => nothing) ? all.map((each) => each.nothing).join('; ') : '',
     bytes: moving.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0),
     failuresBefore: least('failuresBefore'),
     failuresDuring: least('failuresDuring'),
     failuresAfter: least('failuresAfter'),
+    ...(shards ? { shardsBefore: shards, shardsAfter: shards } : {}),
     moves: moving.flatMap(({ moves }) => moves ?? []),
     warnings: [...new Set(all.flatMap(({ warnings }) => warnings ?? []))],
   }

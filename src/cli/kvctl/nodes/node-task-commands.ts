@@ -1,11 +1,11 @@
-/** `kvctl node drain`, `undrain`, `remove` and `safe-to-remove`. */
+/** `kvctl node drain`, `undrain`, `remove`, `replace` and `safe-to-remove`. */
 import type { KvctlCommand } from '../common/command.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { REMOVAL_PROBLEMS } from '../layouts/move.ts'
-import type { PlannedFlags } from '../tasks/planned.ts'
+import { finishPlanned, type PlannedFlags } from '../tasks/planned.ts'
 import type { CliSession } from '../common/session.ts'
-import { parseDuration } from '../../../syntax/units.ts'
-import { drain, type DrainFlags } from './drain.ts'
+import { parseCount, parseDuration } from '../../../syntax/units.ts'
+import { awaitListed, drain, type DrainFlags } from './drain.ts'
 import { HOST_OPTION, idsText, selectNodes, type HostFlag } from './selection.ts'
 
 const PLAN = ['--plan', 'show what would change without changing it'] as const
@@ -18,6 +18,7 @@ export function addNodeTaskCommands(node: KvctlCommand): void {
   addDrain(node)
   addUndrain(node)
   addRemove(node)
+  addReplace(node)
   addSafeToRemove(node)
 }
 
@@ -143,6 +144,34 @@ was already removed. Examples:
     .run((session, id: string | undefined, flags: DrainFlags) =>
       drain(session, listOf(id), flags, true),
     )
+}
+
+function addReplace(node: KvctlCommand): void {
+  node
+    .command('replace <node>')
+    .description('move all replicas of a node to its successor, and then remove the node')
+    .option('--with <successor>', 'the HOST:PORT that the successor advertises, or its node id')
+    .option(...PLAN)
+    .option(...WAIT)
+    .epilog(
+      `
+Run this before you start the successor with "kvd --join". No shard is then split, and no other
+replica moves. Repeat the command to wait for its task, or to correct the address. Examples:
+  kvctl node replace 3 --with 10.0.0.4:7401 --plan
+  kvctl node replace 3 --with 10.0.0.4:7401 --wait`,
+    )
+    .run(async (session, id: string, flags: PlannedFlags & { with?: string }) => {
+      const { with: name, plan = false } = flags
+      if (name === undefined) throw usageError('specify the successor with --with')
+      const old = parseCount(id, 'the node id')
+      const successor = /^\d+$/.test(name)
+        ? { successor: parseCount(name, 'the node id') }
+        : { address: name }
+      const request = { node: old, ...successor, plan, by: session.caller }
+      const planned = await session.admin().call('ReplaceNode', request)
+      await finishPlanned(session, planned, flags)
+      if (flags.wait === true && planned.task != null) await awaitListed(session, [old], true)
+    })
 }
 
 function addSafeToRemove(node: KvctlCommand): void {

@@ -9,6 +9,7 @@ import { TOKEN_END } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_FAILED, usageError } from '../../../base/exit.ts'
 import { bytesOfName } from '../../../syntax/key-names.ts'
+import { shardCountText } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession } from '../common/session.ts'
 import { formatBytes } from '../../../syntax/units.ts'
@@ -41,7 +42,7 @@ export function addSplitCommand(shard: KvctlCommand): void {
       `
 Without --at or --key, the shard is split in the middle of its token range, so each run splits it
 again. Repeating the command with the same --at or --key does not. No data is copied: both shards
-share the existing files, and they stay available. Examples:
+share the existing files, and they stay available. A split is permanent. Examples:
   kvctl shard split 7 --plan
   kvctl shard split 7 --at 0x80000000
   kvctl shard split 7 --key user:17 --keyspace users`,
@@ -92,13 +93,23 @@ async function waitFor(session: CliSession, { id, child }: wire.OperatorInfo.$Pr
 }
 
 function printSplit(output: Output, split: Split, { plan = false, wait }: SplitFlags): void {
-  const { shard, operator } = split
+  const { shard, operator, shardsBefore } = split
   const [start, token, end] = [split.start ?? 0, split.token ?? 0, split.end ?? 0]
   const approximateBytes = split.approximateBytes ?? 0
   const nodes = (split.replicas ?? []).map(({ node }) => node ?? 0)
   if (output.structured) {
     const unknown = split.sizeUnknown === true ? { sizeUnknown: true } : {}
-    const planned = { shard, start, token, end, approximateBytes, ...unknown, nodes }
+    const counts = shardsBefore ? { shardsBefore, shardsAfter: shardsBefore + 1 } : {}
+    const planned = {
+      shard,
+      start,
+      token,
+      end,
+      approximateBytes,
+      ...unknown,
+      nodes,
+      ...(plan && counts),
+    }
     output.data(
       operator == null
         ? planned
@@ -115,6 +126,7 @@ function printSplit(output: Output, split: Split, { plan = false, wait }: SplitF
   output.line(`${child}  ${hex(token)}–${hex(end - 1)}`)
   const size = split.sizeUnknown === true ? 'all of it' : `about ${formatBytes(approximateBytes)}`
   output.line(`both on nodes ${nodes.join(' ')}; no data is copied (${size} stays in place)`)
+  if (plan && shardsBefore) output.line(shardCountText(shardsBefore, shardsBefore + 1))
   if (plan) return
   const state = wait ? `split shard ${shard ?? 0}` : `operator ${operator?.id ?? 0} is running`
   output.line(`${output.paint('green', 'OK')} ${state}`)

@@ -1,7 +1,7 @@
 /** Prints the plan or the state of a task, and waits for the task if `--wait` is given. */
 import { addTo } from '../../../base/maps.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { MOVES } from '../layouts/move.ts'
+import { MOVES, shardCountText } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession } from '../common/session.ts'
 import { waitForTask } from './task-wait.ts'
@@ -37,7 +37,7 @@ export function printPlanned(
   plan: boolean,
   isDone: boolean,
 ): void {
-  const { task, nothing, moves, bytes } = planned
+  const { task, nothing, moves, bytes, shardsBefore, shardsAfter } = planned
   if (output.structured) {
     output.data(plannedData(planned, isDone))
     return
@@ -61,6 +61,7 @@ export function printPlanned(
     const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
     output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
   }
+  if (shardsBefore && shardsAfter) output.line(shardCountText(shardsBefore, shardsAfter))
   printPeers(output, planned)
   if (!isDone) printWarnings(output, planned)
   if (plan) output.line(nextText(planned, output))
@@ -112,7 +113,7 @@ function failuresText(planned: Planned): string {
 }
 
 function plannedData(planned: Planned, isDone: boolean): object {
-  const { task, existed, nothing, plan, bytes, moves, splits } = planned
+  const { task, existed, nothing, plan, bytes, moves, splits, shardsBefore, shardsAfter } = planned
   const { failuresBefore, failuresDuring, failuresAfter, peersBefore, peersAfter } = planned
   return {
     task: task?.id,
@@ -125,6 +126,7 @@ function plannedData(planned: Planned, isDone: boolean): object {
     failuresBefore,
     failuresDuring,
     failuresAfter,
+    ...(shardsBefore ? { shardsBefore, shardsAfter } : {}),
     ...(peersBefore ? { peersBefore, peersAfter } : {}),
     ...(splits?.length ? { splits: splits.map(({ shard, token }) => ({ shard, token })) } : {}),
     moves: (moves ?? []).map(MOVES.data),

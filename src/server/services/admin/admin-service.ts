@@ -35,6 +35,7 @@ import { listMaintenance, setMaintenance } from './maintenance.ts'
 import { moveReplica, transferLeader } from './moves.ts'
 import type { Node } from '../../node/node.ts'
 import { checkRemoval, drainNode, evictLeaders, undrainNode } from './node-tasks.ts'
+import { replaceNode } from './node-replacement.ts'
 import { Rebalancing } from './rebalancing.ts'
 import { setReplicas } from './replication-factor.ts'
 import { checkShard } from './shard-checks.ts'
@@ -101,6 +102,7 @@ export function adminService(
     AdoptClock: (request) => adoptClock(node, request),
     SplitShard: (request) => splitShard(node, request),
     DrainNode: (request) => drainNode(node, request),
+    ReplaceNode: (request) => replaceNode(node, request),
     RestNode: (request) => evictLeaders(node, request),
     UndrainNode: (request) => undrainNode(node, request),
     CheckRemoval: (request) => checkRemoval(node, request),

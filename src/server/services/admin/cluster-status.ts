@@ -104,6 +104,7 @@ export async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]
       labels,
       liveness,
       intent,
+      successor: each.successor ?? 0,
       state: intent === 'member' ? liveness : intent,
       restsUntil: isEvictingLeaders(each, node.clock.peek()) ? restsUntil : 0,
       version,

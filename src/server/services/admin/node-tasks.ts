@@ -23,6 +23,8 @@ import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './p
 import { expectReply, PROPAGATION_TIMEOUT_MS, proposeTask, proposeWithRetry } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
+const REPLACE_HINT = '. To exchange a machine without splitting shards, see "kvctl node replace"'
+
 /**
  * Starts a drain or removal task, or returns the identical one that is running. `plan` makes it a
  * dry run.
@@ -170,17 +172,20 @@ function checkDrainable(
     throw new RingKvError('CONFLICT', `node ${target} cannot be drained: ${why}`)
   }
   const problems = [...withoutMajority(descriptors, input), ...drainProblems(leaving, input)]
-  if (problems.length > 0) refuse(problemsText(problems))
+  const lacksTarget = problems.some(({ code }) => code === 'NO_TARGET')
+  if (problems.length > 0) refuse(problemsText(problems) + (lacksTarget ? REPLACE_HINT : ''))
   const caused = [...drainSharing(leaving, input)].map(([label, shards]) => {
     const text = `${shardsText(shards)} would have too many replicas in one ${label}`
     if (allowsSharing(view)) return text
-    return refuse(`${text}: add a node in another ${label} first, or ${ALLOW_SHARING}`)
+    return refuse(
+      `${text}: add a node in another ${label} first, or ${ALLOW_SHARING}${REPLACE_HINT}`,
+    )
   })
   return [...sharingTexts(sharedDomains(view, replicas)), ...caused]
 }
 
 /** The shards that currently lack the quorum for a membership change. */
-function withoutMajority(
+export function withoutMajority(
   descriptors: readonly Descriptor[],
   { view }: RemovalInput,
 ): RemovalProblem[] {

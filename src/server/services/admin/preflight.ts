@@ -99,11 +99,13 @@ type Move = Omit<TaskMove, 'to'> & { readonly to: NodeId | 0; readonly fraction?
  * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
  * Moves that must wait for an unresponsive node or for disk space get a warning instead of a
  * duration.
+ * @param isForNewNode whether all moves go to one node that has yet to join
  */
 export function estimateMoves(
   moves: readonly Move[],
   input: PlanningInput,
   warnings: readonly string[] = [],
+  isForNewNode = false,
 ): wire.PlannedTask.$Properties {
   const { view, observations, paceOf, hosts } = input
   const planned = moves.map(({ shard, from, to, token, fraction = 1 }) => {
@@ -115,14 +117,20 @@ export function estimateMoves(
     return descriptor === undefined ? [] : [{ from, descriptor }]
   })
   const failures = faultTolerance(changes, (id) => hosts.isLive(id))
-  const receivers = hosts.list.filter(({ id }) => hosts.acceptsReplicas(id)).length
-  const delays = [...delayWarnings(moves, input), ...spaceWarnings(planned, input)]
+  const receivers = isForNewNode
+    ? 1
+    : hosts.list.filter(({ id }) => hosts.acceptsReplicas(id)).length
+  const delays = isForNewNode
+    ? []
+    : [...delayWarnings(moves, input), ...spaceWarnings(planned, input)]
   const sent = planned.map((move, at) => {
     const keys = input.keysOf(move.shard) * (moves[at]!.fraction ?? 1)
     return { ...move, keys, sender: input.senderOf(move.shard) }
   })
   return {
     moves: planned,
+    shardsBefore: view.shards.size,
+    shardsAfter: view.shards.size,
     seconds: delays.length > 0 ? 0 : moveSeconds(sent, receivers, paceOf),
     warnings: [...delays, ...warnings],
     bytes: planned.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -4,6 +4,7 @@
  * is applied. A different id means that the cluster has changed. A plan that regroups shards also
  * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
  */
+import { RingKvError } from '../../../base/errors.ts'
 import { sleep } from '../../../base/sleep.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -13,6 +14,7 @@ import {
   scatterWidths,
 } from '../../../placement/scheduler/balance-scheduler.ts'
 import type { BalancePlan } from '../../../placement/balance/plan-splits.ts'
+import { isBeingReplaced } from '../../../placement/state/nodes.ts'
 import { splitsLeft } from '../../../placement/state/planned-splits.ts'
 import { scatterBound } from '../../../placement/state/scatter-width.ts'
 import { planDifference, planId } from '../../../placement/scheduler/plan-id.ts'
@@ -54,17 +56,24 @@ export class Rebalancing {
     if (earlier?.state === 'running') {
       return { planned: { task: taskInfo(earlier), existed: true, plan: apply } }
     }
+    const replaced = input.view.nodes().find(isBeingReplaced)
+    if (replaced !== undefined) {
+      const message = `node ${replaced.id} is being replaced: wait for that task, or cancel it`
+      throw new RingKvError('CONFLICT', message)
+    }
     const shown = this.recentPlans.get(apply)
     const isCurrent = shown?.peers !== undefined && shown.layout === layoutOf(input, work)
     const current = isCurrent ? shown : await this.plan(input, work)
     const { moves, splits, peers, warnings } = current
     const plan = moves.length === 0 ? '' : planId(moves, splits)
     const outages = outageWarnings(input)
+    const cuts = splitsLeft(current, input.view.shards)
     const planned = {
       ...estimateMoves(moves, input, [...outages, ...warnings, ...runningPlanWarnings(work)]),
       ...peers,
       plan,
-      splits: splitsLeft(current, input.view.shards),
+      splits: cuts,
+      shardsAfter: input.view.shards.size + cuts.length,
     }
     if (apply === '') {
       this.remember(plan, current)

@@ -70,6 +70,7 @@ async function planOf(
     token,
     end: range.end,
     approximateBytes: size?.approximateBytes ?? 0,
+    shardsBefore: node.cluster.view.shards.size,
     sizeUnknown: size === undefined,
     replicas: replicas.map((place) => ({
       replica: place.replica,

@@ -1,9 +1,10 @@
 /** The Admin RPCs for tasks and the event history, based on the placement leader's work report. */
+import { PLACEMENT_SHARD } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { currentStep, type Operator } from '../../../placement/state/operator.ts'
 import { shardName } from '../../../placement/state/shard-name.ts'
 import { displayNote } from '../../../placement/state/stored-notes.ts'
-import type { Task, TaskRequest } from '../../../placement/state/task.ts'
+import { successorAddress, type Task, type TaskRequest } from '../../../placement/state/task.ts'
 import type { TaskReport } from '../../../placement/scheduler/placement-work.ts'
 import type { Node } from '../../node/node.ts'
 import { proposeTask } from './propose.ts'
@@ -11,7 +12,7 @@ import { proposeTask } from './propose.ts'
 /** @throws RingKvError NO_QUORUM */
 export async function listTasks(node: Node): Promise<wire.TaskInfo.$Properties[]> {
   const { tasks } = await node.membership.placement.work()
-  return tasks.map(reportInfo)
+  return tasks.map((report) => reportInfo({ ...report, waiting: waitsOf(report, node) }))
 }
 
 /** @throws RingKvError NOT_FOUND, NO_QUORUM */
@@ -72,7 +73,17 @@ export async function listOperators(node: Node): Promise<wire.RunningOperator.$P
 export function taskInfo(task: Task): wire.TaskInfo.$Properties {
   const { id, request, by, state, createdAt, endedAt } = task
   const note = displayNote(task.note)
-  return { id, kind: request.kind, text: taskText(request), by, state, note, createdAt, endedAt }
+  const kind = successorAddress(request) === undefined ? request.kind : 'replace'
+  return { id, kind, text: taskText(request), by, state, note, createdAt, endedAt }
+}
+
+/** Until its successor joins, the scheduler has no work for a replacement. */
+function waitsOf({ task, waiting }: TaskReport, { cluster }: Node): TaskReport['waiting'] {
+  const { state, request } = task
+  if (state !== 'running' || request.kind !== 'remove') return waiting
+  if (cluster.view.node(request.node)?.successor !== 0) return waiting
+  const detail = request.successor ?? ''
+  return [{ reason: 'vacate', shard: PLACEMENT_SHARD, code: 'NO_SUCCESSOR', detail }]
 }
 
 function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
@@ -95,7 +106,9 @@ function taskText(request: TaskRequest): string {
     case 'drain':
       return `drain node ${request.node}`
     case 'remove':
-      return `remove node ${request.node}`
+      return request.successor === undefined
+        ? `remove node ${request.node}`
+        : `replace node ${request.node} with ${request.successor}`
     case 'split':
       return `split shard ${request.shard}`
     case 'replicas':

@@ -308,6 +308,7 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, Needed>> = {
   ListSettings: 'observe',
   SplitShard: 'operate',
   DrainNode: 'operate',
+  ReplaceNode: 'operate',
   RestNode: 'operate',
   UndrainNode: 'operate',
   MoveReplica: 'operate',

@@ -1,0 +1,114 @@
+/** The Admin RPC that replaces a node with a successor (placement/state/successors.ts). */
+import { describeValue } from '../../../base/describe-value.ts'
+import { invalid, RingKvError } from '../../../base/errors.ts'
+import { requireFeature } from '../../../base/features.ts'
+import { nodeId, type NodeId } from '../../../base/ids.ts'
+import type { wire } from '../../../net/wire/protobuf.ts'
+import { copyBytesOf } from '../../../placement/scheduler/observations.ts'
+import { isAddress } from '../../../placement/state/nodes.ts'
+import { shardsText } from '../../../placement/state/shard-name.ts'
+import { nodeAt, successionProblem } from '../../../placement/state/successors.ts'
+import { replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
+import type { Node } from '../../node/node.ts'
+import { withoutMajority } from './node-tasks.ts'
+import {
+  estimateMoves,
+  loadPlanningInput,
+  problemsText,
+  requireNode,
+  silentText,
+  type PlanningInput,
+} from './preflight.ts'
+import { PROPAGATION_TIMEOUT_MS, proposeTask } from './propose.ts'
+import { taskInfo } from './tasks.ts'
+
+const MIB = 2 ** 20
+
+/**
+ * Starts the task, or returns the one that is running. `plan` makes it a dry run.
+ * @throws RingKvError NOT_FOUND, INVALID_ARGUMENT, CONFLICT if the successor cannot take the
+ *   replicas, ALREADY_EXISTS, UNIMPLEMENTED, NO_QUORUM
+ */
+export async function replaceNode(
+  node: Node,
+  request: wire.ReplaceNodeRequest,
+): Promise<wire.PlannedTask.$Properties> {
+  const { plan, by } = request
+  const { placement } = node.membership
+  requireFeature(node.cluster.view, 'successors', 'replacing a node')
+  const input = await loadPlanningInput(node)
+  const tasks = (await placement.work()).tasks.map(({ task }) => task)
+  const { view } = input
+  const { id: from, intent, successor } = requireNode(node.cluster, nodeId(request.node))
+  const address = addressOf(node, request)
+  if (intent === 'removed') {
+    const how = successor ? `replaced with node ${successor}` : 'removed'
+    return { nothing: `node ${from} has already been ${how}` }
+  }
+  const to = nodeAt(view, address)?.id ?? 0
+  if (to === from) throw invalid(`node ${from} cannot replace itself`)
+  const isHeld = (descriptor: Descriptor): boolean => replicaOn(descriptor, from) !== undefined
+  const shards = [...view.shards.descriptors()].filter(isHeld)
+  const group = view.placement !== undefined && isHeld(view.placement) ? [view.placement] : []
+  const moves = [...group, ...shards].map(({ shard }) => ({ shard, from, to }) as const)
+  const warnings = to === 0 ? [`nothing moves until a node joins at ${address}`] : []
+  const planned = estimateMoves(moves, input, warnings, to === 0)
+  const running = tasks.find(({ state, request: other }) => {
+    return state === 'running' && other.kind === 'remove' && other.node === from
+  })
+  if (running !== undefined && to !== 0 && to === successor)
+    return plan ? planned : { ...planned, task: taskInfo(running), existed: true }
+  const problem =
+    successionProblem(view, tasks, from, address) ?? fitProblem(shards, from, to, input)
+  if (problem !== undefined)
+    throw new RingKvError('CONFLICT', `node ${from} cannot be replaced: ${problem}`)
+  if (plan) return planned
+  const at = node.clock.now()
+  const removal = { kind: 'remove', node: from, successor: address } as const
+  const task = await proposeTask(node, { kind: 'task-add', at, by, request: removal })
+  await placement.waitForMap(() => view.node(from)?.successor !== undefined, PROPAGATION_TIMEOUT_MS)
+  return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+function addressOf({ cluster }: Node, { successor, address }: wire.ReplaceNodeRequest): string {
+  if ((successor === 0) === (address === ''))
+    throw invalid('specify the successor either by its id or by its address')
+  if (successor === 0) {
+    if (isAddress(address)) return address
+    throw invalid(`the successor's address must be host:port, not ${describeValue(address)}`)
+  }
+  const { id, addresses } = requireNode(cluster, nodeId(successor))
+  if (nodeAt(cluster.view, addresses.rpc)?.id === id) return addresses.rpc
+  throw new RingKvError('CONFLICT', `node ${id} has left the cluster, so it cannot be a successor`)
+}
+
+/** Why these shards cannot all move; undefined if they can. `to` is 0 if it has yet to join. */
+function fitProblem(
+  shards: readonly Descriptor[],
+  from: NodeId,
+  to: NodeId | 0,
+  input: PlanningInput,
+): string | undefined {
+  const { hosts, observations } = input
+  const stuck = withoutMajority(shards, input)
+  if (stuck.length > 0) return problemsText(stuck)
+  if (to === 0) return undefined
+  if (!hosts.isLive(to)) return silentText([to])
+  const shared = shards.filter((descriptor) => replicaOn(descriptor, to)?.role === 'voter')
+  if (shared.length > 0) {
+    const names = shardsText(shared.map(({ shard }) => shard))
+    return `node ${to} already holds ${names}: choose an empty node, or run "kvctl node remove ${from}"`
+  }
+  let bytes = 0
+  for (const { shard, replicas } of shards) {
+    const staying = replicas.map(({ node }) => node).filter((id) => id !== from)
+    const label = hosts.rule?.conflict(staying, to)?.label
+    if (label !== undefined)
+      return `node ${to} shares a ${label} with another replica of shard ${shard}`
+    bytes += copyBytesOf(observations.shards.get(shard))
+  }
+  const free = hosts.freeBytes(to)
+  return bytes > free
+    ? `its replicas need about ${Math.ceil(bytes / MIB)} MiB, but node ${to} has ${Math.floor(free / MIB)} MiB free above its reserve`
+    : undefined
+}
