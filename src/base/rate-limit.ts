@@ -1,10 +1,13 @@
 import type { Clock } from './clock.ts'
 
+/** The lowest limit for snapshots, in bytes per second. */
+export const SNAPSHOT_RATE_MIN = 64 * 1024
+
 /** Limits the rate of work that several callers share. It has no burst capacity. */
 export class RateLimit {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly sleep: (delayMs: number) => Promise<void>
-  private readonly perSecond: number
+  private perSecond: number
   /** Monotonic time at which all work so far is paid for, in milliseconds. */
   private paidMs: number
 
@@ -14,6 +17,15 @@ export class RateLimit {
     this.sleep = sleep
     this.perSecond = perSecond
     this.paidMs = clock.monotonicMs()
+  }
+
+  get rate(): number {
+    return this.perSecond
+  }
+
+  /** Applies from the next `take` on. */
+  changeRate(perSecond: number): void {
+    this.perSecond = perSecond
   }
 
   /** The size of one step: `preferred`, or what the rate allows in `stepMs` if that is less. */

@@ -21,9 +21,9 @@ import {
   path,
   yesOrNo,
 } from './value-schemas.ts'
+import { SNAPSHOT_RATE_MIN } from '../base/rate-limit.ts'
 
 const KIB = 2 ** 10
-const SNAPSHOT_RATE_MIN = 64 * KIB
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 const SECOND = 1_000
@@ -225,7 +225,7 @@ const shape = {
     [1, 64],
   ),
   snapshotRate: size(
-    'The maximum bytes per second of snapshots that this node sends, across all followers. 0B means no limit.',
+    'The maximum bytes per second of snapshots that this node sends, across all followers. 0B means no limit. The cluster setting of this name overrides it.',
     64 * MIB,
     [0, 16 * GIB],
   ),

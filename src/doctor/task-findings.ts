@@ -5,12 +5,42 @@ import { finding, lastFailure, listed, type Cluster, type Finding } from './find
 const NO_TARGET = ['NO_TARGET', 'SHARED_DOMAIN']
 
 export function taskFindings(cluster: Cluster): Finding[] {
+  return [...blockedTasks(cluster), ...missingSuccessors(cluster), ...pause(cluster)]
+}
+
+function pause({ status }: Cluster): Finding[] {
+  if (status.rebalancePaused !== true) return []
+  return [
+    finding('note', 'rebalance-paused', {
+      problem: 'rebalancing is paused',
+      impact: 'Moves and drains wait, and shards do not split as they grow. Repairs go on.',
+      advice: 'Resume it when the reason for the pause has passed.',
+      next: 'kvctl rebalance --resume',
+    }),
+  ]
+}
+
+function missingSuccessors({ tasks = [] }: Cluster): Finding[] {
+  return tasks
+    .filter(({ waiting }) => waiting?.some(({ code }) => code === 'NO_SUCCESSOR'))
+    .map(({ id, text, createdAt }) =>
+      finding('note', 'successor-missing', {
+        problem: `task ${id ?? 0} (${text ?? ''}) waits for a node to join at that address`,
+        since: createdAt ?? 0,
+        impact: 'Replicas are not balanced until the task ends.',
+        advice: 'Start the successor. If it has another address, repeat the replacement with that.',
+        next: 'kvctl node list',
+      }),
+    )
+}
+
+function blockedTasks(cluster: Cluster): Finding[] {
   return (cluster.tasks ?? []).flatMap(({ id, text, state, waiting, createdAt }) => {
     const blocked = (waiting ?? []).filter(({ code }) => NO_TARGET.includes(code ?? ''))
     if (state !== 'running' || blocked.length === 0) return []
     const ids = blocked.map(({ shard }) => shard ?? 0).sort((left, right) => left - right)
     const shards = ids.filter((shard) => shard !== 0)
-    const [, node] = /^(?:drain|remove) node (\d+)$/.exec(text ?? '') ?? []
+    const [, node] = /^(?:drain|remove|replace) node (\d+)/.exec(text ?? '') ?? []
     return finding('warning', 'task-blocked', {
       nodes: node === undefined ? [] : [Number(node)],
       shards: ids,

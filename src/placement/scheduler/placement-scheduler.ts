@@ -22,6 +22,7 @@ import { BalanceScheduler, maySplitForBalance } from './balance-scheduler.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
+import { isStoppedByPause, PAUSE_NOTE } from './pause.ts'
 import { PlanProgress } from './plan-progress.ts'
 import { Round, type Proposal } from './round.ts'
 import { SplitChecker } from './split-checker.ts'
@@ -98,6 +99,7 @@ export class PlacementScheduler {
     for (const operator of running) {
       targets.projectOperator(operator, shards, bytesOf(operator.shard))
     }
+    const isPaused = view.settings.rebalancePaused === 1
     const round = new Round({
       now,
       shards,
@@ -105,6 +107,7 @@ export class PlacementScheduler {
       limiter,
       targets,
       backoff: this.backoff,
+      isPaused,
       bytesOf,
     })
     const haveAllReported = nodes.every((node) => {
@@ -116,6 +119,7 @@ export class PlacementScheduler {
         cancellationReason(operator, shards.byShard(operator.shard), hosts, replicas, broken) ??
         retargetReason(operator, round.context, hosts)
       if (reason !== undefined) round.cancel(operator, reason)
+      else if (isPaused && isStoppedByPause(operator)) round.cancel(operator, PAUSE_NOTE)
     }
     const context = { round, hosts, nodes, replicas, observations }
     const requested = requestedWork(input.tasks, shards)
@@ -128,7 +132,7 @@ export class PlacementScheduler {
     for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
-    if (nodes.some(isBeingReplaced)) this.balancer.discard()
+    if (isPaused || nodes.some(isBeingReplaced)) this.balancer.discard()
     else if (this.planProgress.isAdvancing(input.tasks, running, shards, now))
       this.balancer.discard()
     else if (view.settings.balance === 1) {

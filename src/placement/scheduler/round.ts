@@ -15,6 +15,7 @@ import {
 } from '../state/operator.ts'
 import type { Backoff } from './backoff.ts'
 import type { OperatorLimiter } from './operator-limiter.ts'
+import { isPausable } from './pause.ts'
 import type { TargetSelector } from './target-selector.ts'
 import { waitingFor, type Waiting, type WaitingCode } from './waiting.ts'
 
@@ -36,6 +37,8 @@ export interface RoundContext {
   readonly limiter: OperatorLimiter
   readonly targets: TargetSelector
   readonly backoff: Backoff
+  /** See pause.ts. */
+  readonly isPaused: boolean
   /** The space that a new replica of the shard needs, in bytes; 0 if unknown. */
   readonly bytesOf: (shard: ShardId) => number
 }
@@ -78,6 +81,10 @@ export class Round {
   claim(reason: OperatorReason, shard: ShardId): boolean {
     if (this.claimed.has(shard)) return false
     this.claimed.add(shard)
+    if (this.context.isPaused && isPausable(reason)) {
+      this.wait(reason, shard, 'PAUSED', 'by an administrator')
+      return false
+    }
     const running = this.context.running.get(shard)
     if (
       running !== undefined &&

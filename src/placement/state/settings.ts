@@ -6,6 +6,7 @@
 import { describeValue } from '../../base/describe-value.ts'
 import { FEATURES, type Feature } from '../../base/features.ts'
 import { isInteger } from '../../base/is-integer.ts'
+import { SNAPSHOT_RATE_MIN } from '../../base/rate-limit.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -73,6 +74,16 @@ export interface Settings {
    * are always spread over the nodes. Requires cluster version 12.
    */
   readonly spreadLeaders: number
+  /**
+   * 1 = replicas move only for repairs, and no shard splits automatically.
+   * `kvctl rebalance --pause` sets it. Requires cluster version 13.
+   */
+  readonly rebalancePaused: number
+  /**
+   * The maximum bytes per second of snapshots that each node sends, at least 64 KiB; 0 = the node's
+   * own setting applies. A change affects running copies. Requires cluster version 13.
+   */
+  readonly snapshotRate: number
 }
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze({
@@ -93,6 +104,8 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   loadSplitReplicas: 40,
   scatterWidth: 6,
   spreadLeaders: 0,
+  rebalancePaused: 0,
+  snapshotRate: 0,
 })
 
 /** The defaults of cluster version 11. A setting that a snapshot omits has this value. */
@@ -151,6 +164,8 @@ const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest:
   loadSplitReplicas: [0, 4096],
   scatterWidth: [0, 1024],
   spreadLeaders: [0, 1],
+  rebalancePaused: [0, 1],
+  snapshotRate: [0, 16 * GIB],
 }
 
 /**
@@ -164,6 +179,8 @@ export function settingsProblem(changes: Readonly<Record<string, unknown>>): str
     if (!isInteger(value, least, greatest)) {
       return `${name} must be an integer from ${least} to ${greatest}, not ${describeValue(value)}`
     }
+    if (name === 'snapshotRate' && isInteger(value, 1, SNAPSHOT_RATE_MIN - 1))
+      return `snapshotRate must be 0 or at least 64 KiB, not ${describeValue(value)} bytes`
   }
   return undefined
 }
@@ -200,6 +217,8 @@ const GATES: ReadonlyMap<string, Feature> = new Map<keyof Settings, Feature>([
   ['loadSplitReplicas', 'largeShards'],
   ['scatterWidth', 'copysets'],
   ['spreadLeaders', 'gatheredLeaders'],
+  ['rebalancePaused', 'rebalanceBrake'],
+  ['snapshotRate', 'rebalanceBrake'],
 ])
 
 /** The feature without which a setting cannot be changed. */

@@ -157,6 +157,9 @@ export class ComposedNode implements Subsystems {
     // A backup looks for a keyspace's versions only above its creation timestamp. That comes from
     // placement's log, so it is merged however far ahead it is.
     cluster.onChange(() => peers.clock.merge(timestamp(cluster.lastCreatedAt)))
+    cluster.onChange(() => {
+      pacer.changeSnapshotRate(cluster.view.settings.snapshotRate || config.snapshotRate)
+    })
 
     driver.onElection((election) => logElection(environment.log, election))
     logMembership(environment.log, cluster)

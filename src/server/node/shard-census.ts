@@ -50,13 +50,16 @@ export function* countShards(shards: ShardMap, health: MapHealth): Sliced<MapCou
 }
 
 function isUnderReplicated(shards: ShardMap, slot: number, health: MapHealth): boolean {
+  if (shards.hasLearnerAt(slot)) {
+    const voters = shards.descriptorAt(slot).replicas.filter(({ role }) => isVoting(role))
+    return (
+      voters.length < health.votersWanted || voters.some(({ node }) => !health.upNodes.has(node))
+    )
+  }
   const count = shards.replicaCountAt(slot)
   for (let position = 0; position < count; position++)
     if (!health.upNodes.has(shards.nodeAt(slot, position))) return true
-  const voters = shards.hasLearnerAt(slot)
-    ? shards.descriptorAt(slot).replicas.filter(({ role }) => isVoting(role)).length
-    : count
-  return voters < health.votersWanted
+  return count < health.votersWanted
 }
 
 /**

@@ -1,4 +1,4 @@
-/** `kvctl rebalance`: shows a rebalancing plan, applies the plan that was shown, or does both. */
+/** `kvctl rebalance`: shows a rebalancing plan, applies the plan that was shown, or pauses. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
 import type { CliSession } from '../common/session.ts'
@@ -16,6 +16,8 @@ interface RebalanceFlags {
   readonly plan?: boolean
   readonly apply?: string
   readonly now?: boolean
+  readonly pause?: boolean
+  readonly resume?: boolean
   readonly wait?: boolean
 }
 
@@ -26,6 +28,11 @@ export function addRebalanceCommand(program: KvctlCommand): void {
     .option('--plan', 'show the planned splits and moves, and the id of the plan')
     .option('--apply <plan>', 'apply the plan with this id')
     .option('--now', 'make a plan and apply it at once')
+    .option(
+      '--pause',
+      'stop all moves and automatic splits, running copies included; repairs go on',
+    )
+    .option('--resume', 'end the pause; interrupted copies start over')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .epilog(
       `
@@ -34,13 +41,18 @@ also moves replicas to meet the setting "scatterWidth". If the plan has changed 
 nothing moves: the command prints the difference and exits with code ${EXIT_CONFLICT}. Examples:
   kvctl rebalance --now --wait
   kvctl rebalance --plan
-  kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait`,
+  kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait
+  kvctl rebalance --pause`,
     )
     .run(async (session, flags: RebalanceFlags) => {
       const { plan = false, now = false } = flags
       let { apply = '' } = flags
-      if ([plan, now, apply].filter(Boolean).length !== 1)
-        throw usageError('specify one of --now, --plan and --apply PLAN')
+      if ([plan, now, apply, flags.pause, flags.resume].filter(Boolean).length !== 1)
+        throw usageError('specify one of --now, --plan and --apply PLAN, or --pause or --resume')
+      if (flags.pause === true || flags.resume === true) {
+        await setPaused(session, flags)
+        return
+      }
       const call = () => session.admin().call('Rebalance', { apply, by: session.caller })
       let response = await call()
       for (let attempt = 0; now && attempt < ATTEMPTS_MAX; attempt++) {
@@ -59,6 +71,20 @@ nothing moves: the command prints the difference and exits with code ${EXIT_CONF
       if (now && flags.wait === true) await waitForOtherMoves(session, planned)
       await finishPlanned(session, planned, flags)
     })
+}
+
+async function setPaused(session: CliSession, flags: RebalanceFlags): Promise<void> {
+  const { output } = session
+  const { pause: paused = false, wait = false } = flags
+  if (wait) throw usageError('--wait cannot be combined with --pause or --resume')
+  const settings = [{ name: 'rebalancePaused', value: Number(paused) }]
+  await session.admin().call('ChangeSettings', { settings })
+  const text = paused
+    ? 'rebalancing is paused until "kvctl rebalance --resume"; repairs go on'
+    : 'rebalancing is resumed'
+  if (output.structured) output.data({ paused })
+  else if (output.format !== 'name')
+    output.line(`${output.paint('green', 'OK')} ${output.hints.within(text)}`)
 }
 
 /** A plan counts the moves that are under way as done, so its task does not wait for them. */

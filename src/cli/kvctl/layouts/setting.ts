@@ -39,7 +39,7 @@ export const SETTING_CHANGES: Layout<wire.SettingChange.$Properties> = {
 
 /** The suffix of a setting's name gives its unit. */
 export function unitOf(name: string): 'bytes' | 'ms' | undefined {
-  if (name.endsWith('Bytes')) return 'bytes'
+  if (name.endsWith('Bytes') || name.endsWith('Rate')) return 'bytes'
   return name.endsWith('Ms') ? 'ms' : undefined
 }
 

@@ -1,9 +1,14 @@
 /** `kvctl task` and `kvctl events`: long-running administrative tasks and the event history. */
 import type { KvctlCommand } from '../common/command.ts'
-import { EVENTS, TASKS, WAITING } from '../layouts/task.ts'
+import type { CliSession } from '../common/session.ts'
+import { ignoring } from '../../../base/errors.ts'
+import { EVENTS, TASKS, WAITING, type Task } from '../layouts/task.ts'
 import { taskNamed, waitForTask } from './task-wait.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
+
+const BALANCING_HINT =
+  'automatic balancing takes over, and may split shards and move replicas; to stop it, run "kvctl rebalance --pause"'
 
 export function addTaskCommands(program: KvctlCommand): void {
   const task = program
@@ -89,6 +94,24 @@ task has added are removed again.`,
       const { output } = session
       if (output.structured) output.data(TASKS.data(ended))
       else if (output.format === 'name') output.line(TASKS.name(ended))
-      else output.line(`task ${id} is ${ended.state}`)
+      else {
+        output.line(`task ${id} is ${ended.state}`)
+        if (await isLeftToBalancing(session, ended))
+          output.line(output.hints.within(BALANCING_HINT))
+      }
     })
+}
+
+/** Whether the task has kept automatic balancing from a cluster that is now uneven. */
+async function isLeftToBalancing(
+  session: CliSession,
+  { kind, text, state }: Task,
+): Promise<boolean> {
+  if (state !== 'cancelled' || (kind !== 'replace' && !text?.startsWith('rebalance'))) return false
+  const settings = await session
+    .admin()
+    .list('settings')
+    .catch(ignoring('NO_QUORUM', 'PERMISSION_DENIED'))
+  const valueOf = (wanted: string) => settings?.find(({ name }) => name === wanted)?.value
+  return valueOf('balance') !== 0 && valueOf('rebalancePaused') !== 1
 }

@@ -60,6 +60,15 @@ export class Pacer {
     return Math.max(SHARE_MIN, this.recentShare ** 2)
   }
 
+  /** The full rate of snapshots, in bytes per second; 0 = unlimited. */
+  get snapshotRate(): number {
+    return this.limits.snapshot.rate
+  }
+
+  changeSnapshotRate(bytesPerSecond: number): void {
+    this.limits.snapshot.changeRate(bytesPerSecond)
+  }
+
   everySecond(): void {
     const { level } = this.load
     if (level === 'idle') this.share = 1

@@ -30,7 +30,7 @@ export class Registration {
   /** The node-level part of a status report. */
   describe(): Omit<StatusReport, 'shards' | 'full'> {
     const { self, config, identity, bootId, bootCounter, clock } = this.options
-    const { peerHeartbeats, resources, alarms, release } = this.options
+    const { peerHeartbeats, resources, alarms, release, pacer } = this.options
     return {
       node: self,
       identity,
@@ -47,7 +47,7 @@ export class Registration {
       ...resources(),
       diskReserveBytes: config.diskReserve,
       memoryLimitBytes: config.memory,
-      snapshotRate: Math.ceil(config.snapshotRate * this.options.pacer.expectedShare),
+      snapshotRate: Math.ceil(pacer.snapshotRate * pacer.expectedShare),
       healthFlags: peerHeartbeats.localHealth,
       alarms: alarms(),
       mapVersion: this.options.cluster.view.version,

@@ -26,9 +26,9 @@ export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Pr
     const { kind } = node.stats.leadership(descriptor)
     if (kind === 'led') led++
     else if (kind === 'unknown') unknown++
-    const { replicas } = descriptor
-    const lacksVoters = replicas.filter(({ role }) => isVoting(role)).length < votersWanted
-    if (lacksVoters || replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
+    const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
+    if (voters.length < votersWanted || voters.some((voter) => !isUp.has(voter.node)))
+      underReplicated++
   }
   const { domains, problems: domainProblems } = domainStatus(view, reports.replicasWanted)
   const problems = clusterProblems({
@@ -52,6 +52,7 @@ export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Pr
     problems: [...problems.filter((each) => !isNotice(each)), ...domainProblems],
     notices: problems.filter((each) => isNotice(each) && each.node !== 0 && isUp.has(each.node)),
     domains,
+    rebalancePaused: view.settings.rebalancePaused === 1,
     underReplicated,
     placementLeader: node.membership.placement.leader ?? 0,
     placementNodes: [...view.placementNodes],

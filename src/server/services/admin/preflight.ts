@@ -29,6 +29,8 @@ import { nextVoters } from '../../../placement/scheduler/domain-report.ts'
 import { ReplicaHosts } from '../../../placement/scheduler/replica-hosts.ts'
 import { enforcedRule } from '../../../placement/state/enforced-rule.ts'
 
+const PAUSE_WARNING = 'rebalancing is paused, so only repairs run until "kvctl rebalance --resume"'
+
 export interface PlanningInput extends RemovalInput {
   readonly paceOf: (node: NodeId | 0) => NodePace
   /** The number of keys of a shard; 0 = unknown. */
@@ -62,7 +64,7 @@ export async function loadPlanningInput(node: Node): Promise<PlanningInput> {
   const usages = new Map(reports.shards.map(({ shard, usage }) => [shard, usage]))
   const keysOf = (shard: ShardId): number =>
     usages.get(shard)?.reduce((sum, { keys }) => sum + Math.max(0, keys), 0) ?? 0
-  const paceOf = pacesOf(reports, node.config.snapshotRate)
+  const paceOf = pacesOf(reports, node.pacer.snapshotRate)
   return { view, replicas, observations, paceOf, keysOf, hosts, senderOf }
 }
 
@@ -123,6 +125,8 @@ export function estimateMoves(
   const delays = isForNewNode
     ? []
     : [...delayWarnings(moves, input), ...spaceWarnings(planned, input)]
+  // A move that only adds a replica counts as a repair.
+  const isPaused = view.settings.rebalancePaused === 1 && moves.some(({ from }) => from !== 0)
   const sent = planned.map((move, at) => {
     const keys = input.keysOf(move.shard) * (moves[at]!.fraction ?? 1)
     return { ...move, keys, sender: input.senderOf(move.shard) }
@@ -132,7 +136,7 @@ export function estimateMoves(
     shardsBefore: view.shards.size,
     shardsAfter: view.shards.size,
     seconds: delays.length > 0 ? 0 : moveSeconds(sent, receivers, paceOf),
-    warnings: [...delays, ...warnings],
+    warnings: [...delays, ...warnings, ...(isPaused ? [PAUSE_WARNING] : [])],
     bytes: planned.reduce((sum, { bytes }) => sum + bytes, 0),
     failuresBefore: failures.before,
     failuresDuring: failures.during,

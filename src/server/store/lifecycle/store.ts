@@ -201,7 +201,7 @@ export class Store extends Replicas implements ReplicaOwner {
       truncator: this.logTruncator,
       allowanceBytes: logAllowance ?? LOG_ALLOWANCE_FACTOR * config.logMax,
       spareBytes: () => freeBytesOf(resources()) - config.diskReserve,
-      bytesPerSecond: config.snapshotRate,
+      bytesPerSecond: () => context.pacer.snapshotRate,
       abort: (catchUp) => this.snapshots.abort(catchUp),
     })
   }

@@ -272,10 +272,10 @@ export class SnapshotSender implements OutgoingSnapshots {
     for (const offer of this.sending) if (this.isDeposed(offer)) void this.finish(offer, false)
   }
 
-  /** Whether this node has lost the leadership under which it made the offer. */
-  private isDeposed({ shard, term }: Offer): boolean {
+  /** Whether this node no longer leads the follower: its term is over, or the replica removed. */
+  private isDeposed({ shard, to, term }: Offer): boolean {
     const raft = this.options.driver.replica(shard)?.raft
-    return raft === undefined || !raft.isLeader || raft.term !== term
+    return raft === undefined || !raft.isLeader || raft.term !== term || !raft.progress.has(to)
   }
 
   /** Whether the follower's node is not live. It can resume the transfer when it returns. */

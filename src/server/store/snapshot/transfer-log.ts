@@ -28,7 +28,7 @@ export interface TransferLogOptions extends Pick<NodeContext, 'raftLog' | 'clock
   /** Free disk space above the reserve. */
   readonly spareBytes: () => number
   /** The setting `snapshotRate`; 0 = unlimited. */
-  readonly bytesPerSecond: number
+  readonly bytesPerSecond: () => number
   /** Ends a catch-up and its transfer. */
   readonly abort: (catchUp: CatchUp) => void
 }
@@ -93,7 +93,7 @@ export class TransferLog {
     for (const { shard, sentBytes, totalBytes } of catchUps.all)
       unsentBytes += totalBytes - sentBytes + raftLog.liveBytes(shard)
     const share = Math.min(WRITE_SHARE_MAX, Math.max(0, roomBytes) / 2 / unsentBytes)
-    return share * (bytesPerSecond || ASSUMED_BYTES_PER_SECOND)
+    return share * (bytesPerSecond() || ASSUMED_BYTES_PER_SECOND)
   }
 
   private setWriteRate(rate: number | undefined): void {

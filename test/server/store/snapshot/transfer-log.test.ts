@@ -23,7 +23,7 @@ function transfer({ sendRate = 64 * MIB, writeRate = 0, followerRate = 0, diskBy
     raftLog: raftLog as never,
     catchUps,
     allowanceBytes: ALLOWANCE,
-    bytesPerSecond: 64 * MIB,
+    bytesPerSecond: () => 64 * MIB,
     truncator: { enforceBudget: (needed) => [...needed.keys()] },
     clock: { monotonicMs: () => nowMs },
     spareBytes: () => diskBytes - raftLog.bytesOverBudget,
