@@ -90,6 +90,7 @@ export const FEATURES = {
   slowNodes: gated(13, 'a health flag and alarms for nodes that are much slower than their peers'),
   successors: gated(13, 'replacing a node with a successor'),
   rebalanceBrake: gated(13, 'pausing rebalancing, and one snapshot rate for the cluster'),
+  storedPlans: gated(13, 'automatic plans that survive a change of the placement leader'),
   rangeReservations: gated(13, 'reservations of ranges'),
   filteredRanges: applied(13, 'validating a query despite expiries outside its filter'),
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),

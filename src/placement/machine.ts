@@ -43,7 +43,7 @@ import {
 } from './commands/apply-nodes.ts'
 import { addOperator, advance, cancel, updateDescriptors } from './commands/apply-shards.ts'
 import { setReplicas } from './commands/apply-replicas.ts'
-import { addTask, endTask } from './commands/apply-tasks.ts'
+import { addTask, endTask, storePlan } from './commands/apply-tasks.ts'
 import { ChangeLog } from './map/change-log.ts'
 import { setClusterVersion } from './commands/cluster-version.ts'
 import { bindOperationIds } from './commands/id-binding.ts'
@@ -70,6 +70,7 @@ import {
   type Outcome,
   type PlacementState,
 } from './state/placement-state.ts'
+import type { StoredPlan } from './state/planned-splits.ts'
 import type { Task } from './state/task.ts'
 import { ClusterView, type MapDelta } from './map/cluster-view.ts'
 
@@ -90,6 +91,7 @@ interface SnapshotRecord {
   readonly sealed?: readonly EncryptedPacket[]
   /** Omitted before the first keyspace event or metadata export. */
   readonly keyspaceHistory?: KeyspaceHistory
+  readonly balancePlan?: StoredPlan | undefined
   readonly view: MapDelta
 }
 
@@ -112,6 +114,7 @@ export class PlacementMachine {
       maintenance: snapshot?.maintenance ?? [],
       sealed: snapshot?.sealed ?? [],
       keyspaceHistory: snapshot?.keyspaceHistory ?? NO_HISTORY,
+      balancePlan: snapshot?.balancePlan,
     }
     this.index = snapshot?.appliedIndex ?? 0
     this.log = new ChangeLog(view.version)
@@ -149,6 +152,10 @@ export class PlacementMachine {
   /** All running tasks and the last few hundred finished ones, sorted by id. */
   tasks(): readonly Task[] {
     return [...this.state.tasks.values()]
+  }
+
+  get balancePlan(): StoredPlan | undefined {
+    return this.state.balancePlan
   }
 
   /** The active maintenance windows. */
@@ -247,6 +254,7 @@ export class PlacementMachine {
       unheardNodes: this.state.unheardNodes,
       ...(this.state.sealed.length === 0 ? {} : { sealed: this.state.sealed }),
       ...(this.state.keyspaceHistory.closed > 0 && { keyspaceHistory: this.state.keyspaceHistory }),
+      balancePlan: this.state.balancePlan,
       view: this.state.view.toDelta(),
     }
     return Buffer.from(JSON.stringify(record), 'utf8')
@@ -321,6 +329,8 @@ export class PlacementMachine {
         return cancel(state, command)
       case 'task-add':
         return addTask(state, command)
+      case 'store-plan':
+        return storePlan(state, command)
       case 'set-replicas':
         return setReplicas(state, state.cluster, command)
       case 'task-end':

@@ -180,6 +180,21 @@ const RESPONSES: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   ListNodes: { nodes: NODES },
   ListShards: { shards: SHARDS },
   ListTasks: { tasks: TASKS },
+  ListOperators: {
+    operators: [
+      {
+        id: 18,
+        shard: 2,
+        kind: 'replace',
+        reason: 'balance',
+        from: 3,
+        to: 4,
+        bytes: 2 * GIB,
+        bytesCopied: GIB,
+      },
+    ],
+  },
+  CancelTask: { id: 5, kind: 'move', text: 'rebalance by plan 5ad8', state: 'cancelled' },
   ListEvents: { events: EVENTS },
   DrainNode: PLANNED,
   ReplaceNode: PLANNED,

@@ -70,6 +70,16 @@ describe('kvctl: golden output', () => {
     assert.match(printed, /^OK revoked 4F01\nnot checked: whether a certificate has/)
   })
 
+  it('names the pause after a cancelled rebalance, and takes it with no other mode', async () => {
+    assert.match(await kvctl(['task', 'cancel', '5']), /automatic balancing.*rebalance --pause/)
+    assert.match(await kvctl(['rebalance', '--pause']), /^OK rebalancing is paused/)
+    for (const other of ['--resume', '--now', '--wait'])
+      await assert.rejects(
+        kvctl(['rebalance', '--pause', other]),
+        (error) => exitCodeOf(error) === 2,
+      )
+  })
+
   it('does not resolve the write of another user', async () => {
     const words = ['resolve', `${'ab'.repeat(16)}/7/99`, 'k', '--user', 'bob']
     await assert.rejects(kvctl(words), { message: /made as user bob, and you are ada/ })

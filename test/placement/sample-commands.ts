@@ -199,6 +199,13 @@ export const anyCommand = fc.oneof(
     from: anyLiveness,
     to: anyLiveness,
   }),
+  fc.constantFrom(
+    { kind: 'store-plan' },
+    {
+      kind: 'store-plan',
+      plan: { hosts: 'h', splits: [9], moves: [{ shard: 1, from: 1, to: 4, token: 3 }] },
+    },
+  ),
   fc.record({
     kind: fc.constant('set-replicas'),
     at: anyAt,

@@ -80,6 +80,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/membership/removals.test.ts',
   'test/cluster/clocks/recent-timestamps.test.ts',
   'test/cluster/membership/replace.test.ts',
+  'test/cluster/membership/successors.test.ts',
+  'test/cluster/placement/brake.test.ts',
   'test/cluster/recovery/replica-check-resume.test.ts',
   'test/cluster/recovery/replica-check.test.ts',
   'test/cluster/placement/replication-factor.test.ts',

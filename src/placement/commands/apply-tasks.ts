@@ -2,12 +2,14 @@
  * Applies the commands that start and end tasks. A task and the node intent that it implies change
  * atomically, in one log entry.
  */
+import { hasFeature } from '../../base/features.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'
 import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
 import {
+  DONE,
   reject,
   type EntityChanges,
   type Outcome,
@@ -18,9 +20,10 @@ import {
   successorAddress,
   type NodeOrShardRequest,
   type Task,
+  type TaskMove,
   type TaskRequest,
 } from '../state/task.ts'
-import { readyMoves } from '../state/planned-splits.ts'
+import { readyMoves, splitsLeft } from '../state/planned-splits.ts'
 import { STORED_NOTES } from '../state/stored-notes.ts'
 import { nodeAt, successionProblem, withSuccessor } from '../state/successors.ts'
 
@@ -41,9 +44,14 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   const { at, by } = command
   const request = requestOf(command.request)
   const running = [...state.tasks.values()].filter((task) => task.state === 'running')
+  const address = successorAddress(request)
+  // A wrong address can be corrected, in the task or on the successor. Cancelling the task first
+  // would let balancing begin.
+  const isCorrection =
+    address !== undefined && 'node' in request && state.view.node(request.node)?.successor === 0
   const same = running.find((task) => JSON.stringify(task.request) === JSON.stringify(request))
-  if (same !== undefined) return { reply: { kind: 'task', task: same } }
-  if (running.length >= RUNNING_TASKS_MAX) {
+  if (same !== undefined && !isCorrection) return { reply: { kind: 'task', task: same } }
+  if (running.length >= RUNNING_TASKS_MAX && !isCorrection) {
     return reject(
       'OVERLOADED',
       `the limit of ${running.length} running tasks is reached: cancel some, or wait until they finish`,
@@ -62,9 +70,6 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   const conflicting = running.find(
     (other) => 'node' in other.request && other.request.node === node,
   )
-  const address = successorAddress(request)
-  // A wrong address can be corrected. Cancelling the task first would let balancing begin.
-  const isCorrection = address !== undefined && state.view.node(node)?.successor === 0
   if (conflicting !== undefined && !isCorrection) {
     return reject(
       'ALREADY_EXISTS',
@@ -126,6 +131,8 @@ function cancelMoves(
   at: Task['endedAt'],
 ): void {
   if (request.kind !== 'move') return
+  // Older members cancel nothing while splits remain, and all members must agree.
+  if (!hasFeature(view, 'storedPlans') && splitsLeft(request, view.shards).length > 0) return
   const moves = readyMoves(request, view.shards)
   for (const operator of operators.values()) {
     const { id, shard, action, reason } = operator
@@ -157,6 +164,20 @@ export function storeTask(state: PlacementState, task: Task, changes?: EntityCha
   }
   const reply = { kind: 'task', task } as const
   return changes === undefined ? { reply } : { reply, changes }
+}
+
+/** Copies field by field, so that unknown fields do not enter the replicated state. */
+export function storePlan(state: PlacementState, { plan }: Command<'store-plan'>): Outcome {
+  state.balancePlan = plan && {
+    hosts: plan.hosts,
+    splits: plan.splits,
+    moves: plan.moves.map(moveOf),
+  }
+  return DONE
+}
+
+function moveOf<From extends NodeId | 0>({ shard, from, to, token }: TaskMove & { from: From }) {
+  return { shard, from, to, ...(token === undefined ? {} : { token }) }
 }
 
 /** A plan is accepted as a whole or not at all, so every move in it must be applicable now. */
@@ -196,9 +217,7 @@ function requestOf(request: NodeOrShardRequest): NodeOrShardRequest {
     case 'split':
       return { kind: 'split', shard: request.shard, token: request.token }
     case 'move': {
-      const moves = request.moves.map(({ shard, from, to, token }) => {
-        return { shard, from, to, ...(token === undefined ? {} : { token }) }
-      })
+      const moves = request.moves.map(moveOf)
       const { plan, splits = [] } = request
       return { kind: 'move', plan, moves, ...(splits.length === 0 ? {} : { splits }) }
     }

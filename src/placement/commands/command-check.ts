@@ -116,6 +116,8 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       return (
         timeProblem(command.at) ?? textProblem('name', command.by) ?? taskProblem(command.request)
       )
+    case 'store-plan':
+      return storedPlanProblem(command.plan)
     case 'set-replicas':
       return factorChangeProblem(command)
     case 'task-end':
@@ -153,11 +155,9 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'bind-operation-ids':
       return cutoffProblem(command)
     case 'change-access':
-      return (
-        (['string', 'undefined'].includes(typeof command.by)
-          ? undefined
-          : 'the user name must be a string') ?? accessChangeProblem(command.change)
-      )
+      return ['string', 'undefined'].includes(typeof command.by)
+        ? accessChangeProblem(command.change)
+        : 'the user name must be a string'
     default:
       return unreachable(command)
   }
@@ -270,6 +270,12 @@ function taskProblem(request: unknown): string | undefined {
     default:
       return `unknown task kind ${describeValue(request['kind'])}`
   }
+}
+
+function storedPlanProblem(plan: unknown): string | undefined {
+  if (plan === undefined) return undefined
+  if (!isRecord(plan) || plan['splits'] === undefined) return 'the plan has no splits'
+  return taskProblem({ ...plan, kind: 'move', plan: plan['hosts'] })
 }
 
 function isToken(value: unknown): boolean {

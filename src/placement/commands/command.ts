@@ -32,6 +32,7 @@ import type {
 } from '../state/operator.ts'
 import type { Settings } from '../state/settings.ts'
 import type { NodeOrShardRequest, Task, TaskState } from '../state/task.ts'
+import type { StoredPlan } from '../state/planned-splits.ts'
 
 /**
  * Version of the command encoding. For a change that older replicas cannot apply, raise it behind a
@@ -186,6 +187,11 @@ export type PlacementCommand =
       readonly at: Timestamp
       readonly by: string
       readonly request: NodeOrShardRequest
+    }
+  | {
+      /** Stores the plan of automatic balancing or, without `plan`, forgets it. */
+      readonly kind: 'store-plan'
+      readonly plan?: StoredPlan
     }
   | {
       /** Changes the replication factor, and starts the task that tracks the change. */

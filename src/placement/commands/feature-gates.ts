@@ -47,6 +47,7 @@ export const COMMAND_GATES = {
   'define-collection': 'collections',
   'drop-collection': 'collections',
   'create-fewest-shards': 'fewShards',
+  'store-plan': 'storedPlans',
 } as const satisfies Record<string, Feature>
 
 export type CommandKind = keyof typeof COMMAND_GATES

@@ -20,7 +20,16 @@ import {
   type PlannedMove,
 } from '../balance/plan-splits.ts'
 import { ringShares } from '../balance/shard-count.ts'
-import { nextSplits, readyMoves, splitsLeft, type ShardSplit } from '../state/planned-splits.ts'
+import {
+  nextSplits,
+  currentMoves,
+  partsLeft,
+  splitsLeft,
+  type ShardSplit,
+  type StoredPlan,
+} from '../state/planned-splits.ts'
+import { setHash } from '../state/set-hash.ts'
+import { TASK_MOVES_MAX } from '../state/task.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { isCrowded } from './scan-shards.ts'
@@ -59,6 +68,8 @@ export interface BalanceInput {
 export class BalanceScheduler {
   private work: Sliced<BalancePlan> | undefined
   private remaining = NO_PLAN
+  /** The whole of the current plan, if it splits shards. */
+  private withSplits: StoredPlan | undefined
   /** The inputs and the time of the last plan. */
   private hostsFingerprint = ''
   private version = -1
@@ -75,7 +86,7 @@ export class BalanceScheduler {
 
   /** Whether no plan is being computed or executed. */
   get isDone(): boolean {
-    return this.work === undefined && this.moves.length === 0
+    return this.work === undefined && this.moves.length + this.remaining.splits.length === 0
   }
 
   /** The splits of the current plan that can start now. */
@@ -83,10 +94,18 @@ export class BalanceScheduler {
     return now < this.hostsChangedAt + SPLIT_DELAY_US ? [] : nextSplits(this.remaining, shards)
   }
 
-  /** Once the splits are done, passes each move to `stays`, and drops those that it rejects. */
+  /** Passes each move whose own splits are done to `stays`, and drops those that it rejects. */
   offerMoves(shards: ShardMap, stays: (move: ReplicaMove) => boolean): void {
-    const moves = readyMoves(this.remaining, shards)
-    if (moves.length > 0) this.remaining = { splits: [], moves: moves.filter(stays) }
+    const splitting = partsLeft(this.remaining, shards)
+    const moves = currentMoves(this.remaining, shards).filter((move) => {
+      return splitting.has(move.shard) || stays(move)
+    })
+    this.remaining = { splits: splitting.size === 0 ? [] : this.remaining.splits, moves }
+  }
+
+  /** The plan that the next placement leader should continue; undefined = it can plan anew. */
+  get planToStore(): StoredPlan | undefined {
+    return this.work !== undefined || this.isDone ? undefined : this.withSplits
   }
 
   /** Drops the current plan, so that the next one is due at once. */
@@ -99,13 +118,19 @@ export class BalanceScheduler {
   /**
    * Starts computing a new plan if one is due.
    * @param isIdle whether no more urgent operator is currently changing the map
+   * @param stored is continued if it was made for the same nodes
    */
-  replanIfDue(input: BalanceInput, isIdle: boolean): void {
+  replanIfDue(input: BalanceInput, isIdle: boolean, stored?: StoredPlan): void {
     const hostsFingerprint = `${input.hosts.fingerprint()} ${input.maySplit}`
     if (hostsFingerprint !== this.hostsFingerprint) {
       this.work = undefined
       this.remaining = NO_PLAN
       this.hostsChangedAt = input.now
+      if (stored?.hosts === setHash([hostsFingerprint])) {
+        this.remaining = this.withSplits = stored
+        this.hostsFingerprint = hostsFingerprint
+        this.leftSince = input.now
+      }
     }
     const left = splitsLeft(this.remaining, input.shards).length + this.moves.length
     if (left !== this.left) {
@@ -135,6 +160,11 @@ export class BalanceScheduler {
     if (step.done !== true) return true
     this.work = undefined
     this.remaining = step.value
+    const { splits, moves } = step.value
+    const isStored = splits.length > 0 && moves.length > 0 && moves.length <= TASK_MOVES_MAX
+    this.withSplits = isStored
+      ? { hosts: setHash([this.hostsFingerprint]), splits, moves }
+      : undefined
     return false
   }
 }

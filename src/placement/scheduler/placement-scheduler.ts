@@ -4,10 +4,14 @@
  * scheduler and the split checker. These queues run in the priority order of `OPERATOR_REASONS`,
  * and a shard belongs to the first queue that claims it.
  *
- * All state here is soft. A new leader starts empty and reaches the same decisions, except that it
- * may retry a failed operator slightly sooner.
+ * All state here is soft. A new leader starts with the stored plan, if there is one, and reaches
+ * the same decisions, except that it may retry a failed operator slightly sooner.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { ShardId, Timestamp } from '../../base/ids.ts'
+import { replicaOn } from '../../shard/descriptor.ts'
+import type { Command } from '../commands/command.ts'
+import type { StoredPlan } from '../state/planned-splits.ts'
 import { enforcedRule } from '../state/enforced-rule.ts'
 import { scatterBound } from '../state/scatter-width.ts'
 import { countsAsLive } from '../state/live-voters.ts'
@@ -23,6 +27,7 @@ import { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
 import { isStoppedByPause, PAUSE_NOTE } from './pause.ts'
+import { planId } from './plan-id.ts'
 import { PlanProgress } from './plan-progress.ts'
 import { Round, type Proposal } from './round.ts'
 import { SplitChecker } from './split-checker.ts'
@@ -42,6 +47,7 @@ export interface SchedulerInput {
   readonly operators: readonly Operator[]
   readonly observations: Observations
   readonly tasks: readonly Task[]
+  readonly storedPlan?: StoredPlan | undefined
   readonly now: Timestamp
   /** An early round. A shard that has just split may not have reported its new size yet. */
   readonly isFollowUp?: boolean
@@ -50,6 +56,8 @@ export interface SchedulerInput {
 export interface ScheduleResult {
   /** Commands to propose now. If an `operator-add` is rejected, the caller must call `rejected`. */
   readonly commands: readonly Proposal[]
+  /** To be proposed before `commands`, so that no split precedes its plan in the log. */
+  readonly planChange: Command<'store-plan'> | undefined
   /** Blocked work: the first hundred entries of each queue. */
   readonly waiting: readonly Waiting[]
   /** Total number of blocked shards in a queue. */
@@ -132,31 +140,56 @@ export class PlacementScheduler {
     for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
-    if (isPaused || nodes.some(isBeingReplaced)) this.balancer.discard()
-    else if (this.planProgress.isAdvancing(input.tasks, running, shards, now))
-      this.balancer.discard()
-    else if (view.settings.balance === 1) {
-      const version = view.version
-      const observed = observations.shards
-      const maySplit = maySplitForBalance(view, hosts)
-      this.balancer.replanIfDue(
-        { shards, running, hosts, replicas, observed, scatterWidth, maySplit, version, now },
-        isIdle,
-      )
-      for (const { shard, token } of this.balancer.dueSplits(shards, now)) {
-        if (round.claim('balance', shard)) round.propose('balance', shard, { kind: 'split', token })
-      }
-      this.balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
-    }
+    const planChange = this.balance(input, context, running, scatterWidth, isIdle)
     // Copies cost CPU, and a shortage that they cause is no reason for a permanent split.
     if (input.isFollowUp !== true && !hosts.hasSuccessors)
       this.splitChecker.propose(round, view, observations)
     return {
       commands: round.commands,
+      planChange,
       waiting: round.waiting,
       waitingCount: (reason) => round.waitingCount(reason),
       isPartial,
     }
+  }
+
+  /** Runs automatic balancing. Returns the command that updates the stored plan, if one is due. */
+  private balance(
+    { view, tasks, storedPlan, now }: SchedulerInput,
+    { round, hosts, nodes, replicas, observations }: FixContext,
+    running: readonly Operator[],
+    scatterWidth: number,
+    isIdle: boolean,
+  ): ScheduleResult['planChange'] {
+    const { balancer } = this
+    const { shards, version } = view
+    // A node that is only suspect, such as the last placement leader, may be back in a moment.
+    const awaitsNode = storedPlan !== undefined && hosts.list.some(({ id }) => !hosts.isLive(id))
+    if (round.context.isPaused || awaitsNode) {
+      balancer.discard()
+      this.planProgress.reset()
+      return undefined
+    }
+    const yields =
+      this.planProgress.isAdvancing(tasks, running, shards, now) || nodes.some(isBeingReplaced)
+    if (yields) balancer.discard()
+    else if (view.settings.balance === 1) {
+      const observed = observations.shards
+      const maySplit = maySplitForBalance(view, hosts)
+      balancer.replanIfDue(
+        { shards, running, hosts, replicas, observed, scatterWidth, maySplit, version, now },
+        isIdle,
+        storedPlan,
+      )
+      for (const { shard, token } of balancer.dueSplits(shards, now)) {
+        if (round.claim('balance', shard)) round.propose('balance', shard, { kind: 'split', token })
+      }
+      balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
+    }
+    const plan = hasFeature(view, 'storedPlans') ? balancer.planToStore : undefined
+    return identityOf(plan) === identityOf(storedPlan)
+      ? undefined
+      : { kind: 'store-plan', ...(plan && { plan }) }
   }
 
   /** Runs the replica checker's queues. Returns whether some shards were not examined. */
@@ -185,6 +218,10 @@ export class PlacementScheduler {
   }
 }
 
+function identityOf(plan: StoredPlan | undefined): string | undefined {
+  return plan && `${plan.hosts} ${planId(plan.moves, plan.splits)}`
+}
+
 function isUrgent(reason: OperatorReason): boolean {
   return reason === 'repair' || reason === 'vacate' || reason === 'domains'
 }
@@ -202,5 +239,7 @@ function scheduleMove(round: Round, { shard, from, to }: ReplicaMove, shards: Sh
     round.claim('balance', shard)
     return true
   }
+  // The learner of a cancelled copy is about to be removed.
+  if (replicaOn(descriptor, to)?.role === 'learner') return true
   return round.move('balance', descriptor, from, to)
 }

@@ -4,19 +4,20 @@
  * wire format.
  */
 import { MalformedBytes } from '../../base/bytes.ts'
-import type { ShardId, Timestamp } from '../../base/ids.ts'
+import type { NodeId, ReplicaId, ShardId, Timestamp } from '../../base/ids.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import { parseRecord, requireVersion } from '../commands/command.ts'
+import { copiedFraction, RECENT_US, type CopySample } from './copy-progress.ts'
 import type { Maintenance } from './observations.ts'
 import { shardsToResize } from './replica-count.ts'
 import { isSplit, progressOf } from './task-progress.ts'
 import type { Waiting } from './waiting.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import { currentStep, type Operator } from '../state/operator.ts'
-import { readyMoves, splitsLeft } from '../state/planned-splits.ts'
+import { currentMoves, partsLeft } from '../state/planned-splits.ts'
 import { moveState, type Task } from '../state/task.ts'
 
-/** A number of replica moves or splits, with the total size of their shards. */
+/** A number of replica moves or splits, with the bytes of their copies. */
 export interface Amount {
   readonly count: number
   readonly bytes: number
@@ -43,6 +44,8 @@ export interface PlacementWork {
   readonly tasks: readonly TaskReport[]
   /** All running operators and the last few hundred finished ones, sorted by id. */
   readonly operators: readonly Operator[]
+  /** The size of each running operator's shard, by operator id. Older leaders omit it. */
+  readonly operatorBytes?: Readonly<Record<number, number>>
   /** The active maintenance windows. */
   readonly maintenance: readonly Maintenance[]
 }
@@ -54,6 +57,10 @@ export interface WorkInput {
   readonly placement: Descriptor | undefined
   /** Replica size of each shard, in bytes. Shards that have not been measured yet are missing. */
   readonly bytes: ReadonlyMap<ShardId, number>
+  /** The start of the period over which rates are measured; undefined on a new leader. */
+  readonly earlier: CopySample | undefined
+  /** The node of a current or recently removed replica. */
+  readonly nodeOfReplica: (shard: ShardId, replica: ReplicaId) => NodeId | undefined
   readonly waiting: readonly Waiting[]
   readonly maintenance: readonly Maintenance[]
   readonly now: Timestamp
@@ -66,12 +73,15 @@ const WORK_VERSION = 1
  */
 const MOVES_SHOWN = 100
 const WAITING_SHOWN = 100
-const RECENT_US = 60_000_000
 const NOTHING: Amount = { count: 0, bytes: 0 }
 
 export function placementWork(input: WorkInput): PlacementWork {
   const { operators, maintenance } = input
-  return { tasks: input.tasks.map((task) => reportOf(task, input)), operators, maintenance }
+  const tasks = input.tasks.map((task) => reportOf(task, input))
+  const sizes = operators
+    .filter(({ state }) => state === 'running')
+    .map(({ id, shard }) => [id, input.bytes.get(shard) ?? 0] as const)
+  return { tasks, operators, operatorBytes: Object.fromEntries(sizes), maintenance }
 }
 
 function reportOf(task: Task, input: WorkInput): TaskReport {
@@ -86,12 +96,13 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   const left = shardsLeft(task, input)
   const isOfTask = new Set(left)
   const { done, dropped } = progressOf(task, input.shards)
-  // The sizes of the parts are unknown until a plan has split its shards.
-  const isSplitting = request.kind === 'move' && splitsLeft(request, input.shards).length > 0
-  const bytes = copiesData(request) && !isSplitting ? bytesOf(left, input) : 0
+  const own = operatorsOf(task, input)
+  const bytes = copiesData(request) ? bytesLeft(task, left, own, input) : 0
   const waiting = input.waiting.filter(({ shard }) => isOfTask.has(shard)).slice(0, WAITING_SHOWN)
-  const since = Math.max(task.createdAt, input.now - RECENT_US)
-  const lately = recentlyDone(task, since, input)
+  // The wait for the first move, as for a successor, says nothing about the rate of the copies.
+  const first = own.find(({ createdAt }) => createdAt >= task.createdAt) ?? task
+  const since = Math.max(first.createdAt, input.earlier?.at ?? input.now - RECENT_US)
+  const lately = recentlyDone(own, since, input)
   const latelyMs = Math.max(1, Math.round((input.now - since) / 1000))
   return {
     task: shown,
@@ -123,8 +134,7 @@ function shardsLeft(
         .map(({ shard }) => shard)
     }
     case 'move':
-      if (splitsLeft(request, shards).length > 0) return request.moves.map(({ shard }) => shard)
-      return readyMoves(request, shards)
+      return currentMoves(request, shards)
         .filter((move) => moveState(move, shards) === 'left')
         .map(({ shard }) => shard)
     case 'replicas':
@@ -134,34 +144,45 @@ function shardsLeft(
   }
 }
 
-/**
- * An operator does not record the node of the replica that it removed. Completed moves can
- * therefore be attributed to a drain only while it is the sole running drain.
- */
-function recentlyDone({ request }: Task, since: number, input: WorkInput): Amount {
-  const { operators, tasks } = input
-  const drains = tasks.filter(({ state, request: { kind } }) => {
-    return state === 'running' && (kind === 'drain' || kind === 'remove')
+/** The operators, running or ended, that move replicas as the task requires. */
+function operatorsOf({ request }: Task, input: WorkInput): Operator[] {
+  const moves = request.kind === 'move' ? currentMoves(request, input.shards) : []
+  return input.operators.filter(({ action, shard }) => {
+    if (action.kind !== 'replace') return false
+    if (request.kind === 'replicas') return action.add === 0 || action.remove === 0
+    if ('node' in request)
+      return action.remove !== 0 && input.nodeOfReplica(shard, action.remove) === request.node
+    return moves.some((move) => move.shard === shard && move.to === action.add)
   })
-  const moves = request.kind === 'move' ? readyMoves(request, input.shards) : []
-  const shards = operators
-    .filter((operator) => {
-      const { state, changedAt, action, reason, shard } = operator
-      // A replica no longer counts as left once it is swapped, seconds before its operator ends.
-      const hasMoved = state === 'done' || currentStep(operator) === 'settle'
-      if (!hasMoved || changedAt < since || action.kind !== 'replace') return false
-      if (request.kind === 'move') {
-        return moves.some((move) => move.shard === shard && move.to === action.add)
-      }
-      if (request.kind === 'replicas') return action.add === 0 || action.remove === 0
-      return drains.length === 1 && (reason === 'vacate' || reason === 'repair')
-    })
-    .map(({ shard }) => shard)
-  return { count: shards.length, bytes: copiesData(request) ? bytesOf(shards, input) : 0 }
 }
 
-function bytesOf(shards: readonly ShardId[], { bytes }: WorkInput): number {
-  return shards.reduce((sum, shard) => sum + (bytes.get(shard) ?? 0), 0)
+/** A replica no longer counts as left once it is swapped, seconds before its operator ends. */
+function hasMoved(operator: Operator): boolean {
+  return operator.state === 'done' || currentStep(operator) === 'settle'
+}
+
+function bytesLeft(
+  { request }: Task,
+  left: readonly ShardId[],
+  own: readonly Operator[],
+  { bytes, shards }: WorkInput,
+): number {
+  const parts = request.kind === 'move' ? partsLeft(request, shards) : undefined
+  const sizeOf = (shard: ShardId): number => (bytes.get(shard) ?? 0) / (parts?.get(shard) ?? 1)
+  const copied = own
+    .filter((operator) => !hasMoved(operator) && left.includes(operator.shard))
+    .reduce((sum, operator) => sum + sizeOf(operator.shard) * copiedFraction(operator), 0)
+  return Math.round(left.reduce((sum, shard) => sum + sizeOf(shard), 0) - copied)
+}
+
+function recentlyDone(own: readonly Operator[], since: number, input: WorkInput): Amount {
+  const recent = own.filter(({ changedAt }) => changedAt >= since)
+  let bytes = 0
+  for (const operator of recent) {
+    const gained = copiedFraction(operator) - (input.earlier?.fractions.get(operator.id) ?? 0)
+    bytes += Math.max(0, gained) * (input.bytes.get(operator.shard) ?? 0)
+  }
+  return { count: recent.filter(hasMoved).length, bytes: Math.round(bytes) }
 }
 
 export function encodeWork(work: PlacementWork): Buffer {

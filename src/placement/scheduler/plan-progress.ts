@@ -17,6 +17,11 @@ export class PlanProgress {
   private fingerprint = ''
   private changedAt = 0
 
+  /** Makes the time until now, as that of a pause, not count as a stall. */
+  reset(): void {
+    this.fingerprint = ''
+  }
+
   /** Whether a plan is running and has recently completed a move or copied data. */
   isAdvancing(
     tasks: readonly Task[],

@@ -55,6 +55,9 @@ export type OperatorStep =
  */
 export type OperatorState = 'running' | 'done' | 'failed' | 'timed-out' | 'cancelled'
 
+/** The note of an operator whose progress counts the bytes of a snapshot. */
+export const SNAPSHOT_NOTE = 'the replica is receiving a snapshot'
+
 interface OperatorProgress {
   /** In the step's unit: data to catch up on, or locks to release. Other steps report 0 of 0. */
   readonly done: number

@@ -13,6 +13,7 @@ import type { PlacementRejection, PlacementReply } from '../commands/command.ts'
 import type { Maintenance } from '../scheduler/observations.ts'
 import type { KeyspaceHistory } from './keyspace-history.ts'
 import type { Operator } from './operator.ts'
+import type { StoredPlan } from './planned-splits.ts'
 import type { Task } from './task.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
 
@@ -59,6 +60,7 @@ export interface PlacementState {
   /** The encrypted packets of invitations, in base64. Only the placement group stores them. */
   sealed: readonly EncryptedPacket[]
   keyspaceHistory: KeyspaceHistory
+  balancePlan: StoredPlan | undefined
 }
 
 export interface EncryptedPacket {

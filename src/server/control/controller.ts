@@ -23,6 +23,7 @@ import { rangeProblem, type Release } from '../../base/release.ts'
 import type { SuspendDetector } from '../../base/suspend-detector.ts'
 import { PROTOCOL, protocolProblem } from '../../base/version.ts'
 import { AddressClaims } from '../../placement/scheduler/address-claims.ts'
+import { CopyHistory } from '../../placement/scheduler/copy-progress.ts'
 import { commandProblem } from '../../placement/commands/command-check.ts'
 import { fullBytesOf } from '../../placement/state/keyspaces.ts'
 import type { Waiting } from '../../placement/scheduler/waiting.ts'
@@ -83,6 +84,7 @@ export interface PlacementControllerOptions
 }
 
 export class PlacementController {
+  readonly copies = new CopyHistory()
   private readonly options: PlacementControllerOptions
   private liveness: LivenessTracker
   private reachability: Reachability
@@ -301,6 +303,7 @@ export class PlacementController {
     this.groupReconciler.tick(replica)
     this.access.tick(replica)
     const running = this.runningOperators(replica)
+    this.copies.record(running, view.settings, this.options.clock.peek())
     this.splits.advanceAll(replica, running)
     this.replacements.removeOrphanedLearners(view, running)
     this.scheduling.tick(replica)

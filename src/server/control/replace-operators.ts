@@ -114,8 +114,10 @@ export class ReplaceOperators {
     const { done, note, entries, entriesTotal } = response
     const progress = { done: entries, total: entriesTotal }
     this.progress.record(operator, response, this.options.clock.peek())
+    // A replica that installs its snapshot has no entries yet, which is no step back.
+    const isInstalling = entries === 0 && entriesTotal > 0 && operator.progress.done > 0
     if (done) this.options.pacing.report(replica, operator, { result: 'finished', note: '' })
-    else if (note !== operator.note || entries !== operator.progress.done) {
+    else if (!isInstalling && (note !== operator.note || entries !== operator.progress.done)) {
       this.options.pacing.report(replica, operator, { result: 'working', note, progress })
     }
   }

@@ -119,8 +119,11 @@ export class SchedulingLoop {
       operators: machine.operators(),
       observations,
       tasks: machine.tasks(),
+      storedPlan: machine.balancePlan,
       now,
     })
+    const { planChange } = this.last
+    if (planChange !== undefined) this.propose(replica, planChange, () => undefined)
     for (const command of this.last.commands) {
       this.propose(replica, command, (reason) => {
         if (command.kind === 'operator-add') scheduler.rejected(command, clock.peek(), reason)

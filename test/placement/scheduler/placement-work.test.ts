@@ -34,6 +34,8 @@ describe('the placement work report', () => {
       shards: new ClusterView().shards,
       placement: initialGroup('c', [1, 2, 3].map(nodeId)),
       bytes: new Map(),
+      earlier: undefined,
+      nodeOfReplica: () => nodeId(2),
       waiting: [waiting],
       maintenance: [],
       now: AT,
@@ -64,7 +66,13 @@ describe('the placement work report', () => {
   })
 
   it('counts a move as recent work from its swap on', () => {
-    const move = { shard: 1, state: 'running', reason: 'vacate', changedAt: AT }
+    const move = {
+      shard: 1,
+      state: 'running',
+      reason: 'vacate',
+      changedAt: AT,
+      progress: { done: 0, total: 0 },
+    }
     const counts = [0, 1, 2, 3].map((step) => {
       const operator = { ...move, step, action: { kind: 'replace', add: 4 } } as Operator
       return reportOf('drain', { operators: [operator] }).lately.count

@@ -1,9 +1,12 @@
 /** `kvctl status`: a summary of the cluster's health. */
 import type { KvctlCommand } from '../common/command.ts'
+import type { CliSession } from '../common/session.ts'
+import { ignoring } from '../../../base/errors.ts'
 import { printable } from '../../../base/printable.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { EXIT_UNHEALTHY } from '../../../base/exit.ts'
 import { byId, NODES, type Node } from '../layouts/node.ts'
+import { operatorData, operatorTexts, type Operator } from '../layouts/operator.ts'
 import type { Output } from '../output/output.ts'
 import { problemsOf } from '../../../doctor/status-problems.ts'
 import { addView } from '../output/view.ts'
@@ -35,17 +38,34 @@ Examples:
   addView(status, async (session) => {
     const found = await session.admin().call('Status')
     const nodes = [...(await session.admin().list('nodes'))].sort(byId)
+    const operators = await operatorsOf(session, found)
     return {
-      print: (output) => printStatus(output, found, nodes),
+      print: (output) => printStatus(output, found, nodes, operators),
       exitCode: problemsOf(found).length > 0 ? EXIT_UNHEALTHY : undefined,
     }
   })
 }
 
+/** Only the placement leader knows them, and the status must not depend on it. */
+async function operatorsOf(session: CliSession, status: Status): Promise<readonly Operator[]> {
+  if (!status.placementLeader || !status.replicasWanted) return []
+  const listing = session.admin().list('operators')
+  return (await listing.catch(ignoring('UNIMPLEMENTED', 'NO_QUORUM', 'INTERNAL'))) ?? []
+}
+
 /** Exported for tests. */
-export function printStatus(output: Output, status: Status, nodes: readonly Node[]): void {
+export function printStatus(
+  output: Output,
+  status: Status,
+  nodes: readonly Node[],
+  operators: readonly Operator[] = [],
+): void {
   if (output.structured) {
-    output.data({ ...statusData(status), nodes: nodes.map(NODES.data) })
+    output.data({
+      ...statusData(status),
+      operators: operators.map(operatorData),
+      nodes: nodes.map(NODES.data),
+    })
     return
   }
   if (output.format === 'name') {
@@ -58,6 +78,8 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
   const health = output.paint(HEALTH_COLORS[word], word)
   const unknown = status.shardsLeaderUnknown ? `, ${status.shardsLeaderUnknown} unknown` : ''
   const replicas = status.replicasWanted ? ` (${status.replicasWanted} replicas each)` : ''
+  const pause = output.hints.within('paused until "kvctl rebalance --resume"')
+  const moves = [...(status.rebalancePaused ? [pause] : []), ...operatorTexts(operators)]
   const rows: [string, string][] = [
     ['cluster', `${status.clusterId ?? ''}  ${health}`],
     ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up${hostsText(nodes)}`],
@@ -66,6 +88,7 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
       `${status.shardsWithLeader ?? 0} of ${status.shards ?? 0} with a leader${unknown}, ${status.underReplicated ?? 0} under-replicated${replicas}`,
     ],
     ...sharingRows(status),
+    ...moves.map((text, at): [string, string] => [at === 0 ? 'rebalancing' : '', printable(text)]),
     ...noticeRows('in progress', status, (kind) => kind !== 'distant'),
     ...noticeRows('note', status, (kind) => kind === 'distant'),
     ['placement', status.placementLeader ? `led by node ${status.placementLeader}` : 'no leader'],
@@ -128,6 +151,7 @@ function statusData(status: Status): object {
     problems: problemsOf(status),
     causes: (status.problems ?? []).map(({ kind, node, text }) => ({ kind, node, text })),
     notices: noticesOf(status),
+    rebalancePaused: status.rebalancePaused,
     nodesUp: status.nodesUp,
     nodesTotal: status.nodes,
     shards: status.shards,

@@ -3,7 +3,8 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
 import { formatBytes } from '../../../syntax/units.ts'
 
-export type Move = wire.PlannedMove.$Properties
+/** `address` names a target that has yet to join, and so has no id. */
+export type Move = wire.PlannedMove.$Properties & { readonly address?: string }
 
 export const MOVES: Layout<Move> = {
   columns: [
@@ -19,7 +20,7 @@ export const MOVES: Layout<Move> = {
     },
     {
       title: 'to node',
-      text: ({ to, removes }) => (to ? String(to) : removes ? 'removed' : 'any'),
+      text: ({ to, removes, address = 'any' }) => (to ? String(to) : removes ? 'removed' : address),
       right: true,
     },
     { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },

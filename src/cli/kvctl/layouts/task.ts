@@ -8,7 +8,7 @@ export type Task = wire.TaskInfo.$Properties
 type WaitingShard = wire.WaitingShard.$Properties
 
 /** Table text for the reason of an operator. Structured output keeps the stored value. */
-const REQUESTERS = new Map<string, string>(
+export const REQUESTERS = new Map<string, string>(
   Object.entries({
     repair: 'repair',
     vacate: 'drain',
@@ -90,7 +90,9 @@ export const EVENTS: Layout<wire.EventInfo.$Properties> = {
 }
 
 /** Estimated remaining time at the recent rate; empty if there was too little progress. */
-export function timeLeftText({ left, lately, bytesLeft, bytesLately, latelyMs }: Task): string {
+export function timeLeftText(task: Task): string {
+  const { left, lately, bytesLeft, bytesLately, latelyMs, secondsLeft } = task
+  if (secondsLeft) return formatSeconds(secondsLeft)
   const seconds = latelyMs ? latelyMs / 1000 : 60
   // Moves run concurrently, so the time until the first has finished says little about their rate.
   if (seconds < 60 && lately === 1) return ''
@@ -144,6 +146,7 @@ function taskData(task: Task): object {
     bytesLeft,
     lately,
     bytesLately,
+    secondsLeft: task.secondsLeft,
     waiting: (task.waiting ?? []).map(WAITING.data),
   }
 }

@@ -169,6 +169,7 @@ replica moves. Repeat the command to wait for its task, or to correct the addres
         : { address: name }
       const request = { node: old, ...successor, plan, by: session.caller }
       const planned = await session.admin().call('ReplaceNode', request)
+      for (const move of planned.moves) Object.assign(move, { address: name })
       await finishPlanned(session, planned, flags)
       if (flags.wait === true && planned.task != null) await awaitListed(session, [old], true)
     })

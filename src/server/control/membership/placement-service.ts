@@ -19,6 +19,7 @@ import { decodeCommand, encodeReply } from '../../../placement/commands/command.
 import { waitingFor } from '../../../placement/scheduler/waiting.ts'
 import { encodeWork, placementWork } from '../../../placement/scheduler/placement-work.ts'
 import type { MapDelta } from '../../../placement/map/cluster-view.ts'
+import { snapshotBytes } from '../../../shard/state/snapshot-size.ts'
 import type { LeaderHint } from '../../common/cluster/leader-table.ts'
 import type { MapPublisher } from '../../common/cluster/map-publisher.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
@@ -110,7 +111,7 @@ export class PlacementService {
 
   /** Placement's pending, running and recently finished tasks and operators, for listings. */
   work(): PlacementResponse {
-    const { store, peers, self } = this.options
+    const { store, peers, self, cluster } = this.options
     const { placement } = store
     if (placement?.serving !== true) return notLeader(placement)
     const { machine } = placement
@@ -126,7 +127,13 @@ export class PlacementService {
       operators,
       shards: machine.view.shards,
       placement: machine.view.placement,
-      bytes: new Map(this.reports().shards.map((size) => [size.shard, size.approximateBytes])),
+      bytes: new Map(
+        this.reports().shards.map(({ shard, approximateBytes, usage }) => {
+          return [shard, Math.max(approximateBytes, snapshotBytes(usage))]
+        }),
+      ),
+      earlier: this.controller?.copies.oldest,
+      nodeOfReplica: (shard, replica) => cluster.nodeOfReplica(shard, replica),
       waiting: [...running.map((operator) => waitingFor(operator, isDown)), ...queued],
       maintenance: machine.maintenance(now),
       now,

@@ -5,6 +5,7 @@ import { currentStep, type Operator } from '../../../placement/state/operator.ts
 import { shardName } from '../../../placement/state/shard-name.ts'
 import { displayNote } from '../../../placement/state/stored-notes.ts'
 import { successorAddress, type Task, type TaskRequest } from '../../../placement/state/task.ts'
+import { copiedFraction } from '../../../placement/scheduler/copy-progress.ts'
 import type { TaskReport } from '../../../placement/scheduler/placement-work.ts'
 import type { Node } from '../../node/node.ts'
 import { proposeTask } from './propose.ts'
@@ -58,7 +59,7 @@ export async function listEvents(node: Node): Promise<wire.EventInfo.$Properties
 
 /** @throws RingKvError NO_QUORUM */
 export async function listOperators(node: Node): Promise<wire.RunningOperator.$Properties[]> {
-  const { operators } = await node.membership.placement.work()
+  const { operators, operatorBytes } = await node.membership.placement.work()
   return operators.flatMap((operator) => {
     const { id, shard, action, reason, createdAt } = operator
     const step = currentStep(operator)
@@ -66,7 +67,9 @@ export async function listOperators(node: Node): Promise<wire.RunningOperator.$P
     const { add = 0, remove = 0 } = action.kind === 'replace' ? action : {}
     const from = remove === 0 ? 0 : (node.cluster.nodeOfReplica(shard, remove) ?? 0)
     const text = operatorText(operator, node.cluster)
-    return { id, shard, kind: action.kind, from, to: add, step, reason, createdAt, text }
+    const bytes = add === 0 ? 0 : (operatorBytes?.[id] ?? 0)
+    const copy = { bytes, bytesCopied: Math.round(bytes * copiedFraction(operator)) }
+    return { id, shard, kind: action.kind, from, to: add, step, reason, createdAt, text, ...copy }
   })
 }
 
@@ -97,6 +100,7 @@ function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
     lately: lately.count,
     bytesLately: lately.bytes,
     latelyMs,
+    secondsLeft: lately.bytes && Math.ceil(((left.bytes / lately.bytes) * latelyMs) / 1000),
     waiting: waiting.map(({ shard, code, detail }) => ({ shard, code, detail })),
   }
 }

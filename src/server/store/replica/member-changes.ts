@@ -13,6 +13,7 @@ import {
   type MembersResponse,
   type MembersRequest,
 } from '../../../net/peer/transport.ts'
+import { SNAPSHOT_NOTE } from '../../../placement/state/operator.ts'
 import type { ProgressView } from '../../../raft/index.ts'
 import {
   isJointMembership,
@@ -159,11 +160,15 @@ export class MemberChanges {
       return { ...pending('the replica is catching up'), ...counts }
     const refusal = this.group.snapshotRefusal?.(id) ?? ''
     if (refusal !== '') return pending(refusal)
-    const note = 'the replica is receiving a snapshot'
     const transfer = this.group.snapshotProgress?.(id)
-    if (transfer === undefined) return { ...pending(note), ...counts }
+    if (transfer === undefined) return { ...pending(SNAPSHOT_NOTE), ...counts }
     const { sentBytes, totalBytes } = transfer
-    return { ...pending(note), transferring: true, entries: sentBytes, entriesTotal: totalBytes }
+    return {
+      ...pending(SNAPSHOT_NOTE),
+      transferring: true,
+      entries: sentBytes,
+      entriesTotal: totalBytes,
+    }
   }
 
   /** The part of the swap that can be proposed now, or the reason why none can. */
