@@ -167,6 +167,10 @@ type FaultAction =
    * The node dies and an administrator removes it as lost. It then returns, and must be rejected.
    */
   | { readonly kind: 'give-up'; readonly victim: Victim }
+  /** The node is replaced with a new one that has its labels. */
+  | { readonly kind: 'successor'; readonly victim: Victim }
+  /** Rebalancing is paused, and the snapshot rate of the cluster is lowered. */
+  | { readonly kind: 'brake' }
   /** All nodes of the victim's host die, and are declared down long enough for repair to act. */
   | { readonly kind: 'host-down'; readonly victim: Victim }
   /**
@@ -224,6 +228,8 @@ export const FAULT_KINDS = [
   'link-down',
   'disk-low',
   'dial-blocked',
+  'successor',
+  'brake',
 ] as const satisfies readonly FaultKind[]
 
 /** Relative probability of each kind. */
@@ -267,6 +273,8 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   'link-down': 2,
   'disk-low': 1,
   'dial-blocked': 2,
+  successor: 3,
+  brake: 3,
 }
 
 /** The faults that last. A run has one of each group, so that every path has a detour. */
@@ -376,6 +384,7 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
     case 'wipe':
     case 'give-up':
     case 'host-down':
+    case 'successor':
       return { kind, victim: victim(random, options) }
     case 'lose-reservations':
       return { kind, periodMs: choose(random, [3, 10, 50]), oneIn: random.integer(1, 5) }
@@ -386,6 +395,7 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
         reconnectMs: rounded(exponential(random, 300)),
       }
     case 'join':
+    case 'brake':
       return { kind }
     case 'replicas': {
       const to = choose(random, [1, 2, 3, 3, 4, 5, 5])

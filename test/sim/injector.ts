@@ -11,8 +11,10 @@ import { assert, unreachable } from '../../src/base/assert.ts'
 import { FatalError, RingKvError, type FatalKind } from '../../src/base/errors.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ShardId } from '../../src/base/ids.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
+import type { Settings } from '../../src/config/load.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import type { PlacementCommand } from '../../src/placement/commands/command.ts'
+import { replaceNode } from '../../src/server/services/admin/node-replacement.ts'
 import { drainNode, undrainNode } from '../../src/server/services/admin/node-tasks.ts'
 import type { Descriptor } from '../../src/shard/descriptor.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
@@ -74,6 +76,10 @@ const HOST_DOWN_MS = 8_000
 const DECLARE_DOWN_MS = [1_000, 3_000]
 /** A reserve, in bytes, of which a quarter holds any snapshot. */
 const LOW_DISK_RESERVE = 2 ** 28
+/** Delay from the request for a replacement to the start of the successor. */
+const JOIN_AFTER_MS = 20
+/** The snapshot rate during a pause, in bytes per second. */
+const BRAKE_RATE = 2 ** 18
 const LOG_DIRECTORY = '/data/raft'
 
 interface SupervisedNode {
@@ -213,6 +219,12 @@ export class Injector {
         break
       case 'drain':
         this.drain(fault, this.supervisedOf(fault.victim))
+        break
+      case 'successor':
+        this.replaceNode(this.supervisedOf(fault.victim))
+        break
+      case 'brake':
+        this.brake(fault)
         break
       case 'give-up':
         this.giveUp(fault, this.supervisedOf(fault.victim))
@@ -717,11 +729,63 @@ export class Injector {
 
   /** Adds a node on the host of node number `like`. */
   private addNode(like: number): void {
-    const { cluster, hosts } = this.options
+    const { hosts } = this.options
+    this.start(this.newNode(hosts === 0 ? {} : { labels: hostLabels(like, hosts) }))
+  }
+
+  private newNode(settings: Settings): SupervisedNode {
     const address = `127.0.0.1:${7401 + this.nodes.length}`
     const contacts = this.staying.map(({ node }) => node.address)
-    const settings = hosts === 0 ? {} : { labels: hostLabels(like, hosts) }
-    this.start(this.take(cluster.addJoiningNode(address, contacts, settings)))
+    return this.take(this.options.cluster.addJoiningNode(address, contacts, settings))
+  }
+
+  /** The request and the join race, so either may come first. */
+  private replaceNode(old: SupervisedNode): void {
+    const { cluster, hosts } = this.options
+    const gateway = this.nodeBeside(old)
+    const { id, config } = old.node
+    if (gateway === undefined || old.lost || old.leaves || id === 0) return
+    if (this.nodes.filter(({ lost }) => !lost).length >= NODES_MAX) return
+    const labels = Object.entries(config.labels)
+      .map((label) => label.join('='))
+      .join()
+    const successor = this.newNode(hosts === 0 ? {} : { labels })
+    old.leaves = true
+    old.explained.add('node-removed')
+    const request = new wire.ReplaceNodeRequest({ node: id, address: successor.node.address })
+    replaceNode(gateway.node, request).catch((error: unknown) => {
+      if (!(error instanceof RingKvError)) this.options.violation(error)
+    })
+    this.revive(successor, JOIN_AFTER_MS)
+    // An administrator gives up on a successor that has lost its disk.
+    const watch = (): void => {
+      const leader = this.leaderOf(PLACEMENT_SHARD)?.node
+      const record = leader?.cluster.view.node(id)
+      if (record?.intent === 'removed') return
+      const bound = record?.successor
+      if (bound !== undefined && (successor.lost || (bound !== 0 && bound !== successor.node.id)))
+        undrainNode(leader!, new wire.UndrainNodeRequest({ node: id })).catch(() => undefined)
+      cluster.time.after(INTENT_WITHIN_MS, watch)
+    }
+    watch()
+  }
+
+  private brake({ forMs }: Fault): void {
+    const set = (rebalancePaused: number, snapshotRate: number) => {
+      const placement = this.leaderOf(PLACEMENT_SHARD)?.node.store.placement
+      return placement?.propose({
+        kind: 'set-settings',
+        changes: { rebalancePaused, snapshotRate },
+      })
+    }
+    let isReleased = false
+    const release = (): void => {
+      if (isReleased) return
+      void set(0, 0)?.then((reply) => (isReleased ||= reply?.kind === 'done'))
+      this.options.cluster.time.after(DECLARE_AGAIN_MS, release)
+    }
+    void set(1, BRAKE_RATE)
+    this.later(forMs, release)
   }
 
   private stopHost({ forMs }: Fault, { node: victim }: SupervisedNode): void {

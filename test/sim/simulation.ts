@@ -584,9 +584,11 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const kinds =
     options.kinds ??
     (checksAvailability ? TOLERATED_FAULTS : undefined) ??
-    FAULT_KINDS.filter(
-      (kind) => forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind)),
-    )
+    FAULT_KINDS.filter((kind) => {
+      // These take no random number, which leaves the plans of the other seeds as they are.
+      if (kind === 'successor' || kind === 'brake') return options.seed % 8 === 3
+      return forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind))
+    })
   const faults =
     options.plan ??
     makePlan(forPlan, {

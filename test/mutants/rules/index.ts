@@ -34,6 +34,7 @@ import { LONG_QUERIES } from './long-queries.ts'
 import { QUERIES } from './queries.ts'
 import { QUEUES } from './queues.ts'
 import { READS_GROUP } from './reads.ts'
+import { REBALANCING } from './rebalancing.ts'
 import { RECIPES } from './recipes.ts'
 import { REPLICA_CHECKS } from './replica-checks.ts'
 import { REFUSALS } from './refusals.ts'
@@ -114,6 +115,7 @@ export const GROUPS: readonly MutantGroup[] = [
   CLIENTS,
   HTTP_API,
   SCHEDULING,
+  REBALANCING,
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [
