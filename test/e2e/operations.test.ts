@@ -39,8 +39,9 @@ const SCENES: readonly Scene[] = [
   { command: /^shard recover/, exit: 4 },
 ]
 
-/** Commands that need a stopped node, and the tests that run them. */
+/** Commands that need a stopped or a new node, and the tests that run them. */
 const ELSEWHERE = [
+  { command: /^kvctl node replace/, test: 'test/cluster/membership/successors.test.ts' },
   { command: /^kvd placement-recover/, test: 'test/operations/placement-recovery.test.ts' },
   {
     command: /^kvctl node remove \d+ --lost --wait/,
