@@ -155,7 +155,7 @@ function addReplace(node: KvctlCommand): void {
     .option(...WAIT)
     .epilog(
       `
-Run this before you start the successor with "kvd --join". No shard is then split, and no other
+Run this command before the successor joins the cluster. No shard is then split, and no other
 replica moves. Repeat the command to wait for its task, or to correct the address. Examples:
   kvctl node replace 3 --with 10.0.0.4:7401 --plan
   kvctl node replace 3 --with 10.0.0.4:7401 --wait`,
