@@ -37,7 +37,8 @@ export function registerNode(state: PlacementState, command: RegisterNode): Outc
     const fresh = { liveness: 'up', intent: 'member', boot, registeredAt: at } as const
     const node = { id, identity, ...profile, ...fresh }
     const old = predecessorAt(view, state.tasks.values(), profile.addresses.rpc)
-    return old?.successor === 0 ? changed(node, withSuccessor(old, id)) : changed(node)
+    // An earlier successor at this address has lost its data.
+    return old === undefined ? changed(node) : changed(node, withSuccessor(old, id))
   }
   if (isRegistered(known, command)) return { reply: { kind: 'node', node: known } }
   return changed({ ...known, identity, ...profile, boot: command.boot })
@@ -76,7 +77,10 @@ export function setNodeLiveness(
   if (node.liveness !== from) {
     return reject('CONFLICT', `node ${id} is ${node.liveness}, not ${from}`)
   }
-  return changed({ ...node, liveness: to })
+  // While a successor is down, the old node takes replicas again, so that repairs have a target.
+  const intent = to === 'down' ? 'member' : 'draining'
+  const replaced = state.view.nodes().filter((old) => old.successor === id && isBeingReplaced(old))
+  return changed({ ...node, liveness: to }, ...replaced.map((old) => ({ ...old, intent }) as const))
 }
 
 export function setNodeIntent(

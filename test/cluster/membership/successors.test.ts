@@ -123,6 +123,28 @@ describe('replacing a node with a successor', () => {
     )
   })
 
+  it('repairs onto the old node while the successor is down, and continues when it returns', async () => {
+    cluster = await MovingCluster.started(
+      { nodes: 3, labels, settings: { nodeDownAfter: '10s' } },
+      6,
+    )
+    const { rig, layout } = cluster
+    await replace(3, 4)
+    await cluster.join(4, labels(4))
+    await cluster.until('the move of placement', () => cluster.layout[0]!.join() === '1,2,4')
+    rig.crash(4)
+    await cluster.until('the repair', () => cluster.layout.join() === layout.join())
+    assert.deepEqual(await waits(), ['NODE_DOWN'])
+    await rig.start(4)
+    await cluster.tasksEnded()
+    assert.deepEqual(cluster.layout.map(String), ['1,2,4', '1,2,4'])
+  })
+
+  it('warns that the nodes of a single host cannot all move to one other host', async () => {
+    cluster = await MovingCluster.started({ nodes: 3, labels: () => labels(1) })
+    assert.match((await replace(3, 4, true)).warnings.join(), /allowSharedDomains=1/)
+  })
+
   it('restores the old node if the task is cancelled or the successor is removed', async () => {
     cluster = await MovingCluster.started({ nodes: 3, labels })
     const record = cluster.placement.view.node(nodeId(3))

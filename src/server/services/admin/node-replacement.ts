@@ -5,6 +5,7 @@ import { requireFeature } from '../../../base/features.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { copyBytesOf } from '../../../placement/scheduler/observations.ts'
+import { allowsSharing } from '../../../placement/state/enforced-rule.ts'
 import { isAddress } from '../../../placement/state/nodes.ts'
 import { shardsText } from '../../../placement/state/shard-name.ts'
 import { nodeAt, successionProblem } from '../../../placement/state/successors.ts'
@@ -23,6 +24,9 @@ import { PROPAGATION_TIMEOUT_MS, proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
 const MIB = 2 ** 20
+const ONE_HOST =
+  'all nodes share a host, but another host takes only one replica of each shard: ' +
+  'to move them all there, run "kvctl config set allowSharedDomains=1"'
 
 /**
  * Starts the task, or returns the one that is running. `plan` makes it a dry run.
@@ -52,6 +56,8 @@ export async function replaceNode(
   const group = view.placement !== undefined && isHeld(view.placement) ? [view.placement] : []
   const moves = [...group, ...shards].map(({ shard }) => ({ shard, from, to }) as const)
   const warnings = to === 0 ? [`nothing moves until a node joins at ${address}`] : []
+  if (isOnOneHost(input) && shards.some(({ replicas }) => replicas.length > 1))
+    warnings.push(ONE_HOST)
   const planned = estimateMoves(moves, input, warnings, to === 0)
   const running = tasks.find(({ state, request: other }) => {
     return state === 'running' && other.kind === 'remove' && other.node === from
@@ -68,6 +74,12 @@ export async function replaceNode(
   const task = await proposeTask(node, { kind: 'task-add', at, by, request: removal })
   await placement.waitForMap(() => view.node(from)?.successor !== undefined, PROPAGATION_TIMEOUT_MS)
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+/** Whether a node on a second host would bring the failure-domain rule into force. */
+function isOnOneHost({ view, hosts }: PlanningInput): boolean {
+  const hasLabels = hosts.list.some(({ labels }) => 'host' in labels)
+  return hasLabels && hosts.rule === undefined && !allowsSharing(view)
 }
 
 function addressOf({ cluster }: Node, { successor, address }: wire.ReplaceNodeRequest): string {

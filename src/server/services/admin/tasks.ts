@@ -80,11 +80,14 @@ export function taskInfo(task: Task): wire.TaskInfo.$Properties {
   return { id, kind, text: taskText(request), by, state, note, createdAt, endedAt }
 }
 
-/** Until its successor joins, the scheduler has no work for a replacement. */
+/** Until its successor joins, and while that is down, the scheduler has no work for a replacement. */
 function waitsOf({ task, waiting }: TaskReport, { cluster }: Node): TaskReport['waiting'] {
   const { state, request } = task
   if (state !== 'running' || request.kind !== 'remove') return waiting
-  if (cluster.view.node(request.node)?.successor !== 0) return waiting
+  const successor = cluster.view.node(request.node)?.successor
+  if (successor && cluster.view.node(successor)?.liveness === 'down')
+    return [{ reason: 'vacate', shard: PLACEMENT_SHARD, code: 'NODE_DOWN', detail: `${successor}` }]
+  if (successor !== 0) return waiting
   const detail = request.successor ?? ''
   return [{ reason: 'vacate', shard: PLACEMENT_SHARD, code: 'NO_SUCCESSOR', detail }]
 }
