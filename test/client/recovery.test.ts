@@ -132,7 +132,7 @@ describe('client: recovery over gRPC', () => {
     }
   })
 
-  it('switches to a renewed certificate when the old one is rejected, and only then', async () => {
+  async function startSecure() {
     const directory = new CertificateSandbox()
     closing({ close: () => directory.remove() })
     await directory.store().createAuthority('test', DAY_MS)
@@ -140,7 +140,27 @@ describe('client: recovery over gRPC', () => {
     await directory.store().create({ user: 'ada' }, DAY_MS)
     const material = readCredentials(directory.files('node-127.0.0.1'), Date.now())
     const node = await start('own', { credentials: new TlsServerCredentials(material) })
-    const tls = directory.files('client-ada')
+    return { directory, node, tls: directory.files('client-ada') }
+  }
+
+  it('presents a certificate that is given as "cert", unless "certificate" is given too', async () => {
+    const { node, tls: files } = await startSecure()
+    const { ca, certificate: cert, key } = files
+    const { serial } = readCredentials(files, Date.now())
+    node.accepts = ({ certificateId }) => certificateId?.serial === serial
+    for (const tls of [
+      { ca, cert, key },
+      { ...files, cert: 'missing.crt' },
+    ]) {
+      await closing(await connect([node.address], { tls, timeoutMs })).put('k', 'v')
+      await closing(new AdminClient([node.address], { tls, timeoutMs })).call('Status')
+    }
+    const tls = { ca, cert: 'missing.crt', key }
+    await assert.rejects(connect([node.address], { tls }), { code: 'NOT_FOUND' })
+  })
+
+  it('switches to a renewed certificate when the old one is rejected, and only then', async () => {
+    const { directory, node, tls } = await startSecure()
     const kv = closing(await connect([node.address], { tls, timeoutMs }))
     const admin = closing(new AdminClient([node.address], { tls, timeoutMs }))
     await admin.call('Status')

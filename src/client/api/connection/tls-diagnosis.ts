@@ -8,7 +8,7 @@ import { realScheduler } from '../../../base/real-time.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { readPrivate, readPublic } from '../../../security/private-file.ts'
 import { contextOptionsOf } from '../../../security/tls-options.ts'
-import type { ClientFiles } from './tls.ts'
+import { identityFilesOf, type ClientFiles } from './tls.ts'
 
 /** Timeout of the probe. A healthy node responds within milliseconds. */
 const PROBE_TIMEOUT_MS = 1_000
@@ -103,10 +103,11 @@ function probeConnection(address: string, files: ClientFiles | undefined): Promi
 
 function materialOf(files: ClientFiles): ConnectionOptions {
   const ca = readPublic(files.ca, 'the CA certificate')
-  if (files.certificate === undefined) return contextOptionsOf({ ca })
+  const identity = identityFilesOf(files)
+  if (identity === undefined) return contextOptionsOf({ ca })
   return contextOptionsOf({
     ca,
-    certificate: readPublic(files.certificate, 'the certificate'),
-    key: readPrivate(files.key, 'the private key'),
+    certificate: readPublic(identity.certificate, 'the certificate'),
+    key: readPrivate(identity.key, 'the private key'),
   })
 }

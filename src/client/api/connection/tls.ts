@@ -11,11 +11,24 @@ import { RenewedCredentials } from '../../../security/renewal.ts'
 
 /**
  * Paths of a client's TLS files: CA, certificate and key for mTLS, or only the CA for a client that
- * authenticates with a password or token.
+ * authenticates with a password or token. `cert`, as in Node.js, is a synonym of `certificate`.
  */
 export type ClientFiles =
   | CredentialFiles
   | { readonly ca: string; readonly certificate?: undefined; readonly key?: undefined }
+  | {
+      readonly ca: string
+      readonly cert: string
+      readonly certificate?: undefined
+      readonly key: string
+    }
+
+/** The files for mTLS; undefined if the client presents no certificate. */
+export function identityFilesOf(files: ClientFiles): CredentialFiles | undefined {
+  if (files.certificate !== undefined) return files
+  if (!files.key || !files.cert) return undefined
+  return { ca: files.ca, certificate: files.cert, key: files.key }
+}
 
 /** Returns the credentials for the next connection: the same object until the files change. */
 export type CredentialsProvider = () => ChannelCredentials
@@ -30,9 +43,10 @@ export function credentialsProvider(files: ClientFiles | undefined): Credentials
     const insecure = credentials.createInsecure()
     return () => insecure
   }
-  if (files.certificate === undefined) return caOnlyProvider(files.ca)
+  const identity = identityFilesOf(files)
+  if (identity === undefined) return caOnlyProvider(files.ca)
   const renewed = new RenewedCredentials({
-    files,
+    files: identity,
     read: (paths) => readCredentials(paths, systemClock.wallMicros() / 1000),
     onRenewed: (next) => (current = channelCredentials(next)),
     // The last valid credentials may still work; if not, the connection reports the error.
