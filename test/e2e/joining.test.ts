@@ -109,9 +109,10 @@ describe('a joining node', () => {
     await assertStartFails(kvd(other, 'nothing'), 'bad-configuration')
   })
 
-  it('stops immediately on SIGTERM while it waits for a cluster', async () => {
+  it('says what to check while no member responds, and stops immediately on SIGTERM', async () => {
     const child = kvd(other, 'waiting', '--join', listen)
-    await child.waitForOutput('waiting to join the cluster')
+    await child.waitForOutput('waiting to join the cluster: no response; check that')
+    await child.waitForOutput('gRPC port of a running node')
     child.signal('SIGTERM')
     assert.deepEqual(await child.exited, { code: 0, signal: null })
   })

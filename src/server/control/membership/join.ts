@@ -168,7 +168,7 @@ async function requestUntilAccepted(
 ): Promise<Member> {
   const { scheduler, cancelled, log } = options
   for (let round = 1; ; round++) {
-    let reason = 'no response'
+    let reason = noResponseText(options.config)
     for (const address of addresses) {
       const response = await requestOnce(options, address, deadline)
       if (cancelled.aborted) throw new StartCancelled()
@@ -181,6 +181,14 @@ async function requestUntilAccepted(
     await sleep(scheduler, RETRY_MS)
     if (cancelled.aborted) throw new StartCancelled()
   }
+}
+
+function noResponseText({ members, insecure }: Config): string {
+  return (
+    `no response; check that "${members.length > 0 ? 'members' : 'join'}" has the address and ` +
+    `gRPC port of a running node, that no firewall blocks it, and that the node ` +
+    (insecure ? 'is insecure too' : 'uses TLS with the same CA')
+  )
 }
 
 /**
