@@ -84,7 +84,10 @@ describe('the plan of a deployment', () => {
     hosts.files.clear()
     await hosts.carryOut(hosts.planDeploy(TOPOLOGY))
     const newer = { ...TOPOLOGY, cluster: { ...TOPOLOGY.cluster, version: '2.0.0' } }
-    assert.throws(() => hosts.planDeploy(newer), /a runs version 1\.0\.0/)
+    assert.throws(
+      () => hosts.planDeploy(newer),
+      /a runs version 1\.0\.0.*"ringkv-deploy upgrade 2\.0\.0"/,
+    )
   })
 
   it('refuses to continue with a CA other than the one that nodes trust', async () => {

@@ -168,7 +168,7 @@ function checkStates({ topology, hosts, states, certificateOf }: Deployment): vo
     if ([...nodes.values()].some(isRunning) && current !== version) {
       throw new PlanError(
         `${host.address} runs version ${current ?? 'unknown'}, not ${version}; ` +
-          'deploy does not change the version of running nodes: stop them first, ' +
+          `run "ringkv-deploy upgrade ${version}" to change the version of running nodes, ` +
           `or set the topology to ${current ?? 'their version'}`,
       )
     }
