@@ -9,14 +9,12 @@
  * yet serving reports that, and the request waits for it. If the leader is alive but unreachable
  * from this node, another replica relays the request.
  *
- * Between rounds the request backs off exponentially with jitter, and for longer if many requests
- * are searching for the same leader; most new ones then start with a backoff. A shard map update or
- * a leader announcement ends the backoff, and the first request that succeeds wakes the others.
+ * Between rounds the request waits in its shard's search (leader-search.ts). A shard map update or
+ * a leader announcement ends the wait, and the first request that succeeds wakes the others.
  *
  * The reply to a read is charged to the ticket of its request. If it does not fit, it is dropped,
  * and the read is repeated once that much memory is reserved.
  */
-import { backoffMs } from '../../../base/backoff.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
 import {
   ERROR_TABLE,
@@ -59,25 +57,18 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { withCurrentRules } from '../cluster/stored-rules.ts'
 import { acquire } from '../memory/acquire.ts'
-import { GUESS_TIMEOUT_MS, type GuessCount, type Guesses } from './guesses.ts'
+import {
+  backoffAfter,
+  GUESS_TIMEOUT_MS,
+  type LeaderSearches,
+  type Searcher,
+} from './leader-search.ts'
 import type { LocalShards } from './local-shards.ts'
 import type { OverduePeers } from './overdue-peers.ts'
 import type { RoutedRequest } from './routed-request.ts'
-import type { RequestClass, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
+import type { RequestClass } from './search-pool.ts'
+import type { WaitingRequest, WaitingRequests } from './waiting-requests.ts'
 import type { Reply, RoutingError } from './replies.ts'
-
-/**
- * Initial and maximum backoff between rounds, in milliseconds. It doubles each round, and half of
- * it is random.
- */
-const BACKOFF_MIN_MS = 25
-const BACKOFF_MAX_MS = 200
-/**
- * If more requests of one class search for the same leader, their backoff grows so that together
- * they retry at the rate of this many. It is also the limit of a shard's `GuessCount`.
- */
-const SEARCHERS_AT_FULL_RATE = 8
-const CONTENDED_BACKOFF_MAX_MS = 2_000
 
 export interface RoutingOptions {
   readonly clock: Clock
@@ -98,7 +89,7 @@ export interface Routing {
   readonly options: RoutingOptions
   readonly waiting: WaitingRequests
   readonly overdue: OverduePeers
-  readonly guesses: Guesses
+  readonly searches: LeaderSearches
   /** The leader with the highest term known to this node; undefined = none. */
   leaderOf(shard: ShardId): KnownLeader | undefined
   /** Records that a response named `node` as the leader. */
@@ -108,7 +99,7 @@ export interface Routing {
 }
 
 /** Implements both call interfaces, so that a request allocates no closures. */
-export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
+export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searcher {
   readonly deadlineMs: number
   rangeEpoch = 0
   mapVersion: number
@@ -133,11 +124,9 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   private triedNodes: NodeId[] = NO_NODES
   /** Round-robin counter over the replicas, used when no leader is known. */
   private nextReplica = 0
-  private rounds = 0
-  /** The backoff timer, or the timeout for a node that is only guessed to be the leader. */
+  rounds = 0
+  /** The timer of a retry, or the timeout for a node that is only guessed to be the leader. */
   private timer: Timer | undefined = undefined
-  /** True during a backoff that a routing update may end early. */
-  private searching = false
   shard = NO_SHARD
   private lastFailure = 'no leader was reachable'
 
@@ -197,7 +186,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     return this.request.command !== undefined
   }
 
-  private get requestClass(): RequestClass {
+  get requestClass(): RequestClass {
     const { command, isCommitStep } = this.request
     return command === undefined ? 'read' : isCommitStep ? 'step' : 'write'
   }
@@ -206,12 +195,6 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   private get followerReadAt(): number {
     const { read } = this.request
     return read !== undefined && allowsFollowerRead(read) ? read.at : 0
-  }
-
-  /** The factor by which the backoff grows, because of the other requests that are searching. */
-  private get contention(): number {
-    const searchers = this.routing.waiting.searchersOf(this.shard, this.requestClass)
-    return Math.max(1, searchers / SEARCHERS_AT_FULL_RATE)
   }
 
   dispatch(): void {
@@ -223,13 +206,13 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     const { shards, version } = cluster.view
     if (version !== this.mapVersion && !this.adoptMap()) return
     const slot = shards.slotOf(token(this.request.token))
+    const shard = slot < 0 ? NO_SHARD : shards.shardAt(slot)
+    if (shard !== this.shard) this.leaveSearch()
+    this.shard = shard
     if (slot < 0) {
-      this.shard = NO_SHARD
       this.endRound('the shard map is not known yet')
       return
     }
-    const shard = shards.shardAt(slot)
-    this.shard = shard
     this.rangeEpoch = shards.rangeEpochAt(slot)
     if (
       (this.hasLocalLeader(shard) || this.canReadLocally(shard)) &&
@@ -324,10 +307,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     // The local replica was elected and is about to serve. Other nodes are tried only if that takes
     // too long.
     if (leader === self && this.rounds === 0) return undefined
-    const guesses = this.guessesFor(leader)
-    if (guesses !== undefined && this.leavesSearchToOthers(guesses)) return undefined
-    // A burst of guesses goes to different replicas, since one of them may be dead.
-    const offset = guesses?.unanswered ?? 0
+    const offset = this.isGuess(leader) ? this.routing.searches.of(this.shard).ask(this) : 0
+    if (offset === undefined) return undefined
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
     for (let tries = 0; tries < count; tries++) {
@@ -338,20 +319,12 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   }
 
   /**
-   * The count to which a forward belongs if it is a guess. It is one also if the last known leader
-   * is this node, which either does not serve yet or has a successor that it has not heard of.
+   * Whether a forward is a guess. It is one also if the last known leader is this node, which
+   * either does not serve yet or has a successor that it has not heard of.
    */
-  private guessesFor(leader: NodeId | undefined): GuessCount | undefined {
+  private isGuess(leader: NodeId | undefined): boolean {
     const isKnown = leader !== undefined && leader !== this.routing.options.self
-    return isKnown || this.followerReadAt !== 0 ? undefined : this.routing.guesses.of(this.shard)
-  }
-
-  /** In a crowd, most new requests first back off. Some must ask: the others may expire first. */
-  private leavesSearchToOthers({ unanswered }: GuessCount): boolean {
-    if (unanswered >= SEARCHERS_AT_FULL_RATE) return true
-    if (this.rounds > 0 || this.triedNodes.length > 0) return false
-    const { contention } = this
-    return contention > 1 && this.routing.options.random.float() * contention > 1
+    return !isKnown && this.followerReadAt === 0
   }
 
   private canTry(node: NodeId): boolean {
@@ -371,8 +344,6 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     // A local replica takes part in the election if the node has failed, so it must not wait.
     if (local.leaderOf(this.shard) !== undefined) monitor(node)
     this.routing.overdue.forwarded()
-    const guesses = this.guessesFor(leader)
-    if (guesses !== undefined) guesses.unanswered++
     const { command, read } = this.request
     this.request.options?.onForward?.()
     transport.forward(
@@ -391,7 +362,6 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
       },
       (response) =>
         runInScope(this.scope, () => {
-          if (guesses !== undefined) guesses.unanswered--
           attempt.endMs = clock.monotonicMs()
           attempt.remote = response.times
           if (response.kind !== 'error') this.routing.overdue.responded(node)
@@ -416,21 +386,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
 
   // ---- routing updates
 
-  mapChanged(): void {
-    if (this.searching) this.retryNow()
-  }
-
-  served(shard: ShardId, requestClass: RequestClass): void {
-    if (shard !== this.shard || !this.searching) return
-    if (requestClass !== 'read' || this.requestClass === 'read') this.retryNow()
-  }
-
   leaderFound(leader: NodeId): void {
     if (this.finished) return
-    if (this.searching) {
-      this.retryNow()
-      return
-    }
     const { target } = this
     if (target === undefined || (this.relayedTo ?? target) === leader) return
     // The command may be in the previous target's log, so only a recorded outcome is final from now
@@ -510,7 +467,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
   private awaitMemory(account: ReadAccount, bytes: number): void {
     this.account = this.target = undefined
     this.timer?.cancel()
-    this.setSearching(false)
+    this.leaveSearch()
     const call = { startMs: this.route.startMs, deadlineMs: this.isAbandoned ? 0 : this.deadlineMs }
     acquire(account.queueForRows(bytes), this.routing.options, call, (refusal) => {
       if (refusal === undefined || this.isAbandoned) this.resume(true)
@@ -586,27 +543,28 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     const { scheduler, random } = this.routing.options
     this.lastFailure = reason
     this.register()
-    this.setSearching(atLeastMs === 0)
-    const { contention } = this
-    const longestMs = Math.min(BACKOFF_MAX_MS * contention, CONTENDED_BACKOFF_MAX_MS)
-    // Nothing ends the pause of a request that is not searching.
-    const firstMs = BACKOFF_MIN_MS * (this.searching ? contention : 1)
-    const pauseMs = backoffMs(++this.rounds, firstMs, longestMs, random)
-    this.timer = scheduler.after(Math.max(pauseMs, atLeastMs), () => this.resume(true))
+    this.timer?.cancel()
+    this.rounds++
+    if (atLeastMs === 0) {
+      this.routing.searches.of(this.shard).wait(this)
+      return
+    }
+    // The leader has asked for this pause, so nothing ends it early.
+    this.leaveSearch()
+    const pauseMs = Math.max(backoffAfter(this.rounds, random), atLeastMs)
+    this.timer = scheduler.after(pauseMs, () => this.resume(true))
   }
 
   private beginRound(): void {
     this.triedNodes = NO_NODES
-    this.setSearching(false)
     if (this.finished) return
     if (this.request.options?.span?.isSingleShard() === false) this.finish('split')
     else this.dispatch()
   }
 
   /** Retries without delay through the scheduler, by default with a new round. */
-  private retryNow(newRound = true): void {
+  retryNow(newRound = true): void {
     if (this.finished) return
-    this.setSearching(false)
     this.register()
     this.timer?.cancel()
     this.timer = this.routing.options.scheduler.after(0, () => this.resume(newRound))
@@ -619,10 +577,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     })
   }
 
-  private setSearching(searching: boolean): void {
-    if (searching === this.searching) return
-    this.searching = searching
-    this.routing.waiting.countSearcher(this.shard, this.requestClass, searching ? 1 : -1)
+  private leaveSearch(): void {
+    if (this.registered) this.routing.searches.find(this.shard)?.leave(this)
   }
 
   private register(): void {
@@ -635,14 +591,16 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest {
     if (this.finished) return
     this.finished = true
     this.timer?.cancel()
-    this.setSearching(false)
+    const search = this.routing.searches.find(this.shard)
     if (this.registered) this.routing.waiting.remove(this)
     const { request, route, attempt } = this
     route.endMs = this.routing.options.clock.monotonicMs()
     if (!(result instanceof RingKvError)) {
       if (attempt?.marks !== undefined) attempt.endMs ??= route.endMs
-      this.routing.waiting.served(this.shard, this.requestClass)
+      // A leader with a wrong clock serves reads but rejects commands.
+      search?.wake(this.isCommand ? undefined : 'read')
     }
+    search?.leave(this)
     runInScope(this.scope, () => {
       if (result === 'split') request.options!.span!.onSplit(this.mustLog)
       else if (result instanceof RingKvError || request.replies?.includes(result.kind) !== false) {

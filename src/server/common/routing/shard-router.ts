@@ -15,7 +15,7 @@ import { scopedScheduler } from '../../../base/request-scope.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read } from '../../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
-import { Guesses } from './guesses.ts'
+import { LeaderSearches } from './leader-search.ts'
 import { OverduePeers } from './overdue-peers.ts'
 import { RetryLoop, type Routing, type RoutingOptions } from './retry-loop.ts'
 import { COMMAND_REPLIES, READ_REPLIES, type ResultOf, type RoutingError } from './replies.ts'
@@ -31,7 +31,7 @@ export class ShardRouter implements Routing {
   readonly options: ShardRouterOptions
   readonly waiting: WaitingRequests
   readonly overdue: OverduePeers
-  readonly guesses: Guesses
+  readonly searches: LeaderSearches
   /** The leader cache, fed by other nodes and by local replicas. */
   private readonly leaders = new LeaderTable()
   private readonly stopListening: () => void
@@ -41,9 +41,9 @@ export class ShardRouter implements Routing {
     this.options = { ...options, scheduler: scopedScheduler(options.scheduler) }
     this.waiting = new WaitingRequests(options.clock, options.scheduler)
     this.overdue = new OverduePeers(options, this.waiting)
-    this.guesses = new Guesses(options.clock)
+    this.searches = new LeaderSearches(options)
     this.stopListening = options.cluster.onChange(({ descriptors }) => {
-      if (descriptors.length > 0) this.waiting.mapChanged()
+      if (descriptors.length > 0) this.searches.wakeAll()
     })
   }
 
@@ -108,6 +108,7 @@ export class ShardRouter implements Routing {
       if (this.leaderOf(shard)?.node === node) led.add(shard)
     }
     this.waiting.leadersFound(led, node)
+    for (const shard of led) this.searches.find(shard)?.wake()
   }
 
   observeLeader(shard: ShardId, node: NodeId, term: number): void {
@@ -143,6 +144,8 @@ export class ShardRouter implements Routing {
   }
 
   private redirectWaiting(shard: ShardId, leader: NodeId): void {
-    if (this.leaderOf(shard)?.node === leader) this.waiting.leaderFound(shard, leader)
+    if (this.leaderOf(shard)?.node !== leader) return
+    this.waiting.leaderFound(shard, leader)
+    this.searches.find(shard)?.wake()
   }
 }

@@ -429,6 +429,33 @@ describe('the shard router', () => {
         assert(forwarded.length > before)
       })
 
+      it('lets others ask while the leader keeps the first requests waiting', async () => {
+        router.leaderFound(SHARD, nodeId(1), 1)
+        crowd()
+        for (const each of forwarded.splice(0)) reject('NOT_LEADER', { leader: 1, term: 1 }, each)
+        await time.pass(100)
+        assert.equal(forwarded.length, 8)
+        await time.pass(500)
+        assert.equal(forwarded.length, 16)
+      })
+
+      it('lets the next request ask at once if one is rejected for good', async () => {
+        const all = crowd()
+        for (; responded < CROWD; responded++) {
+          reject('DISK_FULL', {}, forwarded[responded])
+          await time.pass(0)
+        }
+        assert(all.every(({ code }) => code === 'DISK_FULL'))
+      })
+
+      it('ends the search with its last request', async () => {
+        for (let i = 0; i < CROWD; i++) send({}, 100)
+        await leaderlessFor(50)
+        assert.notEqual(router.searches.find(SHARD), undefined)
+        await leaderlessFor(150)
+        assert.equal(router.searches.find(SHARD), undefined)
+      })
+
       it('does not hold back a read that a follower can serve', async () => {
         const keys = [keyOfText('key')]
         const read = { kind: 'get', keyspace: DEFAULT_KEYSPACE, keys, at: timestamp(5) } as const
