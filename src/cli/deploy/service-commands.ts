@@ -10,8 +10,9 @@ import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Script } from '../../deploy/remote/script.ts'
 import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
-import { CliError, EXIT_FAILED } from '../../base/exit.ts'
+import { CliError, EXIT_CONFLICT, EXIT_FAILED } from '../../base/exit.ts'
 import { parseCount } from '../../syntax/units.ts'
+import { prompt } from '../kvctl/common/prompt.ts'
 import { awaitBackup, backupServiceSteps, selectionOf } from './backup-service.ts'
 import { logLineText, readLogLine } from './log-line.ts'
 import {
@@ -36,6 +37,7 @@ export function addServiceCommands(program: CliCommand, environment: Environment
     const command = withChanges(program.command(`${action} [node...]`)).description(
       `${ACTIONS[action]} (by node or host address, or "backup"; default: all)`,
     )
+    if (action === 'stop') command.option('--yes', 'on a terminal, stop all nodes without asking')
     command.action((names: readonly string[]) =>
       withSession(command, environment, async (session) => {
         const { nodes, backupHost } = selectionOf(session, names)
@@ -45,9 +47,11 @@ export function addServiceCommands(program: CliCommand, environment: Environment
         const backup = await backupServiceSteps(session, backupHost, action, names.length > 0)
         const stages = action === 'stop' ? [backup, steps] : [steps, backup]
         if (session.isDryRun) {
-          session.showPlan(stages.filter((stage) => stage.length > 0))
+          session.showPlan(stages)
           return
         }
+        const stopsAll = action === 'stop' && names.length === 0 && !session.isLimited
+        if (stopsAll && command.opts<{ yes?: boolean }>().yes !== true) await confirmStop(session)
         await session.audited(action, async () => {
           if (action === 'stop') return session.execute(stages)
           await session.execute([steps])
@@ -60,6 +64,16 @@ export function addServiceCommands(program: CliCommand, environment: Environment
       }),
     )
   }
+}
+
+/** Asks only on a terminal, so that scripts need no flag. */
+async function confirmStop({ output, topology, endpoints }: DeploySession): Promise<void> {
+  if (!output.isTerminal) return
+  const answer = await prompt(
+    `This stops all ${endpoints.length} nodes of cluster ${topology.cluster.name}. Continue? [y/N] `,
+  )
+  if (answer === undefined || /^y(es)?$/i.test(answer.trim())) return
+  throw new CliError(EXIT_CONFLICT, 'nothing was stopped')
 }
 
 export function addLogsCommand(program: CliCommand, environment: Environment): void {

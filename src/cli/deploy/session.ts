@@ -117,6 +117,7 @@ export class DeploySession {
   private readonly ssh: Ssh
   private readonly takeOver: boolean
   private readonly savedToken: SavedLockToken
+  private readonly warnings = new Set<string>()
   private lock: HostLock | undefined
   private interrupted = false
 
@@ -202,6 +203,12 @@ export class DeploySession {
     return all.filter(({ address, host }) => names.includes(address) || names.includes(host))
   }
 
+  /** Prints a warning, unless this command has already printed it. */
+  warn(text: string): void {
+    if (!this.warnings.has(text)) this.notify(`warning: ${text}`)
+    this.warnings.add(text)
+  }
+
   /** Prints the notes on the derived nodes and, in a dry run, a table of those nodes. */
   showLayout(): void {
     const { hosts, output } = this
@@ -213,7 +220,9 @@ export class DeploySession {
   }
 
   showPlan(plan: readonly (readonly (ShownStep & Pick<Step, 'node'>)[])[]): void {
-    const rows = plan.flatMap((stage, index) => stage.map((step) => ({ stage: index + 1, step })))
+    const rows = plan
+      .filter(({ length }) => length > 0)
+      .flatMap((stage, index) => stage.map((step) => ({ stage: index + 1, step })))
     this.output.list({ ...STEPS_WITH_NODES, rows })
   }
 
