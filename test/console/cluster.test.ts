@@ -1,8 +1,10 @@
 /** What the console derives from the lists of nodes and shards. */
 import assert from 'node:assert/strict'
+import { Hints } from '../../src/base/hints.ts'
 import { nodeId } from '../../src/base/ids.ts'
 import { RING_TOKENS } from '../../src/console/api/cluster.ts'
 import { ChangeLog } from '../../src/console/server/cluster/changes.ts'
+import { previewRebalance } from '../../src/console/server/cluster/nodes.ts'
 import { readWork } from '../../src/console/server/cluster/overview.ts'
 import { ARCS_MAX, ringOf } from '../../src/console/server/cluster/ring.ts'
 import { healthOf, snapshotOf } from '../../src/console/server/cluster/snapshot.ts'
@@ -87,6 +89,38 @@ describe('console: moves', () => {
     for (const reason of OPERATOR_REASONS.filter((each) => each !== 'repair'))
       assert.notEqual((await shown('', reason)).reason, reason)
     assert.equal((await shown('constructor', '')).step, 'constructor')
+  })
+
+  it('counts the copied bytes of its own replicas as the progress of a task', async () => {
+    const waiting = [{ shard: 1, code: 'CATCHING_UP' }]
+    const task = { state: 'running', done: 1, left: 1, bytesLeft: 75, secondsLeft: 3, waiting }
+    const admin = fakeAdmin({
+      ListTasks: () => ({ tasks: [task] }),
+      ListEvents: () => ({ events: [] }),
+      ListOperators: () => ({
+        operators: [1, 2].map((shard) => ({ shard, bytes: 100, bytesCopied: 25 })),
+      }),
+    })
+    const { tasks, moves } = await readWork(admin)
+    assert.deepEqual(
+      [tasks[0]!.progress, tasks[0]!.secondsLeft, moves[1]!.bytesCopied],
+      [0.625, 3, 25],
+    )
+  })
+
+  it('names the part that each planned move concerns, and counts the shards of an older cluster', async () => {
+    const splits = [100, 200].map((token) => ({ shard: 1, token }))
+    const moves = [{ shard: 1, token: 50 }, { shard: 1, token: 250 }, { shard: 2 }]
+    const admin = fakeAdmin({
+      Rebalance: () => ({ planned: { splits, moves } }),
+      Status: () => ({ shards: 2 }),
+    })
+    const plan = await previewRebalance({ admin, hints: new Hints('kvctl') })
+    assert.deepEqual([plan.shardsBefore, plan.splitCount], [2, 2])
+    assert.deepEqual(
+      plan.moves.map(({ part }) => part),
+      [{ number: 1, of: 3 }, { number: 3, of: 3 }, null],
+    )
   })
 })
 

@@ -42,6 +42,10 @@ export interface Task {
   readonly done: number
   readonly left: number
   readonly bytesLeft: number
+  /** From 0 to 1. It includes the copied part of unfinished replicas. */
+  readonly progress: number
+  /** 0 = unknown. */
+  readonly secondsLeft: number
   /** Why some shards are not progressing. */
   readonly waiting: readonly string[]
 }
@@ -74,9 +78,14 @@ export interface Move {
   readonly text: string
   readonly step: string
   readonly reason: string
+  /** The size of the new replica; 0 = none, or unknown. */
+  readonly bytes: number
+  readonly bytesCopied: number
 }
 
 export interface Work {
+  /** The command that resumes rebalancing; absent = it is not paused. */
+  readonly resumeCommand?: string
   readonly tasks: readonly Task[]
   /** The first moves, and the number of all. */
   readonly moves: readonly Move[]
@@ -221,14 +230,24 @@ export interface Backups {
   readonly command: string
 }
 
+export interface PlannedMove {
+  readonly shard: number
+  /** If the shard splits first: the part that moves, counted from 1 in ring order. */
+  readonly part: { readonly number: number; readonly of: number } | null
+  readonly from: number
+  readonly to: number
+  readonly bytes: number
+}
+
 export interface RebalancePlan {
   /** Why there is nothing to do; empty = there are moves. */
   readonly nothing: string
   /** The number of splits that precede the moves. */
   readonly splitCount: number
+  readonly shardsBefore: number
   readonly moveCount: number
   /** The first moves. */
-  readonly moves: readonly { shard: number; from: number; to: number; bytes: number }[]
+  readonly moves: readonly PlannedMove[]
   readonly bytes: number
   readonly seconds: number
   readonly warnings: readonly string[]

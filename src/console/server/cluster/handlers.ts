@@ -103,7 +103,9 @@ export function clusterHandlers(source: Source) {
     findings: () => findings.get(),
     work: async () => {
       const { data, ...rest } = await work.get()
-      return { ...rest, data: withChanges(data, changes.events) }
+      const resumeCommand = source.hints.command('rebalance', [], { resume: true })
+      const pause = last?.map.status.rebalancePaused === true ? { resumeCommand } : {}
+      return { ...rest, data: { ...withChanges(data, changes.events), ...pause } }
     },
     hotKeys: () => hotKeys.get(),
     conflictedKeys: () => conflictedKeys.get(),

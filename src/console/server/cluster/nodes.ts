@@ -1,7 +1,7 @@
 /** The Nodes page: the figures of each node, and the preview of the rebalance plan. */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { NodeRow, RebalancePlan } from '../../api/cluster.ts'
+import type { NodeRow, PlannedMove, RebalancePlan } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
 import type { Source } from '../source.ts'
 import type { Snapshot } from './snapshot.ts'
@@ -56,19 +56,32 @@ function asRead(error: unknown): never {
 }
 
 /** Without `apply`, the call only plans. */
-export async function previewRebalance({ admin, hints }: Source): Promise<RebalancePlan> {
+export async function previewRebalance({
+  admin,
+  hints,
+}: Pick<Source, 'admin' | 'hints'>): Promise<RebalancePlan> {
   const planned = (await admin.call('Rebalance').catch(asRead)).planned ?? {}
   const moves = planned.moves ?? []
   return {
     nothing: shortened(planned.nothing ?? ''),
     splitCount: planned.splits?.length ?? 0,
+    // The plans of earlier releases have no shard counts.
+    shardsBefore: planned.shardsBefore || (await admin.call('Status')).shards,
     moveCount: moves.length,
-    moves: moves.slice(0, MOVES_SHOWN).map(({ shard, from, to, bytes }) => {
-      return { shard: shard ?? 0, from: from ?? 0, to: to ?? 0, bytes: bytes ?? 0 }
-    }),
+    moves: moves.slice(0, MOVES_SHOWN).map((move) => plannedMoveOf(move, planned)),
     bytes: planned.bytes ?? 0,
     seconds: planned.seconds ?? 0,
     warnings: (planned.warnings ?? []).map((warning) => shortened(warning, 500)),
     command: hints.command('rebalance', [], { apply: planned.plan ?? '', wait: true }),
   }
+}
+
+function plannedMoveOf(
+  { shard, from, to, bytes, token }: wire.PlannedMove.$Properties,
+  { splits }: wire.PlannedTask.$Properties,
+): PlannedMove {
+  const cuts = (splits ?? []).filter((split) => split.shard === shard)
+  const before = cuts.filter((cut) => (cut.token ?? 0) <= (token ?? 0))
+  const part = cuts.length === 0 ? null : { number: before.length + 1, of: cuts.length + 1 }
+  return { shard: shard ?? 0, part, from: from ?? 0, to: to ?? 0, bytes: bytes ?? 0 }
 }

@@ -7,6 +7,8 @@ import type { AdminReader } from '../source.ts'
 import { healthOf, type Snapshot } from './snapshot.ts'
 import { toleranceOf } from './tolerance.ts'
 
+type Operator = wire.RunningOperator.$Properties
+
 const PROBLEMS_SHOWN = 20
 const EVENTS_SHOWN = 50
 const TASKS_SHOWN = 20
@@ -66,7 +68,7 @@ export async function readWork(admin: AdminReader): Promise<Work> {
   ])
   const running = tasks.filter(({ state }) => state === 'running')
   return {
-    tasks: running.slice(0, TASKS_SHOWN).map(taskOf),
+    tasks: running.slice(0, TASKS_SHOWN).map((task) => taskOf(task, operators)),
     moves: operators.slice(0, MOVES_SHOWN).map(moveOf),
     moveCount: operators.length,
     events: events.slice(-EVENTS_SHOWN).map(eventOf).reverse(),
@@ -85,9 +87,10 @@ function noneIfOlder(error: unknown): never[] {
   throw error
 }
 
-function moveOf({ id, shard, text, step, reason }: wire.RunningOperator.$Properties): Move {
+function moveOf({ id, shard, text, step, reason, bytes, bytesCopied }: Operator): Move {
   const words = { step: wordsFor(STEPS, step), reason: wordsFor(REASONS, reason) }
-  return { id: id ?? 0, shard: shard ?? 0, text: sentenceOf(text), ...words }
+  const sizes = { bytes: bytes ?? 0, bytesCopied: bytesCopied ?? 0 }
+  return { id: id ?? 0, shard: shard ?? 0, text: sentenceOf(text), ...words, ...sizes }
 }
 
 /** A name from a newer release is shown as it is. */
@@ -99,13 +102,27 @@ function sentenceOf(text: string | null | undefined): string {
   return shortened((text ?? '').replace(/^./, (letter) => letter.toUpperCase()))
 }
 
-function taskOf({ id, text, done, left, bytesLeft, waiting }: wire.TaskInfo.$Properties): Task {
+/** A task does not report the size of its finished replicas, so they count as average ones. */
+function progressOf(task: wire.TaskInfo.$Properties, operators: readonly Operator[]): number {
+  const [done, left] = [task.done ?? 0, task.left ?? 0]
+  const copying = (task.waiting ?? []).filter(({ code }) => code === 'CATCHING_UP')
+  const copied = operators
+    .filter(({ shard }) => copying.some((each) => each.shard === shard))
+    .reduce((sum, { bytesCopied }) => sum + (bytesCopied ?? 0), 0)
+  const share = copied / Math.max(1, copied + (task.bytesLeft ?? 0))
+  return (done + left * share) / Math.max(1, done + left)
+}
+
+function taskOf(task: wire.TaskInfo.$Properties, operators: readonly Operator[]): Task {
+  const { id, text, done, left, bytesLeft, secondsLeft, waiting } = task
   const reasons = (waiting ?? []).map(({ code }) => (code ?? '').toLowerCase().replaceAll('_', ' '))
   return {
     id: id ?? 0,
     done: done ?? 0,
     left: left ?? 0,
     bytesLeft: bytesLeft ?? 0,
+    progress: progressOf(task, operators),
+    secondsLeft: secondsLeft ?? 0,
     text: sentenceOf(text),
     waiting: [...new Set(reasons)],
   }

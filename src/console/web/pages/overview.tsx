@@ -8,7 +8,7 @@ import { linkTo } from '../lib/location.ts'
 import { LIVE, SLOW, type PageProps } from '../lib/page.ts'
 import { lastMinutes, minutesOf, PERIODS } from '../lib/period.ts'
 import { Events, Moves, TaskProgress } from '../parts/activity.tsx'
-import { Card, Choice, Empty, Loaded } from '../parts/basics.tsx'
+import { Card, Command, Choice, Empty, Loaded } from '../parts/basics.tsx'
 import { Chart } from '../parts/chart.tsx'
 import { FigureRow } from '../parts/figures.tsx'
 import { Tour } from '../parts/tour.tsx'
@@ -128,6 +128,12 @@ function Activity({ work }: { readonly work: Reply<Work> }): VNode {
         <Loaded reply={failure ? { failure } : work}>
           {(running) => (
             <>
+              {running.resumeCommand !== undefined && (
+                <div class="note">
+                  Rebalancing is paused. To resume it:
+                  <Command text={running.resumeCommand} />
+                </div>
+              )}
               {running.tasks.map((task) => (
                 <TaskProgress key={task.id} task={task} />
               ))}

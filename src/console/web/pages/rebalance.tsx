@@ -44,20 +44,27 @@ function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: Rebalan
     <>
       <Facts
         facts={[
-          ['Splits', count(plan.splitCount)],
+          [
+            'Shards',
+            `${count(plan.shardsBefore)} before, ${count(plan.shardsBefore + plan.splitCount)} after`,
+          ],
           ['Moves', count(moveCount)],
           ['To copy', bytes(plan.bytes)],
           ['Estimated time', duration(plan.seconds)],
         ]}
       />
+      {plan.splitCount > 0 && (
+        <p class="note alarming">Splits are permanent, because shards never merge.</p>
+      )}
       {warnings.map((warning) => (
         <p class="note alarming">{capitalized(warning)}</p>
       ))}
       <Table label="Planned moves" headings={['Shard', 'From', 'To', '>Size']} class="short">
-        {moves.map(({ shard, from, to, bytes: size }) => (
+        {moves.map(({ shard, part, from, to, bytes: size }) => (
           <tr>
             <td>
               {shard === 0 ? 'Placement' : <a href={linkTo('ring', { shard })}>Shard {shard}</a>}
+              {part && `, part ${part.number} of ${part.of}`}
             </td>
             <td>{from === 0 ? 'new replica' : <NodeName id={from} />}</td>
             <td>{to === 0 ? 'chosen later' : <NodeName id={to} />}</td>

@@ -1,7 +1,7 @@
 /** What the cluster is doing and has done: tasks, replica moves and events. */
 import type { VNode } from 'preact'
 import type { ClusterEvent, Task, Work } from '../../api/cluster.ts'
-import { bytes, count, time } from '../lib/format.ts'
+import { bytes, count, duration, time } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Badge } from './basics.tsx'
 
@@ -26,11 +26,14 @@ export function Events(props: {
 export function Moves({ work: { moves, moveCount } }: { readonly work: Work }): VNode {
   return (
     <ul class="moves">
-      {moves.map(({ id, shard, text, step, reason }) => (
+      {moves.map(({ id, shard, text, step, reason, bytes: size, bytesCopied }) => (
         <li key={id}>
           <span>
             {shard === 0 ? text : <a href={linkTo('ring', { shard })}>{text}</a>}{' '}
-            <small>{reason}</small>
+            <small>
+              {reason}
+              {size > 0 && ` · ${bytes(bytesCopied)} of ${bytes(size)}`}
+            </small>
           </span>
           <Badge tone="info">{step}</Badge>
         </li>
@@ -43,16 +46,17 @@ export function Moves({ work: { moves, moveCount } }: { readonly work: Work }): 
 }
 
 export function TaskProgress({ task }: { readonly task: Task }): VNode {
-  const { id, text, done, left, bytesLeft, waiting } = task
+  const { id, text, done, left, bytesLeft, progress, secondsLeft, waiting } = task
   return (
     <div class="task">
       <p>
         {text} <small>task {id}</small>
       </p>
-      <progress value={done} max={Math.max(1, done + left)} aria-label={text} />
+      <progress value={progress} aria-label={text} />
       <small>
         {count(done)} of {count(done + left)} done
         {bytesLeft > 0 && ` · ${bytes(bytesLeft)} left`}
+        {secondsLeft > 0 && ` · about ${duration(secondsLeft)}`}
         {waiting.length > 0 && ` · waiting: ${waiting.join(', ')}`}
       </small>
     </div>
