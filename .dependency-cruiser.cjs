@@ -27,7 +27,7 @@ const TABLE = {
     'security',
   ],
   client: ['base', 'versions', 'net', 'gen', 'security'],
-  deploy: ['base', 'config', 'client', 'security'],
+  deploy: ['base', 'config', 'client', 'security', 'placement'],
   backup: ['base', 'versions', 'client'],
   console: ['base', 'versions', 'net', 'client', 'syntax'],
   syntax: ['base', 'versions', 'client'],

@@ -108,6 +108,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/admin/versions.test.ts',
   'test/cluster/clocks/wrong-clock.test.ts',
   'test/deploy/certificates.test.ts',
+  'test/deploy/commands.test.ts',
   'test/deploy/layout.test.ts',
   'test/deploy/lock.test.ts',
   'test/deploy/revocation.test.ts',

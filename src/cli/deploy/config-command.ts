@@ -1,5 +1,6 @@
 /** `ringkv-deploy config`: applies the topology's node settings with a rolling restart. */
 import type { CliCommand } from '../common/command.ts'
+import { changesBeyondConfig } from '../../deploy/plan/beyond-config.ts'
 import { configureStep, PlanError, startModeOf } from '../../deploy/plan/deploy-plan.ts'
 import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
@@ -9,7 +10,7 @@ import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
 import { parseDuration } from '../../syntax/units.ts'
 import { pendingBackup } from './backup-changes.ts'
 import { CHANGED_SETTINGS, type ChangedSetting } from './layouts.ts'
-import { replicasMismatch } from './replication-factor.ts'
+import { compareWithCluster } from './cluster-comparison.ts'
 import { runRollingRestart } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
@@ -48,7 +49,8 @@ async function run(
   const { hosts, remote, parallel, output } = session
   const recording = session.layout.planRecording(hosts)
   const states = await inspectHosts(remote, hosts, parallel)
-  const mismatch = await replicasMismatch(session)
+  for (const change of changesBeyondConfig(session.topology, hosts, states)) session.warn(change)
+  const mismatch = await compareWithCluster(session)
   if (mismatch !== undefined) throw new PlanError(mismatch)
   session.showLayout()
   const { changed, idle, running } = changesOf(session, states)

@@ -2,6 +2,7 @@
 import type { CliCommand } from '../common/command.ts'
 import { previewCertificates } from '../../deploy/certificates/preview.ts'
 import { awaitStart, watchingCrashes } from '../../deploy/cluster/crashes.ts'
+import { forecastOf } from '../../deploy/cluster/forecast.ts'
 import {
   isBootstrapped,
   planDeploy,
@@ -9,16 +10,22 @@ import {
   type Package,
 } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
+import type { States } from '../../deploy/plan/host-state.ts'
 import { awaitServing } from '../../deploy/plan/serving.ts'
+import { nodesOf } from '../../deploy/topology/topology.ts'
+import { messageOf } from '../../base/message-of.ts'
 import { usageError } from '../../base/exit.ts'
 import { parseDuration } from '../../syntax/units.ts'
 import { pendingBackup } from './backup-changes.ts'
+import { withAdmin } from './cluster-version.ts'
 import { printEnvironment } from './environment.ts'
 import { reportOutdated } from './joining.ts'
+import type { ShownStep } from './layouts.ts'
 import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
-import { replicasMismatch } from './replication-factor.ts'
+import { compareWithCluster } from './cluster-comparison.ts'
 import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { effectStep } from './shard-effects.ts'
 
 interface Flags extends PackageFlags, PreflightFlags {
   readonly wait: string
@@ -68,7 +75,12 @@ async function run(
     if (!isBootstrapped(states)) session.notify(origin)
   }
   if (session.isDryRun) {
-    session.showPlan([...recording, ...first, ...backup.plan])
+    session.showPlan([
+      ...recording,
+      ...first,
+      await effectOfJoining(session, states),
+      ...backup.plan,
+    ])
     return
   }
   await runPreflight(session, hosts, flags)
@@ -82,9 +94,31 @@ async function run(
     await session.execute(planJoinConfiguration(topology, hosts, await inspect()))
   })
   reportOutdated(session, await inspect())
-  const mismatch = await replicasMismatch(session)
+  const mismatch = await compareWithCluster(session)
   if (mismatch !== undefined) session.notify(mismatch)
   // The environment comes first, because it is needed to restore if the backup cannot start.
   printEnvironment(session)
   await backup.apply()
+}
+
+/** The cluster may be down, since this command also starts it. */
+async function effectOfJoining(
+  session: DeploySession,
+  states: States,
+): Promise<readonly ShownStep[]> {
+  const joining = nodesOf(session).filter(
+    ({ host, port }) => states.get(host)!.nodes.get(port)!.config === '',
+  )
+  if (!isBootstrapped(states) || joining.length === 0) return []
+  try {
+    const change = { joining, leaving: [] }
+    return [
+      effectStep(await withAdmin(session, (admin) => forecastOf(admin, session.topology, change))),
+    ]
+  } catch (error) {
+    session.warn(
+      `new nodes can split shards permanently, and there is no forecast: ${messageOf(error)}`,
+    )
+    return []
+  }
 }

@@ -18,6 +18,7 @@ import {
   type HostState,
   type States,
 } from '../../deploy/plan/host-state.ts'
+import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan } from '../../deploy/plan/step.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import type { DeploySession } from './session.ts'
@@ -59,23 +60,32 @@ export async function planJoining(
   return [...session.layout.planRecording(hosts), ...planDeploy(deployment)]
 }
 
-/**
- * Joins the nodes and waits until the cluster reports them up. Ignores members with ids in `gone`.
- */
+interface JoinOptions {
+  readonly waitMs: number
+  /** The ids of members that may still appear to be up at the same addresses. */
+  readonly gone?: readonly number[]
+  /** Runs when the nodes are installed and configured. */
+  readonly beforeStart?: () => Promise<void>
+}
+
+/** Joins the nodes and waits until the cluster reports them up. */
 export async function join(
   session: DeploySession,
   admin: AdminClient,
   hosts: readonly Host[],
   program: Package,
-  gone: readonly number[],
-  waitMs: number,
+  { waitMs, gone = [], beforeStart }: JoinOptions,
 ): Promise<void> {
   if (hosts.length === 0) return
   if (session.isSecure) {
     session.certificates.assertExists()
     await session.certificates.createMissing(session.topology)
   }
-  await session.execute(await planJoining(session, hosts, program))
+  const plan = await planJoining(session, hosts, program)
+  const starts = plan.filter((stage) => stage.some(({ script }) => script.name === 'service'))
+  await session.execute(plan.filter((stage) => !starts.includes(stage)))
+  await beforeStart?.()
+  await session.execute(starts)
   const addresses = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
   session.notify(`waiting for nodes to join: ${addresses.join(', ')}`)
   await awaitUp(admin, addresses, gone, watchingCrashes(session, hosts), waitMs)
@@ -84,9 +94,15 @@ export async function join(
 /**
  * Writes the current peer addresses into every node's configuration, so that a node can rejoin
  * after losing its disk. Unreachable hosts are skipped; the next `deploy` updates them.
+ * @param gone the addresses of listed nodes that are not members
  */
-export async function updateJoinAddresses(session: DeploySession): Promise<void> {
-  const { topology, remote, parallel } = session
+export async function updateJoinAddresses(
+  session: DeploySession,
+  gone: readonly string[] = [],
+): Promise<void> {
+  const { remote, parallel } = session
+  const members = hostsWith(session.topology.hosts, (address) => !gone.includes(address))
+  const topology = { ...session.topology, hosts: members }
   const results = await settleInParallel(topology.hosts, parallel, async (host) =>
     readHostState(await remote.run(host, inspectScript(host)), host),
   )

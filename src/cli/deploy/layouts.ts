@@ -1,5 +1,6 @@
 /** Table and JSON layouts for the output of `ringkv-deploy`. */
 import type { Finding } from '../../deploy/check/evaluate.ts'
+import type { Forecast } from '../../deploy/cluster/forecast.ts'
 import type { Difference } from '../../deploy/plan/differences.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import { countsText } from '../kvctl/layouts/host.ts'
@@ -21,6 +22,7 @@ export const FINDINGS: Layout<Finding> = {
 export interface ShownStep {
   readonly host: Pick<Host, 'address'>
   readonly title: string
+  readonly forecast?: Forecast
 }
 
 export interface NumberedStep {
@@ -62,6 +64,9 @@ function shown(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
+/** The unit state of a member that the topology does not list. Its host is not asked. */
+export const UNLISTED = 'unlisted'
+
 /** The state of a node as reported by its host and by the cluster. */
 export interface NodeStatus {
   readonly node: string
@@ -81,7 +86,7 @@ export interface NodeStatus {
 }
 
 export function isHealthy({ unit, cluster, problems }: NodeStatus): boolean {
-  return unit === 'active' && cluster === 'up' && problems.length === 0
+  return (unit === 'active' || unit === UNLISTED) && cluster === 'up' && problems.length === 0
 }
 
 export const NODE_STATES: Layout<NodeStatus> = {

@@ -6,8 +6,8 @@ import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
 import { certificatesToRevoke } from '../../deploy/cluster/revocation.ts'
-import { awaitTask } from '../../deploy/cluster/waiting.ts'
 import { drainTogether } from '../kvctl/nodes/drain.ts'
+import { awaitTasks } from './moves.ts'
 import type { DeploySession } from './session.ts'
 
 export const KEEP_CERTIFICATES_OPTION = [
@@ -34,7 +34,11 @@ export async function leave(
   for (const { id, address } of members) {
     session.notify(`${address}: node ${id} ${lost ? 'is declared lost' : 'is draining'}`)
   }
-  for (const { task } of planned) if (task?.id != null) await awaitTask(admin, task.id, session)
+  await awaitTasks(
+    admin,
+    planned.flatMap(({ task }) => task?.id ?? []),
+    session,
+  )
 }
 
 /**

@@ -20,10 +20,11 @@ export const NODE_LAYOUT: Layout<Node> = {
 export const STEPS_WITH_NODES: Layout<NumberedStep & { readonly step: { readonly node?: Node } }> =
   {
     ...STEPS,
-    data: ({ stage, step: { host, title, node } }) => ({
+    data: ({ stage, step: { host, title, node, forecast } }) => ({
       stage,
       host: host.address,
       what: title,
+      ...forecast,
       ...(node === undefined ? {} : { node: resourcesOf(node) }),
     }),
     name: STEPS.name,

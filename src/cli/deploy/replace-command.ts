@@ -1,96 +1,160 @@
-/** `ringkv-deploy replace`: replaces a permanently failed machine. */
+/** `ringkv-deploy replace`: replaces a machine that works, or one that has failed permanently. */
 import type { CliCommand } from '../common/command.ts'
 import { quoted } from '../../base/printable.ts'
+import type { AdminClient } from '../../client/api/admin/admin-client.ts'
+import { withRetries } from '../../deploy/cluster/admin.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
-import { isKnown } from '../../deploy/cluster/members.ts'
+import type { Member } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
-import { awaitNotLive, awaitFullyReplicated } from '../../deploy/cluster/waiting.ts'
+import { awaitNotLive } from '../../deploy/cluster/waiting.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import type { HostState } from '../../deploy/plan/host-state.ts'
+import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
 import { planReplacement } from '../../deploy/plan/replacement.ts'
+import { planSuccession } from '../../deploy/plan/succession.ts'
+import { nodesOf } from '../../deploy/topology/topology.ts'
 import { hostOfAddress } from '../../base/address.ts'
 import { CliError, EXIT_NOT_FOUND } from '../../base/exit.ts'
 import { parseDuration } from '../../syntax/units.ts'
 import { followWithBackup } from './backup-changes.ts'
+import { withAdmin } from './cluster-version.ts'
 import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
 import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
-import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
-import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
+import { awaitFullyReplicated } from './moves.ts'
+import { runPreflight, withPreflight } from './preflight.ts'
+import { packageOf, withPackage } from './package-file.ts'
+import { replaceWorking, type ReplaceOptions } from './replace-working.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { effectStage } from './shard-effects.ts'
 
-interface Flags extends PackageFlags, PreflightFlags {
-  readonly wait: string
-  readonly keepCertificates?: boolean
-}
+type Flags = Omit<ReplaceOptions, 'waitMs'> & { readonly wait: string }
 
 export function addReplaceCommand(program: CliCommand, environment: Environment): void {
   const replace = withPreflight(withPackage(withChanges(program.command('replace <host>'))))
     .description(
-      'replace a failed machine with a new one and wait until all shards are fully replicated',
+      'replace a working or failed machine with a new one and wait until all shards are fully replicated',
     )
     .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m')
     .option(...KEEP_CERTIFICATES_OPTION).epilog(`
-Specify the host by the address that the cluster knows. If the new machine has a different
-address, first replace the old address in the topology file. The old machine must never come
-back with its data. Its certificates are revoked. Example:
+Specify the host by the address that the cluster knows. Its certificates are revoked.
+
+A working host: add the new host to the topology file, with the same number of nodes. It gets exactly
+the replicas of the old one, which is then erased. No shard splits. Delete the old host from the file
+afterwards.
+
+A failed host: if the new machine has a different address, first replace the old address in the
+topology file. The old machine must never come back with its data. Example:
   ringkv-deploy replace 10.0.0.2`)
   replace.action((name: string) =>
     withSession(replace, environment, async (session) => {
       const flags = replace.opts<Flags>()
-      await run(session, name, flags)
-      await followWithBackup(session, { keepCertificates: flags.keepCertificates })
+      const options = { ...flags, waitMs: parseDuration(flags.wait) }
+      // The only host of a cluster can be replaced too.
+      const others = session.endpoints.filter((address) => hostOfAddress(address) !== name)
+      const endpoints = session.topology.cluster.replicas === 1 ? session.endpoints : others
+      await withAdmin(session, (admin) => run(session, admin, name, options), endpoints)
     }),
   )
 }
 
-async function run(session: DeploySession, name: string, flags: Flags): Promise<void> {
-  const waitMs = parseDuration(flags.wait)
-  const { output } = session
-  const alive = session.endpoints.filter((address) => hostOfAddress(address) !== name)
-  const admin = session.admin(alive)
-  try {
-    const members = await servingMembers(session, admin)
-    if (!(await isKnown(admin, name))) {
-      throw new CliError(EXIT_NOT_FOUND, `the cluster has no node on ${quoted(name)}`)
-    }
-    const state = await stateOf(session, name)
-    const { dead, joining: hosts } = planReplacement(session, name, members, state)
-    const program = hosts.length === 0 ? undefined : await packageOf(session, flags)
-    const revokes = flags.keepCertificates !== true && mayRevoke(session, state)
-    session.showLayout()
-    if (session.isDryRun) {
-      const joining = program === undefined ? [] : await planJoining(session, hosts, program)
-      const lost = dead.map(({ id, host }) => ({
-        host: { address: host },
-        title: `declare node ${id} lost`,
-      }))
-      const revocation = revokes
-        ? [{ host: { address: name }, title: "revoke the old machine's certificates" }]
-        : []
-      session.showPlan([revocation, ...joining, lost].filter((stage) => stage.length > 0))
-      return
-    }
-    await runPreflight(session, hosts, flags)
-    let revoked: readonly string[] = []
-    await session.audited(`replace ${name}`, async () => {
-      const gone = dead.map(({ id }) => id)
-      await awaitNotLive(admin, gone, session)
-      if (revokes) {
-        retireCertificate(session.certificates, name)
-        revoked = await revokeCertificates(session, admin, name, [])
-      }
-      if (program !== undefined) await join(session, admin, hosts, program, gone, waitMs)
-      await leave(session, admin, dead, true)
-      session.notify('waiting for all shards to be fully replicated')
-      await awaitFullyReplicated(admin, watchingCrashes(session, hosts))
-      await updateJoinAddresses(session)
-    })
-    const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
-    if (output.structured) output.data({ lost: dead.map(({ id }) => id), added, revoked })
-    else output.line(`OK replaced ${name}; all shards are fully replicated`)
-  } finally {
-    admin.close()
+async function run(
+  session: DeploySession,
+  admin: AdminClient,
+  name: string,
+  options: ReplaceOptions,
+): Promise<void> {
+  const members = await servingMembers(session, admin)
+  const known = await withRetries(() => admin.list('nodes'))
+  if (!known.some(({ address }) => hostOfAddress(address ?? '') === name)) {
+    throw new CliError(EXIT_NOT_FOUND, `the cluster has no node on ${quoted(name)}`)
   }
+  const state = await stateOf(session, name)
+  const isWorking = await allWork(
+    session,
+    members.filter(({ host }) => host === name),
+    state,
+  )
+  const pairs = planSuccession(session.hosts, name, known, isWorking)
+  if (pairs !== undefined) return replaceWorking(session, admin, name, pairs, options)
+  // Not an error, since this is also the state after a replacement at the same address.
+  if (isWorking)
+    session.warn(
+      `${name} works, and keeps its replicas: ${session.file} has no new host to take them`,
+    )
+  await replaceFailed(session, admin, { name, members, state }, options)
+  await followWithBackup(session, { keepCertificates: options.keepCertificates })
+}
+
+/** Asks the host or else the nodes, because the cluster takes a while to notice a failure. */
+async function allWork(
+  session: DeploySession,
+  members: readonly Member[],
+  state: HostState | undefined,
+): Promise<boolean> {
+  if (members.length === 0 || members.some(({ isUp }) => !isUp)) return false
+  if (state !== undefined) {
+    const running = [...state.nodes.values()].filter(isRunning).map(({ nodeId }) => nodeId)
+    return members.every(({ id }) => running.includes(id))
+  }
+  const responds = ({ id, address }: Member): Promise<boolean> =>
+    withAdmin(session, (admin) => admin.call('Status'), [address]).then(
+      ({ nodeId }) => nodeId === id,
+      () => false,
+    )
+  return (await Promise.all(members.map(responds))).every(Boolean)
+}
+
+interface FailedHost {
+  readonly name: string
+  /** All members of the cluster. */
+  readonly members: readonly Member[]
+  readonly state: HostState | undefined
+}
+
+async function replaceFailed(
+  session: DeploySession,
+  admin: AdminClient,
+  { name, members, state }: FailedHost,
+  flags: ReplaceOptions,
+): Promise<void> {
+  const { output } = session
+  const { dead, joining: hosts } = planReplacement(session, name, members, state)
+  const gone = dead.map(({ id }) => id)
+  const program = hosts.length === 0 ? undefined : await packageOf(session, flags)
+  const revokes = flags.keepCertificates !== true && mayRevoke(session, state)
+  session.showLayout()
+  if (session.isDryRun) {
+    const joining = program === undefined ? [] : await planJoining(session, hosts, program)
+    const lost = dead.map(({ id, host }) => ({
+      host: { address: host },
+      title: `declare node ${id} lost`,
+    }))
+    const revocation = revokes
+      ? [{ host: { address: name }, title: "revoke the old machine's certificates" }]
+      : []
+    const effect = await effectStage(session, admin, { joining: nodesOf({ hosts }), leaving: gone })
+    session.showPlan([revocation, ...joining, [...lost, ...effect]])
+    return
+  }
+  await runPreflight(session, hosts, flags)
+  let revoked: readonly string[] = []
+  await session.audited(`replace ${name}`, async () => {
+    await awaitNotLive(admin, gone, session)
+    if (revokes) {
+      retireCertificate(session.certificates, name)
+      revoked = await revokeCertificates(session, admin, name, [])
+    }
+    if (program !== undefined)
+      await join(session, admin, hosts, program, { gone, waitMs: flags.waitMs })
+    await leave(session, admin, dead, true)
+    session.notify('waiting for all shards to be fully replicated')
+    await awaitFullyReplicated(admin, watchingCrashes(session, hosts))
+    await updateJoinAddresses(session)
+  })
+  const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
+  const outcome =
+    gone.length + added.length === 0 ? `${name} has no failed node` : `replaced ${name}`
+  if (output.structured) output.data({ lost: gone, added, revoked })
+  else output.line(`OK ${outcome}; all shards are fully replicated`)
 }
 
 /** @param state of the machine that now has the address; undefined if it is not in the topology */

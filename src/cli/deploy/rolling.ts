@@ -23,6 +23,7 @@ import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
 import { endUpgrade, pinVersion } from './cluster-version.ts'
 import { packageIn, packageName } from './package-file.ts'
 import type { DeploySession } from './session.ts'
+import { reportUnlisted } from './unlisted.ts'
 
 /**
  * Restarts the remaining nodes of `progress`, or prints the plan in a dry run. Progress is saved,
@@ -157,8 +158,17 @@ async function rollThrough(
   }
 }
 
+/** Its views report the members that the restart skips. */
 function clusterOf(session: DeploySession, admin: AdminClient): Cluster {
-  return clusterBy(admin, (address) => session.admin([address]))
+  const cluster = clusterBy(admin, (address) => session.admin([address]))
+  return {
+    ...cluster,
+    async view() {
+      const view = await cluster.view()
+      reportUnlisted(session, view.members)
+      return view
+    },
+  }
 }
 
 /** Returns the restart steps in order, and prints what would block or divide them. */

@@ -12,6 +12,7 @@ import type { Host } from '../../deploy/topology/topology.ts'
 import { assertBackupHostStays, backupErasure, followWithBackup } from './backup-changes.ts'
 import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
 import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { effectStage } from './shard-effects.ts'
 
 interface Flags {
   readonly lost?: boolean
@@ -82,7 +83,11 @@ async function run(
         title: lost ? `declare node ${id} lost` : `drain and remove node ${id}`,
       }))
       const revocations = retired.map((host) => ({ host, title: 'revoke its certificates' }))
-      session.showPlan([moves, revocations, ...erasure(states)].filter((stage) => stage.length > 0))
+      const effect = await effectStage(session, admin, {
+        joining: [],
+        leaving: members.map(({ id }) => id),
+      })
+      session.showPlan([[...moves, ...effect], revocations, ...erasure(states)])
       await followUp()
       return
     }

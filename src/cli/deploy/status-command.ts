@@ -1,5 +1,7 @@
 /** `ringkv-deploy status`: the state of each node according to systemd and to the cluster. */
 import type { CliCommand } from '../common/command.ts'
+import { hostOfAddress } from '../../base/address.ts'
+import { addTo } from '../../base/maps.ts'
 import { settleInParallel } from '../../base/parallel.ts'
 import { identityOf } from '../../deploy/cluster/status.ts'
 import { journalOf, lastFailureIn, unitsOn, type Unit } from '../../deploy/cluster/units.ts'
@@ -9,8 +11,9 @@ import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
 import { stateText, type Node } from '../kvctl/layouts/node.ts'
 import { reportBackup } from './backup-service.ts'
-import { HOST_STATES, isHealthy, NODE_STATES, type NodeStatus } from './layouts.ts'
+import { HOST_STATES, isHealthy, NODE_STATES, UNLISTED, type NodeStatus } from './layouts.ts'
 import { withHosts, withSession, type DeploySession, type Environment } from './session.ts'
+import { reportUnlisted } from './unlisted.ts'
 
 interface HostReport {
   readonly state: HostState
@@ -43,18 +46,37 @@ export function addStatusCommand(program: CliCommand, environment: Environment):
   )
 }
 
-/** Returns the rows of each host. */
+/** Returns the rows of each host, those of the topology first. */
 async function statusOf(session: DeploySession): Promise<readonly (readonly NodeStatus[])[]> {
   const { hosts, parallel, remote, notify } = session
   // Ask the cluster first: a node that joins in between would seem to have lost its data.
   const members = await membersOf(session)
   const results = await settleInParallel(hosts, parallel, (host) => reportOf(remote, host))
-  return hosts.map((host, index) => {
+  const listed = hosts.flatMap((host, index) => {
     const result = results[index]!
     if (result.status === 'fulfilled') return rowsOf(host, result.value, members)
     notify(`${host.address}: ${(result.reason as Error).message}`)
     return rowsOf(host, undefined, members)
   })
+  const rows = new Map<string, NodeStatus[]>(hosts.map(({ address }) => [address, []]))
+  for (const row of [...listed, ...reportUnlisted(session, members).map(unlistedRowOf)]) {
+    if (!session.isLimited || rows.has(row.host)) addTo(rows, row.host, row)
+  }
+  return [...rows.values()]
+}
+
+function unlistedRowOf(member: Node): NodeStatus {
+  const node = member.address ?? ''
+  return {
+    node,
+    host: hostOfAddress(node),
+    unit: UNLISTED,
+    cluster: stateText(member),
+    id: member.id ?? undefined,
+    version: member.version ?? '',
+    restarts: undefined,
+    problems: [],
+  }
 }
 
 function rowsOf(

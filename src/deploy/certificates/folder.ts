@@ -205,7 +205,7 @@ export class CertificateFolder {
     return (
       lifetimeOf(own).expiresMs > wallMs() &&
       own.subjectAltName?.split(', ').length === names.length &&
-      names.every((name) => checkServerIdentity(name, own.toLegacyObject()) === undefined)
+      isValidFor(host, own)
     )
   }
 
@@ -226,6 +226,12 @@ export function authorityNameOf(cluster: string): string {
 
 function allExist({ ca, certificate, key }: CredentialFiles): boolean {
   return [ca, certificate, key].every((file) => existsSync(file))
+}
+
+/** Whether the certificate covers all names of the host. */
+export function isValidFor(host: Host, certificate: X509Certificate): boolean {
+  const fields = certificate.toLegacyObject()
+  return namesOf(host).every((name) => checkServerIdentity(name, fields) === undefined)
 }
 
 /** All names by which a host is reached, its address first. */

@@ -13,12 +13,6 @@ export interface Member {
   readonly version: string
 }
 
-/** Whether a node of the cluster is or was on this host. */
-export async function isKnown(admin: AdminClient, host: string): Promise<boolean> {
-  const nodes = await withRetries(() => admin.list('nodes'))
-  return nodes.some(({ address }) => hostOfAddress(address ?? '') === host)
-}
-
 /** Excludes removed nodes. */
 export async function membersOf(admin: AdminClient): Promise<readonly Member[]> {
   const nodes = await withRetries(() => admin.list('nodes'))

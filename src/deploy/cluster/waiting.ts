@@ -5,7 +5,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
-import { withRetries } from './admin.ts'
 import { membersOf } from './members.ts'
 
 const POLL_INTERVAL_MS = 500
@@ -21,54 +20,6 @@ export interface Waiter {
   throwIfAborted(): void
   /** Throws if waiting has become pointless, as after the crash of an awaited node. */
   throwIfFailed?(): Promise<void>
-}
-
-/** Resolves when the task is done. Throws if it failed, or was cancelled. */
-export async function awaitTask(admin: AdminClient, id: number, waiter: Waiter): Promise<void> {
-  await until(waiter, async () => {
-    const task = (await withRetries(() => admin.list('tasks'))).find((each) => each.id === id)
-    if (task === undefined || task.state === 'done') return ''
-    if (task.state !== 'running') {
-      throw new Error(`task ${id} ${task.state ?? 'ended'}: ${task.note ?? ''}`)
-    }
-    const [first] = task.waiting ?? []
-    const waits =
-      first === undefined
-        ? ''
-        : `, ${first.shard ? `shard ${first.shard}` : 'the placement group'} is waiting: ${first.code ?? ''}`
-    return `${task.text ?? `task ${id}`}: ${task.left ?? 0} replicas left${waits}`
-  })
-}
-
-/** Resolves when every shard is fully replicated and has a leader. */
-export async function awaitFullyReplicated(admin: AdminClient, waiter: Waiter): Promise<void> {
-  await until(waiter, async () => {
-    const status = await withRetries(() => admin.call('Status'))
-    const shards = await withRetries(() => admin.list('shards'))
-    const incomplete = shards.filter(({ replicas }) => {
-      const voters = (replicas ?? []).filter(({ learner }) => learner !== true)
-      return voters.length < status.replicasWanted || voters.length !== replicas?.length
-    })
-    const count = Math.max(incomplete.length, status.underReplicated)
-    if (count > 0) return `${count} of ${status.shards} shards are under-replicated`
-    const without = status.shards - status.shardsWithLeader
-    return without > 0 ? `${without} of ${status.shards} shards have no leader` : ''
-  })
-}
-
-/** Rebalances replicas, even if automatic balancing is off, and resolves when they are balanced. */
-export async function awaitBalance(admin: AdminClient, by: string, waiter: Waiter): Promise<void> {
-  for (;;) {
-    await awaitFullyReplicated(admin, waiter)
-    const shown = (await withRetries(() => admin.call('Rebalance', { by }))).planned?.plan ?? ''
-    if (shown === '') return
-    // If the plan is out of date, the next iteration fetches a new one.
-    const { planned, changed } = await withRetries(() =>
-      admin.call('Rebalance', { apply: shown, by }),
-    )
-    const task = planned?.task?.id
-    if (!changed && task != null) await awaitTask(admin, task, waiter)
-  }
 }
 
 /** Resolves when the nodes at these addresses are up. Ignores members with ids in `gone`. */
@@ -103,7 +54,7 @@ export async function awaitNotLive(
     if (systemClock.monotonicMs() < giveUpAt) return `node ${living.id} still appears to be alive`
     throw new Error(
       `node ${living.id} at ${living.address} is alive and cannot be declared lost; ` +
-        'use "ringkv-deploy scale-in" to drain and remove it',
+        'to replace a working host, list both it and its successor in the topology file',
     )
   })
 }

@@ -1,9 +1,11 @@
 /** Hosts that join, replace another and leave. */
 import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
 import { VERSION } from '../../../src/base/version.ts'
-import { EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
+import { EXIT_INTERRUPTED, EXIT_UNHEALTHY } from '../../../src/base/exit.ts'
+import { certificateIdOf } from '../../../src/security/certificate-id.ts'
 import { releasePackage } from '../../e2e/harness/host-package.ts'
-import { assertPrinted, FINAL, NAME, type Story } from './story.ts'
+import { assertPrinted, FINAL, NAME, RECOVERY_MS, type Story } from './story.ts'
 
 export function scaling(story: Story): void {
   // New hosts use their own Node.js, which is the version that runs the tests.
@@ -44,13 +46,45 @@ export function scaling(story: Story): void {
     await story.finish('scale-out', ...packageFlag())
   })
 
-  it('repeats scale-in after the host fails, and leaves nothing on it', async () => {
-    const address = story.addressOf(4)
-    assertPrinted(await story.killDuring(4, 'is draining', 'scale-in', address), `${address}: `)
-    await story.bootAndFinish(4, 'scale-in', address)
+  /** The addresses of the nodes of each shard, with one host renamed. */
+  async function layout(from = '', to = ''): Promise<string[][]> {
+    const list = async <Row>(what: string) =>
+      JSON.parse(await story.administrator.kvctl(what, 'list', '-o', 'json')) as Row[]
+    const nodes = await list<{ id: number; address: string }>('node')
+    const addresses = new Map(nodes.map(({ id, address }) => [id, address.replace(from, to)]))
+    const shards = await list<{ replicas: { node: number }[] }>('shard')
+    return shards.map(({ replicas }) => replicas.map(({ node }) => addresses.get(node)!).sort())
+  }
+
+  it('gives exactly the replicas of a working host to its successor, despite an interruption', async () => {
+    const { administrator } = story
+    const [old, successor] = [story.addressOf(4), story.addressOf(2)]
+    const expected = await layout(old, successor)
+    assert(expected.flat().includes(`${successor}:7400`), JSON.stringify(expected))
+    story.derivedHosts.delete(2)
+    story.writeTopology([1, 2, 3, 4, 5])
+    const replace = ['replace', old, '--no-check', ...packageFlag()]
+    const interrupted = administrator.start(...replace)
+    await interrupted.waitForOutput(`with ${successor}:7400`, RECOVERY_MS)
+    interrupted.signal('SIGINT')
+    assert.equal((await interrupted.exit()).code, EXIT_INTERRUPTED, interrupted.stderr)
+    await story.finish(...replace)
+    assert.deepEqual(await layout(), expected)
     story.assertErased(4)
-    const revoked = await story.administrator.kvctl('cert', 'revoked')
+    const revoked = await administrator.kvctl('cert', 'revoked')
     for (const id of [2, 4]) assert(revoked.includes(`node ${story.addressOf(id)}`), revoked)
+  })
+
+  it('repeats scale-in after the host fails, and leaves nothing on it', async () => {
+    story.writeTopology([1, 2, 3, 5])
+    const address = story.addressOf(2)
+    const certificate = story.hosts.run(2, 'cat /etc/ringkv/7400.tls/node.crt')
+    assertPrinted(await story.killDuring(2, 'is draining', 'scale-in', address), `${address}: `)
+    await story.bootAndFinish(2, 'scale-in', address)
+    story.assertErased(2)
+    const revoked = await story.administrator.kvctl('cert', 'revoked')
+    const serial = certificateIdOf(new X509Certificate(certificate)).serial
+    assert(revoked.includes(serial), `${serial} in ${revoked}`)
     story.writeTopology(FINAL)
     if (story.backup !== undefined) {
       // The replaced host had the backup service.

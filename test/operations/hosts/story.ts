@@ -17,7 +17,7 @@ export const NAME = 'story'
 export const BACKUP_UNIT = `ringkv-backup-${NAME}`
 /** The hosts of the first deployment, with two nodes each. */
 export const INITIAL = [1, 2, 3] as const
-/** The hosts after scaling, again with two nodes each. Host 4 joins and leaves, with one. */
+/** The hosts after scaling, again with two nodes each. Host 4 joins and is replaced, with one. */
 export const FINAL = [1, 3, 5] as const
 export const PORTS = [7400, 7401] as const
 /** Time for nodes to start or recover. */
@@ -33,6 +33,8 @@ export class Story {
   readonly settings: Record<string, string> = { nodeDownAfter: '15s' }
   /** Undefined if no S3 server is installed. The cluster then has no backup. */
   backup: StoryBackup | undefined
+  /** The hosts whose nodes are derived. The file lists those of the others. */
+  readonly derivedHosts = new Set<number>(INITIAL)
   private load: HostLoad | undefined
 
   async begin(): Promise<void> {
@@ -82,7 +84,7 @@ export class Story {
       hosts: ids.map((id) => ({
         address: this.addressOf(id),
         ssh: logins[id],
-        ...(nodes ?? (id <= INITIAL.length ? derived : listed(id))),
+        ...(nodes ?? (this.derivedHosts.has(id) ? derived : listed(id))),
       })),
       backup: this.backup && { host: this.addressOf(this.backup.host), ...this.backup.section },
     })
