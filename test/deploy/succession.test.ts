@@ -45,6 +45,12 @@ describe('the successors of a host with several nodes', () => {
     assert.deepEqual(planSuccession(hosts.slice(1), 'a', known, true), PAIRS)
   })
 
+  it('are on a host that was itself replaced only if that is chosen', () => {
+    const known = [node(1, 'b:7400', 'removed', 2), node(2, 'a:7400'), node(3, 'a:7401')]
+    assert.throws(() => planSuccession(hosts, 'a', known, true), /b has itself been replaced/)
+    assert.equal(planSuccession(hosts.slice(1), 'a', known, true)?.length, 2)
+  })
+
   it('are not those of an earlier machine with the same address', () => {
     const known = [node(1, 'a:7400', 'removed', 2), node(2, 'b:7400'), node(3, 'a:7400')]
     assert.equal(planSuccession(hosts, 'a', known, true), undefined)

@@ -50,7 +50,9 @@ topology file. The old machine must never come back with its data. Example:
       const options = { ...flags, waitMs: parseDuration(flags.wait) }
       // The only host of a cluster can be replaced too.
       const others = session.endpoints.filter((address) => hostOfAddress(address) !== name)
-      const endpoints = session.topology.cluster.replicas === 1 ? session.endpoints : others
+      const { cluster, hosts } = session.topology
+      const own = cluster.replicas === 1 || hosts.length <= 2 ? session.endpoints : []
+      const endpoints = [...new Set([...others, ...own])]
       await withAdmin(session, (admin) => run(session, admin, name, options), endpoints)
     }),
   )

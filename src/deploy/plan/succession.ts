@@ -67,7 +67,14 @@ function chosenHost(
 ): Host | undefined {
   if (hosts.length === 1) return hosts.find(({ address }) => address !== name)
   const used = new Set(known.filter(({ intent }) => intent !== 'removed').map(hostOf))
-  const fresh = hosts.filter(({ address }) => !used.has(address))
+  const replaced = new Set(known.filter(({ successor }) => (successor ?? 0) > 0).map(hostOf))
+  const unused = hosts.filter(({ address }) => !used.has(address))
+  const fresh = unused.filter(({ address }) => !replaced.has(address))
+  if (fresh.length === 0 && unused.length > 0) {
+    throw new PlanError(
+      `${unused[0]!.address} has itself been replaced: delete it from the file, or choose it with --limit`,
+    )
+  }
   if (fresh.length <= 1) return fresh[0]
   const names = fresh.map(({ address }) => address).join(', ')
   throw new PlanError(`several hosts are new: ${names}; choose the successor with --limit`)
