@@ -188,6 +188,30 @@ describe('a run of kvbench', () => {
       assert.match(filesOf(sum)['html']!, /<td>2<\/td><td>210<\/td>/)
     })
 
+    it('warns of a sum that lacks a part', () => {
+      const thirds = [fast, slow].map((run, at) => ({
+        ...run,
+        sources: [{ id: run.name, part: { number: at + 1, of: 3 } }],
+      }))
+      assert.deepEqual(
+        [sumOfRuns(thirds), sumOfRuns([fast, slow]), fast].map(
+          (run) => reportOf(run).summary.warnings,
+        ),
+        [['This sum has only 2 of 3 parts.'], [], []],
+      )
+    })
+
+    it('is compared with the limit and the result of its search', () => {
+      const search = { maxP99Ms: 20, rate: 200, limitedBy: 'latency', steps: [] } as const
+      const { table, html, json } = compareRuns([
+        { ...fast, search },
+        { ...slow, search: { ...search, maxP99Ms: 1, rate: null } },
+      ])
+      for (const text of [table, html])
+        assert.match(text, /A is .* within 20 ms: 200 ops.*\n.*B is .*No rate passed .* 1 ms/)
+      assert.match(json, /"maxP99Ms": 1,\s+"rate": null/)
+    })
+
     it('does not add up with a run that does not fit', () => {
       const planned = (changes: Partial<BenchPlan>) => ({ plan: { ...slow.plan, ...changes } })
       const cases: [Partial<SavedRun>, RegExp][] = [

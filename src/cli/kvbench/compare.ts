@@ -6,6 +6,7 @@ import { describeCluster } from './cluster-facts.ts'
 import { htmlPage, htmlTable } from './html-page.ts'
 import { describeRun, FAILED_RULE, reportOf, type Report } from './report.ts'
 import { WORK_PARAMETERS, type SavedRun } from './saved-run.ts'
+import { describeResult } from './search-report.ts'
 import { tableLines } from './summary-row.ts'
 
 const PARAMETERS = [
@@ -27,8 +28,8 @@ export function compareRuns(saved: readonly SavedRun[]): Record<'table' | 'json'
     const ratios = Object.fromEntries(
       base.map(([key, value]) => [key, value ? figures[key]! / value : null]),
     )
-    const { name, cluster, plan } = run
-    return { name, cluster, plan, figures, ratios, warnings: reports[at]!.summary.warnings }
+    const { name, cluster, plan, search } = run
+    return { name, cluster, plan, figures, ratios, warnings: reports[at]!.summary.warnings, search }
   })
   const figureRows = base.map(([key]) => [
     COUNTS[key] ?? `${key} ms`,
@@ -44,6 +45,10 @@ export function compareRuns(saved: readonly SavedRun[]): Record<'table' | 'json'
     (run, at) =>
       `${letterOf(at)} = ${run.name}: ${describeRun(run)}; ${describeCluster(run.cluster)}`,
   )
+  for (const [at, { search }] of saved.entries()) {
+    if (search)
+      legend.push(`${letterOf(at)} is the last run of a search. ${describeResult(search)}`)
+  }
   for (const [key, flag] of PARAMETERS) {
     const values = saved.map(({ plan }) => String(plan[key] ?? '') || 'unset')
     if (new Set(values).size > 1) legend.push(`They differ in ${flag}: ${values.join(', ')}.`)

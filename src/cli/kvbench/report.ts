@@ -54,13 +54,16 @@ export interface Report {
   readonly firstError: string | undefined
 }
 
-export function reportOf({ plan, results, events, intervals, search }: RunRecord): Report {
+export function reportOf({ plan, results, events, intervals, search, sources }: RunRecord): Report {
   const report = summarize(results)
   const { measuredMs } = report.summary
   const { byPeriod, ...periods } = summarizeEvents(events, intervals, measuredMs)
   const warnings = [...(search ? searchWarnings(search) : []), ...report.summary.warnings]
   if (measuredMs < plan.durationMs)
     warnings.push(`Interrupted after ${measuredMs / 1000} of ${plan.durationMs / 1000} s.`)
+  const parts = sources[0]?.part?.of ?? 0
+  if (sources.length > 1 && sources.length < parts)
+    warnings.push(`This sum has only ${sources.length} of ${parts} parts.`)
   return { ...report, byPeriod, summary: { ...report.summary, ...periods, warnings } }
 }
 

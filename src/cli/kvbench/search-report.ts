@@ -34,7 +34,7 @@ export function stepCells(step: Step): string[] {
   ]
 }
 
-function describeResult({ rate, maxP99Ms, limitedBy }: Search): string {
+export function describeResult({ rate, maxP99Ms, limitedBy }: Search): string {
   const limit = `a p99 within ${maxP99Ms} ms`
   if (limitedBy === 'interrupted') return `No rate with ${limit} was confirmed yet.`
   if (rate === null) return `No rate passed with ${limit}: ${REASONS[limitedBy]}.`
