@@ -182,6 +182,19 @@ describe('kvbench', () => {
     })
   }
 
+  it('warms each step of a search up for at least its latency limit', () => {
+    const warmUpOf = (...words: string[]) =>
+      planOf(
+        'put',
+        buildProgram()
+          .parse(['put', ...words], { from: 'user' })
+          .opts<Flags>(),
+      ).warmUpMs
+    assert.equal(warmUpOf('--warm-up', '0'), 0)
+    assert.equal(warmUpOf('--max-p99', '20ms'), 2000)
+    assert.equal(warmUpOf('--max-p99', '3s'), 3000)
+  })
+
   it('rejects --rate combined with --in-flight', () => {
     const program = buildProgram().configureOutput({ writeErr: () => undefined })
     const words = ['put', '--rate', '100', '--in-flight', '4']

@@ -81,7 +81,11 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     inFlight: parseCount(flags.inFlight, '--in-flight'),
     rate: parseAmount(flags.rate, '--rate') || (flags.maxP99 === undefined ? 0 : FIRST_RATE),
     durationMs: parseDuration(flags.duration),
-    warmUpMs: parseDuration(flags.warmUp),
+    // With less, a search would take the operations in flight at the end for a backlog.
+    warmUpMs: Math.max(
+      parseDuration(flags.warmUp),
+      Math.floor(durationOf(flags.maxP99 ?? '', 0) ?? 0),
+    ),
     valueBytes: valueBytes === MIB ? MIB - VALUE_HEAD_BYTES : valueBytes,
     keys: hot ? 1 : parseCount(flags.keys, '--keys'),
     part: flags.part === undefined ? undefined : parsePart(flags.part),

@@ -166,7 +166,11 @@ function runCommand(): CliCommand {
       'load and use only this part of --keys, e.g. 2/3 on the second of three hosts',
     )
     .option('--duration <time>', 'duration of the measurement', '10s')
-    .option('--warm-up <time>', 'duration of the warm-up before the measurement', '2s')
+    .option(
+      '--warm-up <time>',
+      'duration of the warm-up before the measurement; at least --max-p99',
+      '2s',
+    )
     .option(
       '--value-bytes <bytes>',
       'value size, e.g. 64KiB; 1MiB means the default limit, less 4 bytes for type and length',
