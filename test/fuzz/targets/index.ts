@@ -7,6 +7,7 @@ import { RESPONSE_TARGETS } from './responses.ts'
 import { PEER_TARGETS } from './peers.ts'
 import { PLACEMENT_TARGETS } from './placement.ts'
 import { REQUEST_TARGETS } from './requests.ts'
+import { SAVED_RUN_TARGET } from './saved-runs.ts'
 import { SCAN_TARGETS } from './scans.ts'
 import { SHARD_TARGETS } from './shard.ts'
 import { STORAGE_TARGETS } from './storage.ts'
@@ -26,4 +27,5 @@ export const TARGETS: readonly Target[] = [
   ...STORAGE_TARGETS,
   ...TEXT_TARGETS,
   ...HTTP_TARGETS,
+  SAVED_RUN_TARGET,
 ]

@@ -80,7 +80,7 @@ export function taskInfo(task: Task): wire.TaskInfo.$Properties {
   return { id, kind, text: taskText(request), by, state, note, createdAt, endedAt }
 }
 
-/** Until its successor joins, and while that is down, the scheduler has no work for a replacement. */
+/** The scheduler has no work for a replacement whose successor is down, or has yet to join. */
 function waitsOf({ task, waiting }: TaskReport, { cluster }: Node): TaskReport['waiting'] {
   const { state, request } = task
   if (state !== 'running' || request.kind !== 'remove') return waiting
