@@ -108,10 +108,13 @@ class RecoveryReader {
     }
     const later = findFrame(content, offset, seed, this.sequence + 1)
     if (later === undefined) return offset
-    const here = offset > FIRST_FRAME_OFFSET || position === 0
+    let damaged = { file, offset }
+    if (!mayContinue) damaged = { file: this.files[this.liveCount]!, offset: FIRST_FRAME_OFFSET }
+    else if (later === FIRST_FRAME_OFFSET && position > 0)
+      damaged = { file: this.files[position - 1]!, offset: this.offset }
     throw logCorrupt(
-      here ? file.path : this.files[this.liveCount - 1]!.path,
-      here ? offset : this.offset,
+      damaged.file.path,
+      damaged.offset,
       `there is no valid frame at that offset, but there is a later one at offset ${later} of ${file.path}`,
     )
   }

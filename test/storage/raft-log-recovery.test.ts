@@ -102,14 +102,21 @@ describe('Raft log recovery', () => {
     await assert.rejects(openLog(disk), corrupt(file(1), frameOffset(2)))
   })
 
-  it('rejects corruption at the end of a file if a later file has frames', async () => {
-    const disk = new MemoryDisk()
-    const log = await openLog(disk, { fileBytes: 4 * PAGE })
-    await log.append([start(S1)])
-    await fill(log, 1, 4)
-    await log.close()
-    disk.flipBits(file(1), frameOffset(3) + 20, 1)
-    await assert.rejects(openLog(disk, { fileBytes: 4 * PAGE }), corrupt(file(1), frameOffset(3)))
+  it('names the file and offset of a corrupt frame, also at either end of a file', async () => {
+    for (const perFile of [1, 3]) {
+      const settings = { fileBytes: (perFile + 1) * PAGE, maxBytes: 100 * PAGE }
+      for (let frame = 0; frame < 7; frame++) {
+        const disk = new MemoryDisk()
+        const log = await openLog(disk, settings)
+        await log.append([{ ...start(S1), entries: [entry(1)] }])
+        await fill(log, 2, 7)
+        await log.close()
+        const path = file(1 + Math.floor(frame / perFile))
+        const offset = frameOffset(1 + (frame % perFile))
+        disk.flipBits(path, offset + 20, 1)
+        await assert.rejects(openLog(disk, settings), corrupt(path, offset))
+      }
+    }
   })
 
   it('rejects a log with a file missing in the middle or at the beginning', async () => {
