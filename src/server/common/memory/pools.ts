@@ -7,6 +7,7 @@ import type { Config } from '../../../config/config.ts'
 import { partsOf } from '../../../config/memory.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
 import { EvictingPool, FixedPool, Pool, WaitingPool, type BasePool, type Common } from './pool.ts'
+import { RequestPool } from './request-pool.ts'
 import { ResponsePool } from './response-pool.ts'
 
 /** Estimated memory of an open request besides its message, in bytes. */
@@ -29,7 +30,7 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
   const size = (own: number, max: number) => [max * unit, own * unit, common] as const
   return {
     /** Admitted requests, until their responses. */
-    requests: new Pool(requestsMax),
+    requests: new RequestPool(requestsMax),
     /** The decoded elements of those that have many. */
     elements: new WaitingPool(...size(1 / 8, 1)),
     /** The parts of `requests` that long polls may take, so that reads and writes have room. */

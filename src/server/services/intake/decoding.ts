@@ -45,7 +45,7 @@ export class Decoding {
    */
   wait({ elements, size, timeoutMs }: EncodedRequest, done: (refusal?: RingKvError) => void): void {
     const { clock, scheduler, pools } = this.context
-    if (size > 0 && !pools.requests.take(size)) {
+    if (size > 0 && !pools.requests.admit(size, size)) {
       done(overloaded())
       return
     }
@@ -61,7 +61,7 @@ export class Decoding {
     const hasTimeout = timeoutMs !== 0 && timeoutMs !== Infinity
     const deadlineMs = clock.monotonicMs() + (hasTimeout ? timeoutMs : DEFAULT_TIMEOUT_MS)
     acquire(queue, this.context, { deadlineMs }, (refusal) => {
-      pools.requests.release(size)
+      pools.requests.finish(size, size)
       done(refusal && overloaded())
     })
   }

@@ -10,7 +10,6 @@ import { REQUESTS } from '../../gateway/access/request-table.ts'
 import { CallQueue, type Load } from './call-queue.ts'
 import { Decoding } from './decoding.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
-import { LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
 import { Ticket, type TicketOwner } from './ticket.ts'
 
 export interface IntakeOptions extends Pick<
@@ -23,8 +22,6 @@ export interface IntakeOptions extends Pick<
 
 /** The retry delay suggested when memory is short, in milliseconds. */
 const RETRY_AFTER_MS = 50
-/** Large requests fill `requestsMax` only up to this share, so that small ones have room. */
-const LARGE_SHARE = 15 / 16
 
 export function tooManyOpen(
   message = 'this node has reached its limit of in-flight requests across all clients',
@@ -42,8 +39,6 @@ export class Intake {
   readonly bytes: { received: number; sent: number }
   /** The number of tickets that are not released. */
   tickets = 0
-  /** The encoded size of the large requests among them. */
-  largeBytes = 0
 
   constructor(options: IntakeOptions) {
     this.options = options
@@ -63,10 +58,7 @@ export class Intake {
    * @param size of the encoded request, in bytes
    */
   admit(owner: TicketOwner, size: number): Ticket | RingKvError {
-    const bytes = REQUEST_BYTES + size
-    const isLarge = size > LARGE_BYTES
-    if (!(isLarge ? this.takeLarge(bytes) : this.takeSmall(bytes))) return tooManyOpen()
-    if (isLarge) this.largeBytes += size
+    if (!this.pools.requests.admit(size, REQUEST_BYTES + size)) return tooManyOpen()
     this.tickets++
     return new Ticket(this, owner, size)
   }
@@ -74,21 +66,5 @@ export class Intake {
   /** Counts a request that was rejected before it reached the gateway, which counts the others. */
   rejected(body: wire.Request['body'], code: string): void {
     this.options.meters.requests.countError(body ? REQUESTS[body].metric : 'unknown', code)
-  }
-
-  private takeLarge(bytes: number): boolean {
-    const { requests } = this.pools
-    const leavesRoom = requests.usedBytes + bytes <= requests.bytesMax * LARGE_SHARE
-    return (leavesRoom || this.largeBytes === 0) && requests.take(bytes)
-  }
-
-  /** A limit that was lowered after large requests were admitted must not keep out small ones. */
-  private takeSmall(bytes: number): boolean {
-    const { requests } = this.pools
-    if (requests.take(bytes)) return true
-    const fits =
-      requests.fits(bytes - this.largeBytes) && requests.usedBytes + bytes <= requests.bytesMax
-    if (fits) requests.force(bytes)
-    return fits
   }
 }

@@ -38,7 +38,6 @@ interface Issuer {
   readonly queue: { run(): () => void }
   readonly decoding: Decoding
   tickets: number
-  largeBytes: number
 }
 
 export class Ticket implements RequestScope, ReadAccount {
@@ -156,9 +155,8 @@ export class Ticket implements RequestScope, ReadAccount {
 
   release(): void {
     if (this.bytes === 0) return
-    this.intake.pools.requests.release(this.bytes)
+    this.intake.pools.requests.finish(this.size, this.bytes)
     this.intake.tickets--
-    if (this.size > LARGE_BYTES) this.intake.largeBytes -= this.size
     this.bytes = 0
     if (this.hasElements) this.intake.decoding.release(this)
     if (this.heldBytes > 0) this.keepRows(0, 0)

@@ -27,6 +27,17 @@ describe('an intake that is full of large requests', () => {
     })
   }
 
+  it('admits small ones while large ones wait to be decoded', () => {
+    const intake = testIntake()
+    const { elements, requests } = intake.pools
+    elements.hold(intake, elements.bytesMax)
+    let refused = 0
+    while (refused === 0)
+      intake.decoding.wait({ elements: 10_000, size: 33_000, timeoutMs: 1 }, () => refused++)
+    assert(requests.usedBytes > 0.9 * requests.bytesMax)
+    assert(fill(intake, 100).length > 400)
+  })
+
   it('keeps small ones within a lowered limit once the large ones have ended', () => {
     const intake = testIntake()
     const { requests } = intake.pools
