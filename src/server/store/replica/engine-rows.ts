@@ -11,6 +11,9 @@ import { RowSlices } from '../../../storage/row-slices.ts'
 
 /** Number of point keys per engine read. Each value can be up to 1 MiB. */
 export const KEYS_PER_READ = 64
+/** A read of large values ends here, so that the rest is charged before it is loaded. */
+const BYTES_PER_READ = 2 << 20
+
 /** Lets the caller see the size of the first values before the others are loaded. */
 export interface LoadControl {
   /** The number of keys in the first engine read. */
@@ -37,7 +40,8 @@ export async function loadRows(
   for (let count = control.firstKeys; values.length < fetch.keys.length; count = KEYS_PER_READ) {
     const from = values.length
     if (from > 0 && !control.mayContinue(bytes / from)) return 'stopped'
-    for (const value of await engine.multiGet(fetch.keys.slice(from, from + count), bytesMax)) {
+    const keys = fetch.keys.slice(from, from + count)
+    for (const value of await engine.multiGet(keys, BYTES_PER_READ)) {
       values.push(value)
       bytes += value?.length ?? 0
     }

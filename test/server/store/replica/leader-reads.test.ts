@@ -136,6 +136,22 @@ describe('reads on a leader', () => {
       sinon.assert.calledOnce(multiGet)
     })
 
+    it('charge values that are far above the mean size after loading a few of them', async () => {
+      const { reads } = led.environment.pools
+      const value = Buffer.alloc(1_000_000)
+      let [loaded, uncharged] = [0, 0]
+      sinon.stub(led.engine, 'multiGet').callsFake((some, maxBytes = Infinity) => {
+        const values = some.slice(0, Math.ceil(maxBytes / value.length)).map(() => value)
+        loaded += values.length * value.length
+        uncharged = Math.max(uncharged, loaded - reads.usedBytes)
+        return Promise.resolve(values)
+      })
+      const call = led.read({ keys: Array.from({ length: 60 }, (_, i) => keyOfText(`${i}`)) })
+      await promisesSettle()
+      assert.equal(outcomeOf(call), 'ANSWER_TOO_LARGE')
+      assert(uncharged <= 3 * value.length, `${uncharged} bytes were loaded without a charge`)
+    })
+
     it('are rejected if their rows exceed the response limit, even by repeating one key', () => {
       const value = { type: 'bytes', value: Buffer.alloc(1_000_000) } as const
       const rows = new Array<ReadRow>(17).fill(rowOf({ value }))
