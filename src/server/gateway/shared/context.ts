@@ -46,7 +46,7 @@ const NO_LOCATIONS: readonly KeyLocation[] = []
 const EXPIRY_ADVICE =
   'expired values stop counting toward the quota automatically, usually within a minute or two'
 
-export interface GatewayOptions extends Pick<NodeContext, 'cluster' | 'meters' | 'pools'> {
+export interface GatewayOptions extends Pick<NodeContext, 'cluster' | 'meters' | 'pools' | 'work'> {
   readonly config: Pick<NodeContext['config'], 'memory'>
   readonly access: AccessControl
   readonly router: ShardRouter

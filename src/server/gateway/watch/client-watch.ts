@@ -19,6 +19,7 @@ import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { WaitingPool } from '../../common/memory/pool.ts'
 import { ACKNOWLEDGE_MS, LONG_POLL_MS } from '../../common/calls/watch-protocol.ts'
+import { BYTE_COST, LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { NOTHING_WRITTEN } from './shard-poller-set.ts'
 import { waitingSource, type SourceListener, type WatchSource } from './watch-source.ts'
@@ -215,14 +216,14 @@ export class ClientWatch implements SourceListener {
     const bytes = before - source.pendingBytes
     if (rows.length > 0) this.mark = host.newMark()
     if (bytes > SMALL_BYTES) host.window.hold(this, bytes, this.nowMs() + ACKNOWLEDGE_MS)
-    this.respond(parked, rows)
+    this.respond(parked, rows, bytes)
   }
 
-  private respond(parked: ParkedRequest, rows: readonly ReadRow[]): void {
+  private respond(parked: ParkedRequest, rows: readonly ReadRow[], bytes = 0): void {
     const nowMs = this.nowMs()
     const { position } = this.source
     const uncovered = this.source.uncovered(nowMs)
-    const { shards } = this.host.context
+    const { shards, options } = this.host.context
     const { isOfPartition, progressMs } = this.keys
     this.unpark()
     this.tokenIssued = true
@@ -233,7 +234,7 @@ export class ClientWatch implements SourceListener {
     this.token = new Uint8Array(encodeResumeToken(this.keys.keyspace, position, this.mark))
     let resolved = Infinity
     for (const range of position) resolved = Math.min(resolved, range.resolved)
-    parked.from.respond(parked.id, {
+    const response = {
       watch: {
         events: rows.filter(({ key }) => isOfPartition?.(key) ?? true).map(encodeRow),
         token: this.token,
@@ -246,7 +247,10 @@ export class ClientWatch implements SourceListener {
         ...(isOfPartition === undefined ? {} : { ofPartition: true }),
         ...(progressMs === undefined ? {} : { progressIntervalMs: progressMs }),
       },
-    })
+    }
+    const send = (): void => parked.from.respond(parked.id, response)
+    if (bytes <= LARGE_BYTES) send()
+    else options.work.run('large', parked.from.peer, bytes * BYTE_COST, send)
   }
 
   private reject(error: RingKvError): void {

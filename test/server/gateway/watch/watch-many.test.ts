@@ -71,6 +71,19 @@ describe('many watches at one gateway', () => {
     )
   })
 
+  it('sends a large value to its watches over several turns of the event loop', async () => {
+    await start({ unsharedPollers: 0 }, { memory: 2 ** 29 })
+    const watches = many(12, () => watching('large'))
+    await established(watches)
+    await cluster.time.until(() => atLeaders() === SHARDS, 'all watches to share a feed')
+    const value = 'v'.repeat(1_000_000)
+    await write('large', value)
+    for (const watch of watches) await watch.until(1)
+    assert(watches.every(({ values }) => values.length === 1 && values[0] === value))
+    const { large } = cluster.node(1).node.stats.meters.schedulerWaits
+    assert(large >= 7, `${large} responses waited`)
+  })
+
   it('resumes the watches of a dead gateway from one shared search of history', async () => {
     await start({ unsharedPollers: 0 })
     const watches = many(300, (i) => watching(`user:${i}:`))
