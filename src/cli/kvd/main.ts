@@ -112,7 +112,7 @@ async function serve(config: Config): Promise<void> {
   process.on('unhandledRejection', fatal)
   const caution = developmentOnlyBecause(process.platform)
   if (caution !== undefined) log('warn', caution)
-  startHeapTuning(systemScheduler, config.memory)
+  startHeapTuning(config.memory)
   const cancelled = new AbortController()
   const running = startNode(fitToHeap(config, log), processLog, fatal, cancelled.signal)
   let node: RunningNode | undefined

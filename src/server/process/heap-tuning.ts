@@ -6,20 +6,21 @@
  * V8 reads these flags on each use, so they can be set at run time.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import type { Scheduler } from '../../base/clock.ts'
+import { runInNewContext } from 'node:vm'
 import type { Config } from '../../config/config.ts'
 import { heapLimitFor, heapOption, partsWithinHeap } from '../../config/heap.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 
 /**
  * Approximate fraction of the node's memory that old-generation garbage may take before a
- * collection.
+ * collection. It takes less, because the growth is computed from a heap that includes garbage.
  */
-const GARBAGE_SHARE = 0.2
+const GARBAGE_SHARE = 0.25
 /** Limits of the heap growth between two full collections, in percent. */
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
-const CHECK_INTERVAL_MS = 5_000
+/** The young generation is collected when buffers have grown by this many bytes. */
+const NEW_BUFFER_BYTES_MAX = 12 << 20
 
 /**
  * Reduces the caches and tables if they would not fit in the heap. That happens only if Node.js was
@@ -34,39 +35,59 @@ export function fitToHeap(config: Config, log: NodeLog): Config {
   return Object.freeze({ ...config, ...parts })
 }
 
-/** Periodically adjusts the heap growth factor, until the process exits. */
-export function startHeapTuning(scheduler: Scheduler, memoryBytes: number): void {
+/** Call before the node loads its data. */
+export function startHeapTuning(memoryBytes: number): void {
   // While requests queue, V8 concludes that their objects live long, and from then on allocates
   // them in the old generation. There they keep rows and buffers alive until a full collection.
   setFlagsFromString('--no-allocation-site-pretenuring')
-  updateHeapGrowth(memoryBytes)
-  scheduler.every(CHECK_INTERVAL_MS, () => updateHeapGrowth(memoryBytes))
+  new HeapTuner(memoryBytes).update(Infinity)
 }
 
-/** V8's flags belong to the process, and so does this. */
-let isGarbageLimited = false
+type Collect = (options: { readonly type: 'minor' }) => void
 
-/**
- * Makes V8 collect as often as is bearable. It counts new buffers against the same allowance, so
- * large values then cause several full collections per second.
- */
-export function limitGarbage(isLimited: boolean, memoryBytes: number): void {
-  if (isLimited === isGarbageLimited) return
-  isGarbageLimited = isLimited
-  updateHeapGrowth(memoryBytes)
+/** Decides when V8 collects garbage. Its settings belong to the whole process. */
+export class HeapTuner {
+  private readonly memoryBytes: number
+  private collect: Collect | undefined
+  private percent = 0
+  /** The least size of all buffers since the last collection that this has started. */
+  private leastBufferBytes = Infinity
+
+  constructor(memoryBytes: number) {
+    this.memoryBytes = memoryBytes
+  }
+
+  /**
+   * V8 takes the growth as a percentage of the heap, so it must follow the heap closely.
+   * @param garbageBytesMax lowers the usual allowance
+   */
+  update(garbageBytesMax: number): void {
+    const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
+    const garbageBytes = Math.min(GARBAGE_SHARE * this.memoryBytes, garbageBytesMax)
+    const percent = growthPercent(heapBytes, garbageBytes)
+    if (percent !== this.percent) setFlagsFromString(`--heap-growing-percent=${percent}`)
+    this.percent = percent
+    this.leastBufferBytes = Math.min(this.leastBufferBytes, bufferBytes)
+    if (bufferBytes - this.leastBufferBytes < NEW_BUFFER_BYTES_MAX) return
+    this.leastBufferBytes = bufferBytes
+    this.collectYoung()
+  }
+
+  /**
+   * Most copies of large messages die young, but do not fill the young generation. V8 would free
+   * them in several full collections a second.
+   */
+  private collectYoung(): void {
+    if (this.collect === undefined) {
+      setFlagsFromString('--expose-gc')
+      this.collect = runInNewContext('gc') as Collect
+    }
+    this.collect({ type: 'minor' })
+  }
 }
 
-/** V8 takes the growth as a percentage of the heap, so it must be updated as the heap changes. */
-function updateHeapGrowth(memoryBytes: number): void {
-  const percent = growthPercent(
-    getHeapStatistics().used_heap_size,
-    isGarbageLimited ? 0 : memoryBytes,
-  )
-  setFlagsFromString(`--heap-growing-percent=${percent}`)
-}
-
-/** The allowed heap growth in percent. */
-export function growthPercent(usedBytes: number, memoryBytes: number): number {
-  const percent = Math.round((100 * GARBAGE_SHARE * memoryBytes) / usedBytes)
+/** The heap growth in percent that allows about this much garbage. */
+export function growthPercent(usedBytes: number, garbageBytes: number): number {
+  const percent = 10 * Math.round((10 * garbageBytes) / usedBytes)
   return Math.max(PERCENT_MIN, Math.min(PERCENT_MAX, percent))
 }

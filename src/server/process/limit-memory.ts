@@ -4,17 +4,20 @@ import type { NodeLog } from '../../base/node-log.ts'
 import { bytesInTransit, limitPools } from '../common/memory/pools.ts'
 import type { Node } from '../node/node.ts'
 import type { Connections } from '../services/intake/connections.ts'
-import { limitGarbage } from './heap-tuning.ts'
+import { HeapTuner } from './heap-tuning.ts'
 import { MemoryLimiter } from '../common/memory/memory-limiter.ts'
 import { residentBytes } from './resource-monitor.ts'
 
 /** While the pools are lowered, a write buffer is flushed at this share of its size. */
 const WRITE_BUFFER_SHARE = 1 / 4
+/** While memory is short, new garbage may take this share of what is free. */
+const GARBAGE_SHARE_OF_FREE = 1 / 3
 
 /** Checks at every tick, because large messages can add 100 MiB in a second. */
 export function limitMemory(node: Node, connections: Connections, log: NodeLog): void {
   const { pools, config, load } = node
   const { engine } = node.environment
+  const heap = new HeapTuner(config.memory)
   let poolShare = 1
   let flushing: Promise<unknown> | undefined
   const limiter = new MemoryLimiter(
@@ -38,7 +41,8 @@ export function limitMemory(node: Node, connections: Connections, log: NodeLog):
     const wasUnderPressure = limiter.isUnderPressure
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
     // All waiting reads start when the pools recover, so the limit lasts as long as the overload.
-    limitGarbage(poolShare < 1 || (limiter.isUnderPressure && load.isOverloaded), config.memory)
+    const isShort = poolShare < 1 || (limiter.isUnderPressure && load.isOverloaded)
+    heap.update(isShort ? (config.memory - bytes!) * GARBAGE_SHARE_OF_FREE : Infinity)
     // The node learns of an engine failure from its own calls.
     if (poolShare < 1) flushing ??= flushEarly().then(flushed, flushed)
     if (limiter.isUnderPressure === wasUnderPressure) return
