@@ -49,6 +49,8 @@ export interface ScanRange {
    * reaches it. A page has at least one row, if the range has any.
    */
   readonly maxBytes?: number | undefined
+  /** Gives every row an empty value. */
+  readonly keysOnly?: boolean | undefined
   /** A hint for ranges of small rows: how many to read per round trip to the engine's threads. */
   readonly rowsPerTrip?: number | undefined
   /**

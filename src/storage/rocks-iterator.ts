@@ -9,6 +9,8 @@ import { rowBytes, type Row, type ScanRange } from './engine.ts'
  */
 const ROWS_PER_SCAN_BATCH = 32
 
+const NO_VALUE = Buffer.alloc(0)
+
 const ignore = (): void => undefined
 
 export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
@@ -21,6 +23,7 @@ export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]>
       gte: range.gte,
       lt: range.lt,
       reverse: range.reverse ?? false,
+      values: range.keysOnly !== true,
       limit,
       // One more than the limit, so that the round trip that reaches the limit also sees the end of
       // the scan.
@@ -29,8 +32,9 @@ export function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]>
     batchTrips(iterator)
     iterator.on('data', (row) => {
       if (rows.length > 0 && bytes >= maxBytes) return
-      rows.push(row)
-      bytes += rowBytes(row)
+      row.value ??= NO_VALUE
+      rows.push(row as Row)
+      bytes += rowBytes(row as Row)
       if (bytes >= maxBytes) iterator.destroy()
     })
     iterator.on('error', (error) => {

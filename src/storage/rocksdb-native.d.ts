@@ -16,7 +16,7 @@ declare module 'rocksdb-native' {
   type StreamStep = (done: (error: Error | null) => void) => unknown
 
   interface NativeIterator extends Record<'_open' | '_read' | '_destroy', StreamStep> {
-    on(event: 'data', listener: (row: { key: Buffer; value: Buffer }) => void): this
+    on(event: 'data', listener: (row: { key: Buffer; value: Buffer | null }) => void): this
     on(event: 'error', listener: (error: Error) => void): this
     on(event: 'end' | 'close', listener: () => void): this
     removeAllListeners(): this
@@ -32,6 +32,7 @@ declare module 'rocksdb-native' {
     readonly gte: Buffer
     readonly lt: Buffer
     readonly reverse?: boolean
+    readonly values?: boolean
     readonly limit?: number
     /** Rows per round trip to the thread pool. */
     readonly capacity?: number

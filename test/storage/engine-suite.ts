@@ -149,6 +149,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       assert.deepEqual(textRows(await engine.iterate(range)), ['b=2', 'c=3'])
       assert.deepEqual(textRows(await engine.iterate({ ...range, reverse: true })), ['c=3', 'b=2'])
       assert.deepEqual(textRows(await engine.iterate({ ...range, limit: 1 })), ['b=2'])
+      assert.deepEqual(textRows(await engine.iterate({ ...range, keysOnly: true })), ['b=', 'c='])
       assert.deepEqual(textRows(await engine.iterate({ ...range, limit: 0 })), [])
       assert.deepEqual(textRows(await engine.iterate({ gte: bytes('d'), lt: bytes('b') })), [])
     })

@@ -83,7 +83,8 @@ export interface OrderedRead {
   readonly currentAt?: Timestamp | undefined
   /**
    * For a query: read the heads of `ranges` if the index cannot serve `at`, or if they are one
-   * token and that is cheaper. Needs cluster version 12.
+   * token and that is cheaper. Needs cluster version 12. For a scan: read their keys if there is no
+   * key index. Needs version 13.
    */
   readonly mayWalk?: boolean | undefined
   /** With `mayWalk` and one token: the reply may give the number of rows in place of them. */

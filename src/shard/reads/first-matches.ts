@@ -32,6 +32,11 @@ export class FirstMatches {
     return this.read.reverse ? start < beyond : start > beyond
   }
 
+  /** Whether `all` has returned every match. */
+  get hasAll(): boolean {
+    return this.beyond === undefined
+  }
+
   /** In the order of the read. */
   all(): readonly Candidate[] {
     const { limit, maxBytes } = this.read

@@ -142,20 +142,21 @@ describe('the reads of scans', () => {
   it('that read all keys for lack of the index run one at a time, or get OVERLOADED', async () => {
     sinon.stub(KeyIndex.prototype, 'serves').returns(false)
     const routed = sinon.spy(gateway().requests.router, 'read')
-    const walks = () => routed.args.filter(([, read]) => read.kind === 'scan').length
+    const walks = () => routed.args.filter(([, read]) => 'mayWalk' in read && read.mayWalk).length
+    const leaders = new Set(data.cluster.shards.map((shard) => data.cluster.leader(shard).node))
     const [first, gone, last] = [1, 2, 3].map(() => scan({ limit: 10 }))
     const impatient = scan({ limit: 10 }, 1.5 * LATENCY_MS)
     const { error } = await data.run(impatient.response)
     assert.equal(error?.name, 'OVERLOADED')
     assert.match(error.message!, /building its key index/)
-    assert.equal(walks(), 1, 'the first shard of one scan')
+    assert.equal(walks(), leaders.size, 'those of one scan')
     gone!.from.connected = false
     for (const { response } of [first!, last!])
       assert.equal((await data.run(response)).scan?.rows?.length, 10)
     assert.equal(gateway().requests.gateway.context.walks.size, 0)
   })
 
-  it('that read all keys take turns by connection, and every other one by age', async () => {
+  it('that read all keys take turns by connection', async () => {
     sinon.stub(KeyIndex.prototype, 'serves').returns(false)
     const order: string[] = []
     const pages = ['a', 'a', 'a', 'a', 'b'].map(async (peer) => {
@@ -164,7 +165,7 @@ describe('the reads of scans', () => {
       order.push(peer)
     })
     await data.run(Promise.all(pages))
-    assert.deepEqual(order, ['a', 'a', 'a', 'b', 'a'])
+    assert.deepEqual(order, ['a', 'a', 'b', 'a', 'a'])
   })
 
   it('learn that the index is missing without waiting for memory', async () => {

@@ -18,8 +18,8 @@ export const SCHEDULING: MutantGroup = {
       name: 'connections-starve-callers',
       rule: 'a connection with many callers is not starved by many connections',
       where: 'src/server/common/scheduling/fair-queue.ts',
-      find: 'this.isOldestNext = !this.isOldestNext',
-      put: 'this.isOldestNext = false',
+      find: 'this.long.add(backlog)',
+      put: 'this.long.clear()',
       caughtBy: SCHEDULER,
     },
     {

@@ -248,7 +248,8 @@ class MemoryReader implements EngineReader {
       const page: Row[] = []
       let bytes = 0
       if (limit > 0 && range.gte.compare(range.lt) < 0) {
-        this.rows.scan(text(range.gte), text(range.lt), range.reverse ?? false, (key, value) => {
+        this.rows.scan(text(range.gte), text(range.lt), range.reverse ?? false, (key, stored) => {
+          const value = range.keysOnly === true ? Buffer.alloc(0) : stored
           page.push({ key: Buffer.from(key, 'latin1'), value: copy(value) })
           bytes += key.length + value.length
           return page.length < limit && bytes < maxBytes

@@ -1,18 +1,28 @@
 /**
  * A queue that many connections share. It serves alternately the next connection in a round robin,
- * and the item that has waited longest. The first protects a connection with one caller from one
- * with thousands. The second protects a connection with many callers from many connections.
+ * and the one whose items have waited longest in total since it was last served. The first protects
+ * a connection with one caller from one with thousands. The second protects a connection with many
+ * callers from many connections, and from the burst of another that arrived just before.
  */
 
+interface Backlog<Item> {
+  readonly connection: unknown
+  /** In order of arrival. */
+  readonly items: Set<Item>
+  /** The value of `shifts` when it began, or was last served. */
+  since: number
+}
+
 export class FairQueue<Item> {
-  /** The connection of each item, in order of arrival. */
-  private readonly items = new Map<Item, unknown>()
+  private readonly backlogOf = new Map<Item, Backlog<Item>>()
   /** In round-robin order. */
-  private readonly connections = new Map<unknown, Set<Item>>()
-  private isOldestNext = false
+  private readonly connections = new Map<unknown, Backlog<Item>>()
+  /** The backlogs with several items. No other can have waited longer than the next in the round. */
+  private readonly long = new Set<Backlog<Item>>()
+  private shifts = 0
 
   get size(): number {
-    return this.items.size
+    return this.backlogOf.size
   }
 
   has(connection: unknown): boolean {
@@ -20,33 +30,41 @@ export class FairQueue<Item> {
   }
 
   add(connection: unknown, item: Item): void {
-    this.items.set(item, connection)
-    this.connections.set(
-      connection,
-      (this.connections.get(connection) ?? new Set<Item>()).add(item),
-    )
+    let backlog = this.connections.get(connection)
+    if (backlog !== undefined) this.long.add(backlog)
+    else {
+      backlog = { connection, items: new Set(), since: this.shifts }
+      this.connections.set(connection, backlog)
+    }
+    backlog.items.add(item)
+    this.backlogOf.set(item, backlog)
   }
 
   /** Does nothing if the item is not in the queue. */
   delete(item: Item): void {
-    const connection = this.items.get(item)
-    if (!this.items.delete(item)) return
-    const own = this.connections.get(connection)!
-    if (own.delete(item) && own.size === 0) this.connections.delete(connection)
+    const backlog = this.backlogOf.get(item)
+    if (backlog === undefined) return
+    this.backlogOf.delete(item)
+    backlog.items.delete(item)
+    if (backlog.items.size === 1) this.long.delete(backlog)
+    else if (backlog.items.size === 0) this.connections.delete(backlog.connection)
   }
 
   /** Removes and returns the next item. */
   shift(): Item | undefined {
-    if (this.items.size === 0) return undefined
-    const [connection] = this.isOldestNext ? this.items.values() : this.connections.keys()
-    const own = this.connections.get(connection)!
-    const [item] = own
-    if (!this.isOldestNext) {
-      this.connections.delete(connection)
-      this.connections.set(connection, own)
-    }
-    this.isOldestNext = !this.isOldestNext
+    let [next] = this.connections.values()
+    if (next === undefined) return undefined
+    if (++this.shifts % 2 === 1)
+      for (const each of this.long) if (this.waitOf(each) > this.waitOf(next)) next = each
+    next.since = this.shifts
+    this.connections.delete(next.connection)
+    this.connections.set(next.connection, next)
+    const [item] = next.items
     this.delete(item!)
     return item
+  }
+
+  private waitOf({ items, since }: Backlog<Item>): number {
+    return items.size * (this.shifts - since)
   }
 }

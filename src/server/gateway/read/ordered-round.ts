@@ -6,10 +6,13 @@
  * request is routed like a read of the first of them, so the router finds that shard's leader or
  * fails the page. Tokens that the reply does not cover are requested again.
  *
- * A node whose key index is not built yet returns no rows. Its tokens are then read completely in
- * ring order, and the merge keeps the first keys. A query has no such fallback: it waits briefly
- * for a node that has not heard of its index, and fails while a node is building it. If that
- * node has the index in the legacy format, the whole page is read again in that format.
+ * A node whose key index is not built yet returns no rows. In the round's turn it is asked to pass
+ * all its keys instead. Older nodes cannot, and that does not get far among deleted keys. The
+ * tokens are then read completely in ring order, and the merge keeps the first keys.
+ *
+ * A query has no such fallback: it waits briefly for a node that has not heard of its index, and
+ * fails while a node is building it. If that node has the index in the legacy format, the whole
+ * page is read again in that format.
  */
 import { invalid, rejectionError, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
@@ -74,6 +77,8 @@ export class OrderedRound {
   private inFlight = 0
   private inFlightMax = REQUESTS_MAX
   private isSending = false
+  /** Whether nodes without a key index may pass all their keys. */
+  private nodesMayWalk = false
 
   /** @param done is not called if the page fails */
   constructor(reads: PageReads, plan: RoundPlan, done: () => void) {
@@ -137,7 +142,7 @@ export class OrderedRound {
       kind: 'ordered' as const,
       ...scan,
       currentAt,
-      mayWalk,
+      mayWalk: rest.query === undefined ? this.nodesMayWalk : mayWalk,
       isCount,
       ranges,
       shards: group.shards,
@@ -192,10 +197,14 @@ export class OrderedRound {
   }
 
   private startWalks(): void {
-    // A reply that fills the page narrows the range of all later requests, so start with few.
-    this.inFlightMax = 1
-    for (const range of this.unindexed.splice(0))
-      this.queueWalk(range, { token: range.start, key: NO_KEY })
+    const ranges = this.unindexed.splice(0)
+    this.nodesMayWalk = this.plan.growth === 1 && hasFeature(this.context.cluster.view, 'keyWalks')
+    if (this.nodesMayWalk) this.request(joinRanges(ranges), 0)
+    else {
+      // A reply that fills the page narrows the range of all later requests, so start with few.
+      this.inFlightMax = 1
+      for (const range of ranges) this.queueWalk(range, { token: range.start, key: NO_KEY })
+    }
     this.send()
   }
 

@@ -13,6 +13,7 @@
 import type { ShardId } from '../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
 import type { OrderedRead } from '../../../shard/messages/request.ts'
+import { walkedPage } from '../../../shard/reads/key-walk.ts'
 import { orderedPage, type OrderedPage } from '../../../shard/reads/ordered-scan.ts'
 import type { EngineReads } from '../../../shard/reads/page-rows.ts'
 import { QueryPlan } from '../../../shard/reads/query-page.ts'
@@ -76,7 +77,7 @@ export function serveOrdered(
     }
     const { keyIndex } = environment
     const { keyspace, query } = read
-    const readsRows = query !== undefined || keyIndex.serves(keyspace)
+    const readsRows = query !== undefined || keyIndex.serves(keyspace) || read.mayWalk === true
     if (readsRows && !admitRead(call, environment, isolated, readPage)) return
     const index = query && keyIndex.fields.find({ keyspace, ...query })
     const complete = index?.serves(keyspace) === true ? index : undefined
@@ -111,9 +112,10 @@ export function serveOrdered(
     const stored = tokenCount([...local.replicas()].map(({ descriptor }) => descriptor.range))
     const rowsPerCandidate = stored / tokenCount(covered)
     let reads: EngineReads<OrderedPage | undefined> | undefined
-    if (plan === undefined)
-      reads = readsRows ? orderedPage(read, shards, rowsPerCandidate) : undefined
-    else if (complete !== undefined || plan.isOfPartition)
+    if (plan === undefined) {
+      if (keyIndex.serves(keyspace)) reads = orderedPage(read, shards, rowsPerCandidate)
+      else if (readsRows) reads = walkedPage(read, shards)
+    } else if (complete !== undefined || plan.isOfPartition)
       reads = plan.page(
         rowsPerCandidate,
         hasRowsAtT,

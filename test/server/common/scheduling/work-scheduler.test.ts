@@ -158,6 +158,15 @@ describe('a fair queue', () => {
     assert(sharesOf({ ...singles, many: 50 })['many']! > 0.25)
   })
 
+  it('does not make a connection with many callers wait for the earlier burst of another', () => {
+    const queue = new FairQueue<string>()
+    for (let i = 0; i < 8; i++) queue.add('early', `early ${i}`)
+    for (let i = 0; i < 8; i++) queue.add(i, `single ${i}`)
+    for (let i = 0; i < 8; i++) queue.add('late', `late ${i}`)
+    const served = Array.from({ length: 5 }, () => queue.shift())
+    assert.deepEqual(served, ['early 0', 'single 0', 'late 0', 'single 1', 'early 1'])
+  })
+
   it('forgets a deleted item, and its connection with the last one', () => {
     const queue = new FairQueue<number>()
     queue.add(undefined, 1)

@@ -4,6 +4,7 @@ import sinon from 'sinon'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import type { ScanPageOptions } from '../../../../src/client/index.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
+import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
 import { createKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
@@ -237,5 +238,37 @@ describe('a scan in key order, in a cluster of its own,', () => {
       assert.equal(error.code, 'UNIMPLEMENTED')
     }
     assert.deepEqual(await data.scan({ partitionOf: '{a}', order: 'key' }), ['{a}1', '{a}2'])
+  })
+})
+
+describe('a scan in key order without the key index', () => {
+  beforeEach(() => sinon.stub(KeyIndex.prototype, 'serves').returns(false))
+  afterEach(() => sinon.restore())
+
+  for (const version of [12, 13]) {
+    it(`equals a sorted model among deleted and unflushed keys, in version ${version}`, async () => {
+      const data = await OrderedData.started({ nodes: 1, release: releaseAt(version) })
+      await data.put([...keysFrom('job:', 2500), 'job', 'job;'])
+      await data.delete(keysFrom('job:', 2490, 5))
+      await data.cluster.time.pass(5_000)
+      await data.put(['job:00001', 'job:01200', 'job:new'])
+      await data.delete(['job:00002', 'job:02499'])
+      for (const limit of [3, 10, 10_000]) await data.assertScans('job:', limit)
+      assert.equal(await data.run(data.kv.count({ prefix: 'job' })), data.live.size)
+    })
+  }
+
+  it('passes each key once, and keeps its snapshot', async () => {
+    const data = await OrderedData.started({ nodes: 1, settings: { initialShards: 1 } })
+    const keys = keysFrom('k', 17_000)
+    await data.put(keys)
+    await data.cluster.time.pass(5_000)
+    const { cursor } = await data.run(data.kv.scanPage({ limit: 2, reverse: true }))
+    await data.delete(keys.slice(-4))
+    const read = await data.rowsRead(async () => {
+      const { rows } = await data.run(data.kv.scanPage({ limit: 3, reverse: true, cursor }))
+      assert.deepEqual(rows.map(({ key }) => key).reverse(), keys.slice(-5, -2))
+    })
+    assert(read <= keys.length + 5, `${read} rows`)
   })
 })
