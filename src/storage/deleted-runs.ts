@@ -67,6 +67,8 @@ export class DeletedRuns {
 
   /** Times `read`, which iterates over `range`. */
   async observe(range: ScanRange, read: () => Promise<Row[]>): Promise<Row[]> {
+    // Its values would count as dead bytes.
+    if (range.keysOnly === true) return read()
     const { clock } = this.options
     const startMs = clock.monotonicMs()
     const rows = await read()

@@ -52,7 +52,7 @@ class Model {
   }
 
   /** Like RocksDB, it stops at the first live row that it does not return. */
-  private iterate({ gte, lt, reverse, limit = Infinity }: ScanRange): Row[] {
+  private iterate({ gte, lt, reverse, limit = Infinity, keysOnly }: ScanRange): Row[] {
     const ahead = reverse ? this.within(Buffer.of(0), lt).reverse() : this.within(gte, Buffer.of(2))
     const found: Row[] = []
     this.nowMs += this.lagMs
@@ -63,7 +63,7 @@ class Model {
       this.nowMs += this.stepMs
       if (!isLive) continue
       if (found.length === limit || key.compare(gte) < 0 || key.compare(lt) >= 0) break
-      found.push({ key, value: Buffer.alloc(ROW_BYTES - key.length) })
+      found.push({ key, value: Buffer.alloc(keysOnly ? 0 : ROW_BYTES - key.length) })
     }
     return found
   }
@@ -89,6 +89,13 @@ describe('a run of deleted rows', () => {
       assert(from > 80 && to < 10_020 && others.length === 0, `${from} to ${to}`)
     })
   }
+
+  it('is not suspected where a slow read has left out the values', async () => {
+    const model = new Model()
+    model.stepMs = 1
+    await model.read({ ...between(10_000, 20_000), limit: 8000, keysOnly: true })
+    assert.deepEqual(model.compacted, [])
+  })
 
   it('is not compacted for a read that is slow for another reason', async () => {
     const model = new Model()

@@ -42,7 +42,8 @@ export function limitMemory(node: Node, connections: Connections, log: NodeLog):
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
     // All waiting reads start when the pools recover, so the limit lasts as long as the overload.
     const isShort = poolShare < 1 || (limiter.isUnderPressure && load.isOverloaded)
-    heap.update(isShort ? (config.memory - bytes!) * GARBAGE_SHARE_OF_FREE : Infinity)
+    const freeBytes = bytes === undefined ? 0 : config.memory - bytes
+    heap.update(isShort ? freeBytes * GARBAGE_SHARE_OF_FREE : Infinity)
     // The node learns of an engine failure from its own calls.
     if (poolShare < 1) flushing ??= flushEarly().then(flushed, flushed)
     if (limiter.isUnderPressure === wasUnderPressure) return

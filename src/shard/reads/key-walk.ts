@@ -12,7 +12,10 @@ import type { FrozenShard, OrderedPage } from './ordered-scan.ts'
 import { PageRows, type Candidate, type EngineReads } from './page-rows.ts'
 
 const KEYS_PER_TRIP = 4096
-const WALK_READ = { limit: 4 * KEYS_PER_TRIP - 1, maxBytes: 1 << 20, rowsPerTrip: KEYS_PER_TRIP }
+/** With one row less, the second trip also sees the end of the read. */
+const WALK_READ = { limit: 2 * KEYS_PER_TRIP - 1, maxBytes: 1 << 20, rowsPerTrip: KEYS_PER_TRIP }
+/** The estimated memory of the rows of such a read, in bytes. */
+export const KEY_WALK_BYTES = 1.5 * WALK_READ.maxBytes
 /** Keys that are kept beyond the row limit, because some may be deleted or expired. */
 const SPARE_KEYS = 1000
 
@@ -33,7 +36,8 @@ export function* walkedPage(
         const rows = (yield [range])[0]!
         for (const row of rows) {
           const { token, key } = decodeHeadKey(row.key)
-          if (insideRange(read, key)) first.add({ token, key, source, position: key })
+          if (!insideRange(read, key) || first.excludes(key)) continue
+          first.add({ token, key, source, position: key })
         }
         if (reachedEnd(range, rows)) break
         range = rangeAfter(range, rows.at(-1)!)

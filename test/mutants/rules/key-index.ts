@@ -144,6 +144,14 @@ export const KEY_INDEX: MutantGroup = {
       caughtBy: { sim: { workloads: ['ordered'] } },
     },
     {
+      name: 'key-walk-ignores-unwritten-heads',
+      rule: 'a page without the key index has the writes that the engine still lacks',
+      where: 'src/shard/reads/key-walk.ts',
+      find: 'frozen.set(head.key, head)',
+      put: 'frozen.clear()',
+      caughtBy: { tests: ['test/server/gateway/read/ordered-scans.test.ts'] },
+    },
+    {
       name: 'cursor-shows-foreign-key',
       rule: 'a ring-order cursor contains no key outside the scanned range',
       where: 'src/server/gateway/read/scan-cursors.ts',

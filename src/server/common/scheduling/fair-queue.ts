@@ -17,7 +17,7 @@ export class FairQueue<Item> {
   private readonly backlogOf = new Map<Item, Backlog<Item>>()
   /** In round-robin order. */
   private readonly connections = new Map<unknown, Backlog<Item>>()
-  /** The backlogs with several items. No other can have waited longer than the next in the round. */
+  /** The backlogs with several items. No other has waited longer than the next in the round. */
   private readonly long = new Set<Backlog<Item>>()
   private shifts = 0
 

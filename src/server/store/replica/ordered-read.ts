@@ -13,7 +13,7 @@
 import type { ShardId } from '../../../base/ids.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
 import type { OrderedRead } from '../../../shard/messages/request.ts'
-import { walkedPage } from '../../../shard/reads/key-walk.ts'
+import { KEY_WALK_BYTES, walkedPage } from '../../../shard/reads/key-walk.ts'
 import { orderedPage, type OrderedPage } from '../../../shard/reads/ordered-scan.ts'
 import type { EngineReads } from '../../../shard/reads/page-rows.ts'
 import { QueryPlan } from '../../../shard/reads/query-page.ts'
@@ -127,7 +127,8 @@ export function serveOrdered(
       return
     }
     call.marks?.push({ stage: 'engine_read', atMs: environment.monotonic.monotonicMs() })
-    const bytes = readBytes(read, routed.machine.meanRowBytes(keyspace)) + (plan?.extraBytes ?? 0)
+    const extraBytes = plan?.extraBytes ?? (keyIndex.serves(keyspace) ? 0 : KEY_WALK_BYTES)
+    const bytes = readBytes(read, routed.machine.meanRowBytes(keyspace)) + extraBytes
     readInSnapshot(reads, call, bytes, environment).then(
       (page) =>
         isolated(() => {
