@@ -117,7 +117,7 @@ async function runOnce(plan: BenchPlan, workers: Workers, flags: Flags): Promise
 
 async function runSearch(
   plan: BenchPlan,
-  limitMs: number,
+  maxP99Ms: number,
   workers: Workers,
   flags: Flags,
 ): Promise<void> {
@@ -129,7 +129,8 @@ async function runSearch(
     last = record ?? last
     return record && !interrupted.aborted ? reportOf(record).summary : undefined
   }
-  const search = await searchRate(plan, limitMs, measureStep, (step) => print(stepCells(step)))
+  const searchPlan = { first: plan, maxP99Ms, workers: workers.count }
+  const search = await searchRate(searchPlan, measureStep, (step) => print(stepCells(step)))
   conclude(last && { ...last, search }, flags, interrupted)
 }
 

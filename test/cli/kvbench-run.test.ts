@@ -82,6 +82,19 @@ describe('a run of kvbench', () => {
     assert.ok(generator.isLimit)
   })
 
+  it('blames a pause of the generator only if it delays more than a few operations', async () => {
+    const paused: Service = (host) => {
+      host.after(490, () => host.stall(80))
+      return taking(2)(host)
+    }
+    for (const rate of [20, 100, 1000]) {
+      const { lateMs, isLimit } = reportOf(await simulate({ rate }, paused)).summary.generator
+      assert.ok(lateMs['p99']! > 40)
+      assert.equal(isLimit, rate === 1000)
+    }
+    assert.ok(reportOf(await simulate({ rate: 5 }, starved)).summary.generator.isLimit)
+  })
+
   it('measures nothing if it is interrupted in the warm-up', async () => {
     const { results } = await simulate({ warmUpMs: 60_000 }, (host) => {
       host.after(10, () => host.interrupt.abort())
@@ -162,6 +175,18 @@ describe('a run of kvbench', () => {
       assert.doesNotMatch(readFileSync(`${path}.run`, 'utf8'), /secret/)
     })
 
+    it('is found by any of its files, and by a prefix that has an extension', async () => {
+      for (const prefix of ['a', 'a.run', 'b.run', 'c.json']) saveRun(join(directory, prefix), fast)
+      for (const [prefix, paths] of Object.entries({
+        a: ['a.run', 'a.json', 'a.with-failed.hgrm'],
+        'b.run': ['b.run', 'b.run.run', 'b.run.html'],
+        'c.json': ['c.json'],
+      })) {
+        for (const path of paths)
+          assert.equal((await readRun(join(directory, path))).name, join(directory, prefix))
+      }
+    })
+
     it('is refused if its file is missing, foreign, cut or changed', async () => {
       const path = join(directory, 'x')
       await assert.rejects(readRun(path), { exitCode: 2, message: /cannot read .*x\.run/ })
@@ -208,7 +233,10 @@ describe('a run of kvbench', () => {
         { ...slow, search: { ...search, maxP99Ms: 1, rate: null } },
       ])
       for (const text of [table, html])
-        assert.match(text, /A is .* within 20 ms: 200 ops.*\n.*B is .*No rate passed .* 1 ms/)
+        assert.match(
+          text,
+          /A is .* within 20 ms: 200 ops.*\n.*B is .*No rate .* 1 ms was confirmed/,
+        )
       assert.match(json, /"maxP99Ms": 1,\s+"rate": null/)
     })
 

@@ -9,8 +9,17 @@ import {
 import { searchRate, type Search } from '../../src/cli/kvbench/search.ts'
 import { queueOf, simulate, type Service } from './kvbench-support.ts'
 
-function search(rate: number, limitMs: number, measure: Parameters<typeof searchRate>[2]) {
-  return searchRate({ rate, durationMs: 1000 }, limitMs, measure, () => undefined)
+function search(
+  rate: number,
+  limitMs: number,
+  measure: Parameters<typeof searchRate>[1],
+  workers = 1,
+) {
+  return searchRate(
+    { first: { rate, durationMs: 1000 }, maxP99Ms: limitMs, workers },
+    measure,
+    () => undefined,
+  )
 }
 
 function searchOf(service: Service, rate: number, limitMs: number): Promise<Search> {
@@ -21,8 +30,8 @@ function searchOf(service: Service, rate: number, limitMs: number): Promise<Sear
   )
 }
 
-function measured(rate: number, p99: number, errors = {}) {
-  const generator = { busy: 0, isLimit: false, lateMs: {} }
+function measured(rate: number, p99: number, errors = {}, isLimit = false) {
+  const generator = { busy: 0, isLimit, lateMs: {} }
   return Promise.resolve({
     operationsPerSecond: rate,
     latencyWithFailedMs: { p50: 1, p99 },
@@ -71,6 +80,27 @@ describe("kvbench's search for the highest rate", () => {
     }
   })
 
+  it('reports both the errors of a step and that its generator was the limit', async () => {
+    const found = await search(500, 20, ({ rate }) =>
+      rate > 500 ? measured(rate, 1, { OVERLOADED: 1 }, true) : measured(rate, 1),
+    )
+    assert.match(describeSearch(found), /: 500 ops\/s\. Above it, operations failed/)
+    assert.match(searchWarnings(found).join(), /generator was at its limit at 515 .*--workers/)
+  })
+
+  it('ends at the first error that no lower rate avoids', async () => {
+    const found = await search(500, 20, ({ rate }) => measured(0, 1, { VALUE_TOO_LARGE: rate }))
+    assert.deepEqual([found.rate, found.limitedBy, found.steps.length], [null, 'errors', 1])
+  })
+
+  it('does not take one unfinished operation of each worker for a backlog', async () => {
+    const verdicts = [1, 8].map(async (workers) => {
+      const { steps } = await search(100, 20, () => measured(92, 1), workers)
+      return steps[0]!.verdict
+    })
+    assert.deepEqual(await Promise.all(verdicts), ['backlog', 'passed'])
+  })
+
   it('lowers a rate that only short runs sustain', async () => {
     const found = await search(500, 20, ({ rate, durationMs }) =>
       measured(rate, rate > (durationMs > 1000 ? 900 : 1000) ? 21 : 20),
@@ -89,7 +119,7 @@ describe("kvbench's search for the highest rate", () => {
 
   it('confirms nothing if no rate passes, or if it is interrupted', async () => {
     const none = await search(500, 20, ({ rate }) => measured(rate, 21))
-    assert.match(describeSearch(none), /No rate passed .*: the p99 was too high/)
+    assert.match(describeSearch(none), /No rate .* was confirmed: the p99 was too high/)
     const cut = await search(500, 20, async ({ rate }) =>
       rate > 500 ? undefined : measured(rate, 1),
     )

@@ -23,6 +23,8 @@ const LATE_MICROS_MIN = 5000
 const LATE_SHARE = 0.2
 /** A closed loop measures throughput, which rare delays do not change. */
 const PERCENTILES = { open: [50, 90, 99], closed: [75] }
+/** A tail percentile counts only with more operations than this above it, or one pause decides. */
+const TAIL_MIN = 10
 
 export const GENERATOR_REMEDY = 'Raise --workers if this host has idle cores, or add load hosts.'
 export const GENERATOR_WARNING = `The generator was the limit, so these figures understate the cluster. ${GENERATOR_REMEDY}`
@@ -81,6 +83,7 @@ export class GeneratorMeter {
     const { first, last, late } = this
     const busy = Math.min(1, (last.busyMs - first.busyMs) / Math.max(1, last.atMs - first.atMs))
     const isLate = PERCENTILES[this.isOpenLoop ? 'open' : 'closed'].some((percentile) => {
+      if (percentile > 50 && late.totalCount * (100 - percentile) <= 100 * TAIL_MIN) return false
       const tolerated = LATE_SHARE * latencies.getValueAtPercentile(percentile)
       return late.getValueAtPercentile(percentile) > Math.max(LATE_MICROS_MIN, tolerated)
     })

@@ -46,8 +46,9 @@ if any operation failed.
 --max-p99 searches for the highest rate within that limit, to 5%. Each step is an open loop of
 --duration, from --rate (default: 500) on. It fails if its p99 is above the limit, an operation
 fails, or the backlog grows. A run three times as long confirms the result, and is the one that
---out saves. The exit code is 1 if no rate is confirmed. Like any saturating load, a search can make
-a cluster split shards, which is permanent; "kvctl config set loadSplitReplicas=0" prevents that.
+--out saves. The exit code is 1 if no rate is confirmed. An error that no lower rate avoids, such as
+VALUE_TOO_LARGE, ends the search. Like any saturating load, a search can make a cluster split
+shards, which is permanent; "kvctl config set loadSplitReplicas=0" prevents that.
 
 "generator" shows how busy the busiest worker was, and how late operations were sent (in a closed
 loop, how late they could have been). A warning says if the generator was the limit. "with failed"

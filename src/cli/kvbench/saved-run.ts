@@ -3,7 +3,7 @@
  * lines for the run and for each interval, and the SHA-256 of those JSON lines.
  */
 import { createHash } from 'node:crypto'
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { usageError } from '../../base/exit.ts'
 import type { ClusterEvents } from './cluster-events.ts'
@@ -78,7 +78,10 @@ export function saveRun(path: string, { intervals, ...run }: RunRecord): void {
 
 /** Throws a usage error unless the file is as `saveRun` wrote it. */
 export async function readRun(path: string): Promise<SavedRun> {
-  const name = path.replace(/\.run$/, '')
+  // `path` is the file, the prefix of --out (which may have an extension), or another of its files.
+  const stem = path.replace(/\.(run|json|html|hlog|((reads|writes|with-failed)\.)?hgrm)$/, '')
+  const names = path.endsWith('.run') ? [stem, path] : [path, stem]
+  const name = names.find((each) => existsSync(`${each}.run`)) ?? stem
   const file = `${name}.run`
   const lines: string[] = []
   try {

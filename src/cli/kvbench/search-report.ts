@@ -37,7 +37,7 @@ export function stepCells(step: Step): string[] {
 export function describeResult({ rate, maxP99Ms, limitedBy }: Search): string {
   const limit = `a p99 within ${maxP99Ms} ms`
   if (limitedBy === 'interrupted') return `No rate with ${limit} was confirmed yet.`
-  if (rate === null) return `No rate passed with ${limit}: ${REASONS[limitedBy]}.`
+  if (rate === null) return `No rate with ${limit} was confirmed: ${REASONS[limitedBy]}.`
   const found = `${limitedBy === 'generator' ? 'at least ' : ''}${formatCount(rate)} ops/s`
   return `Highest rate with ${limit}: ${found}. Above it, ${REASONS[limitedBy]}.`
 }
@@ -48,15 +48,18 @@ function lastRunTitle({ rate }: Search): string {
 
 export function searchWarnings({ limitedBy, steps }: Search): string[] {
   const events = new Set(steps.flatMap((step) => step.events.map(describeEvent)))
-  return [
-    ...(limitedBy === 'interrupted' ? ['The search was interrupted.'] : []),
-    ...(limitedBy === 'generator'
-      ? [`The generator limited the search, so the cluster may take more. ${GENERATOR_REMEDY}`]
-      : []),
-    ...(events.size > 0
-      ? [`The cluster changed during the search: ${[...events].join('; ')}.`]
-      : []),
-  ]
+  const bound = steps.findLast(({ verdict }) => verdict !== 'passed')
+  const warnings: string[] = []
+  if (limitedBy === 'interrupted') warnings.push('The search was interrupted.')
+  else if (bound?.generator.isLimit) {
+    const rate = formatCount(bound.rate)
+    warnings.push(
+      `The generator was at its limit at ${rate} ops/s, so the cluster may take more. ${GENERATOR_REMEDY}`,
+    )
+  }
+  if (events.size > 0)
+    warnings.push(`The cluster changed during the search: ${[...events].join('; ')}.`)
+  return warnings
 }
 
 export function describeSearch(search: Search): string {

@@ -2,6 +2,7 @@
  * Searches for the highest rate within a latency limit. It doubles the rate until a step fails,
  * bisects, and confirms the result in a longer run.
  */
+import type { ErrorCode } from '../../base/errors.ts'
 import type { GeneratorSummary } from './generator.ts'
 import type { LatencyMs } from './histogram.ts'
 import type { TimelineEvent } from './periods.ts'
@@ -13,6 +14,19 @@ const PRECISION = 0.05
 const CONFIRMATION_FACTOR = 3
 /** The backlog grows if this share of the offered operations does not complete within a step. */
 const SHORTFALL_MAX = 0.02
+/** The errors that no lower rate avoids. */
+const PERMANENT: readonly ErrorCode[] = [
+  'DISK_FULL',
+  'INVALID_ARGUMENT',
+  'KEY_INVALID',
+  'KEYSPACE_UNKNOWN',
+  'PERMISSION_DENIED',
+  'QUOTA_EXCEEDED',
+  'TXN_TOO_LARGE',
+  'TYPE_MISMATCH',
+  'UNIMPLEMENTED',
+  'VALUE_TOO_LARGE',
+]
 
 export type Failure = 'generator' | 'errors' | 'backlog' | 'latency'
 
@@ -42,13 +56,16 @@ export interface Search {
 
 type Load = Pick<BenchPlan, 'rate' | 'durationMs'>
 
-/**
- * @param first the load of the first step
- * @param measure runs an open loop; resolves to undefined if it was interrupted
- */
+interface SearchPlan {
+  /** The load of the first step. */
+  readonly first: Load
+  readonly maxP99Ms: number
+  readonly workers: number
+}
+
+/** @param measure runs an open loop; resolves to undefined if it was interrupted */
 export async function searchRate(
-  first: Load,
-  maxP99Ms: number,
+  { first, maxP99Ms, workers }: SearchPlan,
   measure: (load: Load) => Promise<Measured | undefined>,
   onStep: (step: Step) => void,
 ): Promise<Search> {
@@ -60,19 +77,13 @@ export async function searchRate(
     const measured = await measure(next.value)
     if (measured === undefined) return { maxP99Ms, rate: null, limitedBy: 'interrupted', steps }
     const { operationsPerSecond, latencyWithFailedMs, errors, generator, events = [] } = measured
-    const verdict = verdictOf(next.value, measured, maxP99Ms)
-    steps.push({
-      ...next.value,
-      verdict,
-      operationsPerSecond,
-      latencyWithFailedMs,
-      errors,
-      generator,
-      events,
-    })
+    const figures = { operationsPerSecond, latencyWithFailedMs, errors, generator, events }
+    const verdict = verdictOf({ ...next.value, ...figures }, maxP99Ms, workers)
+    steps.push({ ...next.value, verdict, ...figures })
     onStep(steps.at(-1)!)
     // The latest failure is the closest to the result.
     if (verdict !== 'passed') limitedBy = verdict
+    if (PERMANENT.some((code) => code in errors)) return { maxP99Ms, rate: null, limitedBy, steps }
     next = loads.next(verdict === 'passed')
   }
   return { maxP99Ms, rate: next.value, limitedBy, steps }
@@ -103,18 +114,13 @@ function* loadsToTry({ rate, durationMs }: Load): Generator<Load, number | null,
   return null
 }
 
-function verdictOf(
-  { rate, durationMs }: Load,
-  measured: Measured,
-  maxP99Ms: number,
-): Step['verdict'] {
-  // One operation can fall on either side of each end of the measured time.
-  const leastRate = rate * (1 - SHORTFALL_MAX) - 2000 / durationMs
-  let failure: Failure
-  if (Object.keys(measured.errors).length > 0) failure = 'errors'
-  else if (measured.operationsPerSecond <= Math.max(0, leastRate)) failure = 'backlog'
-  else if (measured.latencyWithFailedMs['p99']! > maxP99Ms) failure = 'latency'
+function verdictOf(step: Load & Measured, maxP99Ms: number, workers: number): Step['verdict'] {
+  if (Object.keys(step.errors).length > 0) return 'errors'
+  // One operation of each worker can fall on either side of each end of the measured time.
+  const leastRate = step.rate * (1 - SHORTFALL_MAX) - (2000 * workers) / step.durationMs
+  const keptUp = step.operationsPerSecond > Math.max(0, leastRate)
   // A slow generator only adds latency, so a step that passes in spite of it is valid.
-  else return 'passed'
-  return measured.generator.isLimit ? 'generator' : failure
+  if (keptUp && step.latencyWithFailedMs['p99']! <= maxP99Ms) return 'passed'
+  if (step.generator.isLimit) return 'generator'
+  return keptUp ? 'latency' : 'backlog'
 }
