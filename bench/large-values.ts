@@ -9,6 +9,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { rewriteBytesOf } from '../src/config/memory.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import { kvdProgram } from '../test/e2e/harness/program.ts'
 import { NO_TIMEOUT, type ClusterNode } from '../test/e2e/harness/real-cluster.ts'
@@ -171,6 +172,7 @@ const runner = new CaseRunner(kv, {
   callers: flags.callers,
   operations: 1024,
   transactionBytes: 8 << 20,
+  rewriteBytes: rewriteBytesOf(flags.memory * 2 ** 20),
 })
 
 try {

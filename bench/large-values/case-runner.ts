@@ -19,6 +19,8 @@ export interface Scale {
   /** The most operations and bytes of a transaction. */
   readonly operations: number
   readonly transactionBytes: number
+  /** The most stored bytes that it may rewrite. */
+  readonly rewriteBytes: number
 }
 
 export interface Outcome {
@@ -114,7 +116,12 @@ export class CaseRunner {
       await this.transact(uses.map((use) => action.build(use)))
     } catch (error) {
       if (error instanceof RingKvError && TOO_LARGE.includes(error.code) && uses.length > 1) {
-        return this.sendLargest(action, uses.slice(0, Math.ceil(uses.length / 2)), note)
+        const rewritable = Math.floor(this.scale.rewriteBytes / uses[0]!.valueBytes) - 1
+        const count = Math.max(
+          Math.ceil(uses.length / 2),
+          rewritable < uses.length ? rewritable : 0,
+        )
+        return this.sendLargest(action, uses.slice(0, count), note)
       }
       note(error as Error)
     }

@@ -68,9 +68,10 @@ export function defaultMemory(): number {
 }
 
 /**
- * The stored bytes that a transaction may rewrite: a quarter of `memory`. They stay in memory
- * until their batch is written. Release 0.12.0 exceeded `memory` with less.
+ * The stored bytes that a transaction may rewrite: a quarter of what an idle node leaves of
+ * `memory`. They are held until their batch is written. Release 0.12.0 exceeded `memory` with less.
  */
 export function rewriteBytesOf(memory: number): number {
-  return Math.floor(memory / 4)
+  const idleBytes = 128 * 2 ** 20
+  return Math.max(0, Math.floor((memory - idleBytes) / 4))
 }

@@ -24,6 +24,7 @@ const SCALE = {
   callers: 24,
   operations: 96,
   transactionBytes: 8 * VALUE_BYTES,
+  rewriteBytes: Infinity,
 }
 /** A read takes a few rows before it knows their size. */
 const SLICE_BYTES_MAX = LIMITS.sliceBytes + 12 * VALUE_BYTES

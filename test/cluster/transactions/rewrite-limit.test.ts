@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
 
-/** With the least `memory`, the limit of 64 MiB holds 67 lists of 1 MB. */
-const KEYS = Array.from({ length: 68 }, (_, i) => `list-${i}`)
+/** With the least `memory`, the limit of 32 MiB holds 33 lists of 1 MB. */
+const KEYS = Array.from({ length: 34 }, (_, i) => `list-${i}`)
 const LIST = Array.from({ length: 500 }, () => 'e'.repeat(1997))
 
-describe('a transaction on 68 MB of stored values', () => {
+describe('a transaction on 34 MB of stored values', () => {
   for (const initialShards of [1, 6]) {
-    it(`may test them all and edit 67, with ${initialShards} shards`, async () => {
+    it(`may test them all and edit 33, with ${initialShards} shards`, async () => {
       const settings = { initialShards, memory: '256MiB' }
       const cluster = await RigCluster.started({ nodes: 1, settings })
       const sdk = new RigSdk(cluster)
@@ -32,7 +32,7 @@ describe('a transaction on 68 MB of stored values', () => {
         })
       const refusal = await sdk.errorOf(append(KEYS))
       assert.equal(refusal.code, 'TXN_TOO_LARGE')
-      assert.match(refusal.message, /at most 67108864 bytes/)
+      assert.match(refusal.message, /at most 33554432 bytes/)
       await cluster.waitFor(append(KEYS.slice(1)))
       const lengths = KEYS.slice(0, 2).map((key) => kv.listLength(key))
       assert.deepEqual(await cluster.waitFor(Promise.all(lengths)), [500, 501])
@@ -51,7 +51,7 @@ describe('a transaction on 68 MB of stored values', () => {
         await cluster.waitFor(kv.put(key, { body: 'b'.repeat(1_000_000) }))
       }
       const patches = kv.transact((tx) => {
-        for (let i = 0; i < 72; i++) tx.mergePatch(KEYS[i % 12]!, { i })
+        for (let i = 0; i < 36; i++) tx.mergePatch(KEYS[i % 12]!, { i })
       })
       assert.equal((await sdk.errorOf(patches)).code, 'TXN_TOO_LARGE')
       const merges = kv.transactOnce({
