@@ -168,6 +168,15 @@ describe('the reads of scans', () => {
     assert.deepEqual(order, ['a', 'a', 'b', 'a', 'a'])
   })
 
+  it('that read all keys do so once, even if the gateway has no room for the reply', async () => {
+    sinon.stub(KeyIndex.prototype, 'serves').returns(false)
+    const { response } = scan({})
+    await data.cluster.time.until(() => gateway().requests.gateway.context.walks.size > 0, 'a walk')
+    const empty = fill(gateway().pools.responses)
+    const { scan: page } = await data.run(response).finally(empty)
+    assert.equal(page?.rows?.length, KEYS)
+  })
+
   it('learn that the index is missing without waiting for memory', async () => {
     sinon.stub(KeyIndex.prototype, 'serves').returns(false)
     const filled = data.cluster.running.map(({ node }) => fill(node.pools.reads))

@@ -125,7 +125,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'replies-uncharged',
       rule: 'the rows of every read are charged to the ticket of its request',
       where: 'src/server/common/routing/retry-loop.ts',
-      find: 'account!.takeRows(bytes, isRepeatable(this.read))',
+      find: 'account!.takeRows(bytes, mayDropReply(this.read))',
       put: 'bytes > 0',
       caughtBy: SCANS,
     },

@@ -10,6 +10,15 @@ export function isRepeatable({ kind }: Read): boolean {
   return kind !== 'changes' && kind !== 'reserve' && kind !== 'renew' && kind !== 'release'
 }
 
+/**
+ * Whether a reply without room is dropped and read again. That of a scan without the key index is
+ * too costly, and a gateway has only one at a time for a keyspace.
+ */
+export function mayDropReply(read: Read): boolean {
+  const passesAllKeys = read.kind === 'ordered' && read.mayWalk === true && !read.query
+  return !passesAllKeys && isRepeatable(read)
+}
+
 /** Estimated memory of a decoded reply, in bytes. */
 export function replyBytes(reply: ReadReply): number {
   if (reply.kind === 'conflicts') return reply.records.length * CONFLICT_BYTES

@@ -8,8 +8,10 @@ import { EvictingPool, type Evictable } from './pool.ts'
 export const SMALL_BYTES = 16 << 10
 /** The share of the limit up to which reads start. The rest is for what cannot wait. */
 const READS_SHARE = 2 / 3
-/** The same for a connection that holds nothing, so that one which hoards delays only itself. */
+/** The same for a connection that holds little, so that one which hoards delays only itself. */
 const FIRST_READS_SHARE = 4 / 5
+/** Up to this share of the used bytes is little. One with many callers always holds some. */
+const LITTLE_SHARE = 1 / 4
 
 export interface Reader {
   /** Identifies the connection. */
@@ -38,7 +40,8 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
   hasRoom(reader: Reader): boolean {
     const [oldest = reader] = this.rows.keys()
     const used = oldest === reader ? this.evictableBytes : this.used
-    return used < this.limit * (this.byPeer.has(reader.peer) ? READS_SHARE : FIRST_READS_SHARE)
+    const holdsMuch = (this.byPeer.get(reader.peer) ?? 0) > this.used * LITTLE_SHARE
+    return used < this.limit * (holdsMuch ? READS_SHARE : FIRST_READS_SHARE)
   }
 
   holdRows(reader: Reader, bytes: number): void {

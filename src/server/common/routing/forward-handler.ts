@@ -22,7 +22,7 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { Deadlines, type Expiring } from '../calls/deadlines.ts'
-import { isRepeatable, replyBytes } from '../calls/read-replies.ts'
+import { mayDropReply, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
 import { acquire, type Refusal } from '../memory/acquire.ts'
@@ -222,7 +222,7 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
 
   /** A reply that the stream has no room for is dropped, and read again in its turn. */
   private hasRoomFor(reply: ReadReply): boolean {
-    if (!isRepeatable(this.read)) return true
+    if (!mayDropReply(this.read)) return true
     const queue = this.scope?.queueForReply?.(replyBytes(reply))
     if (queue !== undefined) acquire(queue, this.options, this, this.readAgain.bind(this))
     return queue === undefined

@@ -52,7 +52,7 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { keyspacesOfCommand, keyspacesOfRead } from '../calls/named-keyspaces.ts'
-import { isRepeatable, replyBytes } from '../calls/read-replies.ts'
+import { isRepeatable, mayDropReply, replyBytes } from '../calls/read-replies.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { withCurrentRules } from '../cluster/stored-rules.ts'
@@ -460,7 +460,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
   private onReadReply(reply: ReadReply): void {
     const { account } = this
     const bytes = account === undefined || this.finished ? 0 : replyBytes(reply)
-    if (bytes === 0 || account!.takeRows(bytes, isRepeatable(this.read))) this.finish(reply)
+    if (bytes === 0 || account!.takeRows(bytes, mayDropReply(this.read))) this.finish(reply)
     else this.awaitMemory(account!, bytes)
   }
 

@@ -35,6 +35,14 @@ describe('the pool of responses', () => {
     )
   })
 
+  it('gives its turn to a connection that holds a little, among many that hold nothing', () => {
+    unsent('many callers', 1)
+    const [sent] = ['a', 'b', 'c', 'd', 'e'].map((peer) => unsent(peer, 20))
+    for (const peer of ['many callers', 'f', 'g']) wait({ peer }, 20)
+    pool.hold(sent!, 0)
+    assert.deepEqual(events, ['many callers'])
+  })
+
   it('starts the waiting reads of the connections in turns, and skips those that have ended', () => {
     const full = unsent('full', 100)
     for (const peer of ['a', 'a', 'a', 'b', 'b']) wait({ peer }, 20)
