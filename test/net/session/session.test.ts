@@ -10,7 +10,7 @@ import {
 import { systemScheduler } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { Pool } from '../../../src/server/common/memory/pool.ts'
+import { RequestPool } from '../../../src/server/common/memory/request-pool.ts'
 import type { SessionHandler, SessionRequester } from '../../../src/net/session/request-handler.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import {
@@ -109,7 +109,7 @@ describe('session', () => {
   let address: string
   let handler: ScriptedHandler
   let limits: SessionLimits
-  let budget: Pool
+  let budget: RequestPool
   let recorded: RecordingLog
   let serverCalls: ServerDuplexStream<Buffer, Buffer>[]
   const sessions: ClientSession[] = []
@@ -118,7 +118,7 @@ describe('session', () => {
   beforeEach(async () => {
     handler = new ScriptedHandler()
     limits = SESSION_LIMITS
-    budget = new Pool(1 << 30)
+    budget = new RequestPool(1 << 30)
     recorded = new RecordingLog()
     serverCalls = []
     server = newServer()
@@ -570,7 +570,7 @@ describe('session', () => {
   })
 
   it('rejects requests beyond the budget of all sessions, counting disconnected ones', async () => {
-    budget = new Pool(10_000)
+    budget = new RequestPool(10_000)
     handler.responder = () => undefined
     const [first, second] = [await open(), await open()]
     const responses = new Responses()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { Pool } from '../../../../src/server/common/memory/pool.ts'
+import { RequestPool } from '../../../../src/server/common/memory/request-pool.ts'
 import { ROUTES } from '../../../../src/server/services/http/routes.ts'
 import { runs } from '../../../properties.ts'
 import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'
@@ -193,7 +193,7 @@ describe('bad requests to the HTTP API', () => {
   })
 
   it('get 429 while the memory for requests or the connections are used up', async () => {
-    const budget = new Pool(4096)
+    const budget = new RequestPool(4096)
     const tight = await rigs.another({
       intake: testIntake({ pools: testPools({ requests: budget }) }),
     })

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { Pool } from '../../../../src/server/common/memory/pool.ts'
+import { RequestPool } from '../../../../src/server/common/memory/request-pool.ts'
 import { KV_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { kvService } from '../../../../src/server/services/grpc/kv-service.ts'
 import type { SessionHandler } from '../../../../src/net/session/request-handler.ts'
@@ -16,7 +16,7 @@ describe('client traffic', () => {
         from.respond(id, { get: { row: { value: { string: 'x'.repeat(5_000) } } } }),
     }
     const rejections: string[] = []
-    const budget = new Pool(10_000)
+    const budget = new RequestPool(10_000)
     // An empty budget admits a request of any size.
     budget.take(1)
     const server = newServer()

@@ -9,7 +9,8 @@ import {
 } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { Client, credentials, Metadata, Server, type ServiceError } from '@grpc/grpc-js'
-import { EvictingPool, Pool } from '../../../../src/server/common/memory/pool.ts'
+import { EvictingPool } from '../../../../src/server/common/memory/pool.ts'
+import { RequestPool } from '../../../../src/server/common/memory/request-pool.ts'
 import { ResponsePool } from '../../../../src/server/common/memory/response-pool.ts'
 import { systemScheduler, type Scheduler } from '../../../../src/base/clock.ts'
 import { dial, SERVER_OPTIONS } from '../../../../src/net/grpc/channel.ts'
@@ -84,7 +85,7 @@ describe('a server with misbehaving clients', () => {
   let log: RecordingLog
   let intake: Intake
   let connections: Connections
-  let budget: Pool
+  let budget: RequestPool
   let untaken: EvictingPool
   let unsent: ResponsePool
   let sockets: Socket[]
@@ -95,7 +96,7 @@ describe('a server with misbehaving clients', () => {
   function makeServer(): void {
     timeouts = new Timeouts()
     log = new RecordingLog()
-    budget = new Pool(MIB)
+    budget = new RequestPool(MIB)
     untaken = new EvictingPool(UNTAKEN_MAX)
     unsent = new ResponsePool(UNTAKEN_MAX)
     const shared = { scheduler: timeouts.scheduler, log: log.log }
