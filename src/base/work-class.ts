@@ -5,3 +5,6 @@
 export const WORK_CLASSES = ['write', 'read', 'page', 'large', 'background'] as const
 
 export type WorkClass = (typeof WORK_CLASSES)[number]
+
+/** A request or command of more bytes is large, and small ones of other clients overtake it. */
+export const LARGE_BYTES = 32 << 10

@@ -1,5 +1,5 @@
 /** The pool of open requests. Large ones cannot keep small ones out of it. */
-import { LARGE_BYTES } from '../scheduling/work-costs.ts'
+import { LARGE_BYTES } from '../../../base/work-class.ts'
 import { Pool } from './pool.ts'
 
 /** Large requests fill the pool only up to this share. */

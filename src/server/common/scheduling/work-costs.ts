@@ -13,6 +13,3 @@ export const ROW_COST = 5
 export const BYTE_COST = 1 / 2048
 /** Parsing or printing a byte of JSON. */
 export const JSON_BYTE_COST = 8 * BYTE_COST
-
-/** A request or command of more bytes is large, and small ones of other clients overtake it. */
-export const LARGE_BYTES = 32 << 10

@@ -36,13 +36,8 @@ import type { Evictable } from '../../common/memory/pool.ts'
 import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
 import type { SessionHandler, SessionRequester } from '../../../net/session/request-handler.ts'
-import type { WorkClass } from '../../../base/work-class.ts'
-import {
-  BYTE_COST,
-  ELEMENT_COST,
-  LARGE_BYTES,
-  REQUEST_COST,
-} from '../../common/scheduling/work-costs.ts'
+import { LARGE_BYTES, type WorkClass } from '../../../base/work-class.ts'
+import { BYTE_COST, ELEMENT_COST, REQUEST_COST } from '../../common/scheduling/work-costs.ts'
 import { admissionClassOf } from '../intake/admission-class.ts'
 
 export interface SessionLimits {

@@ -19,7 +19,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
 import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
 import type { Decoding } from './decoding.ts'
-import { LARGE_BYTES } from '../../common/scheduling/work-costs.ts'
+import { LARGE_BYTES } from '../../../base/work-class.ts'
 import type { WorkScheduler } from '../../common/scheduling/work-scheduler.ts'
 
 /** The session or call on which a request arrived. */
