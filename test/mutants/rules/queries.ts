@@ -54,8 +54,8 @@ export const QUERIES: MutantGroup = {
       name: 'count-passes-its-limit',
       rule: 'a count never exceeds its limit',
       where: LOOP,
-      find: 'Math.min(page.limit, limit - count)',
-      put: 'page.limit',
+      find: 'limit - count), PAGE_BYTES),\n    take: (merge) => {\n      count = Math.min(limit, ',
+      put: 'limit), PAGE_BYTES),\n    take: (merge) => {\n      count = Math.min(Infinity, ',
       caughtBy: GATEWAY,
     },
     {
