@@ -24,23 +24,20 @@ function cpuMinutes(): number {
   return (user + system) / 60e6
 }
 
-const { nodes, smaller, defaultShards, publish } = parseFlags('scale', {
+const { nodes, smaller, publish } = parseFlags('scale', {
   nodes: [1000, 'nodes of the cluster'],
-  smaller: [[48, 192], `sizes besides ${BASE_NODES} nodes whose costs are counted`],
-  defaultShards: [false, 'start with the default number of shards instead of four per node'],
+  smaller: [[49, 193], `sizes besides ${BASE_NODES} nodes whose costs are counted`],
   publish: [false, 'write the results into docs/performance.md'],
 })
 if (![nodes, ...smaller].every((size) => Number.isInteger(size) && size >= BASE_NODES))
   refuse(`a cluster must have a whole number of nodes, and at least ${BASE_NODES}`)
-if (publish && defaultShards) refuse('--publish needs four shards per node')
-const shards = defaultShards ? 'default' : 'four per node'
 const pages = publish ? new Pages(process.cwd(), process.cwd()) : undefined
 
 const costs: Costs[] = []
 for (const size of [...new Set([BASE_NODES, ...smaller])].sort((a, b) => a - b)) {
-  if (size < nodes) costs.push(await new Scenario(size, shards).costs())
+  if (size < nodes) costs.push(await new Scenario(size).costs())
 }
-const scenario = new Scenario(nodes, shards, ({ name }) => {
+const scenario = new Scenario(nodes, ({ name }) => {
   console.error(`${name}: done after ${shown(cpuMinutes())} CPU minutes`)
 })
 costs.push(await scenario.costs())
@@ -70,6 +67,7 @@ function costTable(all: readonly Costs[]): string {
   return table(
     ['nodes', ...all.map((each) => shown(each.nodes))],
     [
+      row('shards', ({ shards }) => shards),
       row('packets for a put', ({ put }) => put),
       row('packets for a get', ({ get }) => get),
       row('packets for a transfer', ({ transfer }) => transfer),

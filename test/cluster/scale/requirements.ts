@@ -3,8 +3,11 @@ import type { Costs, Outcome } from './scenario.ts'
 
 type Requirement = readonly [title: string, value: number, relation: '≤', bound: number]
 
-/** The size with whose costs a larger cluster is compared. */
-export const BASE_NODES = 12
+/**
+ * The size with whose costs a larger cluster is compared. Like 1,000, it is no multiple of the
+ * replication factor, so it starts with several replicas on each node.
+ */
+export const BASE_NODES = 13
 
 export function costRequirements(base: Costs, costs: Costs): Requirement[] {
   const { nodes, idle, transferring } = costs

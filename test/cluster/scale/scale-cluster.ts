@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import type { NodeId, ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { severalShardsEach } from '../../../src/config/initial-shards.ts'
 import type { ClusterView } from '../../../src/placement/map/cluster-view.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
@@ -19,16 +18,12 @@ const SETTLES_WITHIN_MS = 120_000
  */
 const START_DELAYS_MS = [0, 23, 61, 87]
 
-/** `default` leaves the number to the cluster, which chooses the fewest that spread evenly. */
-export type Shards = 'default' | 'four per node'
-
 export class ScaleCluster {
   readonly rig: RigCluster
   readonly random = new SeededRandom(1)
 
-  constructor(nodes: number, shards: Shards) {
-    const initialShards = shards === 'default' ? shards : severalShardsEach(nodes)
-    const settings = { initialShards, logMax: 2 ** 26 }
+  constructor(nodes: number) {
+    const settings = { initialShards: 'default', logMax: 2 ** 26 }
     this.rig = new RigCluster({ nodes, settings, labels: labelsOf })
     this.rig.network.latencyMs = () => 1 + this.random.integer(0, 2) / 2
   }

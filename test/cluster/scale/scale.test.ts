@@ -4,12 +4,12 @@ import { BASE_NODES, costRequirements, faultRequirements } from './requirements.
 import { Scenario } from './scenario.ts'
 
 /** Beyond 97 nodes, heartbeats to idle peers become rarer with every further node. */
-const NODES = 120
+const NODES = 121
 
 describe(`a cluster of ${NODES} nodes`, () => {
   it('has the costs of a small one, and serves all keys through losses and growth', async () => {
-    const base = await new Scenario(BASE_NODES, 'four per node').costs()
-    const scenario = new Scenario(NODES, 'four per node')
+    const base = await new Scenario(BASE_NODES).costs()
+    const scenario = new Scenario(NODES)
     const costs = await scenario.costs()
     const outcome = await scenario.faults()
     const requirements = [...costRequirements(base, costs), ...faultRequirements(outcome)]

@@ -7,7 +7,7 @@
 import { ClientFactory } from '../../sim/world.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 import { Ledger } from './ledger.ts'
-import { ScaleCluster, type Shards } from './scale-cluster.ts'
+import { ScaleCluster } from './scale-cluster.ts'
 import type { Rates } from './traffic.ts'
 
 /** Longer than shards need to hibernate, and peers to end their monitoring. */
@@ -58,8 +58,8 @@ export class Scenario {
   private readonly onPhase: (phase: Phase) => void
   private ledger!: Ledger
 
-  constructor(nodes: number, shards: Shards, onPhase: (phase: Phase) => void = () => undefined) {
-    this.cluster = new ScaleCluster(nodes, shards)
+  constructor(nodes: number, onPhase: (phase: Phase) => void = () => undefined) {
+    this.cluster = new ScaleCluster(nodes)
     this.onPhase = onPhase
   }
 
