@@ -91,6 +91,7 @@ export const FEATURES = {
   successors: gated(13, 'replacing a node with a successor'),
   rebalanceBrake: gated(13, 'pausing rebalancing, and one snapshot rate for the cluster'),
   storedPlans: gated(13, 'automatic plans that survive a change of the placement leader'),
+  loadPolicy: gated(13, 'splits for load that divide transactions, and the causes of splits'),
   keyWalks: gated(13, 'pages in key order that a node without a key index selects itself'),
   rangeReservations: gated(13, 'reservations of ranges'),
   filteredRanges: applied(13, 'validating a query despite expiries outside its filter'),

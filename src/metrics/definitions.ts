@@ -367,6 +367,21 @@ const PROCESS = [
   gauge('ringkv_ready', '1 if the readiness probe succeeds, otherwise 0.', ({ isReady }) =>
     Number(isReady),
   ),
+  gauge(
+    'ringkv_cpu_busy_ratio',
+    'Utilization of the event loop, or of the CPU quota if that is higher.',
+    ({ node }) => node.cpuBusy,
+  ),
+  gauge(
+    'ringkv_cpu_spare_ratio',
+    'How much more the node could do, given the other processes on its cores.',
+    ({ node }) => node.cpuSpare,
+  ),
+  gauge(
+    'ringkv_cpu_short',
+    '1 if the node is short of CPU. If that lasts, its leaders move or its shards split.',
+    ({ node }) => Number(node.isShortOfCpu),
+  ),
   gauge('ringkv_memory_bytes', 'Resident memory of the process.', ({ node }) => node.memoryBytes),
   gauge(
     'ringkv_memory_limit_bytes',

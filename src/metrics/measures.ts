@@ -33,6 +33,10 @@ export interface NodeMeasures extends ShardMeasures {
   readonly indexRowsWritten: number
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
+  /** Shares from 0 to 1; both are 0 until the first measurement. */
+  readonly cpuBusy: number
+  readonly cpuSpare: number
+  readonly isShortOfCpu: boolean
   readonly memoryBytes: number
   readonly memoryLimitBytes: number
   /** By pool, the bytes in use as a share of its maximum. */

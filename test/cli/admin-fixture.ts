@@ -23,6 +23,9 @@ function node(id: number, more: Node = {}): Node {
     labels: { zone: ['a', 'b', 'c'][id % 3]! },
     replicas: 4,
     leaders: 1,
+    cpuBusy: id === 1 ? 0.93 : 0.4,
+    cpuSpare: id === 1 ? 0.07 : 0.5,
+    cpuShort: id === 1,
     memoryBytes: 200 * 2 ** 20,
     uptimeSeconds: 3725,
     diskFreeBytes: 60 * GIB,
@@ -45,6 +48,7 @@ function shard(id: number, leader: number, nodes: readonly number[]): Shard {
     replicas: nodes.map((each, i) => ({ replica: i + 1, node: each, learner: i === 3 })),
     appliedIndex: 100 + id,
     approximateBytes: id * 2 ** 20,
+    ...(id === 3 && { splitCause: 'it exceeded the split size' }),
   }
 }
 

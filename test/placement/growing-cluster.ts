@@ -15,11 +15,13 @@ import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView, type MapDelta } from '../../src/placement/map/cluster-view.ts'
 import { balancePlan } from '../../src/placement/scheduler/balance-scheduler.ts'
 import type { CpuLoad } from '../../src/placement/scheduler/cpu-load.ts'
-import { leaderMoves } from '../../src/placement/scheduler/leader-balance.ts'
+import { LoadPolicy } from '../../src/placement/scheduler/load-policy.ts'
 import { NOTHING_OBSERVED } from '../../src/placement/scheduler/observations.ts'
 import type { Observations, ShardReport } from '../../src/placement/scheduler/observations.ts'
 import { PlacementScheduler } from '../../src/placement/scheduler/placement-scheduler.ts'
 import { ReplicaHosts } from '../../src/placement/scheduler/replica-hosts.ts'
+import { ReplicaSetIndex } from '../../src/placement/scheduler/replica-set-index.ts'
+import type { Waiting } from '../../src/placement/scheduler/waiting.ts'
 import { enforcedRule } from '../../src/placement/state/enforced-rule.ts'
 import type { NodeRecord } from '../../src/placement/state/nodes.ts'
 import type { OperatorRequest } from '../../src/placement/state/operator.ts'
@@ -57,6 +59,11 @@ export class GrowingCluster {
   /** Requests per second of a shard. */
   loadOf: (shard: ShardId) => number = () => 0
   hasLoadMiddle = true
+  crossingCostOf: (shard: ShardId) => number = () => 0
+  /** Whether `run` gathers leaders. Otherwise they are to be spread, but no transfer succeeds. */
+  movesLeaders = false
+  waiting: readonly Waiting[] = []
+  readonly loadPolicy = new LoadPolicy()
   cpuOf: (node: NodeId) => CpuLoad | undefined = () => undefined
   diskOf: (node: NodeId) => 'good' | 'full' = () => 'good'
   private readonly labels: NonNullable<GrowingOptions['labels']>
@@ -181,9 +188,16 @@ export class GrowingCluster {
     }
   }
 
-  /** Runs the scheduler for this many seconds. */
+  /** Runs the load policy and the scheduler for this many seconds. */
   run(seconds: number, everySeconds = 5): void {
-    for (let left = seconds; left > 0; left -= everySeconds) this.round(everySeconds * 1e6)
+    for (let left = seconds; left > 0; left -= everySeconds) {
+      const input = { shards: this.view.shards, hosts: this.hosts(), operators: [] }
+      const index = this.movesLeaders ? new ReplicaSetIndex(input.shards) : undefined
+      const observations = this.observe()
+      const moves = this.loadPolicy.round({ ...input, observations }, this.now / 1000, index)
+      if (this.movesLeaders) for (const { shard, to } of moves) this.leaders.set(shard, to)
+      this.round(everySeconds * 1e6)
+    }
   }
 
   leaderOf(shard: number): NodeId | undefined {
@@ -194,7 +208,10 @@ export class GrowingCluster {
   fewestLed(): number {
     const [{ shards }, hosts] = [this.view, this.hosts()]
     for (;;) {
-      const moves = leaderMoves({ shards, hosts, operators: [], observations: this.observe() })
+      const moves = new LoadPolicy().round(
+        { shards, hosts, operators: [], observations: this.observe() },
+        0,
+      )
       if (moves.length === 0) break
       for (const { shard, to } of moves) this.leaders.set(shard, to)
     }
@@ -234,10 +251,16 @@ export class GrowingCluster {
 
   /** Returns the number of commands. */
   private round(afterUs: number): number {
-    const { view, scheduler } = this
+    const { view, scheduler, loadPolicy } = this
     const now = timestamp((this.now += afterUs))
     const input = { view, replicas: REPLICAS, observations: this.observe(), now }
-    const { commands } = scheduler.schedule({ ...input, operators: [], tasks: [] })
+    const { commands, waiting } = scheduler.schedule({
+      ...input,
+      operators: [],
+      tasks: [],
+      loadPolicy,
+    })
+    this.waiting = waiting
     for (const command of commands) {
       if (command.kind === 'operator-add') this.execute(command.shard, command.request)
     }
@@ -262,7 +285,8 @@ export class GrowingCluster {
       this.leaders.set(shard, leader)
       const [bytes, load] = [(this.bytes * width) / TOKEN_END, this.loadOf(shard)]
       const loadMiddle = this.hasLoadMiddle ? middle : undefined
-      reports.set(shard, { leader, bytes, load, byteMiddle: middle, loadMiddle })
+      const crossingCost = this.crossingCostOf(shard)
+      reports.set(shard, { leader, bytes, load, byteMiddle: middle, loadMiddle, crossingCost })
     }
     const nodes = new Map(
       this.nodes.map(({ id }) => {
@@ -280,6 +304,7 @@ export class GrowingCluster {
       const child = shardId(this.view.shards.size + 1)
       const left = { ...split, range: { start: range.start, end: request.token } }
       const right = { ...split, shard: child, range: { start: request.token, end: range.end } }
+      if (this.movesLeaders) this.leaders.set(child, this.leaders.get(shard)!)
       this.change({ descriptors: [left, right] })
       return
     }

@@ -58,6 +58,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/membership/joining.test.ts',
   'test/cluster/replication/lagging-nodes.test.ts',
   'test/cluster/placement/leaders.test.ts',
+  'test/cluster/placement/load-causes.test.ts',
   'test/cluster/requests/large-commands.test.ts',
   'test/cluster/requests/large-stored-values.test.ts',
   'test/cluster/data-model/list-deltas.test.ts',

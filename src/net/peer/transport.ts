@@ -255,6 +255,8 @@ export interface ShardReport {
   readonly load: number
   /** Like `byteMiddle`, for requests. */
   readonly loadMiddle: number
+  /** The work that a split there would add in two-phase commits, as a fraction. */
+  readonly crossingCost?: number
   /** Whether an administrator chose this leader. */
   readonly pinned?: boolean
   /** Usage of each keyspace in the shard; empty unless leading. */
@@ -413,7 +415,10 @@ export class RejectedByPeer extends Error {
   }
 }
 
-type ShardSize = Pick<ShardReport, 'shard' | 'approximateBytes' | 'usage'>
+/** Texts for administrators; see `ShardInfo` in admin.proto. */
+export type ShardCauses = Readonly<Record<'leaderCause' | 'splitCause' | 'loadVerdict', string>>
+
+type ShardSize = Pick<ShardReport, 'shard' | 'approximateBytes' | 'usage'> & ShardCauses
 
 export interface MapUpdate {
   readonly version: number

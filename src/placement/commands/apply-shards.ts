@@ -77,7 +77,7 @@ export function updateDescriptors(
 }
 
 export function addOperator(state: PlacementState, command: Command<'operator-add'>): Outcome {
-  const { at, shard, request, reason, timeoutMs } = command
+  const { at, shard, request, reason, cause, timeoutMs } = command
   const descriptor = state.view.descriptorOf(shard)
   if (descriptor === undefined) return reject('NOT_FOUND', `there is no shard ${shard}`)
   if (state.view.lostShard(shard) !== undefined) {
@@ -115,6 +115,7 @@ export function addOperator(state: PlacementState, command: Command<'operator-ad
     shard,
     action: actionOf(state, request),
     reason,
+    ...(cause !== undefined && { cause }),
     state: 'running',
     step: 0,
     progress: { done: 0, total: 0 },

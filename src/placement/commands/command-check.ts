@@ -97,6 +97,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         timeProblem(command.at) ??
         idProblem('shard', command.shard, 0) ??
         reasonProblem(command.reason) ??
+        (command.cause === undefined ? undefined : textProblem('cause', command.cause)) ??
         timeoutProblem(command.timeoutMs) ??
         requestShapeProblem(command.request)
       )

@@ -166,6 +166,7 @@ export type PlacementCommand =
       readonly shard: ShardId
       readonly request: OperatorRequest
       readonly reason: OperatorReason
+      readonly cause?: string
       /** Time from `at` until the operator times out; 0 = never. */
       readonly timeoutMs: number
     }

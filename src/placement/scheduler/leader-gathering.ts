@@ -7,18 +7,15 @@
  * - **Gathering.** A set is gathered when its home could carry it. The more often it had to be
  *   spread, the lower the load must fall.
  * - **Balance.** Gathered sets move whole, to even out nodes and failure domains.
- *
- * All state here is soft. A new placement leader may gather a set that it must then spread again.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { GATHERED_SHARDS_MAX, replicaSetKey } from '../state/replica-sets.ts'
-import { hasCpuRoom, isShortOfCpu, type CpuLoad } from './cpu-load.ts'
+import { hasCpuRoom, isShortOfCpu } from './cpu-load.ts'
 import { IDLE_LOAD, type LedShard } from './leader-loads.ts'
-import type { LeaderRound } from './leader-round.ts'
-import { ReplicaSetIndex } from './replica-set-index.ts'
+import type { Cause, LeaderRound } from './leader-round.ts'
+import { MEMORY_MS, type LoadHistory, type SetHistory } from './load-history.ts'
+import type { ReplicaSetIndex } from './replica-set-index.ts'
 
-/** A node must be short of CPU, and its peer have room, for this long: two rounds in a row. */
-const SHORTAGE_MS = 5_000
 /** The projected CPU load up to which a node is given shards. Such a node is not short of CPU. */
 const PROJECTED_MAX = 0.75
 /**
@@ -30,21 +27,8 @@ const PROJECTED_MAX = 0.75
 const GATHER_MAX = [1.5, PROJECTED_MAX, 0.5] as const
 /** How long the load of a spread set must stay below that limit. */
 const CALM_MS = 30_000
-/** A set's shortages are forgotten when it has been gathered for this long. */
-const FORGET_MS = 600_000
 /** A round blocks the event loop, so in a large cluster it examines only this many sets. */
 const SETS_PER_ROUND = 1024
-
-/** What is remembered about a replica set between rounds. */
-interface SetHistory {
-  /** How often it had to be spread. */
-  shortages: number
-  isSpread: boolean
-  /** Since when a spread set could be gathered, or a gathered one has had no shortage. */
-  calmSinceMs: number | undefined
-  /** The node to which it is moving. That may take several rounds. */
-  destination: NodeId | undefined
-}
 
 interface ReplicaSet {
   /** The members that are eligible to lead. */
@@ -54,47 +38,9 @@ interface ReplicaSet {
   readonly history: SetHistory
 }
 
-/** What the rounds of one placement leader share. */
-interface Memory {
-  /** The sets that are moving or have had a shortage. */
-  readonly sets: Map<number, SetHistory>
-  /** The position of the set that the next round examines first. */
-  nextSet: number
-  /** Since when each node has been short of CPU, or has had room. */
-  shortSince: Map<NodeId, number>
-  roomSince: Map<NodeId, number>
-}
-
-export class LeaderGathering {
-  private readonly memory: Memory = {
-    sets: new Map(),
-    nextSet: 0,
-    shortSince: new Map(),
-    roomSince: new Map(),
-  }
-  private indexed: { readonly mapVersion: number; readonly index: ReplicaSetIndex } | undefined
-
-  /** @param mapVersion changes whenever the shard map does */
-  begin(round: LeaderRound, nowMs: number, mapVersion: number): GatheringRound {
-    const { memory } = this
-    if (this.indexed?.mapVersion !== mapVersion) {
-      this.indexed = { mapVersion, index: new ReplicaSetIndex(round.input.shards) }
-    }
-    const reports = [...round.input.observations.nodes].filter(([node]) => round.loads.has(node))
-    const since = (known: Memory['shortSince'], holds: (load?: CpuLoad) => boolean) => {
-      const nodes = reports.filter(([, { cpuLoad }]) => holds(cpuLoad))
-      return new Map(nodes.map(([node]) => [node, known.get(node) ?? nowMs]))
-    }
-    memory.shortSince = since(memory.shortSince, isShortOfCpu)
-    memory.roomSince = since(memory.roomSince, hasCpuRoom)
-    return new GatheringRound(round, this.indexed.index, memory, nowMs)
-  }
-}
-
 export class GatheringRound {
   private readonly round: LeaderRound
-  private readonly memory: Memory
-  private readonly nowMs: number
+  private readonly history: LoadHistory
   private readonly index: ReplicaSetIndex
   /** The sets that this round has examined. */
   private readonly sets = new Map<number, ReplicaSet>()
@@ -103,10 +49,9 @@ export class GatheringRound {
   /** Each node's CPU load for each request per second that it leads. */
   private readonly unitCosts = new Map<NodeId, number>()
 
-  constructor(round: LeaderRound, index: ReplicaSetIndex, memory: Memory, nowMs: number) {
+  constructor(round: LeaderRound, index: ReplicaSetIndex, history: LoadHistory) {
     this.round = round
-    this.memory = memory
-    this.nowMs = nowMs
+    this.history = history
     this.index = index
     for (const [node, { cpuLoad }] of round.input.observations.nodes) {
       if (cpuLoad === undefined || !round.loads.has(node)) continue
@@ -132,8 +77,7 @@ export class GatheringRound {
   }
 
   plan(): void {
-    const { shortSince, sets: histories } = this.memory
-    const short = [...shortSince.keys()].filter((node) => this.hasLasted(shortSince, node))
+    const { short, sets: histories } = this.history
     const relieved = new Set(short.flatMap((node) => this.relieve(node)))
     for (const key of this.dueSets()) {
       const set = this.setAt(key)
@@ -150,11 +94,9 @@ export class GatheringRound {
 
   /** The sets with a history, and the next few of all sets in turn. */
   private dueSets(): ReadonlySet<number> {
-    const { memory } = this
     const { keys } = this.index
-    const from = memory.nextSet < keys.length ? memory.nextSet : 0
-    memory.nextSet = from + SETS_PER_ROUND
-    return new Set([...memory.sets.keys(), ...keys.slice(from, memory.nextSet)])
+    const from = (this.history.rounds % Math.ceil(keys.length / SETS_PER_ROUND)) * SETS_PER_ROUND
+    return new Set([...this.history.sets.keys(), ...keys.slice(from, from + SETS_PER_ROUND)])
   }
 
   private setOf(shard: ShardId): ReplicaSet | undefined {
@@ -172,7 +114,7 @@ export class GatheringRound {
         .map((shard) => round.ledShard(shard))
         .filter((shard) => shard !== undefined)
         .filter((shard) => round.loads.has(shard.leader) && !round.isFixed(shard)),
-      history: this.memory.sets.get(key) ?? newHistory(),
+      history: this.history.sets.get(key) ?? { shortages: 0, isSpread: false },
     }
     this.sets.set(key, set)
     return set
@@ -195,7 +137,7 @@ export class GatheringRound {
    * that a peer can certainly carry. Returns the sets of the shards that move.
    */
   private relieve(node: NodeId): ReplicaSet[] {
-    const { round, memory } = this
+    const { round } = this
     const { loads } = round
     const led = loads.largestFirst(node)
     // Moving idle shards gains nothing, unless the node's requests are too few to be reported.
@@ -206,10 +148,10 @@ export class GatheringRound {
     const moved: LedShard[] = []
     const tryMove = (shard: LedShard, isWorthIt: (to: NodeId) => boolean): boolean => {
       const candidates = round.hasBudgetFor(shard) ? round.candidates(shard) : []
-      const roomy = candidates.filter((peer) => this.hasLasted(memory.roomSince, peer))
+      const roomy = candidates.filter((peer) => this.history.hasHadRoom(peer))
       const to = loads.leastLoaded(roomy.filter(isWorthIt), shard.load)
       if (to === undefined) return false
-      this.move(shard, to)
+      this.move(shard, to, 'spread')
       moved.push(shard)
       return true
     }
@@ -217,8 +159,6 @@ export class GatheringRound {
     if (moved.length === 0) {
       shards.some((shard) => tryMove(shard, (to) => this.projection([shard], to) <= PROJECTED_MAX))
     }
-    // The next measurement still covers the time before these transfers.
-    if (moved.length > 0) memory.shortSince.delete(node)
     return moved.map(({ shard }) => {
       const set = this.setOf(shard)!
       const { history } = set
@@ -231,34 +171,36 @@ export class GatheringRound {
 
   /** Whether the home can carry the whole set. For a spread set, that must have held a while. */
   private isReady({ shards, nodes, history }: ReplicaSet, home: NodeId): boolean {
-    const { shortSince, roomSince } = this.memory
-    const wouldSpread = shortSince.has(home) && nodes.some((node) => roomSince.has(node))
+    const { nowMs } = this.history
+    const hasTaker = nodes.some((node) => hasCpuRoom(this.round.cpuOf(node)))
+    const wouldSpread = hasTaker && isShortOfCpu(this.round.cpuOf(home))
     if (wouldSpread || this.projection(shards, home) > gatherLimit(history)) {
       history.calmSinceMs = undefined
       return false
     }
-    return !history.isSpread || this.nowMs - (history.calmSinceMs ??= this.nowMs) >= CALM_MS
+    return !history.isSpread || nowMs - (history.calmSinceMs ??= nowMs) >= CALM_MS
   }
 
-  private gather({ shards, history }: ReplicaSet, home: NodeId): void {
+  private gather({ shards, history }: ReplicaSet, home: NodeId, cause: Cause = 'gather'): void {
     const { round } = this
     history.destination = home
     history.isSpread = false
     for (const shard of shards) {
       if (shard.leader === home || !round.hasBudgetFor(shard) || round.isBlocked(shard)) continue
-      if (round.candidates(shard).includes(home)) this.move(shard, home)
+      if (round.candidates(shard).includes(home)) this.move(shard, home, cause)
     }
   }
 
   /** Moves a gathered set to another node if that evens out the leaders. */
   private balance(set: ReplicaSet, home: NodeId): void {
-    const { round, nowMs } = this
+    const { round } = this
+    const { nowMs } = this.history
     const { loads } = round
     const { shards, nodes, history } = set
     if (shards.length === 0) return
     history.destination = undefined
     history.isSpread = false
-    if (nowMs - (history.calmSinceMs ??= nowMs) >= FORGET_MS) history.shortages = 0
+    if (nowMs - (history.calmSinceMs ??= nowMs) >= MEMORY_MS) history.shortages = 0
     if (!loads.isCrowded(home)) return
     const load = shards.reduce((sum, shard) => sum + shard.load, 0)
     const isOverloaded = loads.isOverloaded(home)
@@ -271,12 +213,12 @@ export class GatheringRound {
       return this.projection(shards, to) <= limit && shards.every(canMove)
     })
     const to = loads.leastLoaded(better, load)
-    if (to !== undefined) this.gather(set, to)
+    if (to !== undefined) this.gather(set, to, 'balance')
   }
 
-  private move(shard: LedShard, to: NodeId): void {
+  private move(shard: LedShard, to: NodeId, cause: Cause): void {
     this.projected.set(to, this.projection([shard], to))
-    this.round.move(shard, to)
+    this.round.move(shard, to, cause)
   }
 
   /** The node's CPU load if it led these shards too, at what they cost their present leaders. */
@@ -287,14 +229,6 @@ export class GatheringRound {
     }
     return busy
   }
-
-  private hasLasted(since: ReadonlyMap<NodeId, number>, node: NodeId): boolean {
-    return this.nowMs - (since.get(node) ?? Infinity) >= SHORTAGE_MS
-  }
-}
-
-function newHistory(): SetHistory {
-  return { shortages: 0, isSpread: false, calmSinceMs: undefined, destination: undefined }
 }
 
 function gatherLimit({ shortages }: SetHistory): number {

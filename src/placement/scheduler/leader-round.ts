@@ -6,25 +6,24 @@ import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { isJointMembership, replicaOn } from '../../shard/descriptor.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import type { Operator } from '../state/operator.ts'
+import type { CpuLoad } from './cpu-load.ts'
 import { IDLE_LOAD, LeaderLoads, type LedShard } from './leader-loads.ts'
 import { unfitReplicas, type Observations } from './observations.ts'
 import type { ReplicaHosts } from './replica-hosts.ts'
 
 /** Maximum transfers of busy shards per round. Each delays clients by a few milliseconds. */
 const MOVES_MAX = 16
-/**
- * Maximum transfers of idle shards per round. Clients do not notice them, and there may be
- * thousands.
- */
+/** Maximum transfers of idle shards per round. Clients do not notice them. */
 const IDLE_MOVES_MAX = 128
+
+export type Cause = 'evict' | 'spread' | 'gather' | 'balance'
 
 export interface LeaderMove {
   readonly shard: ShardId
   readonly from: NodeId
   readonly to: NodeId
   readonly replica: ReplicaId
-  /** Whether the leader is broken or its node should not lead; false = the move only balances. */
-  readonly mustLeave: boolean
+  readonly cause: Cause
 }
 
 export interface LeadersInput {
@@ -42,8 +41,10 @@ export interface LeadersInput {
 export class LeaderRound {
   readonly input: LeadersInput
   readonly loads: LeaderLoads
+  readonly operated: ReadonlySet<ShardId>
+  /** The nodes that give away load in this round. */
+  readonly relieved = new Set<NodeId>()
   private readonly planned = new Map<ShardId, LeaderMove>()
-  private readonly operated: ReadonlySet<ShardId>
   private readonly budget = { busy: MOVES_MAX, idle: IDLE_MOVES_MAX }
 
   constructor(input: LeadersInput) {
@@ -69,6 +70,11 @@ export class LeaderRound {
   ledShard(shard: ShardId): LedShard | undefined {
     const { leader, load } = this.input.observations.shards.get(shard) ?? { leader: 0, load: 0 }
     return leader === 0 ? undefined : { shard, leader, load: load + IDLE_LOAD }
+  }
+
+  /** Undefined if the node has no measurement, or may not lead. */
+  cpuOf(node: NodeId): CpuLoad | undefined {
+    return this.loads.has(node) ? this.input.observations.nodes.get(node)?.cpuLoad : undefined
   }
 
   hasBudgetFor({ load }: LedShard): boolean {
@@ -102,11 +108,12 @@ export class LeaderRound {
   }
 
   /** @param to one of the shard's `candidates` */
-  move({ shard, leader: from, load }: LedShard, to: NodeId, mustLeave = false): void {
+  move({ shard, leader: from, load }: LedShard, to: NodeId, cause: Cause): void {
     const { replica } = replicaOn(this.input.shards.byShard(shard)!, to)!
     this.loads.move(load, from, to)
     this.budget[kindOf(load)]--
-    this.planned.set(shard, { shard, from, to, replica, mustLeave })
+    this.planned.set(shard, { shard, from, to, replica, cause })
+    if (cause === 'spread' || load > IDLE_LOAD) this.relieved.add(from)
   }
 }
 

@@ -26,6 +26,8 @@ export interface ShardReport {
   readonly byteMiddle: Token | undefined
   /** Median token by requests (see load-middle.ts). */
   readonly loadMiddle: Token | undefined
+  /** The work that a split there would add, as a fraction. */
+  readonly crossingCost?: number
 }
 
 /** The bytes that a new replica of the shard must receive and have space for; 0 if unknown. */

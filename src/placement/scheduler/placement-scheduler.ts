@@ -23,6 +23,7 @@ import type { Task } from '../state/task.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
 import { Backoff } from './backoff.ts'
 import { BalanceScheduler, maySplitForBalance } from './balance-scheduler.ts'
+import type { LoadPolicy } from './load-policy.ts'
 import { ReplicaHosts } from './replica-hosts.ts'
 import { copyBytesOf, type Observations } from './observations.ts'
 import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './operator-limiter.ts'
@@ -30,7 +31,7 @@ import { isStoppedByPause, PAUSE_NOTE } from './pause.ts'
 import { planId } from './plan-id.ts'
 import { PlanProgress } from './plan-progress.ts'
 import { Round, type Proposal } from './round.ts'
-import { SplitChecker } from './split-checker.ts'
+import { proposeSplits } from './split-checker.ts'
 import { FixBacklog } from './fix-backlog.ts'
 import { neededFixes, scanShards } from './scan-shards.ts'
 import { TargetSelector } from './target-selector.ts'
@@ -48,6 +49,8 @@ export interface SchedulerInput {
   readonly observations: Observations
   readonly tasks: readonly Task[]
   readonly storedPlan?: StoredPlan | undefined
+  /** Without it, no shard splits for load. */
+  readonly loadPolicy?: LoadPolicy
   readonly now: Timestamp
   /** An early round. A shard that has just split may not have reported its new size yet. */
   readonly isFollowUp?: boolean
@@ -69,7 +72,6 @@ export interface ScheduleResult {
 export class PlacementScheduler {
   private readonly backoff = new Backoff()
   private readonly balancer = new BalanceScheduler()
-  private readonly splitChecker = new SplitChecker()
   private readonly backlog = new FixBacklog()
   private readonly planProgress = new PlanProgress()
 
@@ -141,9 +143,8 @@ export class PlacementScheduler {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
     const planChange = this.balance(input, context, running, scatterWidth, isIdle)
-    // Copies cost CPU, and a shortage that they cause is no reason for a permanent split.
     if (input.isFollowUp !== true && !hosts.hasSuccessors)
-      this.splitChecker.propose(round, view, observations)
+      proposeSplits(round, view, observations, input.loadPolicy)
     return {
       commands: round.commands,
       planChange,
@@ -181,10 +182,11 @@ export class PlacementScheduler {
         isIdle,
         storedPlan,
       )
+      // Moves go first, or the splits of a large plan would take every operator slot.
+      balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
       for (const { shard, token } of balancer.dueSplits(shards, now)) {
         if (round.claim('balance', shard)) round.propose('balance', shard, { kind: 'split', token })
       }
-      balancer.offerMoves(shards, (move) => scheduleMove(round, move, shards))
     }
     const plan = hasFeature(view, 'storedPlans') ? balancer.planToStore : undefined
     return identityOf(plan) === identityOf(storedPlan)

@@ -103,7 +103,7 @@ export class Round {
   }
 
   /** Proposes an operator on a claimed shard. */
-  propose(reason: OperatorReason, shard: ShardId, request: OperatorRequest): void {
+  propose(reason: OperatorReason, shard: ShardId, request: OperatorRequest, cause = ''): void {
     const { now, limiter, targets, shards, bytesOf } = this.context
     const replicas = shards.byShard(shard)?.replicas ?? []
     limiter.reserve(shard, request.kind === 'replace' ? request.add : 0)
@@ -119,7 +119,8 @@ export class Round {
     }
     const hasNoTimeout = reason === 'repair' || reason === 'vacate'
     const timeoutMs = hasNoTimeout ? 0 : TIMEOUT_MS
-    this.commands.push({ kind: 'operator-add', at: now, shard, request, reason, timeoutMs })
+    const why = { reason, ...(cause !== '' && { cause }) }
+    this.commands.push({ kind: 'operator-add', at: now, shard, request, ...why, timeoutMs })
   }
 
   /**

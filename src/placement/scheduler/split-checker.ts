@@ -1,11 +1,13 @@
 /**
  * The split checker splits a shard that exceeds the split size (split-size.ts) at its median token
- * by size, and those that load-splits.ts selects. If a single token has all the data or load, a
+ * by size, and those that load-policy.ts selects. If a single token has all the data or load, a
  * split cannot help, and that is only reported. Splits for new nodes are part of rebalancing.
  */
+import { hasFeature } from '../../base/features.ts'
 import type { ShardId } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'
-import { LoadSplits } from './load-splits.ts'
+import { loadSplitText } from './load-causes.ts'
+import type { LoadPolicy } from './load-policy.ts'
 import type { Observations } from './observations.ts'
 import type { Round } from './round.ts'
 import { splitPoint } from './split-point.ts'
@@ -14,45 +16,47 @@ import { splitBytes, splitSettings } from './split-size.ts'
 /** Shares are sums of fractions. A share this close to an integer is treated as that integer. */
 const ROUNDING = 1e-6
 
-export class SplitChecker {
-  private readonly loadSplits = new LoadSplits()
-
-  propose(round: Round, view: ClusterView, observations: Observations): void {
-    const settings = splitSettings(view)
-    const { shards } = observations
-    const { now } = round.context
-    const isOversized = (shard: ShardId, bytes: number): boolean =>
-      bytes > settings.splitMinBytes && bytes > splitBytes(settings, replicasBeside(round, shard))
-    const oversized: [ShardId, number][] = []
-    shards.forEach(({ bytes }, shard) => {
-      if (isOversized(shard, bytes)) oversized.push([shard, bytes])
-    })
-    // Each split may raise the split size of the next, so the largest shards go first.
-    for (const [shard, bytes] of oversized.sort(([, a], [, b]) => b - a)) {
-      const { byteMiddle, loadMiddle } = shards.get(shard)!
-      const [median, range] = [byteMiddle ?? loadMiddle, view.shards.byShard(shard)?.range]
-      if (range === undefined || !isOversized(shard, bytes)) continue
-      split(round, shard, median && splitPoint(range, median))
-    }
-    for (const { shard, token } of this.loadSplits.due(view.shards, observations, now)) {
-      const { bytes, leader } = shards.get(shard)!
-      if (round.claimed.has(shard) || isOversized(shard, bytes)) continue
-      if (token !== undefined && replicasBeside(round, shard) >= settings.loadSplitReplicas) {
-        round.wait('size', shard, 'PAUSED', 'its nodes have reached loadSplitReplicas')
-      } else if (split(round, shard, token)) this.loadSplits.started(leader, now)
-    }
+export function proposeSplits(
+  round: Round,
+  view: ClusterView,
+  { shards }: Observations,
+  policy?: LoadPolicy,
+): void {
+  const settings = splitSettings(view)
+  const split = (shard: ShardId, token: number, cause: string): boolean => {
+    if (!round.claim('size', shard)) return false
+    round.propose(
+      'size',
+      shard,
+      { kind: 'split', token },
+      hasFeature(view, 'loadPolicy') ? cause : '',
+    )
+    return true
   }
-}
-
-/** Returns whether the split was proposed. */
-function split(round: Round, shard: ShardId, token: number | undefined): boolean {
-  if (token === undefined) {
-    if (!round.claimed.has(shard)) round.wait('size', shard, 'HOT_TOKEN')
-    return false
+  const isOversized = (shard: ShardId, bytes: number): boolean =>
+    bytes > settings.splitMinBytes && bytes > splitBytes(settings, replicasBeside(round, shard))
+  const oversized: [ShardId, number][] = []
+  shards.forEach(({ bytes }, shard) => {
+    if (isOversized(shard, bytes)) oversized.push([shard, bytes])
+  })
+  // Each split may raise the split size of the next, so the largest shards go first.
+  for (const [shard, bytes] of oversized.sort(([, a], [, b]) => b - a)) {
+    const { byteMiddle, loadMiddle } = shards.get(shard)!
+    const [median, range] = [byteMiddle ?? loadMiddle, view.shards.byShard(shard)?.range]
+    if (range === undefined || !isOversized(shard, bytes)) continue
+    if (median !== undefined) split(shard, splitPoint(range, median), 'it exceeded the split size')
+    else if (!round.claimed.has(shard)) round.wait('size', shard, 'HOT_TOKEN')
   }
-  if (!round.claim('size', shard)) return false
-  round.propose('size', shard, { kind: 'split', token })
-  return true
+  for (const [shard, verdict] of policy?.verdicts ?? []) {
+    if (round.claimed.has(shard) || isOversized(shard, shards.get(shard)!.bytes)) continue
+    if (verdict.is === 'hot-partition') round.wait('size', shard, 'HOT_TOKEN')
+    if (verdict.is === 'transactions-cross') round.wait('size', shard, 'HOT_TOKEN', 'transactions')
+    if (verdict.is !== 'due') continue
+    if (replicasBeside(round, shard) >= settings.loadSplitReplicas)
+      round.wait('size', shard, 'PAUSED', 'its nodes have reached loadSplitReplicas')
+    else if (split(shard, verdict.token, loadSplitText(verdict.leader, verdict)))
+      policy?.splitStarted(verdict)
+  }
 }
 
 /**

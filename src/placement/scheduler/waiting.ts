@@ -27,7 +27,7 @@ export type WaitingCode =
   | 'PAUSED'
   /** The last attempt failed and the shard is backing off. Detail: the error. */
   | 'FAILED'
-  /** A split would not help: one token has all the load, or transactions span both halves. */
+  /** A split would not help: one token has all the load, or (detail) `transactions` would cross. */
   | 'HOT_TOKEN'
 
 export interface Waiting {

@@ -165,12 +165,13 @@ export class PlacementController {
         snapshotRate,
       }
     })
+    const causesOf = this.scheduling.causes(replica.machine)
     const shards = [...this.usage].map(([shard, { usage }]) => {
       // A shard that is small or not measured yet has at least the bytes of its latest versions.
       const measured = this.shardBytes.get(shard)
       const approximateBytes =
         measured ?? usage.reduce((sum, use) => sum + clampedUsage(use).bytes, 0)
-      return { shard, approximateBytes, usage }
+      return { shard, approximateBytes, usage, ...causesOf(shard) }
     })
     const rejectedNodes = this.rejectedNodes.list(nowMs)
     const replicasWanted = replica.machine.cluster?.replicas ?? 0

@@ -1,13 +1,14 @@
 /**
- * Runs leader balancing. The placement leader periodically requests leadership transfers for a few
+ * Runs the load policy. The placement leader periodically requests leadership transfers for a few
  * shards. The requests are best-effort: a transfer that fails or gets no response is retried in a
  * later round.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import { ReplicaHosts } from '../../placement/scheduler/replica-hosts.ts'
-import { leaderMoves } from '../../placement/scheduler/leader-balance.ts'
-import { LeaderGathering } from '../../placement/scheduler/leader-gathering.ts'
+import type { LeaderMove } from '../../placement/scheduler/leader-round.ts'
+import { LoadPolicy } from '../../placement/scheduler/load-policy.ts'
+import { ReplicaSetIndex } from '../../placement/scheduler/replica-set-index.ts'
 import type { Observations } from '../../placement/scheduler/observations.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 import { gathersLeaders } from '../../placement/state/replica-sets.ts'
@@ -24,13 +25,16 @@ const COOLDOWN_MS = 60_000
 export type SendMembershipStep = (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
 
 export class LeaderBalancer {
+  readonly policy = new LoadPolicy()
+  /** Each shard's last transfer, while it is pending or its target leads. */
+  readonly moved = new Map<ShardId, LeaderMove>()
   private readonly sendStep: SendMembershipStep
-  /** Whether the last `tick` ran a round and found nothing to move. */
+  /** Whether the last `tick` ran a round and found no shortage and nothing to move. */
   isBalanced = false
   private lastMs: number | undefined
   /** From which node, and at what monotonic time, a transfer was last requested for each shard. */
   private readonly asked = new Map<ShardId, { readonly from: NodeId; readonly atMs: number }>()
-  private readonly gathering = new LeaderGathering()
+  private sets: { readonly version: number; readonly index: ReplicaSetIndex } | undefined
 
   constructor(sendStep: SendMembershipStep) {
     this.sendStep = sendStep
@@ -44,20 +48,24 @@ export class LeaderBalancer {
     if (cluster === undefined || nowMs - this.lastMs < INTERVAL_MS) return
     this.lastMs = nowMs
     const hosts = new ReplicaHosts(view.nodes(), observations, cluster.replicas, undefined)
-    const { shards } = view
+    const { shards, version } = view
     const operators = machine.operators()
-    const { asked, gathering } = this
+    const { asked, moved, policy } = this
     for (const [shard, { atMs }] of asked) if (atMs + COOLDOWN_MS <= nowMs) asked.delete(shard)
-    const moves = leaderMoves(
-      { shards, hosts, operators, observations, asked },
-      gathersLeaders(view) ? (round) => gathering.begin(round, nowMs, view.version) : undefined,
-    )
-    this.isBalanced = moves.length === 0
-    for (const { shard, from, replica, mustLeave } of moves) {
+    for (const [shard, { to }] of moved)
+      if (!asked.has(shard) && observations.shards.get(shard)?.leader !== to) moved.delete(shard)
+    if (this.sets?.version !== version)
+      this.sets = gathersLeaders(view) ? { version, index: new ReplicaSetIndex(shards) } : undefined
+    const input = { shards, hosts, operators, observations, asked }
+    const moves = policy.round(input, nowMs, this.sets?.index)
+    this.isBalanced = moves.length === 0 && policy.history.shortages.size === 0
+    for (const move of moves) {
+      const { shard, from, replica, cause } = move
+      moved.set(shard, move)
       asked.set(shard, { from, atMs: nowMs })
       const { epoch } = shards.byShard(shard)!
       // A leader defers a move for balance during a catch-up, or if an administrator chose it.
-      const step = { kind: 'lead', replica, forBalance: !mustLeave } as const
+      const step = { kind: 'lead', replica, forBalance: cause !== 'evict' } as const
       this.sendStep(from, { shard, epoch, step }).catch(() => undefined)
     }
   }

@@ -6,7 +6,11 @@
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { token, type NodeId, type ShardId, type Token } from '../../base/ids.ts'
-import type { StatusReport, ShardReport as WireShardReport } from '../../net/peer/transport.ts'
+import type {
+  ShardCauses,
+  StatusReport,
+  ShardReport as WireShardReport,
+} from '../../net/peer/transport.ts'
 import {
   PlacementScheduler,
   type ScheduleResult,
@@ -19,7 +23,8 @@ import {
   type Observations,
   type ShardReport,
 } from '../../placement/scheduler/observations.ts'
-import { isSaturated, isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
+import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
+import { moveText, splitTexts, verdictText } from '../../placement/scheduler/load-causes.ts'
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
@@ -61,7 +66,7 @@ export interface Reports {
  */
 export type ShardLoadReport = Pick<
   WireShardReport,
-  'pinned' | 'byteMiddle' | 'load' | 'loadMiddle' | 'usage'
+  'pinned' | 'byteMiddle' | 'load' | 'loadMiddle' | 'crossingCost' | 'usage'
 >
 
 export interface SchedulingLoopOptions {
@@ -97,6 +102,23 @@ export class SchedulingLoop {
     return this.last?.waiting ?? []
   }
 
+  /** Returns a function that explains a shard's leader and splits. */
+  causes(machine: PlacementMachine): (shard: ShardId) => ShardCauses {
+    const { moved, policy } = this.leaderBalancer
+    const { leaders, loads } = this.options.reports
+    const splits = splitTexts(machine.operators())
+    const waits = new Map(this.waiting.map((each) => [each.shard, each]))
+    return (shard) => {
+      const [move, verdict] = [moved.get(shard), policy.verdicts.get(shard)]
+      const transfer = move && move.to === leaders.get(shard)?.leader ? moveText(move) : ''
+      return {
+        leaderCause: loads.get(shard)?.pinned === true ? 'an administrator chose it' : transfer,
+        splitCause: splits.get(shard) ?? '',
+        loadVerdict: verdict === undefined ? '' : verdictText(verdict, waits.get(shard)),
+      }
+    }
+  }
+
   /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica, isFollowUp = false): void {
     const { machine } = replica
@@ -120,6 +142,7 @@ export class SchedulingLoop {
       observations,
       tasks: machine.tasks(),
       storedPlan: machine.balancePlan,
+      loadPolicy: this.leaderBalancer.policy,
       now,
     })
     const { planChange } = this.last
@@ -168,7 +191,7 @@ export class SchedulingLoop {
   ): string {
     const reported = [...nodes].map(
       ([node, { disk, shouldNotLead, isDistant, cpuLoad }]) =>
-        `${node} ${disk} ${shouldNotLead} ${isDistant} ${isShortOfCpu(cpuLoad)} ${isSaturated(cpuLoad)}`,
+        `${node} ${disk} ${shouldNotLead} ${isDistant} ${isShortOfCpu(cpuLoad)}`,
     )
     return [appliedIndex, this.versionOfShards, ...reported, 'broken', ...broken].join()
   }
@@ -221,6 +244,7 @@ export class SchedulingLoop {
         load: reported?.load ?? 0,
         byteMiddle: splitTokenOf(reported?.byteMiddle),
         loadMiddle: splitTokenOf(reported?.loadMiddle),
+        crossingCost: reported?.crossingCost ?? 0,
       })
     }
     this.versionOfShards = version

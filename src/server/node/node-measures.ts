@@ -3,6 +3,7 @@ import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Sliced } from '../../base/sliced.ts'
 import { VERSION } from '../../base/version.ts'
 import type { NodeMeasures, NodeState } from '../../metrics/measures.ts'
+import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
 import { decodeWork } from '../../placement/scheduler/placement-work.ts'
 import type { WaitingCode } from '../../placement/scheduler/waiting.ts'
 import type { NodeRecord } from '../../placement/state/nodes.ts'
@@ -48,13 +49,16 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
   }
   const members = records.filter(({ intent }) => intent === 'member').length
   const votersWanted = Math.min(store.placement?.machine.cluster?.replicas ?? 0, members)
-  const { diskFreeBytes, diskTotalBytes, memoryBytes } = context.resources()
+  const { diskFreeBytes, diskTotalBytes, memoryBytes, cpuLoad } = context.resources()
   return {
     ...(yield* countReplicas(store.replicas())),
     ...(yield* countShards(view.shards, { upNodes, votersWanted, hasLeader })),
     nodes,
     diskFreeBytes,
     diskTotalBytes,
+    cpuBusy: cpuLoad?.busy ?? 0,
+    cpuSpare: cpuLoad?.spare ?? 0,
+    isShortOfCpu: isShortOfCpu(cpuLoad),
     memoryBytes,
     version: VERSION,
     clusterVersion: view.clusterVersion.number,

@@ -30,6 +30,7 @@ import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
 import { PARTITION_QUERIES } from './partition-queries.ts'
 import { PLACEMENT } from './placement.ts'
+import { LOAD_POLICY } from './load-policy.ts'
 import { LONG_QUERIES } from './long-queries.ts'
 import { QUERIES } from './queries.ts'
 import { QUEUES } from './queues.ts'
@@ -116,6 +117,7 @@ export const GROUPS: readonly MutantGroup[] = [
   HTTP_API,
   SCHEDULING,
   REBALANCING,
+  LOAD_POLICY,
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [

@@ -5,7 +5,7 @@ import { nodeId, timestamp } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { cancellationReason } from '../../../src/placement/scheduler/cancellation.ts'
 import { blockedRepairs, sharedDomains } from '../../../src/placement/scheduler/domain-report.ts'
-import { leaderMoves } from '../../../src/placement/scheduler/leader-balance.ts'
+import { LoadPolicy } from '../../../src/placement/scheduler/load-policy.ts'
 import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
 import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
 import { ReplicaHosts } from '../../../src/placement/scheduler/replica-hosts.ts'
@@ -283,7 +283,10 @@ describe('the scheduler under the failure-domain rule', () => {
     const observations = { ...NOTHING_OBSERVED, shards }
     const hosts = new ReplicaHosts(view.nodes(), observations, 3, undefined)
     for (let round = 0; round < 5; round++) {
-      const moves = leaderMoves({ shards: view.shards, hosts, operators: [], observations })
+      const moves = new LoadPolicy().round(
+        { shards: view.shards, hosts, operators: [], observations },
+        0,
+      )
       for (const { shard, to } of moves) shards.get(shard)!.leader = to
     }
     const led = countsOf([...shards.values()].map(({ leader }) => leader))

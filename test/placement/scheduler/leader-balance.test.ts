@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { NodeId, ShardId } from '../../../src/base/ids.ts'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
 import { ReplicaHosts } from '../../../src/placement/scheduler/replica-hosts.ts'
-import { leaderMoves } from '../../../src/placement/scheduler/leader-balance.ts'
+import { LoadPolicy } from '../../../src/placement/scheduler/load-policy.ts'
 import type {
   NodeReport,
   Observations,
@@ -33,7 +33,7 @@ function movesFor(
   const observations = { ...NOTHING_OBSERVED, shards, nodes, broken, withoutRoom }
   const hosts = new ReplicaHosts(machine.view.nodes(), observations, 3)
   const operators = machine.operators()
-  return leaderMoves({ shards: machine.view.shards, hosts, operators, observations })
+  return new LoadPolicy().round({ shards: machine.view.shards, hosts, operators, observations }, 0)
 }
 
 const all = <T>(value: T): T[] => Array.from({ length: 8 }, () => value)

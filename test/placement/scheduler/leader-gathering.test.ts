@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { CpuLoad } from '../../../src/placement/scheduler/cpu-load.ts'
-import { leaderMoves } from '../../../src/placement/scheduler/leader-balance.ts'
-import { LeaderGathering } from '../../../src/placement/scheduler/leader-gathering.ts'
+import { LoadPolicy } from '../../../src/placement/scheduler/load-policy.ts'
+import { ReplicaSetIndex } from '../../../src/placement/scheduler/replica-set-index.ts'
 import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
 import { ReplicaHosts } from '../../../src/placement/scheduler/replica-hosts.ts'
 import { ShardMap } from '../../../src/placement/map/shard-map.ts'
@@ -28,7 +28,7 @@ class Model {
   private readonly shards = new ShardMap()
   private readonly nodes
   private readonly random = new SeededRandom(1)
-  private gathering = new LeaderGathering()
+  private policy = new LoadPolicy()
   private nowMs = 0
 
   /** @param members the nodes of each shard, its leader first */
@@ -57,18 +57,19 @@ class Model {
   }
 
   changePlacementLeader(): void {
-    this.gathering = new LeaderGathering()
+    this.policy = new LoadPolicy()
   }
 
   /** Returns the number of transfers. */
   pass(seconds: number): number {
+    const index = new ReplicaSetIndex(this.shards)
     let transfers = 0
     for (let passed = 0; passed < seconds; passed += ROUND_SECONDS) {
       this.nowMs += ROUND_SECONDS * 1000
       const observations = this.observe()
       const hosts = new ReplicaHosts(this.nodes, observations, 3)
       const input = { shards: this.shards, hosts, operators: [], observations }
-      const moves = leaderMoves(input, (round) => this.gathering.begin(round, this.nowMs, 1))
+      const moves = this.policy.round(input, this.nowMs, index)
       for (const { shard, to } of moves) {
         this.leaders.set(shard, to)
         transfers++

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { nodeId, replicaId, shardId, timestamp, token } from '../../../src/base/ids.ts'
 import { PlacementScheduler } from '../../../src/placement/scheduler/placement-scheduler.ts'
-import { loadMiddle } from '../../../src/placement/scheduler/load-middle.ts'
 import type { Observations, ShardReport } from '../../../src/placement/scheduler/observations.ts'
 import { NOTHING_OBSERVED } from '../../../src/placement/scheduler/observations.ts'
 import { planDifference, planId } from '../../../src/placement/scheduler/plan-id.ts'
@@ -64,21 +63,6 @@ const reportOf = (changes: Partial<ShardReport>): ShardReport => ({
 
 const allHealthy = (count: number) =>
   new Map(Array.from({ length: count }, (_, index) => [nodeId(index + 1), HEALTHY] as const))
-
-/** What is blocked after node 1 of three has been short of CPU for a minute. */
-function codesAfterShortage(machine: PlacementMachine, shards: Observations['shards']): string[] {
-  const nodes = new Map(
-    [...allHealthy(3)].map(([id, report]) => {
-      const busy = id === 1 ? 1 : 0
-      return [id, { ...report, cpuLoad: { busy, spare: 1 - busy } }]
-    }),
-  )
-  const scheduler = new PlacementScheduler()
-  for (let second = 1; second < 61; second += 10) {
-    assert.deepEqual(decide(machine, second, { shards, nodes }, scheduler).codes, [])
-  }
-  return decide(machine, 61, { shards, nodes }, scheduler).codes
-}
 
 const holdersOf = (machine: PlacementMachine, node: number) =>
   [...machine.view.shards.descriptors()].filter(({ replicas }) =>
@@ -315,12 +299,12 @@ describe('the placement scheduler', () => {
     assert.equal(send(machine, add).kind, 'operator')
   })
 
-  it('splits shards that are too large or whose leader has been short of CPU for a minute', () => {
+  it('splits shards that are too large, unless one token has all their data', () => {
     const machine = cluster(3)
-    const middle = loadMiddle([[10], [20], [30], [40]])
+    const middle = token(30)
     const shards = new Map([
       [shardId(1), reportOf({ bytes: 2 ** 30, byteMiddle: middle })],
-      [shardId(2), reportOf({ load: 1e6 })],
+      [shardId(2), reportOf({ bytes: 2 ** 30 })],
     ])
     const scheduler = new PlacementScheduler()
     const first = decide(machine, 1, { shards }, scheduler)
@@ -328,18 +312,7 @@ describe('the placement scheduler', () => {
       first.adds.map(({ request }) => request),
       [{ kind: 'split', token: 30 }],
     )
-    assert.deepEqual(codesAfterShortage(machine, new Map([...shards].slice(1))), ['HOT_TOKEN'])
-  })
-
-  it('does not split a hot shard if moving leaders can spread the load', () => {
-    const machine = cluster(3)
-    const decideWith = (count: number): readonly string[] => {
-      const ids = Array.from({ length: count }, (_, index) => shardId(index + 1))
-      const shards = new Map(ids.map((id) => [id, reportOf({ load: 1e6 })]))
-      return codesAfterShortage(machine, shards)
-    }
-    assert.deepEqual(decideWith(4), [], 'each is a small part of what its leader serves')
-    assert.deepEqual(decideWith(3), ['HOT_TOKEN'])
+    assert.deepEqual(first.codes, ['HOT_TOKEN'])
   })
 
   it('replans rebalancing if the last plan makes no progress', () => {
@@ -418,14 +391,5 @@ describe('a plan id', () => {
     assert.notEqual(planId([move(1)]), planId([move(2)]))
     const difference = planDifference([move(1), move(2)], [move(2), move(3)])
     assert.deepEqual(difference, { gone: [move(1)], added: [move(3)] })
-  })
-})
-
-describe('the load-based split point', () => {
-  it('divides the requests evenly, and is undefined if one token has them all', () => {
-    assert.equal(loadMiddle([[5], [1], [9], [7]]), 7)
-    assert.equal(loadMiddle([]), undefined)
-    assert.equal(loadMiddle([[4], [4], [4], [4]]), undefined)
-    assert.equal(loadMiddle([[1], [4], [4], [4], [4], [4], [4], [4], [4]]), undefined)
   })
 })

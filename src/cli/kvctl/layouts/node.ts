@@ -15,9 +15,11 @@ export const NODES: Layout<Node> = {
     { title: 'leaders', text: (node) => leadersText(node, node.leaders ?? 0), right: true },
     { title: 'replicas', text: (node) => String(node.replicas ?? 0), right: true },
     { title: 'clock', text: clockText },
+    { title: 'cpu', text: cpuText, right: true },
     { title: 'memory', text: (node) => known(node.memoryBytes, formatBytes), right: true },
     { title: 'disk free', text: (node) => known(node.diskFreeBytes, formatBytes), right: true },
     { title: 'uptime', text: (node) => known(node.uptimeSeconds, formatSeconds), right: true },
+    { title: 'cpu spare', text: (node) => cpuShare(node, node.cpuSpare), right: true, wide: true },
     { title: 'version', text: (node) => node.version ?? '', wide: true },
     { title: 'labels', text: (node) => labelsText(node.labels), wide: true },
   ],
@@ -54,6 +56,14 @@ function minuteOf(timestamp: number): string {
   return `${formatTimestamp(timestamp).slice(11, 16)}Z`
 }
 
+function cpuText(node: Node): string {
+  return `${cpuShare(node, node.cpuBusy)}${node.cpuShort === true ? ' short' : ''}`
+}
+
+function cpuShare({ cpuBusy }: Node, share: Node['cpuBusy']): string {
+  return cpuBusy ? `${Math.round(100 * (share ?? 0))}%` : '?'
+}
+
 function clockText({ clockKnown, clockAheadMs, clockWrong }: Node): string {
   if (clockKnown !== true) return '?'
   return clockWrong === true ? clockOffsetText(clockAheadMs ?? 0) : 'ok'
@@ -78,6 +88,9 @@ function nodeData(node: Node): object {
     labels: { ...node.labels },
     leaders: node.leaders,
     replicas: node.replicas,
+    cpuBusy: node.cpuBusy || undefined,
+    cpuSpare: node.cpuBusy ? node.cpuSpare : undefined,
+    cpuShort: node.cpuShort,
     memoryBytes: node.memoryBytes,
     diskFreeBytes: node.diskFreeBytes,
     diskTotalBytes: node.diskTotalBytes,

@@ -14,6 +14,9 @@ export const SHARDS: Layout<Shard> = {
     { title: 'applied', text: (shard) => String(shard.appliedIndex || '–'), right: true },
     { title: 'size', text: sizeText, right: true },
     { title: 'epoch', text: epochText, right: true, wide: true },
+    { title: 'leader cause', text: (shard) => shard.leaderCause || '–', wide: true },
+    { title: 'split cause', text: (shard) => shard.splitCause || '–', wide: true },
+    { title: 'load', text: (shard) => shard.loadVerdict || '–', wide: true },
   ],
   data: shardData,
   name: (shard) => String(shard.shard),
@@ -64,5 +67,8 @@ function shardData(shard: Shard): object {
     appliedIndex: shard.appliedIndex,
     approximateBytes: shard.approximateBytes,
     ...(shard.sizeUnknown === true ? { sizeUnknown: true } : {}),
+    leaderCause: shard.leaderCause || undefined,
+    splitCause: shard.splitCause || undefined,
+    loadVerdict: shard.loadVerdict || undefined,
   }
 }

@@ -15,7 +15,7 @@ export const REQUESTERS = new Map<string, string>(
     domains: 'failure domains',
     asked: 'administrator',
     balance: 'balancing',
-    size: 'shard size',
+    size: 'shard size or load',
   }),
 )
 
@@ -34,7 +34,7 @@ const WAITS = new Map<string, (detail: string) => string>(
     LOCKS_HELD: (count) => withDetail('locks held', count),
     PAUSED: (reason) => withDetail('paused', reason),
     FAILED: (error) => withDetail('last attempt failed', error),
-    HOT_TOKEN: () => 'hot partition',
+    HOT_TOKEN: (what) => (what === '' ? 'hot partition' : `${what} would cross shards`),
   }),
 )
 

@@ -290,7 +290,7 @@ export class ClusterMembership {
       replicaOf: (shard) => store.replica(shard),
       isBootstrapped: () => cluster.view.shards.size > 0,
       sizes: maintenance.sizes,
-      loads: new ShardLoads(clock),
+      loads: new ShardLoads(clock, cluster),
       describe: () => this.registration.describe(),
       onResponse: (response, roundTripMs) => this.placementResponded(response, roundTripMs),
       onVerdict: (rejection) => this.registration.recordResponse(rejection),

@@ -3,8 +3,9 @@
  * splits. Rates are rounded to steps of 25%, so that a steady load is reported only once.
  */
 import type { Clock } from '../../../base/clock.ts'
+import { hasFeature, type Versioned } from '../../../base/features.ts'
 import type { ShardId } from '../../../base/ids.ts'
-import { loadMiddle, SPLIT_LOAD_MIN } from '../../../placement/scheduler/load-middle.ts'
+import { crossingCost, loadMiddle } from '../../../placement/scheduler/load-middle.ts'
 import type { KvReplica } from '../../store/replica/kv-replica.ts'
 
 /** Requests per second below which a shard counts as idle. */
@@ -16,6 +17,7 @@ export interface ShardLoad {
   readonly load: number
   /** The token below which half of the requests fall; 0 = unknown, or a split would not help. */
   readonly loadMiddle: number
+  readonly crossingCost: number
 }
 
 interface Measured extends ShardLoad {
@@ -23,14 +25,16 @@ interface Measured extends ShardLoad {
   readonly atMs: number
 }
 
-const IDLE: ShardLoad = { load: 0, loadMiddle: 0 }
+const IDLE: ShardLoad = { load: 0, loadMiddle: 0, crossingCost: 0 }
 
 export class ShardLoads {
   private readonly clock: Pick<Clock, 'monotonicMs'>
+  private readonly cluster: { readonly view: Versioned }
   private readonly measured = new Map<ShardId, Measured>()
   private readonly loaded = new Set<ShardId>()
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, cluster: { readonly view: Versioned }) {
+    this.cluster = cluster
     this.clock = clock
   }
 
@@ -52,8 +56,11 @@ export class ShardLoads {
     const rate = before === undefined || seconds <= 0 ? 0 : (meter.count - before.count) / seconds
     const load =
       rate < LOAD_MIN ? 0 : Math.round(STEP ** Math.round(Math.log(rate) / Math.log(STEP)))
-    const middle = load < SPLIT_LOAD_MIN ? undefined : loadMiddle(meter.samples)
-    const result = { load, loadMiddle: middle ?? 0 }
+    const middle = load === 0 ? 0 : (loadMiddle(meter.samples) ?? 0)
+    const cost = middle === 0 ? 0 : crossingCost(meter.samples, middle)
+    // An older placement leader would split at any token that it is given, whatever the cost.
+    const isOffered = cost === 0 || hasFeature(this.cluster.view, 'loadPolicy')
+    const result = { load, loadMiddle: isOffered ? middle : 0, crossingCost: cost }
     this.measured.set(shard, { ...result, count: meter.count, atMs })
     if (load > 0) this.loaded.add(shard)
     else this.loaded.delete(shard)

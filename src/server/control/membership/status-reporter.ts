@@ -282,13 +282,13 @@ export class StatusReporter {
       const { config, range } = descriptor.epoch
       const approximateBytes = leading ? sizes.bytesOf(shard) : 0
       const byteMiddle = leading ? sizes.splitTokenOf(shard) : 0
-      const { load, loadMiddle } = loads.measure(replica)
+      const { load, loadMiddle, crossingCost } = loads.measure(replica)
       const { usage, changesAt } = leading ? replica.machine.liveUsage(now) : NO_USAGE
       if (changesAt < Infinity) this.expiries.set(shard, changesAt)
       const counts = usage.map(({ keyspace, keys, bytes, historyBytes }) =>
         [keyspace, keys, bytes, historyBytes].join('/'),
       )
-      const size = `${approximateBytes} ${byteMiddle} ${load} ${loadMiddle}`
+      const size = `${approximateBytes} ${byteMiddle} ${load} ${loadMiddle} ${crossingCost}`
       const summary = `${leading} ${pinned} ${raft.term} ${config}.${range} ${size} ${counts.join(' ')}`
       if (!full && this.reported.get(shard) === summary) continue
       this.reported.set(shard, summary)
@@ -303,6 +303,7 @@ export class StatusReporter {
         byteMiddle,
         load,
         loadMiddle,
+        crossingCost,
         pinned,
         usage,
       })

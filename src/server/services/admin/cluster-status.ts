@@ -2,6 +2,7 @@
 import { VERSION } from '../../../base/version.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../../net/peer/transport.ts'
+import { isShortOfCpu } from '../../../placement/scheduler/cpu-load.ts'
 import { isEvictingLeaders, type NodeRecord } from '../../../placement/state/nodes.ts'
 import { isVoting } from '../../../shard/descriptor.ts'
 import { dialAlarms } from '../../common/peers/dial-alarms.ts'
@@ -115,6 +116,9 @@ export async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]
       diskTotalBytes: report?.diskTotalBytes ?? 0,
       memoryBytes: report?.memoryBytes ?? 0,
       uptimeSeconds: report?.uptimeSeconds ?? 0,
+      cpuBusy: report?.cpuLoad?.busy ?? 0,
+      cpuSpare: report?.cpuLoad?.spare ?? 0,
+      cpuShort: isShortOfCpu(report?.cpuLoad),
       ...clockOf(node.peers.time, id),
     }
   })

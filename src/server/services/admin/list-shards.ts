@@ -5,6 +5,7 @@
 import { TOKEN_END } from '../../../base/ids.ts'
 import { resultOfSliced, SHARDS_PER_SLICE, type Sliced } from '../../../base/sliced.ts'
 import { EncodedResponse } from '../../../net/grpc/services.ts'
+import type { ClusterReports } from '../../../net/peer/transport.ts'
 import { encodeMessage, wire } from '../../../net/wire/protobuf.ts'
 import { summarizeShards } from '../../../net/wire/shard-summaries.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
@@ -15,9 +16,8 @@ export async function listShards(
   { summarize }: wire.ListShardsRequest,
 ): Promise<EncodedResponse> {
   const reports = await node.membership.placement.reports()
-  const sizes = new Map<number, number>()
-  for (const { shard, approximateBytes } of reports.shards) sizes.set(shard, approximateBytes)
-  const describe = (descriptor: Descriptor) => shardInfo(node, descriptor, sizes)
+  const reported = new Map(reports.shards.map((report) => [report.shard, report]))
+  const describe = (each: Descriptor) => shardInfo(node, each, reported.get(each.shard))
   return resultOfSliced(node.environment.scheduler, encodeShards(node.cluster, describe, summarize))
 }
 
@@ -49,7 +49,7 @@ export function* encodeShards(
 function shardInfo(
   node: Node,
   descriptor: Descriptor,
-  sizes: ReadonlyMap<number, number>,
+  report: ClusterReports['shards'][number] | undefined,
 ): wire.ShardInfo.$Properties {
   const { shard, range, epoch, replicas } = descriptor
   const leadership = node.stats.leadership(descriptor)
@@ -67,7 +67,10 @@ function shardInfo(
       learner: place.role === 'learner',
     })),
     appliedIndex: node.store.replica(shard)?.appliedIndex ?? 0,
-    approximateBytes: sizes.get(shard) ?? 0,
-    sizeUnknown: !sizes.has(shard),
+    approximateBytes: report?.approximateBytes ?? 0,
+    sizeUnknown: report === undefined,
+    leaderCause: report?.leaderCause ?? '',
+    splitCause: report?.splitCause ?? '',
+    loadVerdict: report?.loadVerdict ?? '',
   }
 }

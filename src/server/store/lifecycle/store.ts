@@ -257,6 +257,12 @@ export class Store extends Replicas implements ReplicaOwner {
     for (const replica of this.options.driver.takeChanged()) {
       if (replica instanceof KvReplica) yield replica
     }
+    // Reads under a lease change a shard's load, but do not involve Raft.
+    for (const shard of this.hotKeys.sampledShards) {
+      this.hotKeys.sampledShards.delete(shard)
+      const replica = this.replica(shard)
+      if (replica !== undefined) yield replica
+    }
   }
 
   /** Alarms for local replicas that have lost their state, and followers that cannot catch up. */

@@ -22,6 +22,8 @@ export interface KeyCounts extends KeyRef, LoadCounts {
 }
 
 export class HotKeys {
+  /** The shards that have sampled a request since the last status report. */
+  readonly sampledShards = new Set<ShardId>()
   private table = new Map<string, KeyCounts>()
   private samples = 0
   private randomState = 1

@@ -54,7 +54,7 @@ export class LoadMeter {
   count = 0
   lockWaits = 0
   conflicts = 0
-  /** Tokens of the sampled requests, oldest first. */
+  /** The sampled requests, oldest first. */
   readonly samples: LoadSample[] = []
   private readonly shard: ShardId
   private readonly settings: () => ShardSettings
@@ -74,7 +74,9 @@ export class LoadMeter {
     const visitor = new FirstKeys()
     definitionOf(command).visit(command, visitor)
     const { found } = visitor
-    this.sample(found, this.tokensOf(command.kind === 'transact' ? found : found.slice(0, 1)))
+    const isPrepare = command.kind === 'prepare'
+    const atomic = isPrepare || command.kind === 'transact' ? found : found.slice(0, 1)
+    this.sample(found, this.tokensOf(atomic), isPrepare)
   }
 
   read(read: Read): void {
@@ -95,13 +97,14 @@ export class LoadMeter {
   }
 
   /** The sample stands for all requests since the previous one. */
-  private sample(refs: readonly KeyRef[], tokens: LoadSample): void {
+  private sample(refs: readonly KeyRef[], tokens: readonly number[], isPrepare = false): void {
     const { count, hotKeys } = this
     for (const ref of refs) hotKeys.countsOf(this.shard, ref).requests += count - this.sampledAt
+    hotKeys.sampledShards.add(this.shard)
     this.sampledAt = count
     this.nextSampleAt = count + hotKeys.nextInterval()
     if (tokens.length === 0) return
-    this.samples.push(tokens)
+    this.samples.push({ tokens, isPrepare })
     if (this.samples.length > SAMPLES_MAX) this.samples.shift()
   }
 

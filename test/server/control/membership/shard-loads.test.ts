@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import { FEATURES } from '../../../../src/base/features.ts'
 import { shardId } from '../../../../src/base/ids.ts'
+import type { LoadSample } from '../../../../src/placement/scheduler/load-middle.ts'
 import { ShardLoads } from '../../../../src/server/control/membership/shard-loads.ts'
 import type { KvReplica } from '../../../../src/server/store/replica/kv-replica.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
@@ -7,11 +9,13 @@ import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 describe('the load of a shard', () => {
   let nowMs: number
   let loads: ShardLoads
-  let meter: { count: number; samples: number[][] }
+  let meter: { count: number; samples: LoadSample[] }
+  let clusterVersion: { number: number }
 
   beforeEach(() => {
     nowMs = 0
-    loads = new ShardLoads({ monotonicMs: () => nowMs })
+    clusterVersion = { number: FEATURES.loadPolicy.since }
+    loads = new ShardLoads({ monotonicMs: () => nowMs }, { view: { clusterVersion } })
     meter = { count: 0, samples: [] }
   })
 
@@ -42,9 +46,17 @@ describe('the load of a shard', () => {
 
   it('includes a split token when it is high enough', () => {
     measure(0)
-    meter.samples = [[1], [2], [3], [4]]
+    meter.samples = [1, 2, 3, 4].map((token) => ({ tokens: [token] }))
     assert.equal(measure(2000).loadMiddle, 3)
-    meter.samples = [[7], [7], [7], [7]]
+    meter.samples = [1, 7, 7, 7, 7, 7].map((token) => ({ tokens: [token] }))
+    assert.equal(measure(2000).loadMiddle, 0)
+  })
+
+  it('offers an older placement leader no token that divides a transaction', () => {
+    measure(0)
+    meter.samples = [[1, 4], [2], [3], [4]].map((tokens) => ({ tokens }))
+    assert.equal(measure(2000).loadMiddle, 3)
+    clusterVersion.number--
     assert.equal(measure(2000).loadMiddle, 0)
   })
 
@@ -55,7 +67,7 @@ describe('the load of a shard', () => {
     for (let i = 0; i < 100; i++) await cluster.waitFor(client.get(`key${i}`))
     const { replica } = cluster.leader(cluster.shards[0]!)
     assert.ok(replica.load.count >= 200)
-    assert.ok(new Set(replica.load.samples.flat()).size > 3)
+    assert.ok(new Set(replica.load.samples.flatMap(({ tokens }) => tokens)).size > 3)
     cluster.assertHealthy()
   })
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, shardId, timestamp } from '../../../../src/base/ids.ts'
-import { loadMiddle } from '../../../../src/placement/scheduler/load-middle.ts'
+import { crossingCost, loadMiddle } from '../../../../src/placement/scheduler/load-middle.ts'
 import { HotKeys } from '../../../../src/server/store/replica/hot-keys.ts'
 import { LoadMeter } from '../../../../src/server/store/replica/load-meter.ts'
 import { SETTINGS } from './test-leader.ts'
@@ -51,27 +51,31 @@ describe('the sampled tokens of a shard', () => {
     meter.read({ kind: 'scan', token: undefined })
     meter.read({ kind: 'ordered', ranges: [{ start: 7, end: 8 }] })
     meter.read({ kind: 'ordered', ranges: [{ start: 9, end: 900 }] })
-    assert.deepEqual(meter.samples, [[0], [7]])
+    assert.deepEqual(meter.samples.map(({ tokens }) => tokens), [[0], [7]])
   })
 
-  it('give no split point for transfers, unless their keys share a tag', () => {
-    const middles = [(i, side) => `${side}${i}`, (i, side) => `{${i}}${side}`].map((keyOf) => {
-      const meter = new LoadMeter(shardId(1), () => SETTINGS, new HotKeys())
-      for (let i = 0; i < 5000; i++) {
-        const keys = ['from', 'to'].map((side) => keyOfText(keyOf(i, side)))
-        const reads = keys.map((key) => ({ keyspace: DEFAULT_KEYSPACE, key }))
-        for (const key of keys) meter.read({ kind: 'get', keyspace: DEFAULT_KEYSPACE, keys: [key] })
-        meter.command({
-          kind: 'transact',
-          reads,
-          ranges: [],
-          compares: [],
-          then: reads,
-          otherwise: [],
-        })
-      }
-      return typeof loadMiddle(meter.samples)
-    })
-    assert.deepEqual(middles, ['undefined', 'number'])
+  it('show that a split doubles the work of transfers, unless their keys share a tag', () => {
+    const [untagged, tagged] = [(i, side) => `${side}${i}`, (i, side) => `{${i}}${side}`].map(
+      (keyOf) => {
+        const meter = new LoadMeter(shardId(1), () => SETTINGS, new HotKeys())
+        for (let i = 0; i < 5000; i++) {
+          const keys = ['from', 'to'].map((side) => keyOfText(keyOf(i, side)))
+          const reads = keys.map((key) => ({ keyspace: DEFAULT_KEYSPACE, key }))
+          for (const key of keys)
+            meter.read({ kind: 'get', keyspace: DEFAULT_KEYSPACE, keys: [key] })
+          meter.command({
+            kind: 'transact',
+            reads,
+            ranges: [],
+            compares: [],
+            then: reads,
+            otherwise: [],
+          })
+        }
+        return crossingCost(meter.samples, loadMiddle(meter.samples)!)
+      },
+    )
+    assert.ok(untagged! > 1, `${untagged}`)
+    assert.equal(tagged, 0)
   })
 })
