@@ -2,7 +2,8 @@
  * Measures whether throughput grows with the number of nodes. On one machine, unconstrained nodes
  * would only compete for CPU, so every node is limited to the same share of a core and saturated.
  * Clusters of all sizes, new or grown from three nodes, run at the same time, so that changes in
- * the machine's speed affect them alike. Shards do not split for load meanwhile.
+ * the machine's speed affect them alike. Placement has its default settings, and adapts to each
+ * workload before it is measured.
  *
  * Requires root and the `cpu` controller of cgroups v1 or v2.
  */
@@ -12,6 +13,7 @@ import { sdkOperation } from '../src/cli/kvbench/sdk-workloads.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'
 import type { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { PLAN } from './compare/ringkv.ts'
+import { adapted, STABLE_SECONDS, type Throttled } from './lib/adapt.ts'
 import { Cgroup, nodeShare, slowerTimers } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
@@ -34,6 +36,7 @@ const flags = parseFlags('scale-model', {
   rounds: [10, 'samples of each workload'],
   seconds: [10, 'duration of each sample'],
   warmUp: [6, 'CPU seconds that a node spends on each workload, on average, before it is limited'],
+  stable: [STABLE_SECONDS, 'seconds without a split or leader transfer before the samples'],
   publish: [false, 'write the table into docs/performance.md'],
 })
 const sizes = [BASE_NODES, ...flags.nodes.filter((size) => size !== BASE_NODES)]
@@ -42,8 +45,7 @@ if (sizes.length === 1 || sizes.some((size, at) => size <= (sizes[at - 1] ?? 0))
 }
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
 
-/** Two of three nodes are followers, which use about half of their share. */
-const SHARE = nodeShare(0.75 * sum(sizes))
+const SHARE = nodeShare(sum(sizes))
 // The kernel's least quota is a millisecond in each period.
 if (SHARE < 0.05) refuse('this machine has too few cores for so many nodes')
 const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', `${Math.round(500 / SHARE)}ms`]
@@ -56,16 +58,13 @@ const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]
 /** The keys grow with the callers, so that transfers conflict equally often. */
 const KEYS_PER_NODE = 10_000
 const VALUE = 'x'.repeat(PLAN.valueBytes)
-/** A limited node takes other paths through the code, which V8 first has to optimize. */
-const UNCOUNTED_MS = 15_000
 /** Longer than the interval of leader balancing. */
 const STABLE_MS = 6_000
 const WITHIN_MS = 300_000
 /** The least ratio of two total rates that counts as a rise. */
 const RISE = 1.05
 
-interface Subject {
-  readonly pids: readonly number[]
+interface Subject extends Throttled {
   readonly start: (workload: Workload) => Load
 }
 
@@ -104,7 +103,7 @@ async function prepare(cluster: Cluster): Promise<Subject> {
   }
   const start = (workload: Workload): Load =>
     startLoad(operations[workload], { inFlight: IN_FLIGHT[workload] * pids.length })
-  return { pids, start }
+  return { pids, admin: cluster.nodes[0]!.admin, start }
 }
 
 /** Runs the workload until V8 has optimized its code, which would take a limited node minutes. */
@@ -119,7 +118,6 @@ async function warmUp({ pids, start }: Subject, workload: Workload): Promise<voi
 
 async function sample({ pids }: Subject, load: Load): Promise<Sample[]> {
   const samples: Sample[] = []
-  await pause(UNCOUNTED_MS)
   while (samples.length < flags.rounds) {
     load.take()
     const before = pids.map(cpuSeconds)
@@ -138,6 +136,7 @@ async function measure(subjects: readonly Subject[], workload: Workload): Promis
     .flatMap(({ pids }) => pids)
     .map((pid) => Cgroup.limitCpu(pid, SHARE, PERIOD_MS))
   const loads = subjects.map(({ start }) => start(workload))
+  await Promise.all(subjects.map((each, at) => adapted(each, loads[at]!, SHARE, flags.stable)))
   const samples = await Promise.all(subjects.map((subject, at) => sample(subject, loads[at]!)))
   for (const load of loads) load.stop()
   for (const group of groups) group.remove()
@@ -167,6 +166,7 @@ function report(kind: string, workload: Workload, samples: readonly Sample[][]):
     }
     const perNode = (gain(at, 0) * BASE_NODES) / size
     if (workload === 'puts') aims.push([`${title}, per node / 3 nodes`, perNode, '≥', 0.9])
+    else if (size === 12) aims.push([`${title} / 3 nodes`, gain(at, 0), '≥', 2])
     return `${shown(meanOf(at, 'rate'))} (× ${shown(gain(at, 0))})`
   })
   rows.push([`${workload}, ${kind}`, ...cells])
@@ -179,7 +179,8 @@ async function grow(cluster: Cluster, size: number): Promise<void> {
   await kvctl(cluster, 'config set balance=1')
 }
 
-async function compare(kind: string): Promise<void> {
+/** Splits are permanent, so each workload gets clusters of its own. */
+async function compare(kind: string, workload: Workload): Promise<void> {
   const clusters: Cluster[] = []
   try {
     for (const size of sizes) {
@@ -191,17 +192,16 @@ async function compare(kind: string): Promise<void> {
         flags: NODE_FLAGS,
       })
       clusters.push(cluster)
-      await kvctl(cluster, 'config set loadSplitReplicas=0')
       for (const step of sizes) if (step > nodes && step <= size) await grow(cluster, step)
     }
     const subjects = await Promise.all(clusters.map(prepare))
-    for (const workload of WORKLOADS) report(kind, workload, await measure(subjects, workload))
+    report(kind, workload, await measure(subjects, workload))
   } finally {
     for (const cluster of clusters) await cluster.destroy()
   }
 }
 
-for (const kind of flags.kinds) await compare(kind)
+for (const kind of flags.kinds) for (const workload of WORKLOADS) await compare(kind, workload)
 const about = conditions(`${shown(SHARE)} cores per node`, `${flags.rounds} × ${flags.seconds} s`)
 const results = table(['per second', ...sizes.map((size) => `${size} nodes`)], rows)
 console.log(`${about}\n\n${results}`)
