@@ -1,34 +1,27 @@
 /**
  * Checks what few shards and gathered leaders gain over release 0.11.2, which has four shards per
  * node and spreads their leaders. Both builds have their defaults, and take turns.
- * The part `scaling` instead checks what splits for transfers gain over release 0.12.0.
  *
- * The parts `throttled` and `scaling` require root and the `cpu` controller of cgroups v1 or v2.
+ * The part `throttled` requires root and the `cpu` controller of cgroups v1 or v2.
  */
 import { measureLoaded, measureTransfers } from './layouts/rates.ts'
 import { measureThrottled, THROTTLED } from './layouts/throttled.ts'
 import { STABLE_SECONDS } from './lib/adapt.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
-import { checkTargets, failed, NO_WORSE, type Target } from './lib/targets.ts'
+import { checkTargets, failed, type Target } from './lib/targets.ts'
 
-const DEFAULT_PARTS = ['transfers', 'puts', 'others', 'ycsb', 'throttled']
-const PARTS = [...DEFAULT_PARTS, 'scaling']
-/** In release 0.12.0, only two of six nodes lead. */
-const SIX_NODES_GAIN = 1.2
+const PARTS = ['transfers', 'puts', 'others', 'ycsb', 'throttled']
 
 const { parts, ...flags } = parseFlags('layouts', {
-  against: ['', 'a built checkout of release 0.11.2, or of 0.12.0 for the part scaling'],
-  parts: [DEFAULT_PARTS, 'the parts to measure; puts, others and ycsb share their loaded clusters'],
+  against: ['', 'a built checkout of release 0.11.2'],
+  parts: [PARTS, 'the parts to measure; puts, others and ycsb share their loaded clusters'],
   keys: [1_000_000, 'keys of the loaded clusters'],
   rounds: [5, 'runs per build and workload'],
   roundSeconds: [4, 'measured duration of each run'],
   warmUp: [12, 'seconds of load that warm up three new nodes'],
   nodes: [[3, 4, 6], 'sizes of the throttled clusters'],
   workloads: [Object.keys(THROTTLED), 'workloads of the throttled clusters, in order'],
-  stable: [
-    STABLE_SECONDS,
-    'seconds without a split or leader transfer after which placement has adapted',
-  ],
+  stable: [STABLE_SECONDS, 'seconds without a split or leader transfer after which placement has adapted'],
 })
 if (flags.against === '') refuse('--against is required')
 if (parts.some((part) => !PARTS.includes(part))) refuse(`--parts must be of: ${PARTS.join(', ')}`)
@@ -53,10 +46,6 @@ if (parts.includes('transfers')) await measure(measureTransfers(flags))
 await measure(measureLoaded(flags, parts))
 for (const nodes of parts.includes('throttled') ? flags.nodes : []) {
   await measure(measureThrottled(nodes, flags))
-}
-for (const nodes of parts.includes('scaling') ? flags.nodes : []) {
-  const least = nodes === 6 ? SIX_NODES_GAIN : NO_WORSE
-  await measure(measureThrottled(nodes, { ...flags, workloads: ['transfer'] }, least))
 }
 console.log(`\nAll parts, after ${Math.round(process.uptime())} s:`)
 checkTargets({ requirements })

@@ -5,8 +5,12 @@
  * the machine's speed affect them alike. Placement has its default settings, and adapts to each
  * workload before it is measured.
  *
+ * With `--against`, it instead compares the transfers of this build with those of release 0.12.0,
+ * at each size of `--nodes`. The two builds run at the same time.
+ *
  * Requires root and the `cpu` controller of cgroups v1 or v2.
  */
+import { resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { SeededRandom } from '../src/base/random.ts'
 import { sdkOperation } from '../src/cli/kvbench/sdk-workloads.ts'
@@ -21,7 +25,7 @@ import { startLoad, type Load } from './lib/load.ts'
 import { cpuSeconds, settled } from './lib/process-usage.ts'
 import { shown, shownSpread, table } from './lib/report.ts'
 import { mean, sum } from './lib/statistics.ts'
-import { checkTargets, type Target } from './lib/targets.ts'
+import { checkTargets, NO_WORSE, type Target } from './lib/targets.ts'
 import { Pages } from './publish/pages.ts'
 import { conditions } from './publish/settings.ts'
 
@@ -32,6 +36,7 @@ const BASE_NODES = 3
 const KINDS = ['new', 'grown']
 const flags = parseFlags('scale-model', {
   nodes: [[6, 12], 'sizes to compare with three nodes, ascending'],
+  against: ['', 'a built checkout of release 0.12.0, to compare with at each of --nodes'],
   kinds: [KINDS, 'clusters that start at their size, or grow to it'],
   rounds: [10, 'samples of each workload'],
   seconds: [10, 'duration of each sample'],
@@ -40,15 +45,18 @@ const flags = parseFlags('scale-model', {
   publish: [false, 'write the table into docs/performance.md'],
 })
 const sizes = [BASE_NODES, ...flags.nodes.filter((size) => size !== BASE_NODES)]
-if (sizes.length === 1 || sizes.some((size, at) => size <= (sizes[at - 1] ?? 0))) {
+const hasOtherBuild = flags.against !== ''
+if (hasOtherBuild && flags.publish) refuse('--publish cannot be combined with --against')
+if ((sizes.length === 1 && !hasOtherBuild) || sizes.some((size, at) => size <= (sizes[at - 1] ?? 0))) {
   refuse('--nodes must be ascending, and have a size above 3')
 }
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
 
-const SHARE = nodeShare(sum(sizes))
+const SHARE = nodeShare(hasOtherBuild ? 2 * Math.max(...sizes) : sum(sizes))
 // The kernel's least quota is a millisecond in each period.
 if (SHARE < 0.05) refuse('this machine has too few cores for so many nodes')
 const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', `${Math.round(500 / SHARE)}ms`]
+const CLUSTER = { shards: 'default', metrics: false, flags: NODE_FLAGS } as const
 /** A longer period delays every message. In a shorter one, a node would only refill its caches. */
 const PERIOD_MS = 20
 /** Per node: enough to saturate the leaders, at latencies below the commit protocol's timeouts. */
@@ -63,6 +71,8 @@ const STABLE_MS = 6_000
 const WITHIN_MS = 300_000
 /** The least ratio of two total rates that counts as a rise. */
 const RISE = 1.05
+/** The least gain over release 0.12.0 on six nodes, of which it lets only two lead. */
+const SIX_NODES_GAIN = 1.2
 
 interface Subject extends Throttled {
   readonly start: (workload: Workload) => Load
@@ -185,12 +195,7 @@ async function compare(kind: string, workload: Workload): Promise<void> {
   try {
     for (const size of sizes) {
       const nodes = kind === 'new' ? size : BASE_NODES
-      const cluster = await startCluster({
-        nodes,
-        shards: 'default',
-        metrics: false,
-        flags: NODE_FLAGS,
-      })
+      const cluster = await startCluster({ ...CLUSTER, nodes })
       clusters.push(cluster)
       for (const step of sizes) if (step > nodes && step <= size) await grow(cluster, step)
     }
@@ -201,9 +206,26 @@ async function compare(kind: string, workload: Workload): Promise<void> {
   }
 }
 
-for (const kind of flags.kinds) for (const workload of WORKLOADS) await compare(kind, workload)
+async function compareBuilds(nodes: number): Promise<void> {
+  const clusters: Cluster[] = []
+  try {
+    for (const build of [{}, { program: resolve(flags.against, 'dist', 'cli', 'kvd.js') }])
+      clusters.push(await startCluster({ ...CLUSTER, ...build, nodes }))
+    const samples = await measure(await Promise.all(clusters.map(prepare)), 'transfers')
+    const rates = samples.map((each) => each.map(({ rate }) => rate))
+    const [title, ratio] = [`transfers, ${nodes} nodes`, mean(rates[0]!) / mean(rates[1]!)]
+    rows.push([title, ...rates.map((each) => shownSpread(each))])
+    requirements.push([`${title} / other build`, ratio, '≥', nodes === 6 ? SIX_NODES_GAIN : NO_WORSE])
+  } finally {
+    for (const cluster of clusters) await cluster.destroy()
+  }
+}
+
+if (hasOtherBuild) for (const nodes of flags.nodes) await compareBuilds(nodes)
+else for (const kind of flags.kinds) for (const workload of WORKLOADS) await compare(kind, workload)
 const about = conditions(`${shown(SHARE)} cores per node`, `${flags.rounds} × ${flags.seconds} s`)
-const results = table(['per second', ...sizes.map((size) => `${size} nodes`)], rows)
+const columns = hasOtherBuild ? ['this build', 'other build'] : sizes.map((size) => `${size} nodes`)
+const results = table(['per second', ...columns], rows)
 console.log(`${about}\n\n${results}`)
 if (flags.publish) await new Pages('.', '.').write('scale-model', about, results)
 checkTargets({ requirements, aims })

@@ -25,11 +25,9 @@ interface ThrottledSettings extends Turns {
   readonly stable: number
 }
 
-/** @param least the least rate relative to the other build's */
 export async function measureThrottled(
   nodes: number,
   settings: ThrottledSettings,
-  least = NO_WORSE,
 ): Promise<Target[]> {
   const share = nodeShare(nodes)
   const measures = settings.workloads.map((name) => THROTTLED[name]!)
@@ -49,8 +47,9 @@ export async function measureThrottled(
       for (const pid of system.pids) groups.push(Cgroup.limitCpu(pid, share))
     }
     for (const measure of measures) {
-      for (const system of [own, other]) await adapt(system, measure, share, settings.stable)
-      const [title, ...result] = (await builds.compare(measure, other, [own, least]))[0]!
+      await runBlock(other, measure, settings.warmUp * 1000, 0)
+      await adapt(own, measure, share, settings.stable)
+      const [title, ...result] = (await builds.compare(measure, other, [own, NO_WORSE]))[0]!
       targets.push([`${nodes} nodes of ${shown(share)} cores, ${title}`, ...result])
     }
     return targets

@@ -5,7 +5,7 @@ import { cpuShares } from './process-usage.ts'
 import { shown } from './report.ts'
 
 /** Longer than a shortage lasts before a shard splits. */
-export const STABLE_SECONDS = 100
+export const STABLE_SECONDS = 150
 const SAMPLE_SECONDS = 5
 /** If every node uses this much of its limit, none could take over more work. */
 const BUSY_SHARE = 0.8

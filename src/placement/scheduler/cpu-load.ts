@@ -36,6 +36,11 @@ export function isSaturated(load: CpuLoad | undefined): boolean {
   return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
 }
 
+/** Leaders that share transactions wait for each other in turns. Such a dip is no relief. */
+export function isNearlySaturated(load: CpuLoad | undefined): boolean {
+  return load !== undefined && (load.eventLoop ?? load.busy) > 1 - SPARE_MIN
+}
+
 export function isNearlyIdle(load: CpuLoad | undefined): boolean {
   return load !== undefined && load.busy <= IDLE_MAX
 }

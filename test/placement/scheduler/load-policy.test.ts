@@ -109,6 +109,18 @@ describe('a leader that stays short of CPU', () => {
     assert.equal(cluster.view.shards.size, 6)
   })
 
+  it('splits although its load dips in every third round', () => {
+    for (const dip of [cpu(0.8), { ...cpu(1), eventLoop: 0.8 }]) {
+      const cluster = short()
+      for (let round = 1; round <= 21; round++) {
+        const load = round % 3 === 0 ? dip : cpu(1)
+        cluster.cpuOf = (node) => (node === cluster.leaderOf(1) ? load : cpu(0.35))
+        cluster.run(5)
+      }
+      assert.equal(cluster.view.shards.size, 2)
+    }
+  })
+
   it('waits anew after each split', () => {
     const cluster = short()
     cluster.loadOf = (shard) => (shard === 1 ? 1000 : 0)
