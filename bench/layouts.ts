@@ -21,7 +21,10 @@ const { parts, ...flags } = parseFlags('layouts', {
   warmUp: [12, 'seconds of load that warm up three new nodes'],
   nodes: [[3, 4, 6], 'sizes of the throttled clusters'],
   workloads: [Object.keys(THROTTLED), 'workloads of the throttled clusters, in order'],
-  stable: [STABLE_SECONDS, 'seconds without a split or leader transfer after which placement has adapted'],
+  stable: [
+    STABLE_SECONDS,
+    'seconds without a split or leader transfer after which placement has adapted',
+  ],
 })
 if (flags.against === '') refuse('--against is required')
 if (parts.some((part) => !PARTS.includes(part))) refuse(`--parts must be of: ${PARTS.join(', ')}`)

@@ -47,7 +47,10 @@ const flags = parseFlags('scale-model', {
 const sizes = [BASE_NODES, ...flags.nodes.filter((size) => size !== BASE_NODES)]
 const hasOtherBuild = flags.against !== ''
 if (hasOtherBuild && flags.publish) refuse('--publish cannot be combined with --against')
-if ((sizes.length === 1 && !hasOtherBuild) || sizes.some((size, at) => size <= (sizes[at - 1] ?? 0))) {
+if (
+  (sizes.length === 1 && !hasOtherBuild) ||
+  sizes.some((size, at) => size <= (sizes[at - 1] ?? 0))
+) {
   refuse('--nodes must be ascending, and have a size above 3')
 }
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
@@ -60,7 +63,7 @@ const CLUSTER = { shards: 'default', metrics: false, flags: NODE_FLAGS } as cons
 /** A longer period delays every message. In a shorter one, a node would only refill its caches. */
 const PERIOD_MS = 20
 /** Per node: enough to saturate the leaders, at latencies below the commit protocol's timeouts. */
-const IN_FLIGHT = { puts: 64, transfers: 12 }
+const IN_FLIGHT = { puts: 64, transfers: 24 }
 type Workload = keyof typeof IN_FLIGHT
 const WORKLOADS = Object.keys(IN_FLIGHT) as Workload[]
 /** The keys grow with the callers, so that transfers conflict equally often. */
@@ -215,7 +218,12 @@ async function compareBuilds(nodes: number): Promise<void> {
     const rates = samples.map((each) => each.map(({ rate }) => rate))
     const [title, ratio] = [`transfers, ${nodes} nodes`, mean(rates[0]!) / mean(rates[1]!)]
     rows.push([title, ...rates.map((each) => shownSpread(each))])
-    requirements.push([`${title} / other build`, ratio, '≥', nodes === 6 ? SIX_NODES_GAIN : NO_WORSE])
+    requirements.push([
+      `${title} / other build`,
+      ratio,
+      '≥',
+      nodes === 6 ? SIX_NODES_GAIN : NO_WORSE,
+    ])
   } finally {
     for (const cluster of clusters) await cluster.destroy()
   }

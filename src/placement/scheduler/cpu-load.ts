@@ -36,7 +36,7 @@ export function isSaturated(load: CpuLoad | undefined): boolean {
   return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
 }
 
-/** Leaders that share transactions wait for each other in turns. Such a dip is no relief. */
+/** Saturated leaders that share transactions still wait for each other in turns. */
 export function isNearlySaturated(load: CpuLoad | undefined): boolean {
   return load !== undefined && (load.eventLoop ?? load.busy) > 1 - SPARE_MIN
 }

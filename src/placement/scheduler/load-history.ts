@@ -44,9 +44,8 @@ export class LoadHistory {
     this.splitsAtMs = this.splitsAtMs.filter((atMs) => nowMs - atMs < MEMORY_MS)
     for (const node of round.input.observations.nodes.keys()) {
       const load = round.cpuOf(node)
-      const before = this.shortages.get(node) ?? 0
-      const relief = before >= SPREAD_ROUNDS && isNearlySaturated(load) ? 0 : RELIEF_WEIGHT
-      const rounds = before + (isShortOfCpu(load) ? 1 : -relief)
+      const relief = isNearlySaturated(load) ? 1 / RELIEF_WEIGHT : RELIEF_WEIGHT
+      const rounds = (this.shortages.get(node) ?? 0) + (isShortOfCpu(load) ? 1 : -relief)
       this.room.set(node, hasCpuRoom(load) ? (this.room.get(node) ?? 0) + 1 : 0)
       if (rounds > 0) this.shortages.set(node, Math.min(rounds, this.splitRounds))
       else this.shortages.delete(node)
@@ -62,10 +61,9 @@ export class LoadHistory {
     return this.shortages.get(node)! >= this.splitRounds
   }
 
-  /** Takes this round back, so that no single sample decides on a split. */
-  splitWouldNotHelp(node: NodeId, isDip: boolean): void {
-    const rounds = this.shortages.get(node)! - 1 - (isDip ? 0 : RELIEF_WEIGHT)
-    this.shortages.set(node, Math.max(SPREAD_ROUNDS, rounds))
+  /** Counts this round as relief instead, so that no single sample decides on a split. */
+  splitWouldNotHelp(node: NodeId): void {
+    this.shortages.set(node, Math.max(SPREAD_ROUNDS, this.shortages.get(node)! - 1 - RELIEF_WEIGHT))
   }
 
   /** The next measurement still covers the time before the remedy, so the count starts again. */

@@ -6,7 +6,7 @@ const GREATEST_SHARE = 0.8
 /** The work of one participant in a two-phase commit, in ordinary requests. */
 const PARTICIPANT_COST = 5
 
-/** A sampled request. Only a transaction has several tokens. */
+/** A sampled request. A transaction has several tokens, and a scan across partitions none. */
 export interface LoadSample {
   readonly tokens: readonly number[]
   readonly isPrepare?: boolean
@@ -14,7 +14,7 @@ export interface LoadSample {
 
 /** The token that divides the requests most evenly; undefined if one token has nearly all. */
 export function loadMiddle(samples: readonly LoadSample[]): Token | undefined {
-  const sorted = samples.map(({ tokens }) => tokens[0]!).sort((a, b) => a - b)
+  const sorted = samples.flatMap(({ tokens }) => tokens[0] ?? []).sort((a, b) => a - b)
   const half = sorted.length / 2
   let best: number | undefined
   for (let below = 1; below < sorted.length; below++) {
@@ -23,8 +23,8 @@ export function loadMiddle(samples: readonly LoadSample[]): Token | undefined {
     if (best === undefined || Math.abs(below - half) < Math.abs(best - half)) best = below
   }
   if (best === undefined) return undefined
-  const greater = Math.max(best, sorted.length - best)
-  return greater > sorted.length * GREATEST_SHARE ? undefined : token(sorted[best]!)
+  const greater = samples.length - Math.min(best, sorted.length - best)
+  return greater > samples.length * GREATEST_SHARE ? undefined : token(sorted[best]!)
 }
 
 /** The work that a split at `middle` would add, as a fraction of the shard's present work. */

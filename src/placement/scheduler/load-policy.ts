@@ -5,7 +5,6 @@
  */
 import type { ShardId } from '../../base/ids.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
-import { isNearlySaturated } from './cpu-load.ts'
 import { GatheringRound } from './leader-gathering.ts'
 import type { LedShard } from './leader-loads.ts'
 import { LeaderRound, type LeaderMove, type LeadersInput } from './leader-round.ts'
@@ -33,8 +32,7 @@ export class LoadPolicy {
       if (round.relieved.has(node) || busiest === undefined) history.relieved(node, 'transfer')
       else {
         const verdict = splitVerdict(round, busiest, history.isSplitDue(node))
-        const isDip = verdict.is === 'not-saturated' && isNearlySaturated(round.cpuOf(node))
-        if (!('token' in verdict)) history.splitWouldNotHelp(node, isDip)
+        if (!('token' in verdict)) history.splitWouldNotHelp(node)
         verdicts.set(busiest.shard, { ...verdict, ...busiest })
       }
     }

@@ -1,6 +1,6 @@
 /** Weighs what a split would gain from idle nodes against the two-phase commits that it adds. */
 import type { NodeId } from '../../base/ids.ts'
-import { hasCpuRoom, isNearlyIdle, isSaturated } from './cpu-load.ts'
+import { hasCpuRoom, isNearlyIdle, isNearlySaturated, isSaturated } from './cpu-load.ts'
 import { IDLE_LOAD, type LedShard } from './leader-loads.ts'
 import type { LeaderRound } from './leader-round.ts'
 import { splitPoint } from './split-point.ts'
@@ -28,10 +28,11 @@ export function splitVerdict(round: LeaderRound, busiest: LedShard, isDue: boole
     return { is: 'few-requests' }
   const takers = round.candidates(busiest).filter((node) => hasCpuRoom(round.cpuOf(node)))
   if (takers.length === 0) return { is: 'no-room' }
+  const { loadMiddle, crossingCost: cost = 0 } = input.observations.shards.get(shard)!
+  const isQueuing = (cost > 0 ? isNearlySaturated : isSaturated)(round.cpuOf(leader))
   // Reads gain in full from another leader. Writes that only use up a quota can still batch more.
   const isMostlyReads = takers.some((node) => isNearlyIdle(round.cpuOf(node)))
-  if (!isMostlyReads && !isSaturated(round.cpuOf(leader))) return { is: 'not-saturated' }
-  const { loadMiddle, crossingCost: cost = 0 } = input.observations.shards.get(shard)!
+  if (!isMostlyReads && !isQueuing) return { is: 'not-saturated' }
   if (loadMiddle === undefined && cost === 0) return { is: 'hot-partition' }
   const spare = takers.reduce((sum, node) => sum + round.cpuOf(node)!.spare, 0)
   const gain = spare / (1 + takers.length - spare)

@@ -59,7 +59,7 @@ export const LOAD_POLICY: MutantGroup = {
       name: 'one-sample-splits',
       rule: 'only rounds in which a split would help count toward it',
       where: 'src/placement/scheduler/load-policy.ts',
-      find: 'history.splitWouldNotHelp(node, isDip)',
+      find: 'history.splitWouldNotHelp(node)',
       put: 'void node',
       caughtBy: POLICY,
     },

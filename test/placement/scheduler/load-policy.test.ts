@@ -112,13 +112,24 @@ describe('a leader that stays short of CPU', () => {
   it('splits although its load dips in every third round', () => {
     for (const dip of [cpu(0.8), { ...cpu(1), eventLoop: 0.8 }]) {
       const cluster = short()
-      for (let round = 1; round <= 21; round++) {
+      cluster.crossingCostOf = () => 0.3
+      for (let round = 1; round <= 27; round++) {
         const load = round % 3 === 0 ? dip : cpu(1)
         cluster.cpuOf = (node) => (node === cluster.leaderOf(1) ? load : cpu(0.35))
         cluster.run(5)
       }
       assert.equal(cluster.view.shards.size, 2)
     }
+  })
+
+  it('does not split for bursts on top of a high load', () => {
+    const cluster = short()
+    for (let round = 0; round < 300; round++) {
+      const busy = round % 10 < 3 ? 1 : 0.75
+      cluster.cpuOf = (node) => cpu(node === cluster.leaderOf(1) ? busy : 0.35)
+      cluster.run(5)
+    }
+    assert.equal(cluster.view.shards.size, 1)
   })
 
   it('waits anew after each split', () => {

@@ -30,7 +30,7 @@ const REASONS = new Map([
   ['domains', 'failure domains'],
   ['asked', 'requested by an administrator'],
   ['balance', 'balancing'],
-  ['size', 'shard size'],
+  ['size', 'shard size or load'],
 ])
 
 export function overviewOf(snapshot: Snapshot, problems: readonly string[]): Overview {

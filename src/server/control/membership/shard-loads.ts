@@ -11,6 +11,8 @@ import type { KvReplica } from '../../store/replica/kv-replica.ts'
 /** Requests per second below which a shard counts as idle. */
 const LOAD_MIN = 50
 const STEP = 1.25
+/** An older placement leader splits at any token that it is given, so it gets no costlier one. */
+const UNWEIGHED_COST_MAX = 0.5
 
 export interface ShardLoad {
   /** Requests per second, rounded. */
@@ -44,7 +46,7 @@ export class ShardLoads {
   }
 
   /** The load since the last call for this shard. */
-  measure({ shard, serving, load: meter }: KvReplica): ShardLoad {
+  measure({ shard, serving, descriptor, load: meter }: KvReplica): ShardLoad {
     if (!serving) {
       this.measured.delete(shard)
       this.loaded.delete(shard)
@@ -56,10 +58,11 @@ export class ShardLoads {
     const rate = before === undefined || seconds <= 0 ? 0 : (meter.count - before.count) / seconds
     const load =
       rate < LOAD_MIN ? 0 : Math.round(STEP ** Math.round(Math.log(rate) / Math.log(STEP)))
-    const middle = load === 0 ? 0 : (loadMiddle(meter.samples) ?? 0)
-    const cost = middle === 0 ? 0 : crossingCost(meter.samples, middle)
-    // An older placement leader would split at any token that it is given, whatever the cost.
-    const isOffered = cost === 0 || hasFeature(this.cluster.view, 'loadPolicy')
+    // Samples from before a split may belong to the other half.
+    const samples = (load === 0 ? [] : meter.samples).filter(({ tokens }) => tokens.every((token) => token < descriptor.range.end))
+    const middle = loadMiddle(samples) ?? 0
+    const cost = middle === 0 ? 0 : crossingCost(samples, middle)
+    const isOffered = cost <= UNWEIGHED_COST_MAX || hasFeature(this.cluster.view, 'loadPolicy')
     const result = { load, loadMiddle: isOffered ? middle : 0, crossingCost: cost }
     this.measured.set(shard, { ...result, count: meter.count, atMs })
     if (load > 0) this.loaded.add(shard)

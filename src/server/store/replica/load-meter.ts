@@ -76,14 +76,17 @@ export class LoadMeter {
     const { found } = visitor
     const isPrepare = command.kind === 'prepare'
     const atomic = isPrepare || command.kind === 'transact' ? found : found.slice(0, 1)
-    this.sample(found, this.tokensOf(atomic), isPrepare)
+    this.countKeys(found)
+    if (found.length > 0) this.sample(this.tokensOf(atomic), isPrepare)
   }
 
   read(read: Read): void {
     if (++this.count < this.nextSampleAt) return
     const refs = firstKeysOf(read)
     const partition = partitionTokenOf(read)
-    this.sample(refs, partition === undefined ? this.tokensOf(refs.slice(0, 1)) : [partition])
+    this.countKeys(refs)
+    if (refs.length === 0 && read.kind !== 'scan' && read.kind !== 'ordered') return
+    this.sample(partition === undefined ? this.tokensOf(refs.slice(0, 1)) : [partition])
   }
 
   lockWait(ref: KeyRef): void {
@@ -97,13 +100,15 @@ export class LoadMeter {
   }
 
   /** The sample stands for all requests since the previous one. */
-  private sample(refs: readonly KeyRef[], tokens: readonly number[], isPrepare = false): void {
+  private countKeys(refs: readonly KeyRef[]): void {
     const { count, hotKeys } = this
     for (const ref of refs) hotKeys.countsOf(this.shard, ref).requests += count - this.sampledAt
     hotKeys.sampledShards.add(this.shard)
     this.sampledAt = count
     this.nextSampleAt = count + hotKeys.nextInterval()
-    if (tokens.length === 0) return
+  }
+
+  private sample(tokens: readonly number[], isPrepare = false): void {
     this.samples.push({ tokens, isPrepare })
     if (this.samples.length > SAMPLES_MAX) this.samples.shift()
   }

@@ -23,7 +23,8 @@ describe('the load of a shard', () => {
   const measure = (requests: number, serving = true) => {
     nowMs += 1000
     meter.count += requests
-    return loads.measure({ shard, serving, load: meter } as unknown as KvReplica)
+    const descriptor = { range: { start: 0, end: 10 } }
+    return loads.measure({ shard, serving, descriptor, load: meter } as unknown as KvReplica)
   }
 
   it('is rounded to steps, so that a steady load does not change', () => {
@@ -52,7 +53,15 @@ describe('the load of a shard', () => {
     assert.equal(measure(2000).loadMiddle, 0)
   })
 
-  it('offers an older placement leader no token that divides a transaction', () => {
+  it('takes no token from the half that was split off, and has none under scans', () => {
+    measure(0)
+    meter.samples = [1, 2, 11, 12, 13].map((token) => ({ tokens: [token] }))
+    assert.equal(measure(2000).loadMiddle, 2)
+    meter.samples = [[1], [2], [], [], [], []].map((tokens) => ({ tokens }))
+    assert.equal(measure(2000).loadMiddle, 0)
+  })
+
+  it('offers an older placement leader no token that divides many transactions', () => {
     measure(0)
     meter.samples = [[1, 4], [2], [3], [4]].map((tokens) => ({ tokens }))
     assert.equal(measure(2000).loadMiddle, 3)
