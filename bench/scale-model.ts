@@ -150,6 +150,8 @@ async function measure(subjects: readonly Subject[], workload: Workload): Promis
     .map((pid) => Cgroup.limitCpu(pid, SHARE, PERIOD_MS))
   const loads = subjects.map(({ start }) => start(workload))
   await Promise.all(subjects.map((each, at) => adapted(each, loads[at]!, SHARE, flags.stable)))
+  // V8 has yet to optimize the code of the nodes that have just begun to lead.
+  await pause((2000 * flags.warmUp) / SHARE)
   const samples = await Promise.all(subjects.map((subject, at) => sample(subject, loads[at]!)))
   for (const load of loads) load.stop()
   for (const group of groups) group.remove()

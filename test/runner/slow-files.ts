@@ -130,6 +130,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/placement/scheduler/failure-domains.test.ts',
   'test/placement/scheduler/large-clusters.test.ts',
   'test/placement/scheduler/leader-gathering.test.ts',
+  'test/placement/scheduler/load-policy.test.ts',
   'test/placement/scheduler/model.test.ts',
   'test/raft/replacement/replacement.test.ts',
   'test/raft/simulation.test.ts',

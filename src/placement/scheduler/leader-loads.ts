@@ -11,7 +11,7 @@ const TOLERANCE = 1.1
  * Factor by which a shard's load is overestimated at the destination. Load figures are noisy, and
  * without this margin a few busy shards would move back and forth indefinitely.
  */
-const HYSTERESIS = 1.5
+export const HYSTERESIS = 1.5
 
 export interface LedShard {
   readonly shard: ShardId

@@ -1,7 +1,13 @@
 /** Weighs what a split would gain from idle nodes against the two-phase commits that it adds. */
 import type { NodeId } from '../../base/ids.ts'
-import { hasCpuRoom, isNearlyIdle, isNearlySaturated, isSaturated } from './cpu-load.ts'
-import { IDLE_LOAD, type LedShard } from './leader-loads.ts'
+import {
+  hasCpuRoom,
+  isNearlyIdle,
+  isNearlySaturated,
+  isSaturated,
+  isShortOfCpu,
+} from './cpu-load.ts'
+import { HYSTERESIS, IDLE_LOAD, type LedShard } from './leader-loads.ts'
 import type { LeaderRound } from './leader-round.ts'
 import { splitPoint } from './split-point.ts'
 
@@ -26,7 +32,11 @@ export function splitVerdict(round: LeaderRound, busiest: LedShard, isDue: boole
   // With less than one replica's share of its leader's requests, it is small enough to move whole.
   if (load === IDLE_LOAD || load * descriptor.replicas.length < requestsOf(leader))
     return { is: 'few-requests' }
-  const takers = round.candidates(busiest).filter((node) => hasCpuRoom(round.cpuOf(node)))
+  const peers = round.candidates(busiest)
+  // The idle followers are kept for a clearly busier shard.
+  if (peers.some((node) => isShortOfCpu(round.cpuOf(node)) && requestsOf(node) > load * HYSTERESIS))
+    return { is: 'few-requests' }
+  const takers = peers.filter((node) => hasCpuRoom(round.cpuOf(node)))
   if (takers.length === 0) return { is: 'no-room' }
   const { loadMiddle, crossingCost: cost = 0 } = input.observations.shards.get(shard)!
   const isQueuing = (cost > 0 ? isNearlySaturated : isSaturated)(round.cpuOf(leader))

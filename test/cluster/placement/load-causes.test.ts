@@ -40,7 +40,7 @@ describe('a shard whose leader is short of CPU', () => {
   it('says why it does not split, why it did, and why a leader moved', async () => {
     await start()
     await limitReplicas(0)
-    assert.match((await shardsAfter(15, 0))[0]!.loadVerdict!, /too few of its requests/)
+    assert.match((await shardsAfter(15, 0))[0]!.loadVerdict!, /too few of the requests/)
     const nodes = await cluster.waitFor(new RigAdmin(cluster).list('nodes'))
     assert.deepEqual(
       nodes.filter(({ cpuShort }) => cpuShort).map(({ id, cpuBusy }) => [id, cpuBusy]),

@@ -1,4 +1,4 @@
-/** The scenario of `npm run bench -- scale`, at a size that takes about a minute. */
+/** The scenario of `npm run bench -- scale`, at a size that takes two or three minutes. */
 import assert from 'node:assert/strict'
 import { BASE_NODES, costRequirements, faultRequirements } from './requirements.ts'
 import { Scenario } from './scenario.ts'

@@ -53,6 +53,16 @@ describe('a cluster that transfers saturate', () => {
     assert.deepEqual([cluster.view.shards.size, ...verdictsOf(cluster)], [1, 'transactions-cross'])
   })
 
+  it('cuts equal shards although the leader of a small one is short of CPU too', () => {
+    const cluster = saturated(6)
+    const all = () => [...cluster.view.shards.descriptors()]
+    cluster.cpuOf = (node) =>
+      cpu(all().some(({ shard }) => cluster.leaderOf(shard) === node) ? 1 : 0.4)
+    cluster.run(300)
+    const parts = all().map(({ range }) => Math.round(TOKEN_END / (range.end - range.start)))
+    assert.deepEqual(parts, [6, 6, 6, 6, 6, 6])
+  })
+
   for (const nodes of [6, 12]) {
     it(`gives each of ${nodes} nodes one shard to lead, and then rests`, () => {
       const cluster = saturated(nodes)

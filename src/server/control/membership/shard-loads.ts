@@ -59,7 +59,9 @@ export class ShardLoads {
     const load =
       rate < LOAD_MIN ? 0 : Math.round(STEP ** Math.round(Math.log(rate) / Math.log(STEP)))
     // Samples from before a split may belong to the other half.
-    const samples = (load === 0 ? [] : meter.samples).filter(({ tokens }) => tokens.every((token) => token < descriptor.range.end))
+    const samples = (load === 0 ? [] : meter.samples).filter(({ tokens }) =>
+      tokens.every((token) => token < descriptor.range.end),
+    )
     const middle = loadMiddle(samples) ?? 0
     const cost = middle === 0 ? 0 : crossingCost(samples, middle)
     const isOffered = cost <= UNWEIGHED_COST_MAX || hasFeature(this.cluster.view, 'loadPolicy')

@@ -51,7 +51,10 @@ describe('the sampled tokens of a shard', () => {
     meter.read({ kind: 'scan', token: undefined })
     meter.read({ kind: 'ordered', ranges: [{ start: 7, end: 8 }] })
     meter.read({ kind: 'ordered', ranges: [{ start: 9, end: 900 }] })
-    assert.deepEqual(meter.samples.map(({ tokens }) => tokens), [[0], [7]])
+    assert.deepEqual(
+      meter.samples.map(({ tokens }) => tokens),
+      [[0], [], [7], []],
+    )
   })
 
   it('show that a split doubles the work of transfers, unless their keys share a tag', () => {
