@@ -96,8 +96,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       return (
         timeProblem(command.at) ??
         idProblem('shard', command.shard, 0) ??
-        reasonProblem(command.reason) ??
-        (command.cause === undefined ? undefined : textProblem('cause', command.cause)) ??
+        reasonProblem(command.reason, command.cause) ??
         timeoutProblem(command.timeoutMs) ??
         requestShapeProblem(command.request)
       )
@@ -349,7 +348,9 @@ function cutoffProblem({ cutoff, final }: { cutoff: unknown; final: unknown }): 
   return typeof final === 'boolean' ? timeProblem(cutoff) : 'the field "final" must be a boolean'
 }
 
-function reasonProblem(reason: unknown): string | undefined {
+function reasonProblem(reason: unknown, cause: string | undefined): string | undefined {
+  const problem = cause === undefined ? undefined : textProblem('cause', cause)
+  if (problem !== undefined) return problem
   return (OPERATOR_REASONS as readonly unknown[]).includes(reason)
     ? undefined
     : `invalid operator reason ${describeValue(reason)}`
