@@ -116,7 +116,7 @@ describe('a leader that stays short of CPU', () => {
     const cluster = short({ shards: 6 })
     cluster.loadOf = (shard) => (cluster.leaderOf(shard) === cluster.leaderOf(1) ? 1000 : 0)
     cluster.run(300)
-    assert.equal(cluster.view.shards.size, 6)
+    assert.deepEqual([cluster.view.shards.size, ...verdictsOf(cluster)], [6])
   })
 
   it('splits although its load dips in every third round', () => {
