@@ -140,6 +140,27 @@ describe('replacing a node with a successor', () => {
     assert.deepEqual(cluster.layout.map(String), ['1,2,4', '1,2,4'])
   })
 
+  it('continues with a successor that rejoins without its data, once its old id is down', async () => {
+    cluster = await MovingCluster.started(
+      { nodes: 3, labels, settings: { nodeDownAfter: '10s' } },
+      6,
+    )
+    const { rig } = cluster
+    await replace(3, 4)
+    const successor = await cluster.join(4, labels(4))
+    await cluster.copying()
+    await cluster.until('the move of placement', () => cluster.layout[0]!.join() === '1,2,4')
+    successor.crash()
+    successor.wipe()
+    await rig.waitFor(successor.start())
+    assert.equal(successor.id, 5)
+    await cluster.tasksEnded()
+    await rig.time.pass(15_000)
+    assert.equal(cluster.placement.tasks()[0]!.state, 'done')
+    assert.deepEqual(cluster.layout.map(String), ['1,2,5', '1,2,5'])
+    await rig.assertEqualReplicas(rig.shards[0]!)
+  })
+
   it('warns that the nodes of a single host cannot all move to one other host', async () => {
     cluster = await MovingCluster.started({ nodes: 3, labels: () => labels(1) })
     assert.match((await replace(3, 4, true)).warnings.join(), /allowSharedDomains=1/)
