@@ -23,7 +23,12 @@ const COUNTS = ['entries', 'messages', 'heartbeats', 'logWrites'] as const
 
 async function trafficAt(version: number): Promise<Traffic> {
   const settings = { initialShards: shards, logFileSize: 2 ** 24, logMax: 2 ** 28 }
-  const cluster = await RigCluster.started({ nodes: 3, settings, release: releaseAt(version) })
+  const cluster = await RigCluster.started({
+    nodes: 3,
+    spreadLeaders: true,
+    settings,
+    release: releaseAt(version),
+  })
   const kv = await new RigSdk(cluster).connect('bench')
   const definition = { prefix: 'doc:', indexes: { byN: ['/n'] } }
   const docs = await cluster.waitFor(kv.defineCollection('docs', definition))

@@ -22,7 +22,7 @@ if (small <= MEASURED_JOBS || large < small)
   refuse('--small must be above 1000, and at most --large')
 
 const settings = { initialShards: 3, replicas: nodes, logFileSize: 2 ** 24, logMax: 2 ** 28 }
-const cluster = await RigCluster.started({ nodes, settings })
+const cluster = await RigCluster.started({ nodes, spreadLeaders: true, settings })
 const cost = new QueueCost(cluster, await new RigSdk(cluster).connect('bench'))
 let [added, finished] = [0, 0]
 

@@ -74,6 +74,7 @@ export async function startSimulatedLoad(
   const plan = planOf(workload, inFlight, keys)
   const random = new SeededRandom(1)
   const cluster = await RigCluster.started({
+    spreadLeaders: true,
     nodes: NODES,
     settings: {
       initialShards: shards,

@@ -27,7 +27,8 @@ type Body = Parameters<RigClient['ask']>[0]
 let cluster: RigCluster
 
 async function start(nodes: number, release = RELEASE): Promise<void> {
-  cluster = await RigCluster.started({ nodes, settings: SETTINGS, release })
+  // Every gateway must forward some requests.
+  cluster = await RigCluster.started({ nodes, spreadLeaders: true, settings: SETTINGS, release })
   const { node } = cluster.node(1)
   await cluster.time.until(() => node.requests.access.isReady, 'the first user')
   for (const name of ['ada', 'eve']) {

@@ -21,7 +21,8 @@ describe('diagnostics calls', () => {
   let kv: Client
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3 })
+    // The participants of a transaction must be on different nodes.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     admin = new RigAdmin(cluster)
     kv = await new RigSdk(cluster).connect('ada')
   })

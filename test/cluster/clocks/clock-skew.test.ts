@@ -31,7 +31,13 @@ function isStableWith(cluster: RigCluster, id: number, led: number): boolean {
 }
 
 async function spreadCluster(seed: number): Promise<RigCluster> {
-  const cluster = await RigCluster.started({ nodes: 3, seed, settings: { initialShards: 6 } })
+  // Each leader takes timestamps from its own clock.
+  const cluster = await RigCluster.started({
+    nodes: 3,
+    spreadLeaders: true,
+    seed,
+    settings: { initialShards: 6 },
+  })
   await cluster.time.until(
     () => cluster.running.every(({ id }) => isStableWith(cluster, id, 2)),
     'leaders where they are meant to be',
@@ -72,7 +78,12 @@ describe('a node with a skewed wall clock', () => {
   }
 
   it('keeps serving if the clocks of all live nodes are skewed', async () => {
-    const cluster = await RigCluster.started({ nodes: 5, seed: 7, settings: { initialShards: 16 } })
+    const cluster = await RigCluster.started({
+      nodes: 5,
+      spreadLeaders: true,
+      seed: 7,
+      settings: { initialShards: 16 },
+    })
     // An even number of clocks has two medians; the evaluating node's own is preferred.
     const accurate = placementLeader(cluster)
     const membersOf = (shard: ShardId): number[] =>

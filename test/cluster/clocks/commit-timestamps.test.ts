@@ -12,7 +12,12 @@ describe('the commit timestamp of a transaction', () => {
   const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
 
   before(async () => {
-    cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 2 } })
+    // Each leader takes timestamps from its own clock.
+    cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      settings: { initialShards: 2 },
+    })
     kv = await new RigSdk(cluster).connect('ada')
     keys = [...keysOfShards(cluster).values()]
   })

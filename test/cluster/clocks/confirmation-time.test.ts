@@ -12,7 +12,8 @@ type Confirmation = Extract<Read, { kind: 'confirm' }>
 
 describe('the confirmation of a read-only transaction', () => {
   it('carries to every shard the greatest timestamp read from any of them', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, seed: 9 })
+    // Every gateway must forward some requests.
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 9 })
     const keys = [...keysOfShards(cluster).values()]
     const client = cluster.client(1)
     const written: number[] = []

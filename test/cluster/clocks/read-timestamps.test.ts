@@ -47,7 +47,8 @@ describe('the timestamp of a strict read', () => {
   let keys: Buffer[]
 
   before(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 5 })
+    // Each leader takes timestamps from its own clock.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 5 })
     cluster.network.latencyMs = () => cluster.random.integer(1, 5)
     keys = [...keysOfShards(cluster).values()].map((key) => Buffer.from(key))
     for (const key of keys) await cluster.waitFor(cluster.client(1).put(key.toString(), 'first'))

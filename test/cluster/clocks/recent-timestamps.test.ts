@@ -43,7 +43,8 @@ describe('the timestamp of a snapshot transaction', () => {
 
 describe('the timestamp of a query of unchanged data', () => {
   it('is readable in a keyspace with a shorter retention', async () => {
-    const data = await OrderedData.started({ settings: { initialShards: 2 } })
+    // Each leader takes timestamps from its own clock.
+    const data = await OrderedData.started({ spreadLeaders: true, settings: { initialShards: 2 } })
     const [reader, writer] = [await data.sdk.connect('reader'), await data.sdk.connect('writer')]
     const { node } = data.cluster.node(1)
     const { placement } = node.membership

@@ -22,7 +22,8 @@ describe('one wrong clock', () => {
   let keys: readonly string[]
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 13 })
+    // Each leader takes timestamps from its own clock.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 13 })
     kv = await new RigSdk(cluster).connect('client')
     keys = [...keysOfShards(cluster).values()]
   })

@@ -75,7 +75,12 @@ describe('the stored merge rules of a collection', () => {
   }
 
   before(async () => {
-    cluster = await RigCluster.started({ nodes: 4, settings: { initialShards: 4 } })
+    // The affected node must lead some shards, and follow others.
+    cluster = await RigCluster.started({
+      nodes: 4,
+      spreadLeaders: true,
+      settings: { initialShards: 4 },
+    })
     kv = await new RigSdk(cluster).connect('ada')
     raw = cluster.client(LAGGING)
   })

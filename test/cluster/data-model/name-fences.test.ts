@@ -53,7 +53,12 @@ describe('a node that has missed the change of a name', () => {
   }
 
   async function start(replicas: number): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 4, settings: { initialShards: 8, replicas } })
+    // The affected node must lead some shards, and follow others.
+    cluster = await RigCluster.started({
+      nodes: 4,
+      spreadLeaders: true,
+      settings: { initialShards: 8, replicas },
+    })
     admin = new RigAdmin(cluster)
     ;[stale, fresh] = [cluster.client(LAGGING), cluster.client(1)]
     await run(admin.call('CreateKeyspace', { name: keyspace }))

@@ -12,7 +12,8 @@ const PROBE_MS = 10
 
 async function started(seed: number, nodes = 3): Promise<RigCluster> {
   const settings = { initialShards: 3, stopGrace: '5s' }
-  return RigCluster.started({ nodes, seed, settings })
+  // The affected node must lead some shards, and follow others.
+  return RigCluster.started({ nodes, spreadLeaders: true, seed, settings })
 }
 
 function ledBy(cluster: RigCluster, id: number): number {

@@ -15,7 +15,12 @@ describe('leader announcements in a cluster', () => {
       let cluster: RigCluster
 
       beforeEach(async () => {
-        cluster = await RigCluster.started({ nodes, settings: { initialShards: 8 } })
+        // The affected node must lead some shards, and follow others.
+        cluster = await RigCluster.started({
+          nodes,
+          spreadLeaders: true,
+          settings: { initialShards: 8 },
+        })
       })
 
       function knows({ node }: RigNode): boolean {

@@ -15,7 +15,9 @@ const PROMPTLY_MS = 1_000
 const MOVED_MS = 3_000
 
 async function started(seed: number): Promise<RigCluster> {
+  // The affected node must lead some shards, and follow others.
   return RigCluster.started({
+    spreadLeaders: true,
     nodes: 3,
     seed,
     settings: { diskReserve: RESERVE, initialShards: 6 },

@@ -42,7 +42,8 @@ describe('a shard that has lost its majority', () => {
 
   beforeEach(async () => {
     const settings = { initialShards: 2, nodeDownAfter: '20s' }
-    cluster = await RigCluster.started({ nodes: 5, settings, seed: 23 })
+    // The participants of a transaction must be on different nodes.
+    cluster = await RigCluster.started({ nodes: 5, spreadLeaders: true, settings, seed: 23 })
     ;[shard, name] = [...keysOfShards(cluster)][0]!
     lost = []
     const leader = nodeId(cluster.leader(shard).node.id)

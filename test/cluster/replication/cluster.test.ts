@@ -118,7 +118,8 @@ describe('a resent write', () => {
   })
 
   it('is applied if the first copy never arrived, and Resolve reports it', async () => {
-    const cluster = await RigCluster.started({ nodes: 3 })
+    // The participants of a transaction must be on different nodes.
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     const client = cluster.client(1)
     const resolve = async ({ id }: ReturnType<RigClient['header']>) => {
       const response = await cluster.waitFor(
@@ -139,7 +140,11 @@ describe('a resent write', () => {
 
 describe('a node without a placement replica', () => {
   it('gets the map from a placement member, and from another when that one crashes', async () => {
-    const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
+    const cluster = await RigCluster.started({
+      nodes: 4,
+      spreadLeaders: true,
+      settings: { replicas: 3 },
+    })
     const client = cluster.client(4)
     await cluster.waitFor(client.put('k', 'v'))
     const version = () => cluster.node(4).node.cluster.view.version
@@ -159,7 +164,7 @@ describe('a node without a placement replica', () => {
 
 describe('cross-shard transactions', () => {
   it('commit, and are fully visible through every gateway', async () => {
-    const cluster = await RigCluster.started({ nodes: 3 })
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     const keys = [...keysOfShards(cluster).values()]
     const texts = Object.fromEntries(keys.map((key) => [key, 'together']))
     assert(await cluster.waitFor(cluster.client(1).putAll(texts)))
@@ -178,7 +183,11 @@ describe('cross-shard transactions', () => {
   for (const died of [false, true]) {
     const how = died ? ' after its gateway died with the votes' : ''
     it(`return the executed branch for a resend through another gateway${how}`, async () => {
-      const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
+      const cluster = await RigCluster.started({
+        nodes: 5,
+        spreadLeaders: true,
+        settings: { initialShards: 3 },
+      })
       const keys = [...keysOfShards(cluster)]
       const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
       const client = cluster.client(gateway.id)
@@ -223,7 +232,11 @@ describe('cross-shard transactions', () => {
   }
 
   it('left prepared by a crashed gateway are finished atomically by the recovery sweep', async () => {
-    const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
+    const cluster = await RigCluster.started({
+      nodes: 5,
+      spreadLeaders: true,
+      settings: { initialShards: 3 },
+    })
     const keys = [...keysOfShards(cluster)]
     const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
     // All votes are lost: every participant is prepared, and only the participants know it.
@@ -254,7 +267,11 @@ describe('cross-shard transactions', () => {
   for (const restarted of [false, true]) {
     const when = restarted ? ', also after a restart of all nodes' : ''
     it(`are forgotten on expiry if the gateway crashed before sending the forget${when}`, async () => {
-      const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
+      const cluster = await RigCluster.started({
+        nodes: 5,
+        spreadLeaders: true,
+        settings: { initialShards: 3 },
+      })
       const keys = [...keysOfShards(cluster)]
       const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
       const texts = Object.fromEntries(keys.map(([, key]) => [key, 'committed']))
@@ -288,7 +305,11 @@ describe('cross-shard transactions', () => {
   }
 
   it('are aborted everywhere if a participant never received the prepare', async () => {
-    const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
+    const cluster = await RigCluster.started({
+      nodes: 5,
+      spreadLeaders: true,
+      settings: { initialShards: 3 },
+    })
     const keys = [...keysOfShards(cluster)]
     const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
     const [missed] = keys[0]!

@@ -23,7 +23,8 @@ describe('a node that is partitioned from the majority', () => {
   }
   for (const [how, cut] of Object.entries(WAYS)) {
     it(`${how} notifies its clients within a second, and again when it reconnects`, async () => {
-      const cluster = await RigCluster.started({ nodes: 3 })
+      // The affected node must lead some shards, and follow others.
+      const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
       const { time } = cluster
       await time.pass(1_000)
       const reported = cluster.all.map(({ node }) => {

@@ -24,7 +24,8 @@ const allHibernating = (cluster: RigCluster): boolean =>
   cluster.running.every((node) => awakeShards(node) === 0)
 
 async function hibernatingCluster(seed = 1, settings = {}) {
-  const cluster = await RigCluster.started({ nodes: 3, seed, settings })
+  // The affected node must lead some shards, and follow others.
+  const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed, settings })
   const keys = keysOfShards(cluster)
   const client = cluster.client(1)
   for (const key of keys.values()) await cluster.waitFor(client.put(key, 'before'))

@@ -31,7 +31,8 @@ describe('a node whose link to the placement leader is down', () => {
   let lagging: RigNode
 
   async function start(nodes: number): Promise<void> {
-    cluster = await RigCluster.started({ nodes })
+    // The affected node must lead some shards, and follow others.
+    cluster = await RigCluster.started({ nodes, spreadLeaders: true })
     await cluster.time.pass(1_000)
     leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
     lagging = cluster.running.findLast((node) => node !== leader)!
@@ -161,7 +162,7 @@ describe('a node that lacks an index', () => {
 
   beforeEach(async () => {
     const settings = { initialShards: 6, diskReserve: RESERVE }
-    cluster = await RigCluster.started({ nodes: 3, settings })
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, settings })
     kv = await new RigSdk(cluster).connect('ada')
     lagging = cluster.node(3)
     // Too many for a query without the index, and for one page of a build.

@@ -12,7 +12,13 @@ describe('a node whose leaders are evicted', () => {
   let cluster: RigCluster
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 6 }, seed: 8 })
+    // The affected node must lead some shards, and follow others.
+    cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      settings: { initialShards: 6 },
+      seed: 8,
+    })
     await cluster.time.until(() => ledBy1() > 0, 'something to give away')
   })
 

@@ -32,7 +32,7 @@ describe('a slow node', () => {
   }
 
   async function start(options: Partial<RigOptions> = {}): Promise<void> {
-    const defaults = { nodes: 3, settings: SETTINGS, spreadLeaders: false }
+    const defaults = { nodes: 3, settings: SETTINGS }
     cluster = await RigCluster.started({ ...defaults, ...options })
     await settle()
   }

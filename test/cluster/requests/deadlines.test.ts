@@ -17,7 +17,12 @@ for (const timeoutMs of [300, 5_000]) {
     let node: CutOffNode
 
     beforeEach(async () => {
-      cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 8 } })
+      // Every gateway must forward some requests.
+      cluster = await RigCluster.started({
+        nodes: 3,
+        spreadLeaders: true,
+        settings: { initialShards: 8 },
+      })
       const client = new RigGrpc(cluster.node(1), timeoutMs)
       const keys = [...keysOfShards(cluster).values()].map((key) => Buffer.from(key))
       for (const key of keys)

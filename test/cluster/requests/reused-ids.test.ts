@@ -32,7 +32,13 @@ describe('an operation id that is used for a second request', () => {
     keys.map((key) => ({ put: { key, value: text(value) } }))
 
   async function start(options: Partial<RigOptions> = {}): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 3 }, ...options })
+    // The participants of a transaction must be on different nodes.
+    cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      settings: { initialShards: 3 },
+      ...options,
+    })
     ;[first, second] = [cluster.client(1, 77), cluster.client(2, 77)]
     const keys = [...keysOfShards(cluster).values()].map((key) => Buffer.from(`{${key}}`))
     ;[a, b, c] = keys as [Buffer, Buffer, Buffer]

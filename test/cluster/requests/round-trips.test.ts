@@ -26,7 +26,8 @@ describe('the median latency in network round trips', () => {
 
   before(async () => {
     const settings = { initialShards: SHARDS, logFileSize: 2 ** 24, logMax: 2 ** 28 }
-    cluster = await RigCluster.started({ nodes: 3, settings })
+    // The limits must hold for requests that cross nodes.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, settings })
     const { time, network } = cluster
     link = {
       roundTripMs: ROUND_TRIP_MS,

@@ -84,7 +84,12 @@ describe('the reads of scans', () => {
   const rowsRead = () => data.cluster.running.map(({ node }) => node.stats.meters.scanRowsRead)
 
   before(async () => {
-    data = await OrderedData.started({ seed: 3, settings: { initialShards: 6 } })
+    // Every gateway must forward some requests.
+    data = await OrderedData.started({
+      spreadLeaders: true,
+      seed: 3,
+      settings: { initialShards: 6 },
+    })
     await data.put(keysFrom('k', KEYS))
     await data.cluster.time.pass(5_000)
     for (const node of data.cluster.running) node.engineLatencyMs = () => LATENCY_MS
@@ -404,7 +409,11 @@ describe('every kind of read', () => {
   let data: OrderedData
 
   before(async () => {
-    data = await OrderedData.started({ seed: 3, settings: { initialShards: 2 } })
+    data = await OrderedData.started({
+      spreadLeaders: true,
+      seed: 3,
+      settings: { initialShards: 2 },
+    })
     await data.put(['small'])
     await data.put(['large'], 'x'.repeat(100_000))
   })

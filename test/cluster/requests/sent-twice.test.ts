@@ -23,7 +23,8 @@ describe('a cross-shard transaction that is sent twice without the resent flag',
   let keys: Buffer[]
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 21 })
+    // The participants of a transaction must be on different nodes.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 21 })
     keys = [...keysOfShards(cluster).values()].map((key) => Buffer.from(key))
     assert(keys.length >= 4)
     one = cluster.client(1, IDENTITY)

@@ -18,7 +18,7 @@ export class MovingCluster {
   /** @param seconds the time that one copy of all data takes */
   static async started(options: RigOptions, seconds = 0): Promise<MovingCluster> {
     const settings = { initialShards: 'default', snapshotRate: COPY_RATE, ...options.settings }
-    const rig = await RigCluster.started({ spreadLeaders: false, ...options, settings })
+    const rig = await RigCluster.started({ ...options, settings })
     const client = rig.client(1)
     for (let key = 0; key < 4 * seconds; key++)
       await rig.waitFor(client.put(`data${key}`, 'v'.repeat(COPY_RATE / 4)))

@@ -35,10 +35,7 @@ export interface RigOptions {
   readonly release?: Release
   /** The `labels` setting of each initial member. Default: no labels. */
   readonly labels?: ((node: number) => string) | undefined
-  /**
-   * Whether `started` calls `spreadLeaders`. Default: true, so that requests and transactions cross
-   * nodes.
-   */
+  /** Whether `started` calls `spreadLeaders`, for a test that needs leaders on several nodes. */
   readonly spreadLeaders?: boolean
 }
 
@@ -71,7 +68,7 @@ export class RigCluster {
     const cluster = new RigCluster(options)
     for (const node of cluster.nodes) await cluster.start(node.id)
     await cluster.ready()
-    if (options.spreadLeaders ?? true) await cluster.spreadLeaders()
+    if (options.spreadLeaders === true) await cluster.spreadLeaders()
     return cluster
   }
 

@@ -7,7 +7,12 @@ const WITHIN_MS = 10_000
 
 describe('contention on the simulated clock', () => {
   it('starves no transaction', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 8 } })
+    // The participants of a transaction must be on different nodes.
+    const cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      settings: { initialShards: 8 },
+    })
     const kv = await new RigSdk(cluster).connect('teller')
     await cluster.waitFor(contend(kv, cluster.time), WITHIN_MS)
     cluster.assertHealthy()

@@ -17,7 +17,9 @@ describe('a transaction on many shards', () => {
   let keys: string[]
 
   async function start(nodes: number, settings = {}, release = RELEASE): Promise<void> {
+    // The participants of a transaction must be on different nodes.
     cluster = await RigCluster.started({
+      spreadLeaders: true,
       nodes,
       release,
       settings: { initialShards: SHARDS, ...settings },

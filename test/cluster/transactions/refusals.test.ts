@@ -39,7 +39,13 @@ describe('a refused transaction', () => {
   const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
 
   async function start(version: number): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 3, seed: 78, release: releaseAt(version) })
+    // The participants of a transaction must be on different nodes.
+    cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      seed: 78,
+      release: releaseAt(version),
+    })
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
     const led = [...keysOfShards(cluster)].map(([shard, key]) => {

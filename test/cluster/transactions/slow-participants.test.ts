@@ -4,7 +4,13 @@ import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 
 describe('a transaction whose participants take seconds to respond', () => {
   it('commits, and sends each of them one resolve and one commit', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, seed: 7, settings: { initialShards: 2 } })
+    // The participants of a transaction must be on different nodes.
+    const cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      seed: 7,
+      settings: { initialShards: 2 },
+    })
     const { network, time } = cluster
     const gateway = cluster.running.find(({ node }) => {
       return !cluster.shards.some((shard) => node.store.leads(shard))

@@ -13,7 +13,8 @@ describe("a transaction with consistency 'snapshot'", () => {
   const run = <Result>(promise: Promise<Result>) => cluster.waitFor(promise)
 
   before(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 67 })
+    // Each leader takes timestamps from its own clock.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 67 })
     kv = await new RigSdk(cluster).connect('ada')
   })
   afterEach(() => cluster.assertHealthy())

@@ -24,7 +24,8 @@ describe('waiting for an element of a list', () => {
     )
 
   async function start(settings = {}): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 3, seed: 39, settings })
+    // Every gateway must forward some requests.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 39, settings })
     sdk = new RigSdk(cluster)
     kv = await sdk.connect('ada')
   }

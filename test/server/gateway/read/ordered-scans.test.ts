@@ -15,7 +15,8 @@ describe('a scan in key order', () => {
   const users = keysFrom('user:', 60)
 
   before(async () => {
-    data = await OrderedData.started({ seed: 5 })
+    // The affected node must lead some shards, and follow others.
+    data = await OrderedData.started({ spreadLeaders: true, seed: 5 })
     await data.put([...users, ...keysFrom('other:', 3000), 'user', 'user;', 'user:\0', 'user:\0\0'])
     await data.cluster.time.pass(5_000)
   })

@@ -30,7 +30,8 @@ describe('queries and counts', () => {
   }
 
   before(async () => {
-    data = await OrderedData.started({ seed: 7 })
+    // The affected node must lead some shards, and follow others.
+    data = await OrderedData.started({ spreadLeaders: true, seed: 7 })
     await data.run(data.kv.defineCollection('issues', { prefix: 'issue:', indexes: INDEXES }))
     await put(keysFrom('issue:', 60), (at) => ({
       owner: ['ada', 'bob', null][at % 3]!,

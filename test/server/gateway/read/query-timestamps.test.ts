@@ -17,7 +17,8 @@ describe('repeated queries', () => {
   let writer: Client
 
   async function start(options?: Partial<RigOptions>): Promise<void> {
-    data = await OrderedData.started(options)
+    // Each leader takes timestamps from its own clock.
+    data = await OrderedData.started({ spreadLeaders: true, ...options })
     writer = await data.sdk.connect('writer')
     await data.run(writer.defineCollection('docs', { prefix: 'doc:', indexes: { byN: ['/n'] } }))
     await putAll(KEYS)

@@ -31,7 +31,13 @@ describe('the point reads of a transaction', () => {
     )
 
   before(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 72, settings: { initialShards: 6 } })
+    // Each leader takes timestamps from its own clock.
+    cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      seed: 72,
+      settings: { initialShards: 6 },
+    })
     kv = await new RigSdk(cluster).connect('ada')
     keys = [...keysOfShards(cluster).values()]
     const { dispatcher } = kv.core

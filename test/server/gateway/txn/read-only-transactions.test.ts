@@ -27,7 +27,8 @@ async function confirm(client: RigClient, reads: Reads): Promise<boolean> {
 }
 
 async function startCluster(seed: number, settings = {}) {
-  const cluster = await RigCluster.started({ nodes: 3, seed, settings })
+  // Every gateway must forward some requests.
+  const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed, settings })
   const keys = [...keysOfShards(cluster).values()]
   for (const key of keys) await cluster.waitFor(cluster.client(1).put(key, 'first'))
   return { cluster, keys, client: cluster.client(2) }

@@ -13,7 +13,8 @@ describe('a cross-shard transaction that is marked as resent', () => {
   let keys: readonly Buffer[]
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 11 })
+    // The participants of a transaction must be on different nodes.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 11 })
     keys = [...keysOfShards(cluster).values()].slice(0, 2).map((key) => Buffer.from(key))
   })
 
@@ -66,7 +67,7 @@ describe('the response to a resent transaction', () => {
   const waitFor = <Result>(promise: Promise<Result>): Promise<Result> => cluster.waitFor(promise)
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, seed: 12 })
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, seed: 12 })
     client = cluster.client(1)
   })
 

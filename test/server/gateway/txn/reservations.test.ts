@@ -36,7 +36,8 @@ class Rig {
   }
 
   static async started(options: Options = {}): Promise<Rig> {
-    const rig = new Rig(await RigCluster.started({ nodes: 3, ...options }))
+    // The participants of a transaction must be on different nodes.
+    const rig = new Rig(await RigCluster.started({ nodes: 3, spreadLeaders: true, ...options }))
     await rig.cluster.time.pass(1_000)
     rig.kv = await rig.connect()
     await rig.run(Promise.all(rig.keys.map((key) => rig.kv.put(key, 0n))))

@@ -23,7 +23,9 @@ describe('many watches at one gateway', () => {
     nodes = 3,
   ): Promise<void> {
     Object.assign(SOURCE_LIMITS, limits)
+    // Every gateway must forward some requests.
     cluster = await RigCluster.started({
+      spreadLeaders: true,
       nodes,
       settings: { initialShards: SHARDS, ...settings },
     })

@@ -17,7 +17,12 @@ describe('a watch that starts while two of five nodes are down', () => {
   let stuck: [ShardId, string][]
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 8 } })
+    // Every gateway must forward some requests.
+    cluster = await RigCluster.started({
+      nodes: 5,
+      spreadLeaders: true,
+      settings: { initialShards: 8 },
+    })
     const { shards } = cluster.running[0]!.node.cluster.view
     const keys = [...keysOfShards(cluster)]
     const upOf = (shard: ShardId): number => {
@@ -106,7 +111,7 @@ describe('a watch that starts while two of five nodes are down', () => {
 describe('a watch after a restart', () => {
   it('can be the first request after the clocks were set back to the correct time', async () => {
     const settings = { initialShards: 2, checkpointInterval: 300 }
-    const cluster = await RigCluster.started({ nodes: 3, settings })
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, settings })
     for (const { time } of cluster.running) time.wallOffsetMicros = 60_000_000
     // An id minted before the nodes agree on the new time would already be expired.
     await cluster.time.pass(5_000)
@@ -129,7 +134,7 @@ describe('a watch after a restart', () => {
 
 describe('a watch from now on', () => {
   it('reports no resolved timestamp that it cannot know for shards without writes', async () => {
-    const cluster = await RigCluster.started({ nodes: 3 })
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     assert.equal(watch.resolvedSoFar[0], 0)
     for (const key of keysOfShards(cluster).values()) {
@@ -143,7 +148,7 @@ describe('a watch from now on', () => {
   })
 
   it('keeps its start time if its first request is lost with the node', async () => {
-    const cluster = await RigCluster.started({ nodes: 3 })
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     const sdk = new RigSdk(cluster)
     const [writer, reader] = [await sdk.connect('writer'), await sdk.connect('reader')]
     await cluster.waitFor(writer.put('key-1', 'long before'))
@@ -174,7 +179,7 @@ describe('a watch from now on', () => {
   })
 
   it('of a dropped keyspace does not continue in a new one with the same name', async () => {
-    const cluster = await RigCluster.started({ nodes: 3 })
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     // The second byte of a token is the id of its keyspace.
     const other = Buffer.from(watch.token)

@@ -40,7 +40,8 @@ describe('the disk stall detector', () => {
 
 describe('a node with a stalled disk', () => {
   it('loses all leaderships, so that its shards accept writes again, and does not regain them', async () => {
-    const cluster = await RigCluster.started({ nodes: 3 })
+    // The affected node must lead some shards, and follow others.
+    const cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true })
     const keys = [...keysOfShards(cluster)]
     const [shard, key] = keys[0]!
     const { node: sick } = cluster.leader(shard)
