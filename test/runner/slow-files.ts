@@ -99,6 +99,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/replication/snapshots.test.ts',
   'test/cluster/placement/split-crashes.test.ts',
   'test/cluster/placement/split.test.ts',
+  'test/cluster/placement/steady-load.test.ts',
   'test/cluster/replication/stored-heads.test.ts',
   'test/cluster/conflicts/stored-rules.test.ts',
   'test/cluster/clocks/suspend.test.ts',

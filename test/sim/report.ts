@@ -1,5 +1,6 @@
 /** The summary of a series of runs: simulated time, speed, and counts of injected faults. */
 import type { FaultKind } from './faults.ts'
+import type { LoadRemedies } from './load-remedies.ts'
 import type { SimulationResult } from './simulation.ts'
 
 /** The data that the report needs from a run; small enough to send between processes. */
@@ -12,6 +13,7 @@ export interface RunSummary {
   readonly requestsCompleted: number
   readonly entriesApplied: number
   readonly struck: ReadonlyMap<FaultKind, number>
+  readonly remedies: LoadRemedies
 }
 
 export function summaryOf(result: SimulationResult): RunSummary {
@@ -27,6 +29,7 @@ export function summaryOf(result: SimulationResult): RunSummary {
     requestsCompleted,
     entriesApplied,
     struck,
+    remedies: result.remedies,
   }
 }
 
@@ -44,6 +47,7 @@ export class Report {
   private completed = 0
   private entries = 0
   private readonly struck = new Map<FaultKind, number>()
+  private readonly remedies: LoadRemedies[] = []
   private slowest: readonly RunSummary[] = []
 
   add(run: RunSummary): void {
@@ -56,6 +60,7 @@ export class Report {
     for (const [kind, count] of run.struck) {
       this.struck.set(kind, (this.struck.get(kind) ?? 0) + count)
     }
+    this.remedies.push(run.remedies)
     if (run.failed) this.failed.push(run.seed)
     this.slowest = [...this.slowest, run]
       .sort((a, b) => b.processorMs - a.processorMs)
@@ -81,9 +86,14 @@ export class Report {
     const passedMs = this.passedMs()
     const faults = [...this.struck].sort(([a], [b]) => (a < b ? -1 : 1))
     const failed = this.failed.toSorted((a, b) => a - b)
+    const remedies = (['spread', 'gathered', 'split'] as const).map((kind) => {
+      const counts = this.remedies.map((run) => run[kind]).filter((count) => count > 0)
+      return `${counts.reduce((sum, count) => sum + count, 0)} ${kind} in ${counts.length} seeds`
+    })
     return [
       '',
       `faults: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ') || 'none'}`,
+      `shards under CPU load: ${remedies.join(', ')}`,
       `${this.completed} requests completed, ${this.entries} log entries applied`,
       `simulated ${(this.simulatedMs / 3_600_000).toFixed(2)} hours in ${(passedMs / 1000).toFixed(1)} s:` +
         ` ${(this.simulatedMs / passedMs).toFixed(0)} × real time,` +

@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
 import { checkText } from '../checkers/report.ts'
+import { SMALL_CPU } from './cpu-shortage.ts'
 import { FAULT_KINDS, makePlan, type Fault } from './faults.ts'
 import { REGRESSIONS } from './regressions/seeds.ts'
 import { simulate } from './simulation.ts'
 import { simulateAndAssert, testSeeds } from './support.ts'
+import { shown } from './workloads/workload.ts'
 
 describe('a simulated cluster', () => {
   // first-seeds.test.ts has the first two.
@@ -32,6 +34,21 @@ describe('a simulated cluster', () => {
     const durationMs = 300 * (plan.length + 2)
     const { struck } = await simulateAndAssert({ seed: 7, nodes: 5, shards: 3, durationMs, plan })
     for (const kind of FAULT_KINDS) assert.equal(struck.get(kind), 1, kind)
+  })
+
+  it('splits, spreads and gathers a shard for its load, despite faults', async () => {
+    const { remedies } = await simulateAndAssert({
+      seed: 2,
+      nodes: 3,
+      shards: 1,
+      pace: 8,
+      kinds: ['duplicate', 'client-crash'],
+      workloads: ['surge'],
+      cpuCapacity: SMALL_CPU,
+      surgeMs: 100_000,
+      durationMs: 150_000,
+    })
+    assert(Math.min(remedies.split, remedies.spread, remedies.gathered) > 0, shown(remedies))
   })
 
   it('serves complete reads from a follower that needs a snapshot', async () => {

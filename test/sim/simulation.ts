@@ -24,14 +24,17 @@ import { RELEASE } from '../../src/base/release.ts'
 import { withLargeFrom } from '../cluster/rig/releases.ts'
 import { randomLimits } from '../shard/random-limits.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
+import { CPU_CAPACITY } from '../cluster/rig/rig-cpu.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import { TOLERATED_FAULTS, toleratedFromMs } from './availability.ts'
 import type { ClientProcess } from './client-process.ts'
+import { cpuShortageOf, FAULT_EVERY_MS, leadInFaults, SMALL_CPU, SURGE_MS } from './cpu-shortage.ts'
 import { hostLabels } from './failure-domains.ts'
 import { choose, shuffled, FAULT_KINDS, makePlan, type Fault, type FaultKind } from './faults.ts'
 import type { RecordedHistory } from './history.ts'
 import { Injector } from './injector.ts'
 import { Invariants, stateText, type InvariantOptions } from './invariants.ts'
+import { RemedyCounter, type LoadRemedies } from './load-remedies.ts'
 import { Trace } from './trace.ts'
 import { NetworkWeather } from './weather.ts'
 import { WORKLOADS, type WorkloadName } from './workloads/index.ts'
@@ -62,6 +65,13 @@ export interface SimulationOptions {
    * Default: for every fifth seed, unless `kinds` or `plan` is given.
    */
   readonly clockEdges?: boolean | undefined
+  /**
+   * The gets per second that saturate a node. Default: few for the seeds of cpu-shortage.ts, unless
+   * the run is shortened, or its shards, faults or workloads are given.
+   */
+  readonly cpuCapacity?: number | undefined
+  /** How long the workload `surge` reads. */
+  readonly surgeMs?: number | undefined
   /** Fault kinds that may be drawn. Default: a random selection of all. */
   readonly kinds?: readonly FaultKind[] | undefined
   /** A fault plan to use instead of one drawn from the seed. */
@@ -87,6 +97,8 @@ export interface SimulationResult {
   /** CPU time of this process during the run. */
   readonly processorMs: number
   readonly struck: ReadonlyMap<FaultKind, number>
+  /** What placement did about CPU load before the faults were healed. */
+  readonly remedies: LoadRemedies
   readonly requestsCompleted: number
   readonly entriesApplied: number
   readonly description: string
@@ -139,6 +151,8 @@ interface Setup {
   readonly largeValues: boolean
   readonly spreadLeaders: boolean
   readonly clockEdges: boolean
+  readonly cpuCapacity: number
+  readonly surgeMs: number
   readonly durationMs: number
 }
 
@@ -158,6 +172,7 @@ class Simulation implements World {
   private readonly clients: ClientFactory
   private readonly weather: NetworkWeather
   private readonly workloads: readonly Workload[]
+  private readonly remedies: RemedyCounter
   private readonly startedRealMs = performance.now()
   private readonly processorAtStart = process.cpuUsage()
   private failure: Error | undefined
@@ -168,12 +183,12 @@ class Simulation implements World {
     this.options = options
     const random = new SeededRandom(options.seed)
     this.setup = setUp(random.fork(), options)
-    const { nodes, hosts, settings } = this.setup
+    const { nodes, hosts, settings, cpuCapacity } = this.setup
     const { seed, randomSteps = true } = options
     const usual = randomSteps && seed % 3 === 1 ? MOSTLY_OMITTED : RELEASE
     const release = this.setup.largeValues ? MOSTLY_LARGE : usual
     const labels = hosts === 0 ? undefined : (node: number) => hostLabels(node, hosts)
-    this.cluster = new RigCluster({ nodes, seed: options.seed, settings, release, labels })
+    this.cluster = new RigCluster({ nodes, seed, settings, release, labels, cpuCapacity })
     const { time, network } = this.cluster
     this.trace = new Trace(() => time.nowMs)
     this.weather = new NetworkWeather(random.fork(), network)
@@ -185,6 +200,7 @@ class Simulation implements World {
     this.random = random.fork()
     const names = options.workloads ?? this.setup.workloads
     this.workloads = names.map((name) => WORKLOADS[name](this))
+    this.remedies = new RemedyCounter(this.cluster)
   }
 
   async run(): Promise<SimulationResult> {
@@ -197,6 +213,7 @@ class Simulation implements World {
       this.violation(error)
     } finally {
       this.invariants?.close()
+      this.remedies.close()
       process.off('unhandledRejection', onRejection)
     }
     return this.result()
@@ -210,6 +227,10 @@ class Simulation implements World {
 
   get clockEdges(): boolean {
     return this.setup.clockEdges
+  }
+
+  get surgeMs(): number {
+    return this.setup.surgeMs
   }
 
   async newClient(): Promise<Client> {
@@ -285,6 +306,7 @@ class Simulation implements World {
     await this.passUnder(setup.durationMs)
     this.active = false
     injector.healAll()
+    for (const node of cluster.all) node.cpuCapacity = CPU_CAPACITY
     this.trace.record('healed')
     await this.until(() => running === 0, 'every request completed')
     await this.until(() => injector.allUp, 'every node up')
@@ -415,6 +437,7 @@ class Simulation implements World {
   private async passUnder(ms: number): Promise<void> {
     for (let passed = 0; passed < ms && this.failure === undefined; passed += CHECK_EVERY_MS) {
       await this.cluster.time.pass(CHECK_EVERY_MS)
+      this.remedies.poll()
       this.checkInvariants()
     }
     if (this.failure !== undefined) throw this.failure
@@ -514,6 +537,7 @@ class Simulation implements World {
       realMs: performance.now() - this.startedRealMs,
       processorMs: (processor.user + processor.system) / 1000,
       struck: this.injector?.counts ?? new Map<FaultKind, number>(),
+      remedies: this.remedies.counts,
       requestsCompleted: trace.countOf('ok'),
       entriesApplied: this.invariants?.appliedCount ?? 0,
       description: [
@@ -555,9 +579,16 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const nodes = options.nodes ?? choose(forSize, [3, 3, 3, 5])
   const drawsFaults = options.kinds === undefined && options.plan === undefined
   const grows = drawsFaults && options.shards === undefined && options.seed % 10 === 7
-  const shards = options.shards ?? (grows ? 0 : choose(forSize, [1, 3, 4, 8, 16]))
-  const reads = choose(forSettings, ['lease', 'lease', 'read-index'])
   const durationMs = options.durationMs ?? DURATION_MS
+  const clockEdges = options.clockEdges ?? (drawsFaults && options.seed % 5 === 0)
+  const isFree = drawsFaults && !clockEdges && options.workloads === undefined
+  const checksAvailability = isFree && [4, 9].includes(options.seed % 14)
+  const mayLackCpu =
+    isFree && !checksAvailability && options.shards === undefined && durationMs >= SURGE_MS
+  const shortage = mayLackCpu ? cpuShortageOf(options.seed) : undefined
+  const shards =
+    options.shards ?? shortage?.shards ?? (grows ? 0 : choose(forSize, [1, 3, 4, 8, 16]))
+  const reads = choose(forSettings, ['lease', 'lease', 'read-index'])
   // Small limits make rare code paths common.
   const settings = options.settings ?? {
     initialShards: shards === 0 ? 'default' : shards,
@@ -578,9 +609,6 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     // With the short timeout, nodes that will return are sometimes replaced.
     nodeDownAfter: choose(forSettings, [15_000, 300_000]),
   }
-  const clockEdges = options.clockEdges ?? (drawsFaults && options.seed % 5 === 0)
-  const isFree = drawsFaults && !clockEdges && options.workloads === undefined
-  const checksAvailability = isFree && [4, 9].includes(options.seed % 14)
   const kinds =
     options.kinds ??
     (checksAvailability ? TOLERATED_FAULTS : undefined) ??
@@ -589,19 +617,53 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       if (kind === 'successor' || kind === 'brake') return options.seed % 8 === 3
       return forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind))
     })
+  const intervalsMs = shortage === undefined ? [300, 1_000, 3_000] : [FAULT_EVERY_MS]
   const faults =
     options.plan ??
     makePlan(forPlan, {
       nodes,
       durationMs: 0.9 * durationMs,
       kinds,
-      everyMs: checksAvailability ? 600 : choose(forPlan, [300, 1_000, 3_000]),
+      everyMs: checksAvailability ? 600 : choose(forPlan, intervalsMs),
       // Lease reads rely on monotonic clocks within the drift margin; ReadIndex rounds rely on no
       // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
-  const delayed = faults.map((fault) => ({ ...fault, atMs: fault.atMs + GROWTH_STARTS_MS }))
-  const plan: readonly Fault[] = grows ? [{ kind: 'join', atMs: 0, forMs: 0 }, ...delayed] : faults
+  const leadInMs = grows ? GROWTH_STARTS_MS : (shortage?.leadInMs ?? 0)
+  const leadIn: Fault[] = grows
+    ? [{ kind: 'join', atMs: 0, forMs: 0 }]
+    : leadInFaults(options.seed, nodes, leadInMs)
+  const plan = [...leadIn, ...faults.map((fault) => ({ ...fault, atMs: fault.atMs + leadInMs }))]
+  const workloads = drawWorkloads(forWorkloads, options.seed, checksAvailability)
+  // More workloads, or faster ones, would use up the small CPU of the followers too.
+  if (shortage !== undefined) workloads.splice(1, Infinity, 'surge')
+  const pace = options.pace ?? (shortage === undefined ? choose(forPace, [1, 2, 4]) : 8)
+  const largeValues = options.largeValues ?? options.seed % 3 === 2
+  const spreadLeaders =
+    options.spreadLeaders ?? (options.plan !== undefined || options.seed % 4 < 2)
+  const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])
+  return {
+    nodes,
+    shards,
+    hosts,
+    settings,
+    plan,
+    workloads,
+    pace,
+    largeValues,
+    spreadLeaders,
+    clockEdges,
+    cpuCapacity: options.cpuCapacity ?? (shortage === undefined ? CPU_CAPACITY : SMALL_CPU),
+    surgeMs: options.surgeMs ?? leadInMs + SURGE_MS,
+    durationMs: leadInMs + durationMs,
+  }
+}
+
+function drawWorkloads(
+  random: SeededRandom,
+  seed: number,
+  checksAvailability: boolean,
+): WorkloadName[] {
   // A backup reads the keys of the other workloads, so it runs in addition to them. So do the
   // others named here, which leaves the workloads of the seeds that catch mutants as they are.
   const additional: WorkloadName[] = [
@@ -622,51 +684,31 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     'available',
     'refusals',
     'partitions',
+    'surge',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),
   )
-  const workloads: WorkloadName[] = shuffled(forWorkloads, names).slice(
-    0,
-    forWorkloads.integer(1, 3),
-  )
-  if (options.seed % 11 === 4) workloads.push('current')
-  if (options.seed % 11 === 9) workloads.push('live')
-  if (options.seed % 11 === 2 || options.seed % 11 === 7) workloads.push('partitions')
-  if (options.seed % 7 === 6) workloads.push('backup')
-  if (options.seed % 7 === 0 || options.seed % 14 === 6) workloads.push('documents')
-  if (options.seed % 14 === 11) workloads.push('patches')
-  if (options.seed % 7 === 5) workloads.push('intervals')
-  if (options.seed % 7 === 3) workloads.push('queue')
-  if (options.seed % 7 === 2 || options.seed % 7 === 5) workloads.push('ordered')
-  if (options.seed % 7 === 4) workloads.push('fencing')
-  if (options.seed % 7 === 0) workloads.push('jobs')
-  if (options.seed % 14 === 1) workloads.push('outcomes')
-  if (options.seed % 14 === 8) workloads.push('names')
-  if (options.seed % 14 === 10 || options.seed % 14 === 13) workloads.push('collections')
-  if (options.seed % 3 === 0) workloads.push('refusals')
+  const workloads: WorkloadName[] = shuffled(random, names).slice(0, random.integer(1, 3))
+  if (seed % 11 === 4) workloads.push('current')
+  if (seed % 11 === 9) workloads.push('live')
+  if (seed % 11 === 2 || seed % 11 === 7) workloads.push('partitions')
+  if (seed % 7 === 6) workloads.push('backup')
+  if (seed % 7 === 0 || seed % 14 === 6) workloads.push('documents')
+  if (seed % 14 === 11) workloads.push('patches')
+  if (seed % 7 === 5) workloads.push('intervals')
+  if (seed % 7 === 3) workloads.push('queue')
+  if (seed % 7 === 2 || seed % 7 === 5) workloads.push('ordered')
+  if (seed % 7 === 4) workloads.push('fencing')
+  if (seed % 7 === 0) workloads.push('jobs')
+  if (seed % 14 === 1) workloads.push('outcomes')
+  if (seed % 14 === 8) workloads.push('names')
+  if (seed % 14 === 10 || seed % 14 === 13) workloads.push('collections')
+  if (seed % 3 === 0) workloads.push('refusals')
   if (checksAvailability) workloads.push('available')
   // `bulk` makes followers need snapshots.
-  if (options.seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
-  const pace = options.pace ?? choose(forPace, [1, 2, 4])
-  const largeValues = options.largeValues ?? options.seed % 3 === 2
-  const spreadLeaders =
-    options.spreadLeaders ?? (options.plan !== undefined || options.seed % 4 < 2)
-  const hosts = options.hosts ?? choose(forSize, [0, 0, 3, 3, 5])
-  const totalMs = durationMs + (grows ? GROWTH_STARTS_MS : 0)
-  return {
-    nodes,
-    shards,
-    hosts,
-    settings,
-    plan,
-    workloads,
-    pace,
-    largeValues,
-    spreadLeaders,
-    clockEdges,
-    durationMs: totalMs,
-  }
+  if (seed % 7 === 1 || workloads.includes('bulk')) workloads.push('constant')
+  return workloads
 }
 
 function showMessages(

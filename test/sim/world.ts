@@ -30,6 +30,8 @@ export interface World {
   readonly clockEdges?: boolean
   /** The time from which the faults so far leave every shard a connected majority. */
   readonly servesFromMs?: number
+  /** How long the workload `surge` reads. Default: until the workers stop. */
+  readonly surgeMs?: number
   /** Whether a workload has filled all disks. */
   areDisksFull?: boolean
   /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */

@@ -19,6 +19,7 @@ import { changeSettings } from '../../../src/server/services/admin/settings.ts'
 import type { KvReplica } from '../../../src/server/store/replica/kv-replica.ts'
 import type { Descriptor } from '../../../src/shard/descriptor.ts'
 import { RigClient } from './rig-client.ts'
+import { CPU_CAPACITY } from './rig-cpu.ts'
 import { RigNetwork } from './rig-network.ts'
 import { RigNode } from './rig-node.ts'
 import { RigTime } from './rig-time.ts'
@@ -35,6 +36,8 @@ export interface RigOptions {
   readonly release?: Release
   /** The `labels` setting of each initial member. Default: no labels. */
   readonly labels?: ((node: number) => string) | undefined
+  /** The gets per second that saturate a node, including one that joins later. */
+  readonly cpuCapacity?: number
   /** Whether `started` calls `spreadLeaders`, for a test that needs leaders on several nodes. */
   readonly spreadLeaders?: boolean
 }
@@ -45,19 +48,22 @@ export class RigCluster {
   readonly random: SeededRandom
   private readonly nodes: RigNode[]
   private readonly settings: Settings
+  private readonly cpuCapacity: number
   private clients = 0
 
   /** Creates a cluster without starting it. */
-  constructor({ nodes, seed = 1, settings = {}, release = RELEASE, labels }: RigOptions) {
+  constructor(options: RigOptions) {
+    const { nodes, seed = 1, settings = {}, release = RELEASE, labels } = options
     this.time = new RigTime(nodes)
     this.network = new RigNetwork(this.time)
     this.random = new SeededRandom(seed)
     this.settings = settings
+    this.cpuCapacity = options.cpuCapacity ?? CPU_CAPACITY
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)
     this.nodes = ids.map((id) => {
       const own = labels === undefined ? settings : { ...settings, labels: labels(id) }
       const config = configOf(id, membersOf(ids), own)
-      const node = new RigNode(config, this.time, this.network, this.random.fork())
+      const node = this.newNode(config)
       node.release = release
       return node
     })
@@ -117,7 +123,7 @@ export class RigCluster {
   addJoiningNode(listen: string, join: readonly string[], settings: Settings = {}): RigNode {
     const own = { ...COMMON, ...this.settings, ...settings, listen, join }
     const config = resolveConfig(settingsOfFlags(withoutDefaults(own)))
-    const node = new RigNode(config, this.time, this.network, this.random.fork())
+    const node = this.newNode(config)
     this.nodes.push(node)
     return node
   }
@@ -228,6 +234,12 @@ export class RigCluster {
   /** Asserts that no node had an unplanned fatal error. */
   assertHealthy(): void {
     for (const { failures } of this.nodes) assert.deepEqual(failures, [])
+  }
+
+  private newNode(config: Config): RigNode {
+    const node = new RigNode(config, this.time, this.network, this.random.fork())
+    node.cpuCapacity = this.cpuCapacity
+    return node
   }
 
   /** Running nodes that should have a replica of the shard. */

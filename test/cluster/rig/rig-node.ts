@@ -36,12 +36,14 @@ import { MemoryStore } from '../../storage/memory/memory-engine.ts'
 import { MemoryDisk, type DiskOperation } from '../../storage/memory/memory-files.ts'
 import type { ApplyLimits } from '../../../src/shard/evaluation/apply-limits.ts'
 import { RaftLog } from '../../../src/storage/raft-log.ts'
+import { CPU_CAPACITY, RigCpu } from './rig-cpu.ts'
 import type { RigNetwork } from './rig-network.ts'
 import { NodeTime, type RigTime } from './rig-time.ts'
 
 interface Boot {
   readonly node: Node
   readonly directory: DataDirectory
+  readonly cpu: RigCpu
 }
 
 /** Default latency of simulated storage operations. */
@@ -77,8 +79,11 @@ export class RigNode {
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
   /** Whether the event loop reports that it is always idle, or else always busy. */
   hasIdleProcessor = false
+  /** The gets per second that saturate the node. */
+  cpuCapacity = CPU_CAPACITY
   /** The CPU load that the node reports to placement. */
-  cpuLoad: () => CpuLoad | undefined = () => undefined
+  cpuLoad: () => CpuLoad | undefined = () =>
+    this.boot?.cpu.load(this.rigTime.nowMs, this.cpuCapacity)
   /**
    * See `JoinOptions.listen`. If undefined, the node joins without an address check, as
    * earlier releases do.
@@ -185,7 +190,7 @@ export class RigNode {
       },
       fatal: (error) => this.fatal(error, time),
     })
-    this.boot = { node, directory }
+    this.boot = { node, directory, cpu: new RigCpu(node, this.rigTime.nowMs) }
     await node.start()
   }
 

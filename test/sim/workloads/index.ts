@@ -32,6 +32,7 @@ import { Refusals } from './refusals.ts'
 import { Reserved } from './reserved.ts'
 import { Rooms } from './rooms.ts'
 import { Stale } from './stale.ts'
+import { Surge } from './surge.ts'
 import { Twice } from './twice.ts'
 import { Unary } from './unary.ts'
 import { Watch } from './watch.ts'
@@ -73,6 +74,7 @@ export const WORKLOADS = {
   live: (world) => new Live(world),
   refusals: (world) => new Refusals(world),
   partitions: (world) => new Partitions(world),
+  surge: (world) => new Surge(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS
