@@ -22,7 +22,8 @@ describe('the placement group', () => {
    */
   async function start(seed: number): Promise<void> {
     const settings = { initialShards: 4, labels: { zone: 'a' } }
-    cluster = await RigCluster.started({ nodes: 3, settings, seed })
+    // With gathered leaders, these tests miss the mutant `trusts-its-own-old-map`.
+    cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, settings, seed })
     for (const id of LATER) {
       const node = cluster.addJoiningNode(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])
       await cluster.time.waitFor(node.start(), 'a start')
