@@ -36,11 +36,6 @@ export function isSaturated(load: CpuLoad | undefined): boolean {
   return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
 }
 
-/** Saturated leaders that share transactions still wait for each other in turns. */
-export function isNearlySaturated(load: CpuLoad | undefined): boolean {
-  return load !== undefined && (load.eventLoop ?? load.busy) > 1 - SPARE_MIN
-}
-
 export function isNearlyIdle(load: CpuLoad | undefined): boolean {
   return load !== undefined && load.busy <= IDLE_MAX
 }

@@ -17,7 +17,7 @@ const VERDICTS: Record<Verdict['is'], string> = {
   changing: 'no split while the shard changes or a node is replaced',
   'no-room': 'no split: no other replica has CPU to spare',
   'not-saturated': 'no split: its quota is used up, but its event loop is not saturated',
-  'hot-partition': 'no split: most requests are for one partition, or for all',
+  'hot-partition': 'no split: no token divides the requests',
   'transactions-cross': 'no split: too many transactions would cross shards',
   useful: 'the shard splits if that lasts',
   due: 'a split is due',

@@ -3,7 +3,7 @@
  * state: a new placement leader waits anew, and may gather a set that it must then spread again.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { hasCpuRoom, isNearlySaturated, isShortOfCpu } from './cpu-load.ts'
+import { hasCpuRoom, isShortOfCpu } from './cpu-load.ts'
 import type { LeaderRound } from './leader-round.ts'
 
 /** The rounds of a shortage after which leaders spread, and after which a shard splits. */
@@ -44,8 +44,7 @@ export class LoadHistory {
     this.splitsAtMs = this.splitsAtMs.filter((atMs) => nowMs - atMs < MEMORY_MS)
     for (const node of round.input.observations.nodes.keys()) {
       const load = round.cpuOf(node)
-      const relief = isNearlySaturated(load) ? 1 / RELIEF_WEIGHT : RELIEF_WEIGHT
-      const rounds = (this.shortages.get(node) ?? 0) + (isShortOfCpu(load) ? 1 : -relief)
+      const rounds = (this.shortages.get(node) ?? 0) + (isShortOfCpu(load) ? 1 : -RELIEF_WEIGHT)
       this.room.set(node, hasCpuRoom(load) ? (this.room.get(node) ?? 0) + 1 : 0)
       if (rounds > 0) this.shortages.set(node, Math.min(rounds, this.splitRounds))
       else this.shortages.delete(node)

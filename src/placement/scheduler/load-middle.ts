@@ -27,12 +27,19 @@ export function loadMiddle(samples: readonly LoadSample[]): Token | undefined {
   return greater > samples.length * GREATEST_SHARE ? undefined : token(sorted[best]!)
 }
 
-/** The work that a split at `middle` would add, as a fraction of the shard's present work. */
-export function crossingCost(samples: readonly LoadSample[], middle: number): number {
-  const divided = samples.filter(
+/** The transactions that have keys on both sides of `middle`. */
+export function dividedAt(samples: readonly LoadSample[], middle: number): LoadSample[] {
+  return samples.filter(
     ({ tokens }) => Math.min(...tokens) < middle && middle <= Math.max(...tokens),
   )
-  const added = divided.reduce((sum, { isPrepare }) => sum + (isPrepare ? 1 : 2), 0)
+}
+
+/** The work that a split at `middle` would add, as a fraction of the shard's present work. */
+export function crossingCost(samples: readonly LoadSample[], middle: number): number {
+  const added = dividedAt(samples, middle).reduce(
+    (sum, { isPrepare }) => sum + (isPrepare ? 1 : 2),
+    0,
+  )
   const present = samples.filter(({ isPrepare }) => isPrepare).length
   return (added * PARTICIPANT_COST) / (samples.length + present * PARTICIPANT_COST)
 }

@@ -1,15 +1,17 @@
 /** Weighs what a split would gain from idle nodes against the two-phase commits that it adds. */
 import type { NodeId } from '../../base/ids.ts'
-import {
-  hasCpuRoom,
-  isNearlyIdle,
-  isNearlySaturated,
-  isSaturated,
-  isShortOfCpu,
-} from './cpu-load.ts'
+import { hasCpuRoom, isNearlyIdle, isSaturated, isShortOfCpu } from './cpu-load.ts'
 import { HYSTERESIS, IDLE_LOAD, type LedShard } from './leader-loads.ts'
 import type { LeaderRound } from './leader-round.ts'
 import { splitPoint } from './split-point.ts'
+
+/** With fewer requests a second for each core, other work is the likely cause of a shortage. */
+const SPLIT_LOAD_MIN = 200
+/**
+ * A split must add this many times more capacity than work. The estimate leaves out further cuts
+ * and smaller batches: where it gives twice as much, six throttled nodes serve no more transfers.
+ */
+const GAIN_MARGIN = 4
 
 /** The capacity and the work that a split would add, as fractions of the present ones. */
 export type Estimate = Readonly<Record<'gain' | 'cost', number>>
@@ -17,7 +19,7 @@ export type Estimate = Readonly<Record<'gain' | 'cost', number>>
 export type Verdict =
   | { readonly is: 'few-requests' | 'changing' | 'no-room' | 'not-saturated' | 'hot-partition' }
   | (Estimate & { readonly is: 'transactions-cross' })
-  | (Estimate & { readonly is: 'useful' | 'due'; readonly token: number })
+  | (Estimate & { readonly is: 'useful' | 'due'; readonly token: number; readonly epoch: number })
 
 /** @param busiest the busiest shard of a leader that is short of CPU */
 export function splitVerdict(round: LeaderRound, busiest: LedShard, isDue: boolean): Verdict {
@@ -30,24 +32,32 @@ export function splitVerdict(round: LeaderRound, busiest: LedShard, isDue: boole
   const requestsOf = (node: NodeId): number =>
     loads.largestFirst(node).reduce((sum, led) => sum + led.load - IDLE_LOAD, 0)
   // With less than one replica's share of its leader's requests, it is small enough to move whole.
-  if (load === IDLE_LOAD || load * descriptor.replicas.length < requestsOf(leader))
+  const isSmall = load * descriptor.replicas.length < requestsOf(leader)
+  if (isSmall || load < SPLIT_LOAD_MIN * (round.cpuOf(leader)!.quota ?? 1))
     return { is: 'few-requests' }
   const peers = round.candidates(busiest)
-  // The idle followers are kept for a clearly busier shard.
-  if (peers.some((node) => isShortOfCpu(round.cpuOf(node)) && requestsOf(node) > load * HYSTERESIS))
+  // The idle followers are kept for a clearly busier shard that can split.
+  const isPreferred = (led: LedShard): boolean =>
+    led.load > load * HYSTERESIS &&
+    input.observations.shards.get(led.shard)!.loadMiddle !== undefined
+  if (
+    peers.some(
+      (node) => isShortOfCpu(round.cpuOf(node)) && loads.largestFirst(node).some(isPreferred),
+    )
+  )
     return { is: 'few-requests' }
   const takers = peers.filter((node) => hasCpuRoom(round.cpuOf(node)))
   if (takers.length === 0) return { is: 'no-room' }
   const { loadMiddle, crossingCost: cost = 0 } = input.observations.shards.get(shard)!
-  const isQueuing = (cost > 0 ? isNearlySaturated : isSaturated)(round.cpuOf(leader))
   // Reads gain in full from another leader. Writes that only use up a quota can still batch more.
   const isMostlyReads = takers.some((node) => isNearlyIdle(round.cpuOf(node)))
-  if (!isMostlyReads && !isQueuing) return { is: 'not-saturated' }
+  if (!isMostlyReads && !isSaturated(round.cpuOf(leader))) return { is: 'not-saturated' }
   if (loadMiddle === undefined && cost === 0) return { is: 'hot-partition' }
   const spare = takers.reduce((sum, node) => sum + round.cpuOf(node)!.spare, 0)
   const gain = spare / (1 + takers.length - spare)
-  if (loadMiddle === undefined || cost >= gain) return { is: 'transactions-cross', gain, cost }
+  if (loadMiddle === undefined || cost * GAIN_MARGIN >= gain)
+    return { is: 'transactions-cross', gain, cost }
   const parts = 1 + Math.max(1, takers.filter((node) => requestsOf(node) === 0).length)
   const token = splitPoint(descriptor.range, loadMiddle, parts)
-  return { is: isDue ? 'due' : 'useful', token, gain, cost }
+  return { is: isDue ? 'due' : 'useful', token, epoch: descriptor.epoch.range, gain, cost }
 }

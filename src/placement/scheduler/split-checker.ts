@@ -51,7 +51,7 @@ export function proposeSplits(
     if (round.claimed.has(shard) || isOversized(shard, shards.get(shard)!.bytes)) continue
     if (verdict.is === 'hot-partition') round.wait('size', shard, 'HOT_TOKEN')
     if (verdict.is === 'transactions-cross') round.wait('size', shard, 'HOT_TOKEN', 'transactions')
-    if (verdict.is !== 'due') continue
+    if (verdict.is !== 'due' || verdict.epoch !== view.shards.byShard(shard)?.epoch.range) continue
     if (replicasBeside(round, shard) >= settings.loadSplitReplicas)
       round.wait('size', shard, 'PAUSED', 'its nodes have reached loadSplitReplicas')
     else if (split(shard, verdict.token, loadSplitText(verdict.leader, verdict)))

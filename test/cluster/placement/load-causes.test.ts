@@ -14,7 +14,8 @@ describe('a shard whose leader is short of CPU', () => {
     cluster = await RigCluster.started({ nodes: 3, settings, spreadLeaders: false, ...options })
     home = cluster.leader(cluster.shards[0]!).node.id
     for (const node of cluster.all) {
-      node.cpuLoad = () => (node.id === home ? { busy: 1, spare: 0 } : { busy: 0.25, spare: 0.75 })
+      node.cpuLoad = () =>
+        node.id === home ? { busy: 1, spare: 0, quota: 0.25 } : { busy: 0.25, spare: 0.75 }
     }
   }
 

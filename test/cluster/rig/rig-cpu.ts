@@ -9,6 +9,8 @@ import { ITEM_WORK } from '../../../src/shard/evaluation/apply-limits.ts'
 
 /** The gets per second that saturate a node by default, which is the order of a real core. */
 export const CPU_CAPACITY = 50_000
+/** What a node with a lower capacity reports, in cores. */
+const SMALL_QUOTA = 0.25
 /** Costs in gets. A put applies two items, so it costs its leader 2, and each follower 1. */
 const COST = { gatewayRequest: 0.5, leaderRequest: 0.5, appliedItem: 0.5 }
 /** The load is an average over at least this long, as in a real process. */
@@ -37,7 +39,7 @@ export class RigCpu {
     }
     if (this.rate === undefined) return undefined
     const busy = Math.min(1, this.rate / capacity)
-    return { busy, spare: 1 - busy }
+    return { busy, spare: 1 - busy, ...(capacity < CPU_CAPACITY && { quota: SMALL_QUOTA }) }
   }
 
   private totalWork(): number {

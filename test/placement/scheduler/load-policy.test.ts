@@ -47,14 +47,18 @@ describe('a cluster that transfers saturate', () => {
     return cluster
   }
 
-  it('keeps one shard on three nodes, where no transfer crosses shards yet', () => {
-    const cluster = saturated(3)
-    cluster.run(3600)
-    assert.deepEqual([cluster.view.shards.size, ...verdictsOf(cluster)], [1, 'transactions-cross'])
-  })
+  for (const nodes of [3, 6]) {
+    it(`keeps the shards of ${nodes} nodes, where many more transfers would cross shards`, () => {
+      const cluster = saturated(nodes)
+      cluster.run(3600)
+      assert.equal(cluster.view.shards.size, nodes / 3)
+      assert(verdictsOf(cluster).includes('transactions-cross'))
+    })
+  }
 
   it('cuts equal shards although the leader of a small one is short of CPU too', () => {
     const cluster = saturated(6)
+    cluster.crossingCostOf = () => 0
     const all = () => [...cluster.view.shards.descriptors()]
     cluster.cpuOf = (node) =>
       cpu(all().some(({ shard }) => cluster.leaderOf(shard) === node) ? 1 : 0.4)
@@ -63,7 +67,7 @@ describe('a cluster that transfers saturate', () => {
     assert.deepEqual(parts, [6, 6, 6, 6, 6, 6])
   })
 
-  for (const nodes of [6, 12]) {
+  for (const nodes of [12, 24]) {
     it(`gives each of ${nodes} nodes one shard to lead, and then rests`, () => {
       const cluster = saturated(nodes)
       const leaders = () =>
@@ -87,7 +91,7 @@ describe('a leader that stays short of CPU', () => {
   }
 
   for (const [verdict, change, waiting] of [
-    ['few-requests', { loadOf: () => 0 }, []],
+    ['few-requests', { loadOf: () => 150 }, []],
     ['no-room', { cpuOf: () => cpu(1) }, []],
     ['hot-partition', { hasLoadMiddle: false }, ['HOT_TOKEN']],
     ['transactions-cross', { crossingCostOf: () => 0.35 }, ['HOT_TOKEN']],
@@ -119,23 +123,22 @@ describe('a leader that stays short of CPU', () => {
     assert.deepEqual([cluster.view.shards.size, ...verdictsOf(cluster)], [6])
   })
 
-  it('splits although its load dips in every third round', () => {
-    for (const dip of [cpu(0.8), { ...cpu(1), eventLoop: 0.8 }]) {
-      const cluster = short()
-      cluster.crossingCostOf = () => 0.3
-      for (let round = 1; round <= 27; round++) {
-        const load = round % 3 === 0 ? dip : cpu(1)
-        cluster.cpuOf = (node) => (node === cluster.leaderOf(1) ? load : cpu(0.35))
-        cluster.run(5)
-      }
-      assert.equal(cluster.view.shards.size, 2)
-    }
+  it('does not act on a verdict once the shard has split for its size', () => {
+    const cluster = short()
+    cluster.run(60)
+    const { verdicts } = cluster.loadPolicy
+    const [[shard, verdict]] = verdicts
+    assert.equal(verdict.is, 'useful')
+    cluster.fillTo(1.2 * GIB)
+    verdicts.set(shard, { ...verdict, is: 'due' })
+    cluster.settle()
+    assert.equal(cluster.view.shards.size, 2)
   })
 
   it('does not split for bursts on top of a high load', () => {
     const cluster = short()
     for (let round = 0; round < 300; round++) {
-      const busy = round % 10 < 3 ? 1 : 0.75
+      const busy = round % 10 < 6 ? 1 : 0.75
       cluster.cpuOf = (node) => cpu(node === cluster.leaderOf(1) ? busy : 0.35)
       cluster.run(5)
     }

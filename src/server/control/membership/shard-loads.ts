@@ -5,14 +5,14 @@
 import type { Clock } from '../../../base/clock.ts'
 import { hasFeature, type Versioned } from '../../../base/features.ts'
 import type { ShardId } from '../../../base/ids.ts'
-import { crossingCost, loadMiddle } from '../../../placement/scheduler/load-middle.ts'
+import { crossingCost, dividedAt, loadMiddle } from '../../../placement/scheduler/load-middle.ts'
 import type { KvReplica } from '../../store/replica/kv-replica.ts'
 
 /** Requests per second below which a shard counts as idle. */
 const LOAD_MIN = 50
 const STEP = 1.25
-/** An older placement leader splits at any token that it is given, so it gets no costlier one. */
-const UNWEIGHED_COST_MAX = 0.5
+/** An older placement leader splits at any token, so it gets none that divides more requests. */
+const DIVIDED_SHARE_MAX = 0.05
 
 export interface ShardLoad {
   /** Requests per second, rounded. */
@@ -64,7 +64,9 @@ export class ShardLoads {
     )
     const middle = loadMiddle(samples) ?? 0
     const cost = middle === 0 ? 0 : crossingCost(samples, middle)
-    const isOffered = cost <= UNWEIGHED_COST_MAX || hasFeature(this.cluster.view, 'loadPolicy')
+    const isOffered =
+      hasFeature(this.cluster.view, 'loadPolicy') ||
+      dividedAt(samples, middle).length <= DIVIDED_SHARE_MAX * samples.length
     const result = { load, loadMiddle: isOffered ? middle : 0, crossingCost: cost }
     this.measured.set(shard, { ...result, count: meter.count, atMs })
     if (load > 0) this.loaded.add(shard)

@@ -67,6 +67,8 @@ describe('the load of a shard', () => {
     assert.equal(measure(2000).loadMiddle, 3)
     clusterVersion.number--
     assert.equal(measure(2000).loadMiddle, 0)
+    meter.samples.push(...[1, 2, 3, 4].map((token) => ({ tokens: [token], isPrepare: true })))
+    assert.equal(measure(2000).loadMiddle, 0)
   })
 
   it('counts the requests to a leader by the tokens of their keys', async () => {
