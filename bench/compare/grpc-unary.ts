@@ -51,6 +51,8 @@ export class GrpcUnary {
   private nextStream = 1
   /** The remaining flow-control window of the connection, in bytes. */
   private window = INITIAL_WINDOW
+  /** How much of its own window the server has used, in bytes. */
+  private receivedBytes = 0
 
   private constructor(socket: Socket, address: string, path: string) {
     this.socket = socket
@@ -63,9 +65,7 @@ export class GrpcUnary {
     const settings = Buffer.alloc(6)
     settings.writeUInt16BE(SETTING_INITIAL_WINDOW, 0)
     settings.writeUInt32BE(WINDOW_MAX, 2)
-    const window = Buffer.alloc(4)
-    window.writeUInt32BE(WINDOW_MAX - INITIAL_WINDOW)
-    this.write(PREFACE, frame(SETTINGS, 0, 0, settings), frame(WINDOW_UPDATE, 0, 0, window))
+    this.write(PREFACE, frame(SETTINGS, 0, 0, settings), windowUpdate(WINDOW_MAX - INITIAL_WINDOW))
   }
 
   /** @param path the method's path, such as `/package.Service/Method` */
@@ -137,6 +137,10 @@ export class GrpcUnary {
   }
 
   private frame(type: number, flags: number, stream: number, body: Buffer): void {
+    if (type === DATA && (this.receivedBytes += body.length) > WINDOW_MAX / 2) {
+      this.write(windowUpdate(this.receivedBytes))
+      this.receivedBytes = 0
+    }
     const call = this.calls.get(stream)
     if (type === DATA && call !== undefined) {
       call.message = call.message === undefined ? body : Buffer.concat([call.message, body])
@@ -173,6 +177,12 @@ function frame(
   header[4] = flags
   header.writeUInt32BE(stream, 5)
   return Buffer.concat([header, ...body])
+}
+
+function windowUpdate(bytes: number): Buffer {
+  const increment = Buffer.alloc(4)
+  increment.writeUInt32BE(bytes)
+  return frame(WINDOW_UPDATE, 0, 0, increment)
 }
 
 /** `:method POST` and `:scheme http`, from the HPACK static table. */
