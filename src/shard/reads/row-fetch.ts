@@ -102,8 +102,10 @@ export class RowFetch {
   /** What to do with the row of each item of `keys`, and with the rows of each of `ranges`. */
   private readonly onValue: ((row: Buffer | undefined) => void)[] = []
   private readonly onRows: ((rows: readonly Row[]) => void)[] = []
-  private readonly wanted = new Set<string>()
-  private readonly foundVersions = new Map<string, HistoryVersion | undefined>()
+  /** Most fetches have no other row, so this head needs no name in `wanted`. */
+  private firstHead: HeadPosition | undefined
+  private wanted: Set<string> | undefined
+  private foundVersions: Map<string, HistoryVersion | undefined> | undefined
   private foundRanges: Map<string, readonly RangeRow[]> | undefined
   private rangesBytes = 0
   private excerpts = 0
@@ -126,13 +128,21 @@ export class RowFetch {
     return this.keys.length + this.ranges.length === 0
   }
 
+  /** Before `fill`: the requested head, if the fetch has no other row. */
+  get onlyHead(): KeyRef | undefined {
+    return this.keys.length === 1 && this.ranges.length === 0 ? this.firstHead : undefined
+  }
+
   /**
    * Requests a head for the cache.
    * @param mayConflict if it becomes an outline, that should have an excerpt
    */
   wantHead(keyspace: KeyspaceId, key: Key, token: Token, mayConflict = false): void {
-    if (!this.isNew(`${keyspace}/${key}`)) return
+    const { firstHead } = this
     const place = { keyspace, key, token }
+    if (firstHead === undefined) this.firstHead = place
+    else if (firstHead.key === key && firstHead.keyspace === keyspace) return
+    else if (!this.isNew(`${keyspace}/${key}`)) return
     this.wantRow(place, (row) => this.takeHead(place, row, mayConflict))
   }
 
@@ -162,7 +172,7 @@ export class RowFetch {
       const found = newestAtOrBelow(row?.value, at, incarnation, ignoredUpTo)
       const page = found?.version.timestamp === at ? found.version.pruned : undefined
       if (isPage) (this.pages ??= new Map()).set(name, page)
-      else this.foundVersions.set(name, found)
+      else (this.foundVersions ??= new Map()).set(name, found)
     })
   }
 
@@ -229,6 +239,7 @@ export class RowFetch {
 
   /** Replaces the versions that it has found with their excerpts. */
   keepExcerpts(): void {
+    if (this.foundVersions === undefined) return
     for (const [name, found] of this.foundVersions)
       if (found) this.foundVersions.set(name, { ...found, version: excerptOf(found.version) })
   }
@@ -249,8 +260,8 @@ export class RowFetch {
   /** The result for a version: `missing` if it was not read, undefined if it does not exist. */
   found(keyspace: KeyspaceId, key: Key, at: Timestamp): HistoryVersion | undefined | 'missing' {
     const name = nameOf({ keyspace, key, at })
-    const version = this.foundVersions.get(name)
-    return version !== undefined || this.foundVersions.has(name) ? version : 'missing'
+    const version = this.foundVersions?.get(name)
+    return version !== undefined || this.foundVersions?.has(name) === true ? version : 'missing'
   }
 
   /** `missing` if neither this fetch nor an earlier one has read the version. */
@@ -265,6 +276,7 @@ export class RowFetch {
   }
 
   private isNew(name: string): boolean {
+    this.wanted ??= new Set()
     return this.wanted.size < this.wanted.add(name).size
   }
 

@@ -1,32 +1,34 @@
 /** Lets concurrent reads of one uncached key wait for the first, whose load caches the head. */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
+import type { Key, KeyspaceId } from '../../../base/ids.ts'
 import type { RowFetch } from '../../../shard/reads/row-fetch.ts'
 
+/** The reads that wait for each load. A combined name would have to be hashed for every miss. */
+type Loads = HighChurnMap<Key, (() => void)[]>
+
 export class HeadLoads {
-  /** The reads that wait for each load, by the engine key of its head. */
-  private readonly loading = new HighChurnMap<string, (() => void)[]>()
+  private readonly keyspaces = new HighChurnMap<KeyspaceId, Loads>()
 
   /** Returns true if the fetch's only row is being loaded. `retry` is called afterwards. */
-  join(fetch: RowFetch, retry: () => void): boolean {
-    const name = this.loading.size === 0 ? undefined : nameOf(fetch)
-    const waiting = name === undefined ? undefined : this.loading.get(name)
+  join({ onlyHead: head }: RowFetch, retry: () => void): boolean {
+    const waiting = head && this.keyspaces.get(head.keyspace)?.get(head.key)
     waiting?.push(retry)
     return waiting !== undefined
   }
 
   /** Call the result in the turn in which the fetch is filled, before the head can be evicted. */
-  begin(fetch: RowFetch): () => void {
-    const name = nameOf(fetch)
-    if (name === undefined || this.loading.has(name)) return () => undefined
+  begin({ onlyHead: head }: RowFetch): (() => void) | undefined {
+    if (head === undefined) return undefined
+    const { keyspace, key } = head
+    const loads: Loads = this.keyspaces.get(keyspace) ?? new HighChurnMap()
+    if (loads.has(key)) return undefined
+    if (loads.size === 0) this.keyspaces.set(keyspace, loads)
     const waiting: (() => void)[] = []
-    this.loading.set(name, waiting)
+    loads.set(key, waiting)
     return () => {
-      this.loading.delete(name)
+      loads.delete(key)
+      if (loads.size === 0) this.keyspaces.delete(keyspace)
       for (const retry of waiting) retry()
     }
   }
-}
-
-function nameOf({ keys, ranges }: RowFetch): string | undefined {
-  return keys.length === 1 && ranges.length === 0 ? keys[0]!.toString('latin1') : undefined
 }
