@@ -140,7 +140,7 @@ export class ComposedNode implements Subsystems {
       peers,
       fitness,
       isMapInDoubt: () => this.membership.mapFreshness.isInDoubt(),
-      replicaCount: () => this.store.count,
+      store: () => this.store,
       pipelining: this.pipelining,
     })
     const store = new Store(context, {

@@ -7,6 +7,7 @@ import type { NodeContext } from '../common/context/node-context.ts'
 import type { Tolerated } from '../common/peers/peer-health.ts'
 import type { Peers } from '../common/peers/peers.ts'
 import type { NodeConditions } from '../store/replica/node-conditions.ts'
+import { OutcomeBudget, type OutcomeBudgetOptions } from '../store/replica/outcome-budget.ts'
 import type { Pipelining } from '../store/replica/pipelining.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 
@@ -21,12 +22,13 @@ export interface ConditionSources {
   readonly fitness: Pick<LeaderFitness, 'diskSpace' | 'mayLead'>
   /** Whether the cached cluster map may be stale after a suspend of the machine. */
   readonly isMapInDoubt: () => boolean
-  readonly replicaCount: () => number
+  readonly store: OutcomeBudgetOptions['store']
   readonly pipelining: Pipelining
 }
 
 export class SubsystemConditions implements NodeConditions {
   readonly pipelining: Pipelining
+  readonly outcomes: OutcomeBudget
   private readonly context: NodeContext
   private readonly sources: ConditionSources
   /** Monotonic time of the last wall clock step after which leaders were allowed to continue. */
@@ -36,6 +38,8 @@ export class SubsystemConditions implements NodeConditions {
     this.context = context
     this.sources = sources
     this.pipelining = sources.pipelining
+    const { config, clock } = context
+    this.outcomes = new OutcomeBudget({ bytesMax: config.outcomesMax, clock, store: sources.store })
   }
 
   get settings(): ShardSettings {
@@ -52,10 +56,6 @@ export class SubsystemConditions implements NodeConditions {
 
   get latestTimeMicros(): number {
     return this.sources.peers.time.latestMicros()
-  }
-
-  get outcomeBytesMax(): number {
-    return this.context.config.outcomesMax / this.sources.replicaCount()
   }
 
   /** A cheap pre-check for `isDiskShort`. */

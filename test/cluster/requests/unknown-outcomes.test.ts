@@ -56,6 +56,21 @@ describe('a busy client with an unknown outcome', () => {
   })
 })
 
+describe('one busy shard among twelve', () => {
+  it('accepts writes after a client has left more outcomes than its share', async () => {
+    const settings = { outcomesMax: '512KiB', initialShards: 12 }
+    const cluster = await RigCluster.started({ nodes: 3, settings })
+    const sdk = new RigSdk(cluster)
+    const [first, second] = [await sdk.connect('first'), await sdk.connect('second')]
+    await cluster.waitFor(Promise.all(Array.from({ length: 400 }, () => first.increment('hot'))))
+    await cluster.time.pass(100)
+    const sizes = cluster.shards.map((shard) => cluster.leader(shard).replica.machine.outcomeBytes)
+    assert(Math.max(...sizes) > 2 ** 19 / 12)
+    await cluster.waitFor(second.increment('hot'))
+    assert.equal((await cluster.waitFor(second.get('hot')))?.value, 401n)
+  })
+})
+
 describe('unary writes without ids', () => {
   let cluster: RigCluster
 

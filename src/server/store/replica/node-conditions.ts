@@ -5,6 +5,7 @@
 import type { NodeId } from '../../../base/ids.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import type { Tolerated } from '../../common/peers/peer-health.ts'
+import type { OutcomeBudget } from './outcome-budget.ts'
 import type { Pipelining } from './pipelining.ts'
 
 export interface NodeConditions {
@@ -20,8 +21,8 @@ export interface NodeConditions {
   /** Cluster time on the node whose clock is furthest ahead, in Unix microseconds. */
   readonly latestTimeMicros: number
   readonly pipelining: Readonly<Pick<Pipelining, 'entriesInFlightMax' | 'slowLinkMicros'>>
-  /** Size limit of one shard's outcome (deduplication) table, in bytes. */
-  readonly outcomeBytesMax: number
+  /** The memory for outcome (deduplication) tables. */
+  readonly outcomes: Pick<OutcomeBudget, 'hasRoom'>
   /** Whether this node's data disk is below its reserve, or a peer reports any health flag. */
   readonly isAnyDiskShort: boolean
   /** Whether this node's data disk has used more than half of its reserve. */

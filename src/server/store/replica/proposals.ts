@@ -345,7 +345,7 @@ export class Proposals {
     if (!isRecorded(command)) return undefined
     // Low-water marks arrive only with commands. Rejecting those too would keep the table full
     // until its entries expire.
-    if (machine.outcomeBytes > conditions.outcomeBytesMax && !machine.relievesOutcomes(command)) {
+    if (!conditions.outcomes.hasRoom(machine) && !machine.relievesOutcomes(command)) {
       // Entries expire only if shard time advances.
       this.raiseReadBound(clock.peek())
       return rejected('OVERLOADED', "the shard's deduplication table is full; try again", {

@@ -168,7 +168,7 @@ export class TestReplicaContext implements ReplicaContext {
       isTimeGuessed: false,
       latestTimeMicros: Infinity,
       pipelining: { entriesInFlightMax: 1, slowLinkMicros: 0 },
-      outcomeBytesMax: 100_000,
+      outcomes: { hasRoom: () => true },
       isAnyDiskShort: false,
       isDiskNearlyOut: false,
       isDiskShort: () => this.conditions.isAnyDiskShort,

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { OutcomeBudget } from '../../../../src/server/store/replica/outcome-budget.ts'
+
+describe('the budget of outcome tables', () => {
+  /** Fills one table after the other until it is refused. Each shard's share is 100 bytes. */
+  function filled(...sets: number[][]): number[] {
+    let nowMs = 0
+    const replicas = sets.map((nodes) => ({
+      machine: { outcomeBytes: 0, descriptor: { replicas: nodes.map((node) => ({ node })) } },
+    }))
+    const budget = new OutcomeBudget({
+      bytesMax: 100 * sets.length,
+      clock: { monotonicMs: () => (nowMs += 50) },
+      store: () => ({ count: sets.length, replicas: () => replicas }),
+    })
+    return replicas.map(({ machine }) => {
+      while (budget.hasRoom(machine)) machine.outcomeBytes++
+      return --machine.outcomeBytes
+    })
+  }
+
+  it('gives a single shard all of it', () => {
+    assert.deepEqual(filled([1, 2, 3]), [100])
+  })
+
+  it('lends a busy shard half of the other shares', () => {
+    assert.deepEqual(filled([1, 2, 3], [3, 2, 1], [1, 2, 3]), [200, 50, 50])
+  })
+
+  it('lends nothing to a shard with other replicas', () => {
+    assert.deepEqual(filled([1, 2, 4], [1, 2, 3], [1, 2, 3]), [100, 150, 50])
+  })
+})
