@@ -192,6 +192,14 @@ export const DEDUPLICATION: MutantGroup = {
       caughtBy: { tests: ['test/cluster/transactions/commit-backlog.test.ts'] },
     },
     {
+      name: 'outcomes-borrow-across-sets',
+      rule: 'an outcome table borrows only from shards that all its followers have',
+      where: 'src/server/store/replica/outcome-budget.ts',
+      find: 'map(({ node }) => node))',
+      put: 'map(({ node }) => node)) * 0',
+      caughtBy: { tests: ['test/server/store/replica/outcome-budget.test.ts'] },
+    },
+    {
       name: 'full-table-rejects-marks',
       rule: 'a full outcome table accepts a command whose low-water mark frees space',
       where: 'src/shard/state/outcomes.ts',

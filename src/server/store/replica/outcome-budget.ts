@@ -27,6 +27,8 @@ export class OutcomeBudget {
   private readonly options: OutcomeBudgetOptions
   /** By replica set. */
   private readonly freeBytes = new Map<number, number>()
+  /** Of the whole node. A shard that moves leaves its set with what it has borrowed. */
+  private totalFreeBytes = 0
   private countedAtMs = -Infinity
 
   constructor(options: OutcomeBudgetOptions) {
@@ -42,15 +44,17 @@ export class OutcomeBudget {
       this.countedAtMs = nowMs
       this.count(share)
     }
-    return (this.freeBytes.get(setOf(shard)) ?? 0) >= 0
+    return this.totalFreeBytes >= 0 && (this.freeBytes.get(setOf(shard)) ?? 0) >= 0
   }
 
   private count(share: number): void {
     const { freeBytes } = this
     freeBytes.clear()
+    this.totalFreeBytes = 0
     for (const { machine } of this.options.store().replicas()) {
       const [set, used] = [setOf(machine), Math.max(machine.outcomeBytes, share * KEPT_SHARE)]
       freeBytes.set(set, (freeBytes.get(set) ?? 0) + share - used)
+      this.totalFreeBytes += share - used
     }
   }
 }

@@ -27,6 +27,22 @@ describe('the budget of outcome tables', () => {
     assert.deepEqual(filled([1, 2, 3], [3, 2, 1], [1, 2, 3]), [200, 50, 50])
   })
 
+  it('does not lend again what a moving shard has borrowed', () => {
+    const replicas = [
+      [200, 4],
+      [60, 3],
+      [0, 3],
+    ].map(([outcomeBytes, node]) => ({
+      machine: { outcomeBytes, descriptor: { replicas: [{ node: 1 }, { node }] } },
+    }))
+    const store = () => ({ count: 3, replicas: () => replicas })
+    const budget = new OutcomeBudget({ bytesMax: 300, clock: { monotonicMs: () => 0 }, store })
+    assert.deepEqual(
+      replicas.map(({ machine }) => budget.hasRoom(machine)),
+      [false, false, true],
+    )
+  })
+
   it('lends nothing to a shard with other replicas', () => {
     assert.deepEqual(filled([1, 2, 4], [1, 2, 3], [1, 2, 3]), [100, 150, 50])
   })
