@@ -36,27 +36,28 @@ export function splitVerdict(round: LeaderRound, busiest: LedShard, isDue: boole
   if (isSmall || load < SPLIT_LOAD_MIN * (round.cpuOf(leader)!.quota ?? 1))
     return { is: 'few-requests' }
   const peers = round.candidates(busiest)
+  const takers = peers.filter((node) => hasCpuRoom(round.cpuOf(node)))
+  if (takers.length === 0) return { is: 'no-room' }
+  const spare = takers.reduce((sum, node) => sum + round.cpuOf(node)!.spare, 0)
+  const gain = spare / (1 + takers.length - spare)
+  const pays = (work: number): boolean => work * GAIN_MARGIN < gain
   // The idle followers are kept for a clearly busier shard that can split.
-  const isPreferred = (led: LedShard): boolean =>
-    led.load > load * HYSTERESIS &&
-    input.observations.shards.get(led.shard)!.loadMiddle !== undefined
+  const isPreferred = (led: LedShard): boolean => {
+    const { loadMiddle, crossingCost = 0 } = input.observations.shards.get(led.shard)!
+    return led.load > load * HYSTERESIS && loadMiddle !== undefined && pays(crossingCost)
+  }
   if (
     peers.some(
       (node) => isShortOfCpu(round.cpuOf(node)) && loads.largestFirst(node).some(isPreferred),
     )
   )
     return { is: 'few-requests' }
-  const takers = peers.filter((node) => hasCpuRoom(round.cpuOf(node)))
-  if (takers.length === 0) return { is: 'no-room' }
   const { loadMiddle, crossingCost: cost = 0 } = input.observations.shards.get(shard)!
   // Reads gain in full from another leader. Writes that only use up a quota can still batch more.
   const isMostlyReads = takers.some((node) => isNearlyIdle(round.cpuOf(node)))
   if (!isMostlyReads && !isSaturated(round.cpuOf(leader))) return { is: 'not-saturated' }
   if (loadMiddle === undefined && cost === 0) return { is: 'hot-partition' }
-  const spare = takers.reduce((sum, node) => sum + round.cpuOf(node)!.spare, 0)
-  const gain = spare / (1 + takers.length - spare)
-  if (loadMiddle === undefined || cost * GAIN_MARGIN >= gain)
-    return { is: 'transactions-cross', gain, cost }
+  if (loadMiddle === undefined || !pays(cost)) return { is: 'transactions-cross', gain, cost }
   const parts = 1 + Math.max(1, takers.filter((node) => requestsOf(node) === 0).length)
   const token = splitPoint(descriptor.range, loadMiddle, parts)
   return { is: isDue ? 'due' : 'useful', token, epoch: descriptor.epoch.range, gain, cost }

@@ -19,7 +19,7 @@ export const LOAD_POLICY: MutantGroup = {
       name: 'split-ignores-crossings',
       rule: 'a split must gain more than its two-phase commits cost',
       where: 'src/placement/scheduler/load-splits.ts',
-      find: ' || cost * GAIN_MARGIN >= gain',
+      find: ' || !pays(cost)',
       put: '',
       caughtBy: POLICY,
     },
