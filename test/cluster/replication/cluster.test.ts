@@ -35,12 +35,10 @@ describe('a cluster of three nodes', () => {
   it('survives a leader crash, and the crashed node catches up after a restart', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const keys = keysOfShards(cluster)
-    const client = cluster.client(1)
+    const victim = cluster.leader(cluster.shards[0]!).node
+    const client = cluster.client((victim.id % 3) + 1)
     for (const key of keys.values()) await cluster.waitFor(client.put(key, 'before'))
 
-    const victim = cluster.running.find(
-      ({ id }) => id !== 1 && cluster.shards.some((shard) => cluster.leader(shard).node.id === id),
-    )!
     cluster.crash(victim.id)
     for (const key of keys.values()) {
       assert.equal(await cluster.waitFor(client.get(key)), 'before')
