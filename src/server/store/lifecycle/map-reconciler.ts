@@ -19,6 +19,7 @@ import type { Replicas } from './replicas.ts'
 
 /** The part of the store that the reconciler acts on. */
 interface ReconciledStore extends Pick<Replicas, 'placement' | 'replica' | 'replicas'> {
+  isBeingCreated(shard: ShardId): boolean
   remove(replica: KvReplica | PlacementReplica): boolean
   createReplacement(replica: KvReplica, replacement: Descriptor, at: Timestamp): boolean
 }
@@ -44,6 +45,7 @@ export class MapReconciler {
       self,
       cluster,
       replica: (shard) => (shard === PLACEMENT_SHARD ? store.placement : store.replica(shard)),
+      isBeingCreated: (shard) => store.isBeingCreated(shard),
       remove: (replica) => store.remove(replica),
     })
     this.lostShards = new LostShards({

@@ -18,13 +18,14 @@ export interface ReplicaGcOptions {
   readonly cluster: Pick<ClusterState, 'view'>
   /** Looks up the local replica of any shard, including the placement group. */
   readonly replica: (shard: ShardId) => LocalReplica | undefined
+  readonly isBeingCreated: (shard: ShardId) => boolean
   /** Destroys the replica. Returns false, and does nothing, if it is still needed locally. */
   readonly remove: (replica: LocalReplica) => boolean
 }
 
 export class ReplicaGc {
   private readonly options: ReplicaGcOptions
-  /** Shards whose local replica the map no longer lists. */
+  /** Shards whose local replica the map no longer lists, or was being created when it changed. */
   private readonly due = new Set<ShardId>()
 
   constructor(options: ReplicaGcOptions) {
@@ -33,13 +34,15 @@ export class ReplicaGc {
 
   mapChanged({ descriptors, placement }: MapDelta): void {
     if (placement !== undefined && this.isRemoved(PLACEMENT_SHARD)) this.due.add(PLACEMENT_SHARD)
-    for (const { shard } of descriptors) if (this.isRemoved(shard)) this.due.add(shard)
+    for (const { shard } of descriptors)
+      if (this.isRemoved(shard) || this.options.isBeingCreated(shard)) this.due.add(shard)
   }
 
   /** Call once a second. */
   tick(): void {
-    const { cluster, replica, remove } = this.options
+    const { cluster, replica, isBeingCreated, remove } = this.options
     for (const shard of this.due) {
+      if (isBeingCreated(shard)) continue
       const local = replica(shard)
       const onMap = cluster.view.descriptorOf(shard)
       if (local === undefined || onMap === undefined || !this.isRemoved(shard))

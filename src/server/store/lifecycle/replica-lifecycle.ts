@@ -124,6 +124,10 @@ export class ReplicaLifecycle {
     return [...this.creating.values()]
   }
 
+  isBeingCreated(shard: ShardId): boolean {
+    return this.creating.has(shard)
+  }
+
   /** Stops creating replicas, because the node is shutting down. */
   close(): void {
     this.closed = true

@@ -325,6 +325,10 @@ export class Store extends Replicas implements ReplicaOwner {
     return true
   }
 
+  isBeingCreated(shard: ShardId): boolean {
+    return this.lifecycle.isBeingCreated(shard)
+  }
+
   /**
    * Creates the replacement of a lost shard from the replica's state. Returns false while the
    * replica is still needed, as in `remove`.

@@ -1,0 +1,28 @@
+import sinon from 'sinon'
+import { ReplicaGc } from '../../../../src/server/store/lifecycle/replica-gc.ts'
+
+describe('replica GC', () => {
+  for (const [node, removals] of [
+    [2, 1],
+    [1, 0],
+  ]) {
+    it(`${removals ? 'destroys' : 'keeps'} a replica of node 1 whose shard went to node ${node} during its creation`, () => {
+      const descriptor = { shard: 3, incarnation: 0, settled: true, epoch: { config: 2, range: 1 } }
+      const onMap = { ...descriptor, replicas: [{ node, replica: node }] }
+      const remove = sinon.fake.returns(true)
+      let isCreated = false
+      const gc = new ReplicaGc({
+        self: 1,
+        cluster: { view: { descriptorOf: () => onMap } },
+        replica: () => (isCreated ? { id: 1, descriptor } : undefined),
+        isBeingCreated: () => !isCreated,
+        remove,
+      })
+      gc.mapChanged({ descriptors: [onMap] })
+      gc.tick()
+      isCreated = true
+      gc.tick()
+      sinon.assert.callCount(remove, removals)
+    })
+  }
+})
