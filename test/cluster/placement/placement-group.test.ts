@@ -22,7 +22,6 @@ describe('the placement group', () => {
    */
   async function start(seed: number): Promise<void> {
     const settings = { initialShards: 4, labels: { zone: 'a' } }
-    // With gathered leaders, these tests miss the mutant `trusts-its-own-old-map`.
     cluster = await RigCluster.started({ nodes: 3, spreadLeaders: true, settings, seed })
     for (const id of LATER) {
       const node = cluster.addJoiningNode(`127.0.0.1:${7400 + id}`, ['127.0.0.1:7401'])

@@ -96,7 +96,7 @@ export const MEMBERS: MutantGroup = {
       where: 'src/server/common/cluster/map-feed.ts',
       find: 'isOwnSource() && !this.isSourceLagging',
       put: 'isOwnSource()',
-      caughtBy: { tests: [GROUP] },
+      caughtBy: { tests: ['test/server/common/cluster/map-feed.test.ts'] },
     },
   ],
 }

@@ -16,7 +16,11 @@ describe('a watch', () => {
   let key: string
 
   beforeEach(async () => {
-    cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 2 } })
+    cluster = await RigCluster.started({
+      nodes: 3,
+      spreadLeaders: true,
+      settings: { initialShards: 2 },
+    })
     ;[[shard, key]] = [...keysOfShards(cluster)] as [[ShardId, string]]
   })
 
