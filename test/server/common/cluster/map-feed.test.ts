@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import type { ClusterState } from '../../../../src/server/common/cluster/cluster-state.ts'
 import { MapFeed } from '../../../../src/server/common/cluster/map-feed.ts'
 
 describe('the map feed of a placement member', () => {
@@ -7,7 +8,11 @@ describe('the map feed of a placement member', () => {
     let nowMs = 0
     const view = { version: 1 }
     const clock = { monotonicMs: () => nowMs }
-    const feed = new MapFeed({ cluster: { view }, clock, isOwnSource: () => true })
+    const feed = new MapFeed({
+      cluster: { view } as unknown as ClusterState,
+      clock,
+      isOwnSource: () => true,
+    })
     const watch = sinon.stub(feed, 'watch')
     feed.observeLeaderVersion(2)
     feed.tick()

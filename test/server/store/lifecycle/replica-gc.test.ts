@@ -1,4 +1,5 @@
 import sinon from 'sinon'
+import type { ClusterView } from '../../../../src/placement/map/cluster-view.ts'
 import { ReplicaGc } from '../../../../src/server/store/lifecycle/replica-gc.ts'
 
 describe('replica GC', () => {
@@ -13,7 +14,7 @@ describe('replica GC', () => {
       let isCreated = false
       const gc = new ReplicaGc({
         self: 1,
-        cluster: { view: { descriptorOf: () => onMap } },
+        cluster: { view: { descriptorOf: () => onMap } as unknown as ClusterView },
         replica: () => (isCreated ? { id: 1, descriptor } : undefined),
         isBeingCreated: () => !isCreated,
         remove,
