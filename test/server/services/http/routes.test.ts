@@ -168,11 +168,11 @@ describe('the routes of the HTTP API', () => {
   it('do not match the tag of a value that has expired', async () => {
     const { headers } = await api.ok('PUT /keys/brief?ttlMs=2000', 'a')
     await api.cluster.time.pass(2100)
-    assertProblem(
-      await api.send('PUT /keys/brief', 'b', { 'if-match': headers.etag! }),
-      412,
-      'CONFLICT',
-    )
+    const condition = { 'if-match': headers.etag! }
+    assertProblem(await api.send('PUT /keys/brief', 'b', condition), 412, 'CONFLICT')
+    assertProblem(await api.send('DELETE /keys/brief', undefined, condition), 412, 'CONFLICT')
+    const missing = { 'if-match': `"${String(await contextOf('brief'))}"` }
+    assertProblem(await api.send('PUT /keys/brief', 'b', missing), 412, 'CONFLICT')
     assertProblem(await api.send('GET /keys/brief'), 404, 'NOT_FOUND')
   })
 
