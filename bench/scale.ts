@@ -27,6 +27,7 @@ function cpuMinutes(): number {
 const { nodes, smaller, publish } = parseFlags('scale', {
   nodes: [1000, 'nodes of the cluster'],
   smaller: [[49, 193], `sizes besides ${BASE_NODES} nodes whose costs are counted`],
+  defaultShards: [true, 'use the default number of shards, as every run does'],
   publish: [false, 'write the results into docs/performance.md'],
 })
 if (![nodes, ...smaller].every((size) => Number.isInteger(size) && size >= BASE_NODES))
