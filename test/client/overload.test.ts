@@ -13,13 +13,14 @@ const TIMEOUT_MS = 2_000
 const STEP_MS = 10
 
 /** Makes the node serve requests in FIFO order, at `rate()` requests per second. */
-function serveInOrder(cluster: FakeCluster, rate: () => number): void {
+function serveInOrder(cluster: FakeCluster, rate: () => number): (() => void)[] {
   const queue: (() => void)[] = []
   cluster.behaviour = ({ reply }) => queue.push(() => reply(WRITTEN))
   cluster.delayProbe = (respond) => queue.push(respond)
   cluster.time.every(STEP_MS, () => {
     for (const respond of queue.splice(0, (rate() * STEP_MS) / 1_000)) respond()
   })
+  return queue
 }
 
 /** Counts the outcomes of puts. */
@@ -81,6 +82,28 @@ describe('client: an overloaded node', () => {
       await kv.close()
     })
   }
+
+  it('gets a short queue while transactions abort, and no caller is rejected for it', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client({ timeoutMs: 10_000 })
+    const queue = serveInOrder(cluster, () => 1_000)
+    let [abortEvery, isRunning] = [10, true]
+    cluster.behaviour = ({ reply, reject }) => {
+      const isAborted = cluster.arrivals.length % abortEvery === 0
+      queue.push(() => (isAborted ? reject('RETRY') : reply({ transact: { succeeded: true } })))
+    }
+    const callers = Array.from({ length: 1_500 }, async () => {
+      while (isRunning) await kv.transactOnce({ then: [{ op: 'delete', key: 'key' }] })
+    })
+    await cluster.time.pass(5_000)
+    assert.ok(queue.length > 50 && queue.length < 200, `${queue.length} wait at the node`)
+    abortEvery = Infinity
+    await cluster.time.pass(3_000)
+    assert.ok(queue.length > 1_000, `${queue.length} wait at the node`)
+    isRunning = false
+    assert.equal((await outcomeOf(cluster.time, Promise.all(callers), 2_000)).error, undefined)
+    await kv.close()
+  })
 
   it('is probed behind its writes, which it may read faster than it commits them', async () => {
     const cluster = new FakeCluster(['a:1'])

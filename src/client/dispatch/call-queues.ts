@@ -44,6 +44,8 @@ interface Queue {
   first: QueueEntry
   last: QueueEntry
   length: number
+  /** Contention has narrowed the window since the queue formed. */
+  wasContended?: boolean
 }
 
 export class CallQueues {
@@ -59,6 +61,10 @@ export class CallQueues {
 
   get isEmpty(): boolean {
     return this.queues.size === 0
+  }
+
+  has(slot: SessionSlot): boolean {
+    return this.queues.has(slot)
   }
 
   /** The nodes that have queued calls. */
@@ -104,7 +110,12 @@ export class CallQueues {
   }
 
   private isFull(queue: Queue, slot: SessionSlot, remainingMs: number, nowMs: number): boolean {
-    if (queue.length < slot.outstanding) return false
+    const { window, outstanding } = slot
+    queue.wasContended ||= window.isContended
+    if (queue.length < outstanding) return false
+    // Contention moves calls from the node's queue to this one, which is no reason to reject more.
+    const half = (queue.length + outstanding) / 2
+    if (queue.wasContended && window.isInTime(half, remainingMs)) return false
     const last = this.overloads.get(slot)
     const beforeMs = last !== undefined && nowMs < last.untilMs ? last.standingMs : 0
     const standingMs = Math.max(beforeMs, slot.responsiveMs - queue.first.sinceResponsiveMs)

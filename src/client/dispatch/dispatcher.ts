@@ -49,6 +49,12 @@ const RESPONSE_MARGIN_MS = 50
 const TOO_BUSY: RetryAfterDetails = { retryAfterMs: 100 }
 /** Number of nodes that are dialed in parallel when all sessions have become unresponsive. */
 const FAILOVER_DIALS = 3
+/**
+ * After an outage, the first node to respond would get the whole backlog, and forward it at twice
+ * the cost. A backlog of this many calls waits this many milliseconds for its leaders' sessions.
+ */
+const BACKLOG_CALLS = 256
+const BACKLOG_WAIT_MS = 700
 
 /**
  * Rejections that a node may issue without consulting the shard's outcome table, and that do not
@@ -88,8 +94,10 @@ export class Dispatcher implements CallOwner {
   /** Runs only while a call is open, so that an idle program is not woken up. */
   private sweeper: Timer | undefined
   private readonly openCalls = new OpenCalls()
-  /** Calls that wait for any session to open. */
+  /** Calls that wait for a session to open. */
   private parked: Call[] = []
+  /** Runs while a backlog waits for its leaders' sessions. */
+  private backlogTimer: Timer | undefined
   private readonly queues = new CallQueues({
     send: (call, slot, remainingMs) => this.transmit(call, slot, remainingMs),
     reject: (call, { address }) => {
@@ -222,6 +230,7 @@ export class Dispatcher implements CallOwner {
     if (this.closed) return
     this.closed = true
     this.sweeper?.cancel()
+    this.backlogTimer?.cancel()
     for (const call of this.openCalls.expired(Infinity)) {
       this.giveUp(call, closedError())
     }
@@ -236,6 +245,7 @@ export class Dispatcher implements CallOwner {
     const { slot } = attempt
     this.tracer?.responded(attempt, response, this.clock.monotonicMs())
     this.release(call, attempt)
+    slot?.window.responded(response.error?.name === 'RETRY')
     if (slot !== undefined && !this.queues.isEmpty) this.drainQueue(slot)
     if (call.finished) return
     const { error } = response
@@ -344,16 +354,24 @@ export class Dispatcher implements CallOwner {
     return true
   }
 
-  private pick({ node, keyspace, key, anyReplica, request }: Call, avoid: string | undefined) {
-    if (key === '') {
-      // Any other node would fetch the rows from the leader, and encode them a second time.
-      const needsLeaders = !anyReplica && (request.scan ?? request.query ?? request.count) != null
-      return this.pool.pick(node ?? (needsLeaders ? this.routes.addressOfAll() : undefined), avoid)
+  private pick(call: Call, avoid: string | undefined): SessionSlot | undefined {
+    const { pool } = this
+    if (call.key !== '' && call.anyReplica) {
+      const nearby = pool.pickAmong(this.routes.replicasOf(call.keyspace, call.key), avoid)
+      if (nearby !== undefined) return nearby
     }
-    const nearby = anyReplica
-      ? this.pool.pickAmong(this.routes.replicasOf(keyspace, key), avoid)
-      : undefined
-    return nearby ?? this.pool.pick(this.routes.addressOf(keyspace, key), avoid)
+    const preferred = this.preferredAddress(call)
+    const slot = pool.pick(preferred, avoid)
+    if (this.backlogTimer === undefined || preferred === undefined) return slot
+    const hasTime = call.deadlineMs - this.nowMs() > 2 * BACKLOG_WAIT_MS
+    return hasTime && pool.isOpening(preferred) ? undefined : slot
+  }
+
+  private preferredAddress({ node, keyspace, key, anyReplica, request }: Call): string | undefined {
+    if (key !== '') return this.routes.addressOf(keyspace, key)
+    // Any other node would fetch the rows from the leader, and encode them a second time.
+    const needsLeaders = !anyReplica && (request.scan ?? request.query ?? request.count) != null
+    return node ?? (needsLeaders ? this.routes.addressOfAll() : undefined)
   }
 
   /**
@@ -383,10 +401,18 @@ export class Dispatcher implements CallOwner {
 
   private sessionOpened(): void {
     for (const run of this.openWaiters.splice(0)) run()
-    const { parked } = this
-    this.parked = []
-    for (const call of parked) this.send(call, undefined)
+    if (this.parked.length >= BACKLOG_CALLS) {
+      this.backlogTimer ??= this.scheduler.after(BACKLOG_WAIT_MS, () => {
+        this.backlogTimer = undefined
+        this.sendParked()
+      })
+    }
+    this.sendParked()
     if (this.pool.openCount > 0 && this.pool.hasSuspect) this.hedgeSuspectCalls()
+  }
+
+  private sendParked(): void {
+    for (const call of this.parked.splice(0)) this.send(call, undefined)
   }
 
   /** Fails parked calls before their deadline if every address belongs to another cluster. */

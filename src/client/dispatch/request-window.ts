@@ -12,6 +12,9 @@
  * The window shrinks immediately, even before a slow probe returns. It grows gradually, because all
  * clients of a node see spare capacity at the same time and each would claim all of it. Only a
  * probe that meets no queue, as after a pause, resets the delay estimate at once.
+ *
+ * A queue at the node also lengthens the time between a transaction's reads and its commit. More of
+ * them abort, and their retries keep the queue long. Under contention the window is thus smaller.
  */
 
 /** This many outstanding requests are always allowed. At or below it, the node is not probed. */
@@ -28,6 +31,10 @@ const NO_QUEUE_MS = 10
 const WAIT_SHARE = 0.25
 /** Pause between probes in milliseconds; skipped while the window blocks requests. */
 const PROBE_PAUSE_MS = 100
+/** The shares of aborts among about this many responses at which contention begins and ends. */
+const ABORTS = { responses: 512, begin: 0.05, end: 0.005 }
+/** The window under contention: this many requests, or more if they wait this many milliseconds. */
+const CONTENDED = { outstanding: 128, waitMs: 100 }
 
 interface Probe {
   /** Number of outstanding requests when the probe was sent. */
@@ -36,6 +43,8 @@ interface Probe {
 }
 
 export class RequestWindow {
+  /** Whether many recent responses were aborts. */
+  isContended = false
   /** Estimated queueing delay at the node per outstanding request, in milliseconds. */
   private msPerRequest = 0
   /** Upper bound on outstanding requests: no probe has measured a queue close to this length. */
@@ -44,6 +53,8 @@ export class RequestWindow {
   /** The probe in flight. */
   private probe: Probe | undefined
   private nextProbeMs = 0
+  private abortShare = 0
+  private reservations = 0
 
   /**
    * Whether a request with `remainingMs` left may be sent.
@@ -51,11 +62,27 @@ export class RequestWindow {
    */
   hasCapacity(outstanding: number, remainingMs: number): boolean {
     if (outstanding <= WINDOW_MIN) return true
-    const mayWaitMs = Math.max(0, remainingMs - this.roundTripMs) * WAIT_SHARE
-    if (outstanding < this.outstandingMax && outstanding * this.msPerRequest <= mayWaitMs)
-      return true
+    const isAllowed = outstanding < this.outstandingMax && !this.causesAborts(outstanding)
+    if (isAllowed && this.isInTime(outstanding, remainingMs)) return true
     this.nextProbeMs = 0
     return false
+  }
+
+  /** Whether the node could serve that many in time, even if the window is smaller for now. */
+  isInTime(outstanding: number, remainingMs: number): boolean {
+    const mayWaitMs = Math.max(0, remainingMs - this.roundTripMs) * WAIT_SHARE
+    return outstanding * this.msPerRequest <= mayWaitMs
+  }
+
+  /** @param isAbort whether the response says that a transaction lost to another */
+  responded(isAbort: boolean): void {
+    this.abortShare += (Number(isAbort) - this.abortShare) / ABORTS.responses
+    this.isContended = this.abortShare > (this.isContended ? ABORTS.end : ABORTS.begin)
+  }
+
+  /** Outstanding reservations wait for keys and cause no aborts, so contention leaves them out. */
+  countReservations(change: 1 | -1): void {
+    this.reservations += change
   }
 
   /** Records the round-trip time of the session's first probe. */
@@ -97,6 +124,11 @@ export class RequestWindow {
     this.outstandingMax = WINDOW_INITIAL
     this.probe = undefined
     this.nextProbeMs = 0
+  }
+
+  private causesAborts(outstanding: number): boolean {
+    if (!this.isContended || outstanding - this.reservations <= CONTENDED.outstanding) return false
+    return outstanding * this.msPerRequest > CONTENDED.waitMs
   }
 
   private waitedMs({ sentMs }: Probe, nowMs: number): number {

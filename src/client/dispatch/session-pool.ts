@@ -214,6 +214,10 @@ export class SessionPool {
     return slot.address === avoid ? open[(this.turn + 1) % open.length] : slot
   }
 
+  isOpening(address: string): boolean {
+    return this.slots.get(address)?.state === 'opening'
+  }
+
   /** The session with this node, even if it is suspect or the node is shutting down. */
   connected(address: string): SessionSlot | undefined {
     const slot = this.slots.get(address)

@@ -64,6 +64,36 @@ describe('client: routes', () => {
     await kv.close()
   })
 
+  for (const [title, calls, timeoutMs, lateMs, receiver] of [
+    ["holds a backlog until its leader's session opens", 300, 5_000, 400, 'b:1'],
+    ['sends a backlog elsewhere if that takes long', 300, 5_000, 1_000, 'a:1'],
+    ['does not hold a backlog with little time', 300, 1_000, 400, 'a:1'],
+    ['does not hold a few calls', 10, 5_000, 400, 'a:1'],
+  ] as const) {
+    it(`after an outage, ${title}`, async () => {
+      const cluster = new FakeCluster(['a:1', 'b:1'])
+      cluster.routes = ROUTES
+      cluster.behaviour = ({ reply }) => reply({ get: {} })
+      const kv = await cluster.client({ timeoutMs })
+      const greetings: (() => void)[] = []
+      cluster.delayProbe = (respond) => greetings.push(respond)
+      for (const node of cluster.nodes.values()) {
+        node.crash()
+        node.up = true
+        await cluster.time.pass(200)
+      }
+      const key = keyLedBy('b:1')
+      const gets = Promise.all(Array.from({ length: calls }, () => kv.get(key)))
+      await cluster.time.settle()
+      greetings[0]!()
+      await cluster.time.pass(lateMs)
+      greetings[1]!()
+      assert.equal((await outcomeOf(cluster.time, gets)).result!.length, calls)
+      assert.deepEqual([...new Set(cluster.arrivals.map(({ address }) => address))], [receiver])
+      await kv.close()
+    })
+  }
+
   it('finds the leader of a key by its token', () => {
     const routes = new Routes()
     routes.apply(ROUTES)
