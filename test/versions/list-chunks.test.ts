@@ -8,7 +8,7 @@ import {
   chunksOf,
   encodeChunks,
   heldChunks,
-  type Chunks,
+  Chunks,
 } from '../../src/versions/types/list-chunks.ts'
 import { diffChunks } from '../../src/versions/types/list-diff.ts'
 import { LIST, listLength, sliceList } from '../../src/versions/types/list.ts'
@@ -138,6 +138,20 @@ describe('a list that is held as chunks', () => {
         assert(encoded(edits.reduce(edited, first)).equals(encoded(plain(kept))), 'they differ')
       }),
     )
+  })
+
+  it('counts the bytes that it does not share with an edit of itself', () => {
+    const list = encodeChunks(
+      Array.from({ length: 40 }, () => ({ type: 'string', value: 'x'.repeat(1500) })),
+    )
+    const position = fc.nat(40)
+    const property = fc.property(position, position, position, position, (a, b, c, d) => {
+      const edit = new Chunks().addAll(list.slice(a, b)).addAll(list.slice(c, d))
+      const own = list.items.filter((chunk) => !edit.items.includes(chunk))
+      assert.equal(list.bytesNotIn(edit), own.map(({ text }) => text).join('').length)
+      assert.equal(edit.bytes, edit.text(0, Infinity).length)
+    })
+    fc.assert(property, { seed: 1, numRuns: 300 })
   })
 
   it('is rejected if it is truncated or has an unknown element', () => {

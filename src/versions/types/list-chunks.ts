@@ -40,9 +40,12 @@ interface ChunkedList extends ListValue {
   readonly [CHUNKS]?: Chunks
 }
 
-/** A sequence of chunks. It must not change once `toList` has been called. */
+/**
+ * A sequence of chunks, of which no two neighbors would fit in one. It must not change once
+ * `toList` has been called.
+ */
 export class Chunks {
-  readonly items: Chunk[] = []
+  items: Chunk[] = []
   /** Number of elements. */
   count = 0
   /** Encoded size of the elements. */
@@ -60,20 +63,31 @@ export class Chunks {
     return this
   }
 
-  addAll({ items }: Chunks): this {
-    for (const chunk of items) this.add(chunk)
+  addAll({ items, count, bytes }: Pick<Chunks, 'items' | 'count' | 'bytes'>): this {
+    const [first] = items
+    if (first === undefined) return this
+    this.add(first)
+    if (items.length > 1) this.items = this.items.concat(items.slice(1))
+    this.count += count - first.count
+    this.bytes += bytes - first.text.length
     return this
   }
 
   /** The elements [start, end). */
   slice(start: number, end: number): Chunks {
+    const { items } = this
     const sliced = new Chunks()
-    let first = 0
-    for (const chunk of this.items) {
+    for (let at = 0, first = 0, passedBytes = 0; at < items.length && first < end; at++) {
+      if (first >= start && end >= this.count) {
+        const [count, bytes] = [this.count - first, this.bytes - passedBytes]
+        return sliced.addAll({ items: items.slice(at), count, bytes })
+      }
+      const chunk = items[at]!
       const from = Math.max(start - first, 0)
       const to = Math.min(end - first, chunk.count)
       if (from < to) sliced.add(to - from === chunk.count ? chunk : partOf(chunk, from, to))
       first += chunk.count
+      passedBytes += chunk.text.length
     }
     return sliced
   }
@@ -84,11 +98,23 @@ export class Chunks {
     return reversed
   }
 
+  /** The number of chunks that both share at their start or, if `backward`, at their end. */
+  sharedRun({ items: others }: Chunks, backward: boolean): number {
+    const { items } = this
+    const most = Math.min(items.length, others.length)
+    let run = 0
+    if (backward) while (run < most && items.at(-1 - run) === others.at(-1 - run)) run++
+    else while (run < most && items[run] === others[run]) run++
+    return run
+  }
+
   /** Bytes of the chunks that `other` does not share. */
   bytesNotIn(other: Chunks): number {
-    const shared = new Set(other.items)
+    const [start, end] = [this.sharedRun(other, false), this.sharedRun(other, true)]
+    const middleOf = ({ items }: Chunks): Chunk[] => items.slice(start, items.length - end)
+    const shared = new Set(middleOf(other))
     let bytes = 0
-    for (const chunk of this.items) if (!shared.has(chunk)) bytes += chunk.text.length
+    for (const chunk of middleOf(this)) if (!shared.has(chunk)) bytes += chunk.text.length
     return bytes
   }
 
@@ -97,7 +123,8 @@ export class Chunks {
     let joined = ''
     let first = 0
     for (const { text } of this.items) {
-      if (first < end && first + text.length > start) {
+      if (Math.max(first, start) >= end) break
+      if (first + text.length > start) {
         joined += text.slice(Math.max(start - first, 0), end - first)
       }
       first += text.length

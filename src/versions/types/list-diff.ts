@@ -120,8 +120,9 @@ function search(text: string, wanted: string): number {
 
 /** The length of the common prefix or, if `backward`, suffix, up to `most`. */
 function commonBytes(a: Chunks, b: Chunks, most: number, backward: boolean): number {
-  const [first, second] = [new Cursor(a, backward), new Cursor(b, backward)]
-  let common = 0
+  const run = a.sharedRun(b, backward)
+  const [first, second] = [new Cursor(a, backward, run), new Cursor(b, backward, run)]
+  let common = run === 0 ? 0 : Math.min(most, a.bytes - first.bytesAhead())
   while (common < most) {
     const span = Math.min(first.left, second.left, most - common)
     const isShared = first.chunk === second.chunk && first.offset === second.offset
@@ -140,12 +141,13 @@ function commonBytes(a: Chunks, b: Chunks, most: number, backward: boolean): num
 class Cursor {
   /** Bytes of the current chunk that have been passed. */
   offset = 0
-  private index = 0
+  private index: number
   private readonly items: Chunks['items']
   private readonly backward: boolean
 
-  constructor({ items }: Chunks, backward: boolean) {
+  constructor({ items }: Chunks, backward: boolean, index: number) {
     this.items = items
+    this.index = index
     this.backward = backward
   }
 
@@ -155,6 +157,12 @@ class Cursor {
 
   get left(): number {
     return this.chunk.text.length - this.offset
+  }
+
+  bytesAhead(): number {
+    const { items, index } = this
+    const ahead = this.backward ? items.slice(0, items.length - index) : items.slice(index)
+    return ahead.reduce((bytes, { text }) => bytes + text.length, -this.offset)
   }
 
   advance(bytes: number): void {
