@@ -14,6 +14,7 @@ const MOVES: Record<LeaderMove['cause'], string> = {
 
 const VERDICTS: Record<Verdict['is'], string> = {
   'few-requests': 'no split: the shard has too few of the requests',
+  'busier-shard': 'no split: a busier shard needs the idle replicas',
   changing: 'no split while the shard changes or a node is replaced',
   'no-room': 'no split: no other replica has CPU to spare',
   'not-saturated': 'no split: its quota is used up, but its event loop is not saturated',

@@ -17,7 +17,8 @@ const GAIN_MARGIN = 4
 export type Estimate = Readonly<Record<'gain' | 'cost', number>>
 
 export type Verdict =
-  | { readonly is: 'few-requests' | 'changing' | 'no-room' | 'not-saturated' | 'hot-partition' }
+  | { readonly is: 'few-requests' | 'busier-shard' | 'changing' }
+  | { readonly is: 'no-room' | 'not-saturated' | 'hot-partition' }
   | (Estimate & { readonly is: 'transactions-cross' })
   | (Estimate & { readonly is: 'useful' | 'due'; readonly token: number; readonly epoch: number })
 
@@ -51,7 +52,7 @@ export function splitVerdict(round: LeaderRound, busiest: LedShard, isDue: boole
       (node) => isShortOfCpu(round.cpuOf(node)) && loads.largestFirst(node).some(isPreferred),
     )
   )
-    return { is: 'few-requests' }
+    return { is: 'busier-shard' }
   const { loadMiddle, crossingCost: cost = 0 } = input.observations.shards.get(shard)!
   // Reads gain in full from another leader. Writes that only use up a quota can still batch more.
   const isMostlyReads = takers.some((node) => isNearlyIdle(round.cpuOf(node)))

@@ -60,8 +60,12 @@ function cpuText(node: Node): string {
   return `${cpuShare(node, node.cpuBusy)}${node.cpuShort === true ? ' short' : ''}`
 }
 
-function cpuShare({ cpuBusy }: Node, share: Node['cpuBusy']): string {
-  return cpuBusy ? `${Math.round(100 * (share ?? 0))}%` : '?'
+function hasCpuLoad({ cpuBusy, cpuSpare }: Node): boolean {
+  return (cpuBusy ?? 0) + (cpuSpare ?? 0) > 0
+}
+
+function cpuShare(node: Node, share: Node['cpuBusy']): string {
+  return hasCpuLoad(node) ? `${Math.round(100 * (share ?? 0))}%` : '?'
 }
 
 function clockText({ clockKnown, clockAheadMs, clockWrong }: Node): string {
@@ -88,8 +92,8 @@ function nodeData(node: Node): object {
     labels: { ...node.labels },
     leaders: node.leaders,
     replicas: node.replicas,
-    cpuBusy: node.cpuBusy || undefined,
-    cpuSpare: node.cpuBusy ? node.cpuSpare : undefined,
+    cpuBusy: hasCpuLoad(node) ? node.cpuBusy : undefined,
+    cpuSpare: hasCpuLoad(node) ? node.cpuSpare : undefined,
     cpuShort: node.cpuShort,
     memoryBytes: node.memoryBytes,
     diskFreeBytes: node.diskFreeBytes,
