@@ -11,6 +11,14 @@ export const MEMBERS: MutantGroup = {
   title: 'Shard membership changes',
   mutants: [
     {
+      name: 'replica-removed-during-creation-stays',
+      rule: 'a replica that the map drops during its creation is destroyed',
+      where: 'src/server/store/lifecycle/replica-gc.ts',
+      find: ' || this.options.isBeingCreated(shard)',
+      put: '',
+      caughtBy: { tests: ['test/server/store/lifecycle/replica-gc.test.ts'] },
+    },
+    {
       name: 'stale-change-applied',
       rule: 'a membership change has no effect if another change or a split was applied first',
       where: 'src/shard/membership.ts',
