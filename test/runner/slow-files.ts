@@ -48,6 +48,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/data-model/documents.test.ts',
   'test/cluster/replication/failover.test.ts',
   'test/cluster/placement/failure-domains.test.ts',
+  'test/cluster/transactions/follower-gateways.test.ts',
   'test/cluster/replication/follower-reads.test.ts',
   'test/cluster/recovery/full-disks.test.ts',
   'test/cluster/data-model/garbage.test.ts',

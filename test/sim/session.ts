@@ -131,6 +131,10 @@ export class SimSession implements Session {
     if (!this.ended) this.events.cutOff(isCutOff)
   }
 
+  nodeCpuState(state: wire.CpuState): void {
+    if (!this.ended) this.events.cpuState?.(state)
+  }
+
   /** Delivers a packet from the node to the client. */
   fromNode(boot: NodeTime, arrived: () => void): void {
     if (boot.isAlive) this.sendFrame(this.node, this.client, this.down, arrived)
@@ -216,6 +220,7 @@ class ServerEnd implements SessionRequester {
   readonly actor: string
   readonly peer = 'simulated'
   readonly wantsRoutes: boolean
+  readonly wantsCpuState = true
   connected = true
   private readonly session: SimSession
   private readonly gateway: SessionHandler
@@ -271,6 +276,11 @@ class ServerEnd implements SessionRequester {
   notifyCutOff(isCutOff: boolean): void {
     if (!this.connected || !this.boot.isAlive) return
     this.session.fromNode(this.boot, () => this.session.nodeCutOff(isCutOff))
+  }
+
+  notifyCpuState(state: wire.CpuState): void {
+    if (!this.connected || !this.boot.isAlive) return
+    this.session.fromNode(this.boot, () => this.session.nodeCpuState(state))
   }
 
   forceReauthentication(): void {

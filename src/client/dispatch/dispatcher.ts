@@ -33,6 +33,7 @@ import {
   type RetryAfterDetails,
 } from '../wire/errors.ts'
 import { CallQueues } from './call-queues.ts'
+import { FollowerGateways } from './follower-gateways.ts'
 import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type PoolOptions, type SessionSlot } from './session-pool.ts'
@@ -91,6 +92,7 @@ export class Dispatcher implements CallOwner {
   tracer: Tracer | undefined
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly pool: SessionPool
+  private readonly followers: FollowerGateways
   /** Runs only while a call is open, so that an idle program is not woken up. */
   private sweeper: Timer | undefined
   private readonly openCalls = new OpenCalls()
@@ -133,6 +135,7 @@ export class Dispatcher implements CallOwner {
         isWanted: (address) => options.seeds.includes(address) || this.routes.hasAddress(address),
       },
     )
+    this.followers = new FollowerGateways(this.routes, this.pool)
     this.pool.start()
   }
 
@@ -280,7 +283,9 @@ export class Dispatcher implements CallOwner {
   private release(call: Call, attempt: Attempt): void {
     const { slot } = attempt
     attempt.slot = undefined
-    if (slot !== undefined) this.pool.released(slot, call.isLongPoll)
+    if (slot === undefined) return
+    if (call.request.reserve) slot.window.countReservations(-1)
+    this.pool.released(slot, call.isLongPoll)
   }
 
   private onRejected(call: Call, error: RingKvError, by: string | undefined): void {
@@ -318,7 +323,8 @@ export class Dispatcher implements CallOwner {
       this.scheduler.endOfTurn(() => this.giveUp(call, error))
       return
     }
-    const slot = call.isPinned === true ? this.pool.connected(call.node!) : this.pick(call, avoid)
+    const slot =
+      call.isPinned === true ? this.pool.connected(call.node!) : this.pick(call, avoid, nowMs)
     if (slot?.session === undefined) {
       if (call.isPinned === true) this.scheduler.endOfTurn(() => this.giveUp(call, sessionEnded()))
       else this.parked.push(call)
@@ -350,11 +356,12 @@ export class Dispatcher implements CallOwner {
     call.sends++
     call.attempt.slot = slot
     this.pool.requestSent(slot, call.isLongPoll)
+    if (request.reserve) slot.window.countReservations(1)
     call.onSent?.(slot.address)
     return true
   }
 
-  private pick(call: Call, avoid: string | undefined): SessionSlot | undefined {
+  private pick(call: Call, avoid: string | undefined, nowMs: number): SessionSlot | undefined {
     const { pool } = this
     if (call.key !== '' && call.anyReplica) {
       const nearby = pool.pickAmong(this.routes.replicasOf(call.keyspace, call.key), avoid)
@@ -362,9 +369,14 @@ export class Dispatcher implements CallOwner {
     }
     const preferred = this.preferredAddress(call)
     const slot = pool.pick(preferred, avoid)
-    if (this.backlogTimer === undefined || preferred === undefined) return slot
-    const hasTime = call.deadlineMs - this.nowMs() > 2 * BACKLOG_WAIT_MS
-    return hasTime && pool.isOpening(preferred) ? undefined : slot
+    if (slot === undefined || preferred === undefined) return slot
+    if (slot.address === preferred) {
+      // New work must not escape the backpressure of an overloaded leader.
+      const isDirect = call.sends > 0 || (call.mayBeQueued && this.queues.has(slot))
+      return isDirect ? slot : this.followers.pick(call, slot, nowMs)
+    }
+    const mayWait = this.backlogTimer !== undefined && call.deadlineMs - nowMs > 2 * BACKLOG_WAIT_MS
+    return mayWait && pool.isOpening(preferred) ? undefined : slot
   }
 
   private preferredAddress({ node, keyspace, key, anyReplica, request }: Call): string | undefined {

@@ -41,8 +41,8 @@ export class Routes {
   private readonly keyspaces = new Map<string, Keyspace>()
   /** The shards, sorted by start token. */
   private ring: Shard[] = []
-  /** The node that leads every shard; 0 = none does. */
-  private soleLeader = 0
+  /** The addresses of all shards' leaders, with `undefined` if one is unknown. */
+  private leaders = new Set<string | undefined>()
 
   apply(update: WireRoutes): void {
     const before = this.shards
@@ -79,13 +79,17 @@ export class Routes {
     }
     this.collections.applyRoutes(update)
     this.ring = [...this.shards.values()].sort((left, right) => left.start - right.start)
-    const first = this.ring[0]?.leader ?? 0
-    this.soleLeader = this.ring.every(({ leader }) => leader === first) ? first : 0
+    this.leaders = new Set(this.ring.map(({ leader }) => this.nodes.get(leader)))
   }
 
   /** Address of the node that leads every shard; `undefined` = none is known to. */
   addressOfAll(): string | undefined {
-    return this.nodes.get(this.soleLeader)
+    return this.leaders.size === 1 ? [...this.leaders][0] : undefined
+  }
+
+  /** Whether the node with this address leads any shard. */
+  leads(address: string): boolean {
+    return this.leaders.has(address)
   }
 
   /** Address of the node that leads the shard of a key; `undefined` = unknown. */

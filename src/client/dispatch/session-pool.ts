@@ -13,6 +13,7 @@
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
+import type { wire } from '../../net/wire/protobuf.ts'
 import { plainReason } from '../wire/reasons.ts'
 import { SEEDS_AT_ONCE } from './cluster-pin.ts'
 import { LinkProgress } from './link-progress.ts'
@@ -67,6 +68,8 @@ export interface SessionSlot {
   /** A clock that advances only while the node is responding and this process is running. */
   responsiveMs: number
   readonly window: RequestWindow
+  /** Undefined unless the node has reported one on this session. */
+  cpuState: wire.CpuState | undefined
   session: Session | undefined
 }
 
@@ -360,6 +363,7 @@ export class SessionPool {
       outstanding: 0,
       longPolls: 0,
       window: new RequestWindow(),
+      cpuState: undefined,
       session: undefined,
       state: 'idle',
       leaving: false,
@@ -382,6 +386,7 @@ export class SessionPool {
     slot.state = 'opening'
     slot.leaving = false
     slot.cutOff = false
+    slot.cpuState = undefined
     slot.progress = new LinkProgress()
     this.limitOpening(slot, 0)
     const wantRoutes = this.routeSources.size < ROUTE_SOURCES
@@ -415,6 +420,9 @@ export class SessionPool {
       },
       cutOff: (isCutOff) => {
         if (slot.session === session) this.onNodeCutOff(slot, isCutOff)
+      },
+      cpuState: (state) => {
+        if (slot.session === session) slot.cpuState = state
       },
       closed: (reason, isForeign) => {
         if (slot.session === session) this.retire(slot, reason, isForeign)

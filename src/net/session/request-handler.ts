@@ -45,6 +45,7 @@ export interface RequestHandler {
 /** The sender of requests on a session. It also receives routes and updates about this node. */
 export interface SessionRequester extends Requester {
   readonly wantsRoutes: boolean
+  readonly wantsCpuState: boolean
   /** Sends routes with the next frame. */
   pushRoutes(routes: wire.Routes.$Properties): void
   /** Notifies the client that this node is shutting down, so that it switches to another. */
@@ -54,6 +55,7 @@ export interface SessionRequester extends Requester {
    * node meanwhile.
    */
   notifyCutOff(isCutOff: boolean): void
+  notifyCpuState(state: wire.CpuState): void
   /**
    * Ends the session, because the client's permissions have changed or its credentials have
    * expired.

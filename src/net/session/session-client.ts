@@ -48,6 +48,8 @@ export interface SessionEvents {
   leaving(): void
   /** The node has become partitioned from most other nodes, or has reconnected to them. */
   cutOff(isCutOff: boolean): void
+  /** The node has reported how busy it is. Without this callback, it is not asked to. */
+  cpuState?(state: wire.CpuState): void
   /**
    * The session failed or never opened. Called once, after `onBroken` of every open request.
    * @param isForeign the node belongs to another cluster
@@ -181,7 +183,8 @@ class GrpcSession implements ClientSession {
       this.requests.add(CLIENT_FRAME_RENEWAL, wire.Renewal, { token })
     })
     this.listen()
-    this.requests.add(CLIENT_FRAME_HELLO, wire.Hello, { wantRoutes: true, ...hello })
+    const wantCpuState = this.events.cpuState !== undefined
+    this.requests.add(CLIENT_FRAME_HELLO, wire.Hello, { wantRoutes: true, wantCpuState, ...hello })
   }
 
   get receivedBytes(): number {
@@ -264,6 +267,7 @@ class GrpcSession implements ClientSession {
       this.isCutOff = frame.cutOff
       this.events.cutOff(frame.cutOff)
     }
+    if (frame.cpuState) this.events.cpuState?.(frame.cpuState)
     if (frame.clock !== 0) this.events.clock(frame.clock)
     if (frame.routes !== null && frame.routes !== undefined) this.events.routes(frame.routes)
     let isRejected = false

@@ -36,6 +36,11 @@ export function isSaturated(load: CpuLoad | undefined): boolean {
   return load !== undefined && (load.eventLoop ?? load.busy) >= BUSY_MAX
 }
 
+/** Whether the node's own work leaves it no room, whatever else runs on its host. */
+export function isBusy(load: CpuLoad | undefined): boolean {
+  return load !== undefined && 1 - load.busy < SPARE_MIN
+}
+
 export function isNearlyIdle(load: CpuLoad | undefined): boolean {
   return load !== undefined && load.busy <= IDLE_MAX
 }

@@ -34,6 +34,7 @@ import { GatewayTransactions } from './txn/transactions.ts'
 import type { StalledWatch } from './watch/stalled-watches.ts'
 import { GatewayWatches, shuttingDownError } from './watch/watches.ts'
 import { GatewayWrites, type WriteBody } from './write/writes.ts'
+import { CpuFeed } from './cpu-feed.ts'
 import type { RouteFeed } from './route-feed.ts'
 
 /**
@@ -73,6 +74,7 @@ export class Gateway implements SessionHandler {
   private readonly oneShots: OneShotReservations
   private readonly documents: DocumentQueue
   private readonly handlers: RequestHandlers
+  readonly cpu = new CpuFeed()
   private readonly routes: RouteFeed
   private readonly observer: RequestObserver
   private readonly sessions = new Set<SessionRequester>()
@@ -167,9 +169,12 @@ export class Gateway implements SessionHandler {
     this.sessions.add(session)
     if (this.isDraining) session.notifyLeaving()
     if (this.isCutOff) session.notifyCutOff(true)
-    if (!session.wantsRoutes || !this.isAuthenticated(session)) return
+    if (!this.isAuthenticated(session)) return
     const { access } = this.context.options
-    this.routes.add(session, (keyspace) => access.seesKeyspace(session.identity, keyspace))
+    if (session.wantsRoutes)
+      this.routes.add(session, (keyspace) => access.seesKeyspace(session.identity, keyspace))
+    // This ends the first frame, with which a client starts to send. It must have the routes.
+    if (session.wantsCpuState) this.cpu.add(session)
   }
 
   private isAuthenticated({ identity }: SessionRequester): boolean {
@@ -179,6 +184,7 @@ export class Gateway implements SessionHandler {
   closed(session: SessionRequester): void {
     this.sessions.delete(session)
     this.routes.remove(session)
+    this.cpu.remove(session)
     this.watches.forget(session)
     this.reservations.sessionClosed(session.client)
   }

@@ -7,6 +7,7 @@ import type { Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { MapDelta } from '../../placement/map/cluster-view.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
+import { isHealthy } from '../common/peers/peer-health.ts'
 import { ComposedNode } from './compose.ts'
 import { GracefulShutdown } from './graceful-shutdown.ts'
 
@@ -162,6 +163,9 @@ export class Node extends ComposedNode {
     this.maintenance.everySecond()
     this.store.everySecond()
     this.requests.everySecond()
+    const { localHealth, latencies } = this.peers.heartbeats
+    const cpuLoad = isHealthy(localHealth) ? this.environment.resources().cpuLoad : undefined
+    this.requests.gateway.cpu.everySecond(cpuLoad, latencies.farthestMs())
     this.stats.everySecond()
     this.diagnostics.everySecond()
   }

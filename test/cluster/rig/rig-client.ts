@@ -31,6 +31,7 @@ export class RigClient implements SessionRequester {
   readonly actor = 'ada'
   readonly peer = 'rig'
   readonly wantsRoutes = false
+  readonly wantsCpuState = false
   readonly connected = true
   /** The caller's identity in a secure cluster. */
   identity: Identity | undefined
@@ -65,6 +66,10 @@ export class RigClient implements SessionRequester {
 
   notifyCutOff(): void {
     // This client has no other node to fail over to.
+  }
+
+  notifyCpuState(): void {
+    // This client has no other node to choose.
   }
 
   forceReauthentication(): void {

@@ -8,6 +8,22 @@ export const LOAD_POLICY: MutantGroup = {
   title: 'Moving leaders and splitting for load',
   mutants: [
     {
+      name: 'follower-gateway-without-room',
+      rule: 'a follower becomes a gateway only while it has CPU to spare',
+      where: 'src/client/dispatch/follower-gateways.ts',
+      find: 'if (hasRoom && ',
+      put: 'if (',
+      caughtBy: { tests: ['test/client/dispatch/follower-gateways.test.ts'] },
+    },
+    {
+      name: 'follower-gateway-hides-backlog',
+      rule: "a backlog behind a follower sends further calls to the leader's request window",
+      where: 'src/client/dispatch/follower-gateways.ts',
+      find: 'nowMs < gateway.sample.lateAtMs ? gateway.slot : leader',
+      put: 'gateway.slot',
+      caughtBy: { tests: ['test/client/dispatch/follower-gateways.test.ts'] },
+    },
+    {
       name: 'split-before-transfer',
       rule: 'a shard splits only if its leader has no shard to give away',
       where: 'src/placement/scheduler/load-policy.ts',

@@ -84,6 +84,8 @@ class RecordingEvents implements SessionEvents {
     this.leavings++
   }
 
+  cpuState?: (state: wire.CpuState) => void
+
   cutOff(isCutOff: boolean): void {
     this.cutOffs.push(isCutOff)
   }
@@ -297,6 +299,22 @@ describe('session', () => {
     server!.notifyCutOff(false)
     await until(() => events.cutOffs.length === 2)
     assert.deepEqual(events.cutOffs, [true, false])
+  })
+
+  it('asks for the CPU state only for a client that listens to it', async () => {
+    await open(new RecordingEvents())
+    await until(() => handler.sessions.length === 1)
+    const [events, states] = [new RecordingEvents(), [] as wire.CpuState[]]
+    events.cpuState = (state) => void states.push(state)
+    await open(events)
+    await until(() => handler.sessions.length === 2)
+    assert.deepEqual(
+      handler.sessions.map(({ wantsCpuState }) => wantsCpuState),
+      [false, true],
+    )
+    handler.sessions[1]!.notifyCpuState(wire.CpuState.CPU_STATE_SATURATED)
+    await until(() => states.length > 0)
+    assert.deepEqual(states, [wire.CpuState.CPU_STATE_SATURATED])
   })
 
   it('reports a break once to every open request', async () => {

@@ -13,6 +13,8 @@ const ROUND_TRIPS_KEPT = 5
 interface Neighbor {
   /** In milliseconds, newest last. */
   readonly roundTrips: number[]
+  /** The shortest of all round trips, in which queueing has no part. */
+  leastMs?: number
   reported: Latencies | undefined
 }
 
@@ -49,6 +51,12 @@ export class PeerLatencies {
     const { roundTrips } = neighbor
     const ms = Math.max(0, this.clock.monotonicMs() - (clock.echoMicros + clock.heldMicros) / 1000)
     if (roundTrips.push(ms) > ROUND_TRIPS_KEPT) roundTrips.shift()
+    neighbor.leastMs = Math.min(neighbor.leastMs ?? ms, ms)
+  }
+
+  /** The round trip to the farthest neighbor that has responded, without queueing. */
+  farthestMs(): number {
+    return Math.max(0, ...[...this.neighbors.values()].map(({ leastMs = 0 }) => leastMs))
   }
 
   /**

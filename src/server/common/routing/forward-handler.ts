@@ -31,6 +31,8 @@ import { type RoutingOptions } from './retry-loop.ts'
 import { ELEMENT_COST, REQUEST_COST } from '../scheduling/work-costs.ts'
 import type { WorkScheduler } from '../scheduling/work-scheduler.ts'
 
+/** The gateway has done the other half of the request's work. */
+const READ_COST = REQUEST_COST / 2
 /** Most of a large read is its keys, which have about 16 bytes each. */
 const READ_BYTE_COST = ELEMENT_COST / 16
 
@@ -94,7 +96,7 @@ export class ForwardHandler {
 
   private read({ shard, read }: ForwardRequest, call: ForwardedCall): void {
     const { shards, work } = this.options
-    const cost = REQUEST_COST + (read?.length ?? 0) * READ_BYTE_COST
+    const cost = READ_COST + (read?.length ?? 0) * READ_BYTE_COST
     const start = (): void => {
       if (call.hasResponded) return
       work.charge('read', cost)

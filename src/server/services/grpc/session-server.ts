@@ -86,6 +86,7 @@ const SERVER_FRAME_CLOCK = 2
 const SERVER_FRAME_ROUTES = 3
 const SERVER_FRAME_LEAVING = 4
 const SERVER_FRAME_CUT_OFF = 5
+const SERVER_FRAME_CPU_STATE = 6
 /** The response id for a request whose own id is missing, unreadable or in use. */
 const NO_ID = 0
 const LENGTH_DELIMITED = 2
@@ -101,6 +102,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   client = ''
   actor = ''
   wantsRoutes = false
+  wantsCpuState = false
   connected = true
   identity: Identity | undefined
   readonly peer: string
@@ -126,6 +128,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
   private isWaitingForTurn = false
   private leaving = false
   private isCutOff = false
+  private cpuState: wire.CpuState | undefined
   /** The slow-reader timeout; runs while responses are pending. */
   private slowReaderTimer: Timer | undefined
 
@@ -144,6 +147,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
         frame.addUint64(SERVER_FRAME_CLOCK, options.clockReading())
         if (this.leaving) frame.addUint64(SERVER_FRAME_LEAVING, 1)
         if (this.isCutOff) frame.addUint64(SERVER_FRAME_CUT_OFF, 1)
+        if (this.cpuState !== undefined) frame.addUint64(SERVER_FRAME_CPU_STATE, this.cpuState)
       },
       flushed: () => this.flushed(),
     })
@@ -205,6 +209,11 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     if (!this.connected || this.isCutOff === isCutOff) return
     this.isCutOff = isCutOff
     this.responses.addEmptyFrame()
+  }
+
+  notifyCpuState(state: wire.CpuState): void {
+    this.cpuState = state
+    if (this.connected) this.responses.addEmptyFrame()
   }
 
   forceReauthentication(): void {
@@ -326,6 +335,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     this.client = decodeClientId(hello.client)
     this.actor = actorOf(hello.actor)
     this.wantsRoutes = hello.wantRoutes
+    this.wantsCpuState = hello.wantCpuState
     this.hasHello = true
     this.handler.opened(this)
     return Buffer.concat([...others, frame.subarray(from)])
