@@ -70,6 +70,13 @@ describe("kvbench's search for the highest rate", () => {
     assert.match(searchWarnings(found).join(), /--workers/)
   })
 
+  it('lengthens a step that would be too short to complete an operation', async () => {
+    const found = await search(4, 20, ({ rate, durationMs }) =>
+      measured(rate * durationMs > 1000 ? rate : 0, 30),
+    )
+    assert.deepEqual([found.rate, found.limitedBy, found.steps.at(-1)!.rate], [null, 'latency', 1])
+  })
+
   it('fails a step with a single error, at any capacity', async () => {
     for (const capacity of [1, 7, 499, 500, 12_345, 1_000_000]) {
       const found = await search(500, 20, ({ rate }) =>

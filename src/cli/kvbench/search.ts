@@ -14,6 +14,8 @@ const PRECISION = 0.05
 const CONFIRMATION_FACTOR = 3
 /** The backlog grows if this share of the offered operations does not complete within a step. */
 const SHORTFALL_MAX = 0.02
+/** A step lasts for at least this many operations. One that completes none reads as a backlog. */
+const OPERATIONS_MIN = 3
 /** The errors that no lower rate avoids. */
 const PERMANENT: readonly ErrorCode[] = [
   'DISK_FULL',
@@ -74,12 +76,17 @@ export async function searchRate(
   let limitedBy: Failure = 'latency'
   let next = loads.next(false)
   while (!next.done) {
-    const measured = await measure(next.value)
+    const { rate, durationMs } = next.value
+    const load = {
+      rate,
+      durationMs: Math.max(durationMs, Math.ceil((1000 * OPERATIONS_MIN) / rate)),
+    }
+    const measured = await measure(load)
     if (measured === undefined) return { maxP99Ms, rate: null, limitedBy: 'interrupted', steps }
     const { operationsPerSecond, latencyWithFailedMs, errors, generator, events = [] } = measured
     const figures = { operationsPerSecond, latencyWithFailedMs, errors, generator, events }
-    const verdict = verdictOf({ ...next.value, ...figures }, maxP99Ms, workers)
-    steps.push({ ...next.value, verdict, ...figures })
+    const verdict = verdictOf({ ...load, ...figures }, maxP99Ms, workers)
+    steps.push({ ...load, verdict, ...figures })
     onStep(steps.at(-1)!)
     // The latest failure is the closest to the result.
     if (verdict !== 'passed') limitedBy = verdict
