@@ -50,7 +50,7 @@ export function link(text: string, heading: string): string {
 /** Converts terminal text to Markdown: flags and variables become code, and markup is escaped. */
 export function fromPlainText(text: string): string {
   return text.replace(
-    /`[^`]+`|(?<=^|[\s(])(--[a-z][a-z-]*|\$?RINGKV_[A-Z_]+)|[\\<*$~]/g,
+    /`[^`]+`|(?<=^|[\s(])(--[a-z][a-z\d-]*|\$?RINGKV_[A-Z_]+)|[\\<*$~]/g,
     (match, name: string | undefined) => {
       if (name !== undefined) return code(name)
       return match.length === 1 ? `\\${match}` : match
