@@ -79,7 +79,7 @@ describe('the handler for forwarded requests', () => {
   it('starts reads as the scheduler has room, and spends none on those that have expired', async () => {
     for (let i = 0; i < 1000; i++) ask({ read })
     const started = calls.length
-    assert(started <= 64)
+    assert(started > 64 && started <= 128, `${started}`)
     clock.tick(TIMEOUT_MS)
     for (let i = 0; i < 10; i++) ask({ read })
     await loop.turn(2)
