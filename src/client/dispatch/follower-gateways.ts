@@ -1,7 +1,8 @@
 /**
  * Sends interactive transactions through the followers of a leader that is short of CPU. Decoding,
  * authorizing and coordinating them is a large part of its work, which any node can do. One
- * follower takes the commits and another the reads, so that the leader gets few, large frames.
+ * follower takes the commits with several leaders, and another the rest. That is about equal work,
+ * and the leaders get few, large frames.
  *
  * It costs a hop, so it starts only while the leader is saturated and the follower has room. It
  * lasts while the leader is busy: the added work uses up that room.
@@ -57,8 +58,10 @@ export class FollowerGateways {
     const { commit, batchGet, reserve } = call.request
     if (!commit && !reserve && batchGet?.inTransaction !== true) return leader
     const relief = this.reliefOf(leader, nowMs)
-    if (relief === undefined || !this.suitsWorkload(call, leader) || reserve) return leader
-    const gateway = this.gatewaysOf(call, leader, relief)[commit ? 0 : 1]
+    if (relief === undefined) return leader
+    const crosses = this.hasOtherLeader(call, leader)
+    if (!this.suitsWorkload(call, crosses) || reserve) return leader
+    const gateway = this.gatewaysOf(call, leader, relief)[crosses ? 0 : 1]
     if (gateway === undefined || gateway.slot.outstanding >= OUTSTANDING_MAX) return leader
     if (gateway.sample === undefined || gateway.sample.call.finished) {
       gateway.sample = { call, lateAtMs: nowMs + (call.deadlineMs - nowMs) * WAIT_SHARE_MAX }
@@ -79,12 +82,16 @@ export class FollowerGateways {
     return relief
   }
 
-  /** Adds the call to the averages. Only a commit that writes has `keys`. */
-  private suitsWorkload({ request, keys }: Call, { address }: SessionSlot): boolean {
-    this.reservationShare = averaged(this.reservationShare, request.reserve != null)
-    const crosses = keys?.some(
+  /** Undefined unless the call is a commit that writes. */
+  private hasOtherLeader({ keys }: Call, { address }: SessionSlot): boolean | undefined {
+    return keys?.some(
       ({ keyspace, key }) => this.routes.addressOf(keyspace, keyOfBytes(key)) !== address,
     )
+  }
+
+  /** Adds the call to the averages. */
+  private suitsWorkload({ request }: Call, crosses: boolean | undefined): boolean {
+    this.reservationShare = averaged(this.reservationShare, request.reserve != null)
     if (crosses !== undefined) this.crossingShare = averaged(this.crossingShare, crosses)
     return (
       this.reservationShare <= RESERVATION_SHARE_MAX && this.crossingShare >= CROSSING_SHARE_MIN

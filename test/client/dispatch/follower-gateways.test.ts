@@ -37,15 +37,19 @@ describe('client: followers as gateways', () => {
       eventsOf(ADDRESSES[at]!).cpuState!(wire.CpuState[`CPU_STATE_${state}`])
   }
 
-  /** The nodes that receive the requests. */
+  /**
+   * The nodes that receive the requests.
+   * @param keyspace that of another key of each commit
+   */
   async function send(
     requests: WireRequest[] = [{ commit: {} }, READ],
-    keys: { keyspace: string; key: Buffer }[] = [],
+    keyspace = 'without-route',
   ): Promise<string> {
     const { dispatcher } = kv.core
     const call = { keyspace: '', key: keyOfText('k'), kind: 'read' } as const
+    const keys = [{ keyspace, key: Buffer.from('other') }]
     for (const request of requests) {
-      const invocation = { ...call, ...(keys.length > 0 && { keys }), request: { ...request } }
+      const invocation = { ...call, ...(request.commit && { keys }), request: { ...request } }
       kv.core.invoke(invocation, dispatcher.nowMs() + 5_000, undefined, () => 0).catch(() => 0)
     }
     await cluster.time.settle()
@@ -55,11 +59,10 @@ describe('client: followers as gateways', () => {
       .join('')
   }
 
-  /** @param keyspace that of another key of each commit */
   function commitMany(keyspace: string): Promise<string> {
     return send(
       Array.from({ length: 300 }, () => ({ commit: {} })),
-      [{ keyspace, key: Buffer.from('other') }],
+      keyspace,
     )
   }
 
@@ -79,6 +82,13 @@ describe('client: followers as gateways', () => {
       )
     })
   }
+
+  it('sends a commit with one leader the way of the reads', async () => {
+    report('SATURATED', 'SPARE', 'SPARE')
+    assert.equal(await send(undefined, 'default'), 'cc')
+    report('SATURATED', 'SPARE', 'UNAVAILABLE')
+    assert.equal(await send(undefined, 'default'), 'aa')
+  })
 
   it('goes on while all are busy and through a lull, and ends with the load', async () => {
     report('SATURATED', 'SPARE', 'SPARE')
