@@ -1,8 +1,8 @@
 /**
  * Measures whether throughput grows with the number of nodes. On one machine, unconstrained nodes
  * would only compete for CPU, so every node is limited to the same share of a core and saturated.
- * Clusters of all sizes, new or grown from three nodes, run at the same time, so that changes in
- * the machine's speed affect them alike. Placement has its default settings, and adapts to each
+ * Each cluster, new or grown from three nodes, runs beside one of three nodes, so that changes in
+ * the machine's speed affect both alike. Placement has its default settings, and adapts to each
  * workload before it is measured.
  *
  * With `--against`, it instead compares the transfers of this build with those of release 0.12.0,
@@ -55,9 +55,12 @@ if (
 }
 if (flags.kinds.some((kind) => !KINDS.includes(kind))) refuse('--kinds must be of: new, grown')
 
-const SHARE = nodeShare(hasOtherBuild ? 2 * Math.max(...sizes) : sum(sizes))
+const LARGEST = Math.max(...sizes)
+const SHARE = nodeShare(LARGEST + (hasOtherBuild ? LARGEST : BASE_NODES))
 // The kernel's least quota is a millisecond in each period.
 if (SHARE < 0.05) refuse('this machine has too few cores for so many nodes')
+// The timeouts of the SDK and of two-phase commit do not scale with the share.
+if (SHARE < 0.1) console.error('warning: below 0.1 cores per node, transfers can run into timeouts')
 const NODE_FLAGS = [...slowerTimers(SHARE), '--slow-request', `${Math.round(500 / SHARE)}ms`]
 const CLUSTER = { shards: 'default', metrics: false, flags: NODE_FLAGS } as const
 /** A longer period delays every message. In a shorter one, a node would only refill its caches. */
@@ -163,28 +166,13 @@ const rows: (string | number)[][] = []
 const requirements: Target[] = []
 const aims: Target[] = []
 
-/** @param samples those of each size */
-function report(kind: string, workload: Workload, samples: readonly Sample[][]): void {
-  const meanOf = (at: number, figure: keyof Sample): number =>
-    mean(samples[at]!.map((each) => each[figure]))
-  // A pause for garbage collection takes seconds here, so a single sample says little.
-  const gain = (at: number, over: number): number => meanOf(at, 'rate') / meanOf(over, 'rate')
-  const cells = sizes.map((size, at) => {
-    const title = `${workload}, ${size} nodes, ${kind}`
-    const rates = shownSpread(samples[at]!.map(({ rate }) => rate))
-    const cost = `${shown(meanOf(at, 'cpuMicros'))} CPU µs each`
-    console.error(`${title}: ${rates}/s, ${cost}, ${shown(meanOf(at, 'busiest'))} of the limit`)
-    if (at === 0) return shown(meanOf(at, 'rate'))
-    // Three nodes have one shard, so their transfers need no two-phase commit.
-    if (workload === 'puts' || at > 1) {
-      requirements.push([`${title} / ${sizes[at - 1]!} nodes`, gain(at, at - 1), '≥', RISE])
-    }
-    const perNode = (gain(at, 0) * BASE_NODES) / size
-    if (workload === 'puts') aims.push([`${title}, per node / 3 nodes`, perNode, '≥', 0.9])
-    else if (size === 12) aims.push([`${title} / 3 nodes`, gain(at, 0), '≥', 2])
-    return `${shown(meanOf(at, 'rate'))} (× ${shown(gain(at, 0))})`
-  })
-  rows.push([`${workload}, ${kind}`, ...cells])
+/** Logs the samples. A pause for garbage collection takes seconds here, so one says little. */
+function meanRate(title: string, samples: readonly Sample[]): number {
+  const meanOf = (figure: keyof Sample): number => mean(samples.map((each) => each[figure]))
+  const rates = shownSpread(samples.map(({ rate }) => rate))
+  const cost = `${shown(meanOf('cpuMicros'))} CPU µs each`
+  console.error(`${title}: ${rates}/s, ${cost}, ${shown(meanOf('busiest'))} of the limit`)
+  return meanOf('rate')
 }
 
 async function grow(cluster: Cluster, size: number): Promise<void> {
@@ -194,21 +182,43 @@ async function grow(cluster: Cluster, size: number): Promise<void> {
   await kvctl(cluster, 'config set balance=1')
 }
 
-/** Splits are permanent, so each workload gets clusters of its own. */
-async function compare(kind: string, workload: Workload): Promise<void> {
+/** Splits are permanent, so each measurement gets clusters of its own. */
+async function measureBesideBase(
+  kind: string,
+  workload: Workload,
+  size: number,
+): Promise<Sample[][]> {
   const clusters: Cluster[] = []
   try {
-    for (const size of sizes) {
-      const nodes = kind === 'new' ? size : BASE_NODES
-      const cluster = await startCluster({ ...CLUSTER, nodes })
-      clusters.push(cluster)
-      for (const step of sizes) if (step > nodes && step <= size) await grow(cluster, step)
-    }
-    const subjects = await Promise.all(clusters.map(prepare))
-    report(kind, workload, await measure(subjects, workload))
+    const first = kind === 'new' ? size : BASE_NODES
+    for (const nodes of [first, BASE_NODES])
+      clusters.push(await startCluster({ ...CLUSTER, nodes }))
+    for (const step of sizes) if (step > first && step <= size) await grow(clusters[0]!, step)
+    return await measure(await Promise.all(clusters.map(prepare)), workload)
   } finally {
     for (const cluster of clusters) await cluster.destroy()
   }
+}
+
+async function compare(kind: string, workload: Workload): Promise<void> {
+  const row = [`${workload}, ${kind}`]
+  let smaller = { size: BASE_NODES, gain: 1 }
+  for (const size of sizes.slice(1)) {
+    const title = `${workload}, ${size} nodes, ${kind}`
+    const [samples, baseSamples] = await measureBesideBase(kind, workload, size)
+    const rate = meanRate(title, samples!)
+    const baseRate = meanRate(`${workload}, 3 nodes`, baseSamples!)
+    const gain = rate / baseRate
+    // Three nodes have one shard, so their transfers need no two-phase commit.
+    if (workload === 'puts' || smaller.size > BASE_NODES)
+      requirements.push([`${title} / ${smaller.size} nodes`, gain / smaller.gain, '≥', RISE])
+    const perNode = (gain * BASE_NODES) / size
+    if (workload === 'puts') aims.push([`${title}, per node / 3 nodes`, perNode, '≥', 0.9])
+    else if (size === 12) aims.push([`${title} / 3 nodes`, gain, '≥', 2])
+    row.push(`${shown(rate)} / ${shown(baseRate)} = ${shown(gain)}`)
+    smaller = { size, gain }
+  }
+  rows.push(row)
 }
 
 async function compareBuilds(nodes: number): Promise<void> {
@@ -234,7 +244,9 @@ async function compareBuilds(nodes: number): Promise<void> {
 if (hasOtherBuild) for (const nodes of flags.nodes) await compareBuilds(nodes)
 else for (const kind of flags.kinds) for (const workload of WORKLOADS) await compare(kind, workload)
 const about = conditions(`${shown(SHARE)} cores per node`, `${flags.rounds} × ${flags.seconds} s`)
-const columns = hasOtherBuild ? ['this build', 'other build'] : sizes.map((size) => `${size} nodes`)
+const columns = hasOtherBuild
+  ? ['this build', 'other build']
+  : sizes.slice(1).map((size) => `${size} nodes / 3 nodes`)
 const results = table(['per second', ...columns], rows)
 console.log(`${about}\n\n${results}`)
 if (flags.publish) await new Pages('.', '.').write('scale-model', about, results)

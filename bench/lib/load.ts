@@ -52,8 +52,9 @@ export class Load {
     }
   }
 
-  /** Returns what has completed since the previous call. */
+  /** Returns what has completed since the previous call. Throws if a closed loop has failed. */
   take(): Sample {
+    if (this.failure !== undefined) throw this.failure
     const { fromMs, ...counted } = this.period
     this.period = newPeriod()
     const seconds = (this.period.fromMs - fromMs) / 1000
@@ -69,7 +70,6 @@ export class Load {
   /** Waits for the last operation after `stop` or `count`, and returns the last sample. */
   async finished(): Promise<Sample> {
     if (this.running > 0) await new Promise<void>((resolve) => (this.onIdle = resolve))
-    if (this.failure !== undefined) throw this.failure
     return this.take()
   }
 
