@@ -9,9 +9,10 @@ import { join } from 'node:path'
 import { RingKvError } from '../../src/base/errors.ts'
 import { CliError, exitCodeOf } from '../../src/base/exit.ts'
 import { FORMATS, Output, type Format } from '../../src/cli/kvctl/output/output.ts'
+import { NODES } from '../../src/cli/kvctl/layouts/node.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { watchView } from '../../src/cli/kvctl/output/view.ts'
-import { serveFixture } from './admin-fixture.ts'
+import { serveFixture, SETTINGS } from './admin-fixture.ts'
 
 const COMMANDS = [
   ...['status', 'doctor', 'node list', 'node show 2', 'shard list', 'shard show 3'],
@@ -78,6 +79,26 @@ describe('kvctl: golden output', () => {
         kvctl(['rebalance', '--pause', other]),
         (error) => exitCodeOf(error) === 2,
       )
+  })
+
+  it('says what a zero means for balance and snapshotRate', async () => {
+    assert.equal(await kvctl(['rebalance', '--resume']), 'OK rebalancing is resumed\n')
+    SETTINGS.push({ name: 'balance' }, { name: 'snapshotRate', value: 8 << 20 })
+    try {
+      assert.match(await kvctl(['rebalance', '--resume']), /only on request.*balance=1/)
+      assert.doesNotMatch(await kvctl(['task', 'cancel', '5']), /automatic balancing/)
+      assert.match(await kvctl(['config', 'show']), /MiB\/s.*0 \(each node's own\)/)
+    } finally {
+      SETTINGS.splice(-2)
+    }
+  })
+
+  it('tells an idle node from one whose CPU load is unknown', () => {
+    const { text } = NODES.columns.find(({ title }) => title === 'cpu')!
+    assert.deepEqual(
+      [text({ cpuBusy: 0, cpuSpare: 1 }), text({ cpuBusy: 0, cpuSpare: 0 })],
+      ['0%', '?'],
+    )
   })
 
   it('does not resolve the write of another user', async () => {

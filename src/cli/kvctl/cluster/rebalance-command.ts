@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
 import type { CliSession } from '../common/session.ts'
+import { settingValues } from '../common/setting-values.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
 import { MOVES } from '../layouts/move.ts'
@@ -81,10 +82,16 @@ async function setPaused(session: CliSession, flags: RebalanceFlags): Promise<vo
   await session.admin().call('ChangeSettings', { settings })
   const text = paused
     ? 'rebalancing is paused until "kvctl rebalance --resume"; repairs go on'
-    : 'rebalancing is resumed'
+    : await resumedText(session)
   if (output.structured) output.data({ paused })
   else if (output.format !== 'name')
     output.line(`${output.paint('green', 'OK')} ${output.hints.within(text)}`)
+}
+
+async function resumedText(session: CliSession): Promise<string> {
+  return (await settingValues(session)).get('balance') === 0
+    ? 'rebalancing is resumed, but only on request until "kvctl config set balance=1"'
+    : 'rebalancing is resumed'
 }
 
 /** A plan counts the moves that are under way as done, so its task does not wait for them. */

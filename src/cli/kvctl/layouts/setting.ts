@@ -46,6 +46,8 @@ export function unitOf(name: string): 'bytes' | 'ms' | undefined {
 function settingText(name: string | null | undefined, raw: number | null | undefined): string {
   const value = raw ?? 0
   const unit = unitOf(name ?? '')
+  if (name === 'snapshotRate')
+    return value === 0 ? "0 (each node's own)" : `${formatBytes(value)}/s`
   if (unit === 'bytes') return formatBytes(value)
   if (unit === undefined) return String(value)
   return value % 1000 === 0 && value > 0 ? formatSeconds(value / 1000) : `${value} ms`

@@ -1,7 +1,7 @@
 /** `kvctl task` and `kvctl events`: long-running administrative tasks and the event history. */
 import type { KvctlCommand } from '../common/command.ts'
 import type { CliSession } from '../common/session.ts'
-import { ignoring } from '../../../base/errors.ts'
+import { settingValues } from '../common/setting-values.ts'
 import { EVENTS, TASKS, WAITING, type Task } from '../layouts/task.ts'
 import { taskNamed, waitForTask } from './task-wait.ts'
 import { parseCount } from '../../../syntax/units.ts'
@@ -108,10 +108,6 @@ async function isLeftToBalancing(
   { kind, text, state }: Task,
 ): Promise<boolean> {
   if (state !== 'cancelled' || (kind !== 'replace' && !text?.startsWith('rebalance'))) return false
-  const settings = await session
-    .admin()
-    .list('settings')
-    .catch(ignoring('NO_QUORUM', 'PERMISSION_DENIED'))
-  const valueOf = (wanted: string) => settings?.find(({ name }) => name === wanted)?.value
-  return valueOf('balance') !== 0 && valueOf('rebalancePaused') !== 1
+  const values = await settingValues(session)
+  return values.get('balance') !== 0 && values.get('rebalancePaused') !== 1
 }
