@@ -259,6 +259,8 @@ export interface ShardReport {
   readonly crossingCost?: number
   /** Whether an administrator chose this leader. */
   readonly pinned?: boolean
+  /** One of `ELECTION_CAUSES`; empty unless leading. */
+  readonly electionCause?: string
   /** Usage of each keyspace in the shard; empty unless leading. */
   readonly usage: readonly KeyspaceUse[]
 }

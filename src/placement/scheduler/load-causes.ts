@@ -1,4 +1,5 @@
 /** The wording of the load policy's decisions, for `kvctl shard show`. */
+import { ELECTION_CAUSES, ELECTION_TEXTS } from '../../base/election-cause.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Operator } from '../state/operator.ts'
 import type { LeaderMove } from './leader-round.ts'
@@ -24,8 +25,16 @@ const VERDICTS: Record<Verdict['is'], string> = {
   due: 'a split is due',
 }
 
-export function moveText({ from, cause }: LeaderMove): string {
-  return `moved from node ${from}, ${MOVES[cause]}`
+/** @param move the last transfer that placement requested to the present leader */
+export function leaderText(
+  report: { readonly pinned?: boolean; readonly electionCause?: string },
+  move: LeaderMove | undefined,
+): string {
+  if (report.pinned === true) return 'an administrator chose it'
+  const cause = ELECTION_CAUSES.find((each) => each === report.electionCause)
+  if (move && (cause ?? 'transfer') === 'transfer')
+    return `moved from node ${move.from}, ${MOVES[move.cause]}`
+  return cause === undefined ? '' : `elected: ${ELECTION_TEXTS[cause]}`
 }
 
 export function verdictText(verdict: Verdict, waiting: Waiting | undefined): string {

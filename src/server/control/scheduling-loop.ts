@@ -24,7 +24,7 @@ import {
   type ShardReport,
 } from '../../placement/scheduler/observations.ts'
 import { isShortOfCpu } from '../../placement/scheduler/cpu-load.ts'
-import { moveText, splitTexts, verdictText } from '../../placement/scheduler/load-causes.ts'
+import { leaderText, splitTexts, verdictText } from '../../placement/scheduler/load-causes.ts'
 import { isGroupChanging } from '../../placement/scheduler/group-checker.ts'
 import { endedTasks } from '../../placement/scheduler/task-progress.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
@@ -66,7 +66,7 @@ export interface Reports {
  */
 export type ShardLoadReport = Pick<
   WireShardReport,
-  'pinned' | 'byteMiddle' | 'load' | 'loadMiddle' | 'crossingCost' | 'usage'
+  'pinned' | 'electionCause' | 'byteMiddle' | 'load' | 'loadMiddle' | 'crossingCost' | 'usage'
 >
 
 export interface SchedulingLoopOptions {
@@ -110,9 +110,9 @@ export class SchedulingLoop {
     const waits = new Map(this.waiting.map((each) => [each.shard, each]))
     return (shard) => {
       const [move, verdict] = [moved.get(shard), policy.verdicts.get(shard)]
-      const transfer = move && move.to === leaders.get(shard)?.leader ? moveText(move) : ''
+      const transfer = move?.to === leaders.get(shard)?.leader ? move : undefined
       return {
-        leaderCause: loads.get(shard)?.pinned === true ? 'an administrator chose it' : transfer,
+        leaderCause: leaderText(loads.get(shard) ?? {}, transfer),
         splitCause: splits.get(shard) ?? '',
         loadVerdict: verdict === undefined ? '' : verdictText(verdict, waits.get(shard)),
       }

@@ -62,6 +62,19 @@ describe('a shard whose leader is short of CPU', () => {
     )
   })
 
+  it('tells a failover from the transfer of a leader that stops', async () => {
+    await start()
+    cluster.crash(home)
+    await cluster.time.pass(8_000)
+    const [elected] = await shards()
+    assert.equal(elected!.leaderCause, 'elected: the previous leader was lost')
+    await cluster.waitFor(cluster.node(home).start())
+    await cluster.time.pass(3_000)
+    await cluster.waitFor(cluster.node(elected!.leader!).shutDown())
+    await cluster.time.pass(8_000)
+    assert.equal((await shards())[0]!.leaderCause, 'elected: leadership was transferred')
+  })
+
   it('stores no cause that an older placement member would drop', async () => {
     await start({ release: releaseAt(FEATURES.loadPolicy.since - 1) })
     assert.equal((await shardsAfter(80))[1]?.splitCause, 'its size or load')

@@ -146,6 +146,7 @@ const HEARTBEAT: StatusReport = {
       loadMiddle: 7,
       crossingCost: 0.25,
       pinned: true,
+      electionCause: 'timeout',
       usage: [USE, { ...USE, keyspace: keyspaceId(4) }],
     },
   ],

@@ -62,7 +62,11 @@ describe('a cluster that transfers saturate', () => {
     const all = () => [...cluster.view.shards.descriptors()]
     cluster.cpuOf = (node) =>
       cpu(all().some(({ shard }) => cluster.leaderOf(shard) === node) ? 1 : 0.4)
-    cluster.run(300)
+    const verdicts = Array.from({ length: 60 }, () => {
+      cluster.run(5)
+      return verdictsOf(cluster)
+    })
+    assert(verdicts.flat().includes('busier-shard'))
     const parts = all().map(({ range }) => Math.round(TOKEN_END / (range.end - range.start)))
     assert.deepEqual(parts, [6, 6, 6, 6, 6, 6])
   })

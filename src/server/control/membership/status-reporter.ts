@@ -305,6 +305,7 @@ export class StatusReporter {
         loadMiddle,
         crossingCost,
         pinned,
+        electionCause: leading ? raft.lastElection.cause : '',
         usage,
       })
     }

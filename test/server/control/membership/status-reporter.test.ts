@@ -39,7 +39,7 @@ const replicaOf = ({ shard, serving, term, keys }: Shown): KvReplica =>
     shard: shardId(shard),
     serving,
     appliedIndex: 1,
-    raft: { term },
+    raft: { lastElection: { cause: 'startup' }, term },
     descriptor: { epoch: { config: 1, range: 1 } },
     machine: {
       liveUsage: () => ({
