@@ -1,8 +1,8 @@
 /**
  * Sends interactive transactions through the followers of a leader that is short of CPU. Decoding,
  * authorizing and coordinating them is a large part of its work, which any node can do. One
- * follower takes the commits with several leaders, and another the rest. That is about equal work,
- * and the leaders get few, large frames.
+ * follower takes the commits with several leaders, and another the rest, so that the leaders get
+ * few, large frames.
  *
  * It costs a hop, so it starts only while the leader is saturated and the follower has room. It
  * lasts while the leader is busy: the added work uses up that room.
@@ -61,7 +61,9 @@ export class FollowerGateways {
     if (relief === undefined) return leader
     const crosses = this.hasOtherLeader(call, leader)
     if (!this.suitsWorkload(call, crosses) || reserve) return leader
-    const gateway = this.gatewaysOf(call, leader, relief)[crosses ? 0 : 1]
+    // A single follower takes all commits, and the leader keeps the reads.
+    const [first, second = commit ? first : undefined] = this.gatewaysOf(call, leader, relief)
+    const gateway = crosses ? first : second
     if (gateway === undefined || gateway.slot.outstanding >= OUTSTANDING_MAX) return leader
     if (gateway.sample === undefined || gateway.sample.call.finished) {
       gateway.sample = { call, lateAtMs: nowMs + (call.deadlineMs - nowMs) * WAIT_SHARE_MAX }

@@ -87,7 +87,7 @@ describe('client: followers as gateways', () => {
     report('SATURATED', 'SPARE', 'SPARE')
     assert.equal(await send(undefined, 'default'), 'cc')
     report('SATURATED', 'SPARE', 'UNAVAILABLE')
-    assert.equal(await send(undefined, 'default'), 'aa')
+    assert.equal(await send(undefined, 'default'), 'ba')
   })
 
   it('goes on while all are busy and through a lull, and ends with the load', async () => {
