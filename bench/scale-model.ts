@@ -75,6 +75,8 @@ const VALUE = 'x'.repeat(PLAN.valueBytes)
 /** Longer than the interval of leader balancing. */
 const STABLE_MS = 6_000
 const WITHIN_MS = 300_000
+/** A limited node that has just begun to lead is slow for half a minute. */
+const TIMEOUT_MS = 120_000
 /** The least ratio of two total rates that counts as a rise. */
 const RISE = 1.05
 /** The least gain over release 0.12.0 on six nodes, of which it lets only two lead. */
@@ -109,9 +111,10 @@ async function stableLayout({ nodes }: Cluster): Promise<void> {
 async function prepare(cluster: Cluster): Promise<Subject> {
   await stableLayout(cluster)
   const pids = pidsOf(cluster)
-  const kv = await cluster.connect({ timeoutMs: PLAN.timeoutMs })
+  const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
   const keys = KEYS_PER_NODE * pids.length
-  const transfer = await sdkOperation('transfer', kv, { ...PLAN, keys }, new SeededRandom(1))
+  const plan = { ...PLAN, keys, timeoutMs: TIMEOUT_MS }
+  const transfer = await sdkOperation('transfer', kv, plan, new SeededRandom(1))
   const observer = { retried: () => undefined, missed: () => undefined }
   const operations = {
     puts: (index: number) => kv.put(`key${(index * 7919) % keys}`, VALUE),

@@ -38,7 +38,8 @@ export async function adapted(
     if (now !== layout) [layout, since] = [now, seconds]
     const figures = `${shown(load.take().rate)}/s, limits used ${used.map(shown).join('/')}`
     console.error(`${pids.length} nodes, ${seconds} s: leaders ${layout}, ${figures}`)
-    for (const { shard, loadVerdict } of shards) {
+    for (const { shard, leaderCause, loadVerdict } of shards) {
+      if (leaderCause && since === seconds) console.error(`  shard ${shard!}: ${leaderCause}`)
       if (loadVerdict) console.error(`  shard ${shard!}: ${loadVerdict}`)
     }
   }
