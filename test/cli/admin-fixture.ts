@@ -102,7 +102,7 @@ const KEYSPACES: readonly wire.KeyspaceInfo.$Properties[] = [
   },
 ]
 
-export const SETTINGS: readonly wire.SettingInfo.$Properties[] = [
+export const SETTINGS: wire.SettingInfo.$Properties[] = [
   { name: 'keyBytes', value: 4096, initial: 4096, least: 1, greatest: 65_536 },
   { name: 'clockActors', value: 64, initial: 64, least: 1, greatest: 4096 },
   { name: 'clockMaxAheadMs', value: 500, initial: 500, least: 1, greatest: 60_000 },

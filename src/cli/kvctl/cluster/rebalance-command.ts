@@ -80,12 +80,13 @@ async function setPaused(session: CliSession, flags: RebalanceFlags): Promise<vo
   if (wait) throw usageError('--wait cannot be combined with --pause or --resume')
   const settings = [{ name: 'rebalancePaused', value: Number(paused) }]
   await session.admin().call('ChangeSettings', { settings })
+  if (output.structured) output.data({ paused })
+  if (output.structured || output.format === 'name') return
   const text = paused
     ? 'rebalancing is paused until "kvctl rebalance --resume"; repairs go on'
     : await resumedText(session)
-  if (output.structured) output.data({ paused })
-  else if (output.format !== 'name')
-    output.line(`${output.paint('green', 'OK')} ${output.hints.within(text)}`)
+
+  output.line(`${output.paint('green', 'OK')} ${output.hints.within(text)}`)
 }
 
 async function resumedText(session: CliSession): Promise<string> {
