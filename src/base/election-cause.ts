@@ -5,11 +5,3 @@
  */
 export const ELECTION_CAUSES = ['timeout', 'transfer', 'startup', 'new-shard'] as const
 export type ElectionCause = (typeof ELECTION_CAUSES)[number]
-
-/** The causes in words. "It" is the group. */
-export const ELECTION_TEXTS: Record<ElectionCause, string> = {
-  timeout: 'the previous leader was lost',
-  transfer: 'leadership was transferred',
-  startup: 'it had no leader since this replica started',
-  'new-shard': 'it is new',
-}

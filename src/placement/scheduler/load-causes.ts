@@ -1,5 +1,5 @@
 /** The wording of the load policy's decisions, for `kvctl shard show`. */
-import { ELECTION_CAUSES, ELECTION_TEXTS } from '../../base/election-cause.ts'
+import { ELECTION_CAUSES, type ElectionCause } from '../../base/election-cause.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Operator } from '../state/operator.ts'
 import type { LeaderMove } from './leader-round.ts'
@@ -11,6 +11,13 @@ const MOVES: Record<LeaderMove['cause'], string> = {
   spread: 'which was short of CPU',
   gather: 'to join the other shards of its replica set',
   balance: 'to even out the leaders',
+}
+
+const ELECTIONS: Record<ElectionCause, string> = {
+  timeout: 'elected after the previous leader was lost',
+  transfer: 'the previous leader transferred its leadership',
+  startup: 'elected after its node started',
+  'new-shard': 'elected when the shard was created',
 }
 
 const VERDICTS: Record<Verdict['is'], string> = {
@@ -34,7 +41,7 @@ export function leaderText(
   const cause = ELECTION_CAUSES.find((each) => each === report.electionCause)
   if (move && (cause ?? 'transfer') === 'transfer')
     return `moved from node ${move.from}, ${MOVES[move.cause]}`
-  return cause === undefined ? '' : `elected: ${ELECTION_TEXTS[cause]}`
+  return cause === undefined ? '' : ELECTIONS[cause]
 }
 
 export function verdictText(verdict: Verdict, waiting: Waiting | undefined): string {

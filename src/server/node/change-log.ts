@@ -1,11 +1,18 @@
 /** Logs changes of leadership, of the members of shards, and of the members of the cluster. */
-import { ELECTION_TEXTS } from '../../base/election-cause.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { NodeIntent } from '../../placement/state/nodes.ts'
+import type { ElectionCause } from '../../raft/index.ts'
 import type { ClusterState } from '../common/cluster/cluster-state.ts'
 import type { NodeLog } from '../../base/node-log.ts'
 import type { Election } from '../store/multiraft/raft-driver.ts'
 import type { ReplicaEvent } from '../store/replica/replica-event.ts'
+
+const CAUSES: Record<ElectionCause, string> = {
+  timeout: 'the previous leader was lost',
+  transfer: 'leadership was transferred',
+  startup: 'it had no leader since this replica started',
+  'new-shard': 'it is new',
+}
 
 const INTENTS: Record<NodeIntent, string> = {
   member: 'is a member of the cluster',
@@ -16,7 +23,7 @@ const INTENTS: Record<NodeIntent, string> = {
 /** The message names no shard, so that the lines of one cause can be aggregated. */
 export function logElection(log: NodeLog, { previousLeader, ...fields }: Election): void {
   const group = fields.shard === PLACEMENT_SHARD ? 'the placement group' : 'a shard'
-  const message = `elected leader of ${group}: ${ELECTION_TEXTS[fields.cause]}`
+  const message = `elected leader of ${group}: ${CAUSES[fields.cause]}`
   log('info', message, { ...fields, previousLeader })
 }
 

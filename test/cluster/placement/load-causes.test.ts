@@ -1,6 +1,7 @@
 /** What an administrator is told about load, leaders and splits. */
 import assert from 'node:assert/strict'
 import { FEATURES } from '../../../src/base/features.ts'
+import { leaderText } from '../../../src/placement/scheduler/load-causes.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
@@ -47,6 +48,13 @@ describe('a shard whose leader is short of CPU', () => {
       nodes.filter(({ cpuShort }) => cpuShort).map(({ id, cpuBusy }) => [id, cpuBusy]),
       [[home, 1]],
     )
+    for (const { id, node } of cluster.all) {
+      const { cpuBusy, cpuSpare, isShortOfCpu } = (await cluster.waitFor(node.stats.measure())).node
+      assert.deepEqual(
+        [cpuBusy, cpuSpare, isShortOfCpu],
+        id === home ? [1, 0, true] : [0.25, 0.75, false],
+      )
+    }
     assert.match((await shardsAfter(10))[0]!.loadVerdict!, /splits if that lasts/)
     assert.match((await shardsAfter(60))[0]!.loadVerdict!, /is due.*reached loadSplitReplicas/)
     await limitReplicas(40)
@@ -67,12 +75,20 @@ describe('a shard whose leader is short of CPU', () => {
     cluster.crash(home)
     await cluster.time.pass(8_000)
     const [elected] = await shards()
-    assert.equal(elected!.leaderCause, 'elected: the previous leader was lost')
+    assert.equal(elected!.leaderCause, 'elected after the previous leader was lost')
     await cluster.waitFor(cluster.node(home).start())
     await cluster.time.pass(3_000)
     await cluster.waitFor(cluster.node(elected!.leader!).shutDown())
     await cluster.time.pass(8_000)
-    assert.equal((await shards())[0]!.leaderCause, 'elected: leadership was transferred')
+    assert.equal((await shards())[0]!.leaderCause, 'the previous leader transferred its leadership')
+  })
+
+  it('names a requested transfer unless the leader reports another election', () => {
+    const move = { from: 2, cause: 'balance' } as never
+    for (const electionCause of ['', 'transfer', 'of a later release'])
+      assert.match(leaderText({ electionCause }, move), /^moved from node 2/)
+    assert.match(leaderText({ electionCause: 'timeout' }, move), /was lost$/)
+    assert.equal(leaderText({}, undefined), '')
   })
 
   it('stores no cause that an older placement member would drop', async () => {
