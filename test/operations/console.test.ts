@@ -329,6 +329,19 @@ describe('web console', () => {
     await see('INVALID_ARGUMENT')
   })
 
+  it('shows a pause of rebalancing, and how to end it', async () => {
+    const pause = (value: number) =>
+      admin.call('ChangeSettings', { settings: [{ name: 'rebalancePaused', value }] })
+    await pause(1)
+    try {
+      await open('')
+      await see('Rebalancing is paused')
+      await see(/rebalance.*--resume/)
+    } finally {
+      await pause(0)
+    }
+  })
+
   it('lists the nodes with their figures and hostile labels, and previews a rebalance', async () => {
     await open('nodes')
     await see('3 of 3 nodes up')

@@ -34,8 +34,8 @@ export async function awaitFullyReplicated(admin: AdminClient, waiter: Waiter): 
   await until(waiter, () => withRetries(() => replicationText(admin)))
 }
 
-/** Returns what is pending, or an empty string. */
-async function replicationText(admin: AdminClient): Promise<string> {
+/** Returns what is pending, or an empty string. Exported for tests. */
+export async function replicationText(admin: AdminClient): Promise<string> {
   const { shards, shardsWithLeader, underReplicated, replicasWanted, rebalancePaused } =
     await admin.call('Status')
   let [short, moving] = [0, 0]

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { FEATURES } from '../../../src/base/features.ts'
+import { replicationText } from '../../../src/cli/deploy/moves.ts'
+import { printStatus } from '../../../src/cli/kvctl/cluster/status-command.ts'
+import { Output } from '../../../src/cli/kvctl/output/output.ts'
 import { COPY_RATE, MovingCluster } from '../rig/moving-cluster.ts'
 import { releaseAt } from '../rig/releases.ts'
+import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigOperator } from '../rig/rig-operator.ts'
 
 describe('the control of rebalancing', () => {
@@ -36,12 +40,22 @@ describe('the control of rebalancing', () => {
     await cluster.copying()
     const { operators } = await cluster.call('ListOperators')
     assert(operators.some((it) => it.reason === 'balance' && it.bytesCopied! > 0))
+    assert.match(
+      await cluster.rig.waitFor(replicationText(new RigAdmin(cluster.rig))),
+      /shards are moving; [1-9].* of .* copied$/,
+    )
     await cluster.set('rebalancePaused', 1)
     await pass(4_000)
     const before = sent()
     await pass(10_000)
     assert.deepEqual([sent(), heldBy(4), cluster.running], [before, 0, []])
-    assert((await cluster.call('Status')).rebalancePaused)
+    let status = ''
+    printStatus(
+      new Output('table', false, (text) => (status += String(text))),
+      await cluster.call('Status'),
+      [],
+    )
+    assert.match(status, /^rebalancing paused until/m)
     await new RigOperator(cluster.rig).advised('rebalance-paused', /--resume/)
     await cluster.set('rebalancePaused', 0)
     await planEnded()
