@@ -43,7 +43,10 @@ export class Hints {
    * knowledge of the command line, such as a node's errors.
    */
   within(sentence: string): string {
-    return sentence.replace(/"([a-z][\w .:@-]*)"/g, (_, line: string) => `"${this.complete(line)}"`)
+    return sentence.replace(
+      /"([a-z][\w .:@=-]*)"/g,
+      (_, line: string) => `"${this.complete(line)}"`,
+    )
   }
 }
 

@@ -86,6 +86,10 @@ describe('kvctl: golden output', () => {
     SETTINGS.push({ name: 'balance' }, { name: 'snapshotRate', value: 8 << 20 })
     try {
       assert.match(await kvctl(['rebalance', '--resume']), /only on request.*balance=1/)
+      const printed = await kvctl(['--endpoints', address, 'rebalance', '--resume'])
+      assert.match(printed, new RegExp(`"kvctl .*${address}.*"`))
+      assert.match(await kvctl(['config', 'set', 'snapshotRate=8.0 MiB/s']), /OK changed/)
+      await assert.rejects(kvctl(['config', 'set', 'snapshot-rate=8MiB']), /not a cluster setting/)
       assert.doesNotMatch(await kvctl(['task', 'cancel', '5']), /automatic balancing/)
       assert.match(await kvctl(['config', 'show']), /MiB\/s.*0 \(each node's own\)/)
     } finally {

@@ -53,10 +53,11 @@ async function parseSetting(
   session: CliSession,
   word: string,
 ): Promise<{ readonly name: string; readonly value: number }> {
-  const [, name = '', text = ''] = /^(\w+)=(.+)$/.exec(word) ?? []
+  const [, name = '', text = ''] = /^([\w-]+)=(.+)$/.exec(word) ?? []
   if (name === '') throw usageError(`invalid setting "${word}"; expected NAME=VALUE`)
   if (/^-?\d+(\.\d+)?$/.test(text)) return { name, value: Number(text) }
   const unit = unitOf(name)
+  if (name === 'snapshotRate') return { name, value: parseBytes(text.replace(/\/s$/, '')) }
   if (unit === 'bytes') return { name, value: parseBytes(text) }
   if (unit === 'ms') return { name, value: parseDuration(text) }
   const known = await session.admin().list('settings')
