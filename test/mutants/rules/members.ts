@@ -106,5 +106,13 @@ export const MEMBERS: MutantGroup = {
       put: 'isOwnSource()',
       caughtBy: { tests: ['test/server/common/cluster/map-feed.test.ts'] },
     },
+    {
+      name: 'new-replica-takes-destroyed-rows',
+      rule: "the rows of a destroyed replica are not restored with the next replica's log",
+      where: 'src/server/store/lifecycle/replica-lifecycle.ts',
+      find: ' || isOfEarlier',
+      put: '',
+      caughtBy: { tests: ['test/cluster/membership/destroyed-replica-rows.test.ts'] },
+    },
   ],
 }

@@ -84,7 +84,10 @@ export class PlacementLifecycle {
     const { raftLog } = this.options
     const log = raftLog.findShard(PLACEMENT_SHARD)
     const row = stored === undefined ? undefined : decodePlacementRow(stored)
-    if (log !== undefined) {
+    if (log?.lastIndex() === 0 && row && this.hasLeft && !this.belongsToCurrentReplica(row)) {
+      // A crash has undone the deletion of an earlier replica's row.
+      await this.removal.deletePlacementRows()
+    } else if (log !== undefined) {
       if (row !== undefined) await this.completeRecovery(row, log)
       // An uninitialized replica is not restored; the next message from the group creates it again.
       if (row !== undefined || log.firstIndex() > EMPTY_POSITION.index + 1) this.start(row, true)

@@ -179,8 +179,12 @@ export class ReplicaLifecycle {
     const log = raftLog.findShard(shard)
     // A replica runs under the id in its log until it is destroyed, even if its descriptor no
     // longer lists it: other members may still need its vote.
-    const id = log?.replica ?? replicaOn(descriptor, self)?.replica
-    if (id === undefined || raftLog.minReplicaId(shard) > id) {
+    const listed = replicaOn(descriptor, self)?.replica
+    const id = log?.replica ?? listed
+    // A crash can undo the deletion of a destroyed replica's rows, but keep the empty log of the
+    // next replica on this node.
+    const isOfEarlier = log?.lastIndex() === 0 && raftLog.minReplicaId(shard) > (listed ?? 0)
+    if (id === undefined || raftLog.minReplicaId(shard) > id || isOfEarlier) {
       await this.removal.deleteRows(meta)
       return
     }
