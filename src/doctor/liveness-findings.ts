@@ -36,7 +36,12 @@ export function livenessFindings(cluster: Cluster): Finding[] {
     const ids = failure.nodes.map(({ id }) => id ?? 0)
     const shards = shardCounts.get(failure) ?? 0
     const isBlocked = ids.some((id) => unremovable.has(id))
-    const remove = isBlocked ? 'recover the lost quorums first, then remove' : 'remove'
+    const first = isBlocked
+      ? 'recover the lost quorums first, then '
+      : needsNewNodes(cluster, ids)
+        ? `add ${ids.length === 1 ? 'a node in its place' : 'nodes in their place'} first, then `
+        : ''
+    const remove = `${first}remove`
     const details = {
       nodes: ids,
       since: lastFailure(cluster, ids),
@@ -57,10 +62,35 @@ export function livenessFindings(cluster: Cluster): Finding[] {
     return finding('error', `node-${liveness ?? ''}`, {
       ...details,
       problem: `node ${id ?? 0} at ${address ?? ''} ${how}${lost}`,
-      advice: `Restart it with its data and it will catch up. If the data is lost, ${remove} the node: "kvctl node remove ${id ?? 0} --lost"`,
+      advice: `Restart it with its data and it will catch up. If the data is lost, ${remove} the node: "kvctl node remove ${id ?? 0} --lost"${successionAdvice(cluster, id ?? 0)}`,
       next: `kvctl node show ${id ?? 0} --watch`,
     })
   })
+}
+
+/** Whether the other nodes lack the number or the failure domains to take these nodes' replicas. */
+function needsNewNodes({ nodes, shards, status }: Cluster, ids: readonly number[]): boolean {
+  const lost = nodes.filter(({ id }) => ids.includes(id ?? 0))
+  const staying = nodes.filter(({ id, intent, liveness, successor }) => {
+    const takesReplicas = intent !== 'draining' || ids.includes(successor ?? 0)
+    return !ids.includes(id ?? 0) && takesReplicas && liveness !== 'down'
+  })
+  const holders = new Set([...(status.placementNodes ?? []), ...shards.flatMap(votersOf)])
+  if (!ids.some((id) => holders.has(id))) return false
+  const wanted = status.replicasWanted ?? 0
+  if (staying.length < wanted) return true
+  if (status.domains?.sharingAllowed === true) return false
+  return DOMAINS.some((_, level) => {
+    const before = domainsAt([...staying, ...lost], level).length
+    return domainsAt(staying, level).length < Math.min(wanted, before)
+  })
+}
+
+function successionAdvice({ nodes }: Cluster, id: number): string {
+  const old = nodes.find(({ successor }) => successor === id)?.id
+  return old == null
+    ? ''
+    : `. It was replacing node ${old}; to go on with another successor, run "kvctl node replace ${old} --with HOST:PORT"`
 }
 
 function nameOf({ label, value }: NonNullable<Failure['domain']>): string {

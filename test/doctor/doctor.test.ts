@@ -205,7 +205,7 @@ describe('kvctl doctor', () => {
         'error    node 2 at 10.0.0.2:7401 is down; it is the only node in zone "c"',
         '         Since 2026-11-23 01:09:27 UTC (2m 5s ago).',
         '         4 shards lack a replica.',
-        '         Restart it with its data and it will catch up. If the data is lost, remove the node: "kvctl node remove 2 --lost"',
+        '         Restart it with its data and it will catch up. If the data is lost, add a node in its place first, then remove the node: "kvctl node remove 2 --lost"',
         '         kvctl node show 2 --watch',
         'warning  shards 1 2 3 4 have a bare quorum',
         '         Since 2026-11-23 01:09:27 UTC (2m 5s ago).',

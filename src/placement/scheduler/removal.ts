@@ -29,6 +29,8 @@ export interface RemovalInput {
   readonly view: ClusterView
   readonly replicas: number
   readonly observations: Observations
+  /** Nodes that take replicas again, because their successors are among those that leave. */
+  readonly returning?: readonly NodeId[]
 }
 
 /**
@@ -68,8 +70,7 @@ export function drainProblems(
 ): readonly RemovalProblem[] {
   const { view, replicas, observations } = input
   const records = new Map<NodeId, NodeRecord>(view.nodes().map((node) => [node.id, node]))
-  const staying = view.nodes().filter(({ id }) => !nodes.includes(id))
-  const hosts = new ReplicaHosts(staying, observations, replicas, undefined)
+  const hosts = new ReplicaHosts(nodesWithout(nodes, input), observations, replicas, undefined)
   const problems: RemovalProblem[] = []
   for (const { shard, replicas: places } of affected(nodes, input)) {
     const voters = places.filter(({ role }) => isVoting(role))
@@ -91,8 +92,7 @@ export function drainSharing(nodes: readonly NodeId[], input: RemovalInput): Sha
   const found = new Map<string, ShardId[]>()
   const rule = clusterRule(view, replicas)
   if (rule === undefined) return found
-  const remaining = view.nodes().filter(({ id }) => !nodes.includes(id))
-  const hosts = new ReplicaHosts(remaining, observations, replicas, rule)
+  const hosts = new ReplicaHosts(nodesWithout(nodes, input), observations, replicas, rule)
   for (const descriptor of affected(nodes, input)) {
     if (descriptor === view.placement) continue
     const voters = nextVoters(descriptor)
@@ -112,6 +112,14 @@ export function drainSharing(nodes: readonly NodeId[], input: RemovalInput): Sha
     }
   }
   return found
+}
+
+/** The registry as it will be without these nodes. */
+function nodesWithout(nodes: readonly NodeId[], { view, returning }: RemovalInput): NodeRecord[] {
+  return view
+    .nodes()
+    .filter(({ id }) => !nodes.includes(id))
+    .map((node) => (returning?.includes(node.id) ? { ...node, intent: 'member' } : node))
 }
 
 /** The descriptors with a replica on one of the nodes, the placement group's first. */

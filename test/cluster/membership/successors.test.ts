@@ -161,6 +161,41 @@ describe('replacing a node with a successor', () => {
     await rig.assertEqualReplicas(rig.shards[0]!)
   })
 
+  for (const version of [FEATURES.successors.since, undefined]) {
+    it(`gives a dead successor's place to the next one, at version ${version ?? 'latest'}`, async () => {
+      const release = version === undefined ? {} : { release: releaseAt(version) }
+      cluster = await MovingCluster.started({ nodes: 3, labels, ...release }, 6)
+      await replace(3, 4)
+      await cluster.join(4, labels(4))
+      await cluster.until('the move of placement', () => cluster.layout[0]!.join() === '1,2,4')
+      for (const plan of [true, false])
+        await assert.rejects(replace(3, 5, plan), { code: 'ALREADY_EXISTS' })
+      cluster.rig.crash(4)
+      await cluster.rig.time.pass(7_000)
+      assert.match((await replace(3, 5)).warnings.join(), /"kvctl node remove 4 --lost"/)
+      await cluster.join(5, labels(5))
+      await cluster.call('DrainNode', { node: 4, remove: true, lost: true })
+      await cluster.tasksEnded()
+      assert.deepEqual(
+        cluster.placement.tasks().map(({ state }) => state),
+        ['failed', 'done', 'done'],
+      )
+      assert.deepEqual(cluster.layout.map(String), ['1,2,5', '1,2,5'])
+    })
+  }
+
+  it('removes a dead successor by giving its replicas back to the old node', async () => {
+    cluster = await MovingCluster.started({ nodes: 3, labels }, 6)
+    await replace(3, 4)
+    await cluster.join(4, labels(4))
+    await cluster.until('the move of placement', () => cluster.layout[0]!.join() === '1,2,4')
+    cluster.rig.crash(4)
+    await cluster.rig.time.pass(7_000)
+    await cluster.call('DrainNode', { node: 4, remove: true, lost: true })
+    await cluster.tasksEnded()
+    assert.deepEqual(cluster.layout.map(String), ['1,2,3', '1,2,3'])
+  })
+
   it('warns that the nodes of a single host cannot all move to one other host', async () => {
     cluster = await MovingCluster.started({ nodes: 3, labels: () => labels(1) })
     assert.match((await replace(3, 4, true)).warnings.join(), /allowSharedDomains=1/)

@@ -75,7 +75,7 @@ describe('recovery procedures', () => {
     const lost = lose(1)
     await operator.advised(
       'node-down',
-      /If the data is lost, remove the node: "kvctl node remove 1 --lost"/,
+      /If the data is lost, add a node in its place first, then remove the node: "kvctl node remove 1 --lost"/,
     )
     await growBack(lost)
   })

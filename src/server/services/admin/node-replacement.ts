@@ -11,7 +11,7 @@ import { shardsText } from '../../../placement/state/shard-name.ts'
 import { nodeAt, successionProblem } from '../../../placement/state/successors.ts'
 import { replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
-import { withoutMajority } from './node-tasks.ts'
+import { declareDown, withoutMajority } from './node-tasks.ts'
 import {
   estimateMoves,
   loadPlanningInput,
@@ -29,7 +29,8 @@ const ONE_HOST =
   'to move them all there, run "kvctl config set allowSharedDomains=1"'
 
 /**
- * Starts the task, or returns the one that is running. `plan` makes it a dry run.
+ * Starts the task, or returns the one that is running. A task whose successor does not respond is
+ * superseded. `plan` makes it a dry run.
  * @throws RingKvError NOT_FOUND, INVALID_ARGUMENT, CONFLICT if the successor cannot take the
  *   replicas, ALREADY_EXISTS, UNIMPLEMENTED, NO_QUORUM
  */
@@ -58,6 +59,8 @@ export async function replaceNode(
   const warnings = to === 0 ? [`nothing moves until a node joins at ${address}`] : []
   if (isOnOneHost(input) && shards.some(({ replicas }) => replicas.length > 1))
     warnings.push(ONE_HOST)
+  const dead = successor && successor !== to && !input.hosts.isLive(successor) ? successor : 0
+  if (dead !== 0 && !input.hosts.isRemoved(dead)) warnings.push(deadSuccessorText(dead))
   const planned = estimateMoves(moves, input, warnings, to === 0)
   const running = tasks.find(({ state, request: other }) => {
     return state === 'running' && other.kind === 'remove' && other.node === from
@@ -68,12 +71,31 @@ export async function replaceNode(
     successionProblem(view, tasks, from, address) ?? fitProblem(shards, from, to, input)
   if (problem !== undefined)
     throw new RingKvError('CONFLICT', `node ${from} cannot be replaced: ${problem}`)
+  if (running !== undefined && successor && dead === 0) {
+    const message = `task ${running.id} is already running on node ${from}: wait for it, or run "kvctl task cancel ${running.id}"`
+    throw new RingKvError('ALREADY_EXISTS', message)
+  }
   if (plan) return planned
+  if (running !== undefined && dead !== 0) {
+    // The replicas that have reached the dead successor are then repaired at once.
+    await declareDown(node, dead)
+    const note = `its successor, node ${dead}, did not respond, and ${address} takes its place`
+    const end = { task: running.id, state: 'failed', note } as const
+    await proposeTask(node, { kind: 'task-end', at: node.clock.now(), ...end })
+  }
   const at = node.clock.now()
   const removal = { kind: 'remove', node: from, successor: address } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request: removal })
-  await placement.waitForMap(() => view.node(from)?.successor !== undefined, PROPAGATION_TIMEOUT_MS)
+  const isShown = (): boolean => {
+    const shown = view.node(from)?.successor
+    return shown !== undefined && (dead === 0 || shown !== dead)
+  }
+  await placement.waitForMap(isShown, PROPAGATION_TIMEOUT_MS)
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+function deadSuccessorText(id: NodeId): string {
+  return `the earlier successor, node ${id}, is not responding and stays a member: remove it with "kvctl node remove ${id} --lost"`
 }
 
 /** Whether a node on a second host would bring the failure-domain rule into force. */

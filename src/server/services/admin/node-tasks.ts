@@ -13,7 +13,13 @@ import {
   type RemovalProblem,
 } from '../../../placement/scheduler/removal.ts'
 import { sharedDomains } from '../../../placement/scheduler/domain-report.ts'
-import { isEvictingLeaders, type NodeIntent } from '../../../placement/state/nodes.ts'
+import { successorAddress, type Task } from '../../../placement/state/task.ts'
+import {
+  isBeingReplaced,
+  isEvictingLeaders,
+  type NodeIntent,
+  type NodeRecord,
+} from '../../../placement/state/nodes.ts'
 import { shardsText } from '../../../placement/state/shard-name.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
 import { allowsSharing } from '../../../placement/state/enforced-rule.ts'
@@ -56,7 +62,22 @@ export async function drainNode(
     throw new RingKvError('CONFLICT', `node ${id} is up, so its data is not lost: stop it first`)
   }
   const leaving = [target, ...together.map((other) => requireNode(node.cluster, nodeId(other)).id)]
-  const warnings = checkDrainable(target, leaving, descriptors, input)
+  const { tasks } = await node.membership.placement.work()
+  const taskOn = (of: NodeId | undefined): Task | undefined =>
+    tasks.find(({ task: { state, request } }) => {
+      return state === 'running' && 'node' in request && request.node === of
+    })?.task
+  const own = taskOn(target)
+  // A replacement ends with the removal of the node, and has a target for its replicas.
+  const replacement = lost && own && successorAddress(own.request) !== undefined ? own : undefined
+  const replaced = input.view.nodes().filter(isBeingReplaced)
+  const returning = replaced
+    .filter(({ successor }) => (remove || lost) && successor && leaving.includes(successor))
+    .map((old) => old.id)
+  const warnings = [
+    ...(replacement ? [] : checkDrainable(target, leaving, descriptors, { ...input, returning })),
+    ...returning.map((old) => `node ${old} loses its successor, and takes replicas again`),
+  ]
   const { placement } = input.view
   const group = placement !== undefined && replicaOn(placement, target) ? [placement] : []
   const moves = [...group, ...descriptors].map(({ shard }) => ({
@@ -66,20 +87,36 @@ export async function drainNode(
   }))
   const planned = estimateMoves(moves, input, warnings)
   if (plan) return planned
-  if (lost && liveness !== 'down') {
-    const markDown = {
-      kind: 'set-node-liveness',
-      node: target,
-      from: liveness,
-      to: 'down',
-    } as const
-    await proposeWithRetry(node, markDown)
+  if (lost) await declareDown(node, target)
+  if (replacement) return { ...planned, task: taskInfo(replacement), existed: true }
+  const end = async (task: Task | undefined, state: 'failed' | 'cancelled', note: string) => {
+    if (task === undefined) return
+    await proposeTask(node, { kind: 'task-end', at: node.clock.now(), task: task.id, state, note })
+  }
+  if (remove) {
+    const old = replaced.find(({ successor }) => successor === target)
+    await end(taskOn(old?.id), 'failed', `its successor, node ${target}, is being removed`)
+    if (lost && own?.request.kind === 'drain')
+      await end(own, 'cancelled', 'the node is lost, and is being removed')
   }
   const at = node.clock.now()
   const request = { kind: remove ? 'remove' : 'drain', node: target } as const
   const task = await proposeTask(node, { kind: 'task-add', at, by, request })
   await waitForIntent(node, target, (current) => current !== 'member')
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+/** Spares a node that does not respond the wait of `nodeDownAfter`. Its next report undoes this. */
+export async function declareDown(node: Node, id: NodeId): Promise<void> {
+  const { liveness, intent } = requireNode(node.cluster, id)
+  if (liveness === 'down' || intent === 'removed') return
+  const from = (from: NodeRecord['liveness']) =>
+    proposeWithRetry(node, { kind: 'set-node-liveness', node: id, from, to: 'down' })
+  await from(liveness).catch((error: unknown) => {
+    // Placement has just noticed the failure too.
+    if (liveness === 'up' && hasCode(error, 'CONFLICT')) return from('suspect')
+    throw error
+  })
 }
 
 /**
