@@ -96,7 +96,7 @@ export const FEATURES = {
   rangeReservations: gated(13, 'reservations of ranges'),
   filteredRanges: applied(13, 'validating a query despite expiries outside its filter'),
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),
-  seenExpiries: applied(14, 'conflicts instead of merges for edits that rest on an assumed expiry'),
+  seenExpiries: applied(14, 'conflicts for late puts, and for edits after an assumed expiry'),
 }
 
 export type Feature = keyof typeof FEATURES

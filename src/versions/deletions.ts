@@ -1,6 +1,7 @@
 /**
  * What counts as a deletion, and the rules that keep a write from undoing one that its writer has
- * not seen. Those do not apply under `lww`, where the later write wins over a deletion too.
+ * not seen. Those do not apply under `lww`, where the later write wins over a deletion too. Under
+ * no policy does an expiry that has passed remove an unseen write.
  */
 import { newestOwnCounter } from './compare.ts'
 import { hasPassed } from './expiry.ts'
@@ -25,6 +26,24 @@ export function withActualDeletions(input: WriteInput): WriteInput {
   if (deletedAt === undefined) return input
   const isPending = current && newestOwnCounter(current, { actor, ownDots, prunedDots }) < deletedAt
   return isPending ? input : { ...input, incoming: { ...incoming, deletedAt: undefined } }
+}
+
+/** Whether a put has become a delete, and would remove a value that its writer has missed. */
+export function expiresUnseenWrite({ incoming, evaluation }: WriteInput, head: Version): boolean {
+  const isExpiredPut = incoming.value === undefined && incoming.expiry !== 0
+  return evaluation.sparesUnseenWrites && isExpiredPut && head.value !== undefined
+}
+
+/**
+ * Whether an offline writer has marked its context as absent because it assumed an expiry, and not
+ * because a read found no value. It says so with `deletedAt`. The SDK of release 0.13 does not, but
+ * a base that never expired shows it too.
+ */
+export function assumesExpiry(input: WriteInput, base: Version | undefined): boolean {
+  const { context, ownDots, deletedAt } = input.incoming
+  if (!input.evaluation.checksAssumedExpiries || ownDots.length === 0) return false
+  if (typeof context === 'string' || context.isAbsent !== true) return false
+  return deletedAt !== undefined || (base?.value !== undefined && !mayHaveExpired(input, base))
 }
 
 /**
@@ -74,10 +93,11 @@ export function recreationMissed(
  * Whether a merge must be refused. That includes a put of the unchanged base: its success would
  * tell the writer that the key still has a value, and give it the context of the deletion.
  */
-export function undoesDeletion(input: WriteInput, { head, recreatedAt }: Missed): boolean {
+export function undoesDeletion(input: WriteInput, { head, base, recreatedAt }: Missed): boolean {
   if (!respectsDeletions(input) || input.policy === 'abort') return false
   if (recreatedAt !== undefined) return true
   const { value, deletedAt } = input.incoming
+  if (assumesExpiry(input, base)) return (value ?? head.value) !== undefined
   return head.value === undefined && value !== undefined && deletedAt === undefined
 }
 

@@ -25,6 +25,8 @@ import {
 } from './compare.ts'
 import { CONTEXT_OF_NOTHING } from './context.ts'
 import {
+  assumesExpiry,
+  expiresUnseenWrite,
   hasStayedEmpty,
   mayHaveExpired,
   missesExpiry,
@@ -179,7 +181,8 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   // The context that a delete returns is not marked as absent.
   if (known && known.value === undefined && hasStayedEmpty(input, seen.context))
     return follow(input)
-  const asSeen = known && sawNoValue(incoming) ? { ...known, value: undefined } : known
+  const wasEmpty = sawNoValue(incoming) && !assumesExpiry(input, known)
+  const asSeen = known && wasEmpty ? { ...known, value: undefined } : known
   const recreatedAt = recreationMissed(input, seen.context, asSeen)
   return applyPolicy(input, seen, { head, relation, base: asSeen, recreatedAt })
 }
@@ -222,6 +225,10 @@ function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation 
     paths: incoming.mergeRules,
     fieldOrder: fieldOrderOf(input, missed),
   })
+  const takesEffect = resolution.kind === 'won' || resolution.kind === 'merged'
+  if (takesEffect && expiresUnseenWrite(input, head)) {
+    return conflict(input, missed, 'INCOMPATIBLE', undefined)
+  }
   switch (resolution.kind) {
     case 'rejected':
       return conflict(input, missed, resolution.reason, resolution.detail)

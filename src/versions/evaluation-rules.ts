@@ -54,6 +54,10 @@ const INTRODUCED_BY = {
   boundsDeltas: FEATURES.rewriteLimit,
   /** A prepare record has its conflicts as the conflict log does, and bounded results. */
   boundsPrepares: FEATURES.rewriteLimit,
+  /** A put whose expiry has passed removes no write that it has missed. */
+  sparesUnseenWrites: FEATURES.seenExpiries,
+  /** An offline edit that only assumes an expiry is never merged. Before: as a second creation. */
+  checksAssumedExpiries: FEATURES.seenExpiries,
 } satisfies Record<string, AppliedFeatureRow>
 
 export type EvaluationRules = { readonly [Rule in keyof typeof INTRODUCED_BY]: boolean }

@@ -40,6 +40,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/replication/cluster.test.ts',
   'test/cluster/data-model/collection-definitions.test.ts',
   'test/cluster/requests/conditional-outcomes.test.ts',
+  'test/cluster/conflicts/offline-sequences.test.ts',
   'test/cluster/transactions/contention.test.ts',
   'test/cluster/requests/deadlines.test.ts',
   'test/cluster/requests/deferred-edits.test.ts',

@@ -1,8 +1,9 @@
-/** The limits of the laws in conflict-laws.test.ts, and the results of release 0.12. */
+/** The limits of the laws in conflict-laws.test.ts, and the results of releases 0.12 and 0.13. */
 import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { EDIT_TIMES } from '../../../src/client/api/options/document-options.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
+import { markedAbsent } from '../../../src/versions/context.ts'
 import { releaseAt } from '../rig/releases.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import { RigSdk } from '../rig/rig-sdk.ts'
@@ -44,18 +45,51 @@ function outcomeOf(write): Promise<string> {
   )
 }
 
-for (const version of [12, 13]) {
+for (const version of [12, 13, 14]) {
   describe(`at cluster version ${version}`, () => {
     before(() => start(version))
     beforeEach(() => (key = `key-${++serial}`))
     afterEach(() => cluster.assertHealthy())
     const since13 = (now: unknown, before: unknown) => (version >= 13 ? now : before)
+    const since14 = (now: unknown, before: unknown) => (version >= 14 ? now : before)
 
     it('a put whose expiry has passed erases a changed value only in release 0.12', async () => {
       const { context } = await run(home.put(key, ['bread']))
       await run(home.listAppend(key, ['tea']))
       const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
       assert.equal(await outcomeOf(late), since13('INCOMPATIBLE', 'MERGED'))
+    })
+
+    it('a put whose expiry has passed erases a renewal only before release 0.14', async () => {
+      for (const [onConflict, outcome] of [
+        ['auto', 'MERGED'],
+        ['lww', 'WON'],
+      ] as const) {
+        const { context } = await run(home.put(key, ['bread']))
+        await run(home.put(key, ['bread'], LONG))
+        const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1, onConflict })
+        assert.equal(await outcomeOf(late), since14('INCOMPATIBLE', outcome))
+        assert.deepEqual(await stored(), since14(['bread'], undefined))
+      }
+    })
+
+    it('a put after an expiry, as the SDK of release 0.13 sends it, merges only before 0.14', async () => {
+      const { context } = await run(home.put(key, ['bread'], { ttlMs }))
+      await run(home.put(key, ['bread'], LONG))
+      await cluster.time.pass(ttlMs)
+      const ownDots = [phone.core.dispatcher.clusterClock.now()]
+      const put = phone.put(key, ['bread', 'milk'], { context: markedAbsent(context!), ownDots })
+      assert.equal(await outcomeOf(put), since14('INCOMPATIBLE', 'MERGED'))
+    })
+
+    it('an offline creation of a key that was fetched after its expiry merges with another', async () => {
+      const session = await fetched(['bread'], { ttlMs })
+      await cluster.time.pass(ttlMs)
+      await run(session.fetch(phone, [key]))
+      await run(home.listAppend(key, ['tea']))
+      session.listAppend(key, ['milk'])
+      assert.equal(await outcomeOf(session.commit(phone)), 'MERGED')
+      assert.deepEqual(await stored(), ['milk', 'tea'])
     })
 
     it('a put that repeats an expiry keeps the renewed one', async () => {
@@ -118,21 +152,68 @@ for (const version of [12, 13]) {
       assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
     })
 
-    it('an offline put after an expiry removes nothing from a value that was renewed', async () => {
-      const session = await fetched(['bread'], { ttlMs })
-      await run(home.put(key, ['bread'], LONG))
-      await cluster.time.pass(ttlMs)
-      session.put(key, ['milk'])
-      await run(session.commit(phone))
-      assert.deepEqual(await stored(), ['milk', 'bread'])
+    it('an offline put after an expiry conflicts with a value that was renewed', async () => {
+      for (const isOwnTtl of [false, true]) {
+        const session = await fetched(['bread'], isOwnTtl ? {} : { ttlMs })
+        if (isOwnTtl) session.put(key, ['bread', 'tea'], { ttlMs })
+        await run(home.put(key, ['bread'], LONG))
+        await cluster.time.pass(ttlMs)
+        session.put(key, ['bread', 'milk'])
+        const outcome = await outcomeOf(restarted(session).commit(phone))
+        assert.equal(outcome, since13('INCOMPATIBLE', 'POLICY_ABORT'))
+        assert.deepEqual(await stored(), ['bread'])
+      }
     })
   })
 }
 
 describe('at the newest cluster version', () => {
-  before(() => start(13))
+  before(() => start(14))
   beforeEach(() => (key = `key-${++serial}`))
   afterEach(() => cluster.assertHealthy())
+
+  it('a put that repeats a passed expiry under lww conflicts, also across shards', async () => {
+    await run(home.put(key, ['bread'], { ttlMs }))
+    const { context, expiry } = (await run(phone.get(key)))!
+    await run(home.put(key, ['bread'], LONG))
+    await cluster.time.pass(ttlMs)
+    const options = { context, expiry, onConflict: 'lww' } as const
+    assert.equal(await outcomeOf(phone.put(key, ['milk'], options)), 'INCOMPATIBLE')
+    const readBack = phone.transact((tx) => {
+      for (let at = 0; at < 6; at++) tx.put(`other-${at}`, 0n)
+      tx.put(key, ['milk'], options)
+      return tx.get(key)
+    })
+    assert.equal(await outcomeOf(readBack), 'INCOMPATIBLE')
+    assert.deepEqual(await stored(), ['bread'])
+  })
+
+  it('an offline edit after an expiry conflicts with a deletion, and is told of a new value', async () => {
+    const session = await fetched({ name: 'Ada' }, { ttlMs })
+    await run(home.delete(key))
+    await cluster.time.pass(ttlMs)
+    session.mergePatch(key, { admin: true })
+    assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
+    const { timestamp } = await run(home.put(key, { name: 'Bob' }))
+    const [conflict] = await sdk.conflictsOf(session.commit(phone))
+    assert.equal(conflict!.recreatedAt, timestamp)
+  })
+
+  it('redo gives a put whose TTL has passed the expiry of the value of another writer', async () => {
+    const session = await fetched(['bread'])
+    session.put(key, ['bread', 'milk'], { ttlMs })
+    await run(home.put(key, ['bread'], LONG))
+    const renewed = (await run(home.get(key)))!
+    await cluster.time.pass(ttlMs)
+    await run(session.redo(phone, [key]).then(() => session.commit(phone)))
+    const { value, expiry } = (await run(home.get(key)))!
+    assert.deepEqual([value, expiry], [['bread', 'milk'], renewed.expiry])
+
+    session.put(key, ['tea'], { ttlMs })
+    await cluster.time.pass(ttlMs)
+    await run(session.redo(phone, [key]).then(() => session.commit(phone)))
+    assert.equal(await stored(), undefined)
+  })
 
   it('the operations of a transaction see a put whose expiry has passed as a delete', async () => {
     for (const other of Array.from({ length: 6 }, (_, at) => `other-${at}`)) {

@@ -12,16 +12,20 @@ const SEEDS = fc.noShrink(fc.integer({ min: 1, max: 2 ** 31 }))
 const DEVICES = 12
 
 const LAWS: Record<string, Law> = {
-  'a write whose expiry has passed acts as a delete': {
+  'a write whose expiry has passed acts as a delete, unless it has missed a stored value': {
     removal({ isVariant, type, wallMicros }) {
       const put = { op: 'put', value: type.changed(undefined, 1), expiry: 1 + (wallMicros() % 997) }
       return isVariant ? put : { op: 'delete' }
     },
-    removeOffline({ isVariant, type, key }, session) {
-      // After an expiry, a put is a creation, whereas a delete also removes a renewed value.
-      if (session.get(key) === undefined) return
+    async step(run, writer) {
+      const { isVariant, type, key, kv } = run
+      await run.fetch(writer)
+      const session = run.session(writer)
       if (isVariant) session.put(key, type.changed(undefined, 1), { ttlMs: 1 })
       else session.delete(key)
+      if (run.number() % 2 === 0) await kv.delete(key)
+      await kv.core.pause(5, undefined)
+      await run.note(run.commit(writer, run.policy()))
     },
   },
 

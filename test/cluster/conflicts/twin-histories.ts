@@ -140,9 +140,8 @@ export class Run {
 /** How a law departs from the ordinary steps. */
 export interface Law {
   readonly types?: readonly string[]
-  /** The online operation that removes the value. */
+  /** The online operation that removes the value, if its writer has not missed a stored one. */
   removal?(run: Run): object
-  removeOffline?(run: Run, session: OfflineSession): void
   putsOffline?: false
   offlinePolicies?: readonly string[]
   /** A step of its own. */
@@ -162,16 +161,17 @@ async function step(run: Run, law: Law): Promise<void> {
   else if (kind < 9) {
     const form = run.forms[writer]
     if (form === undefined) await run.open(writer)
-    else if (n % 3 === 0) await run.save(writer, removal)
-    else await run.save(writer, { op: 'put', value: type.changed(form.value, n), ...ttl })
+    else if (n % 3 === 0) {
+      const stored = (await kv.get(key))?.context ?? form.context
+      await run.save(writer, Buffer.compare(stored, form.context) ? { op: 'delete' } : removal)
+    } else await run.save(writer, { op: 'put', value: type.changed(form.value, n), ...ttl })
   } else if (run.sessions[writer] === undefined) await run.fetch(writer)
   else if (kind > 11 && run.sessions[writer].pending.length > 0) {
     const policy = run.pick(law.offlinePolicies ?? ['auto', 'auto', 'text', 'abort', 'lww'])
     await run.note(run.commit(writer, policy))
   } else {
     const session = run.session(writer)
-    if (n % 5 === 0 && law.removeOffline) law.removeOffline(run, session)
-    else if (n % 5 === 0) session.delete(key)
+    if (n % 5 === 0) session.delete(key)
     else if (n % 2 === 0 || law.putsOffline === false) type.edit(session, key, n)
     else session.put(key, type.changed(session.get(key), n), ttl)
   }

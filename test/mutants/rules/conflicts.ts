@@ -7,6 +7,7 @@ const LATE = 'test/cluster/conflicts/offline-late-commits.test.ts'
 const TTL = 'test/cluster/data-model/ttl.test.ts'
 const DELETIONS = 'test/cluster/conflicts/unseen-deletions.test.ts'
 const ACTUAL = 'test/cluster/conflicts/actual-deletions.test.ts'
+const SEQUENCES = 'test/cluster/conflicts/offline-sequences.test.ts'
 const MODEL = 'test/cluster/conflicts/conflict-model.test.ts'
 const OFFLINE = 'test/cluster/conflicts/offline-session.test.ts'
 
@@ -92,6 +93,38 @@ export const CONFLICTS: MutantGroup = {
       find: 'deletesExpiredPuts: FEATURES.actualDeletions',
       put: 'deletesExpiredPuts: FEATURES.seenDeletions',
       caughtBy: { tests: [ACTUAL] },
+    },
+    {
+      name: 'expiry-removes-unseen-write',
+      rule: 'a put whose expiry has passed removes no value that its writer has missed',
+      where: 'src/versions/evaluate.ts',
+      find: 'if (takesEffect && expiresUnseenWrite(input, head)) {',
+      put: 'if (!takesEffect && expiresUnseenWrite(input, head)) {',
+      caughtBy: { tests: [SEQUENCES] },
+    },
+    {
+      name: 'unseen-writes-spared-in-old-entries',
+      rule: 'an entry below evaluation version 10 is evaluated as by release 0.13',
+      where: 'src/base/features.ts',
+      find: 'seenExpiries: applied(14',
+      put: 'seenExpiries: applied(13',
+      caughtBy: { tests: [ACTUAL] },
+    },
+    {
+      name: 'assumed-expiry-merges-as-creation',
+      rule: 'an offline edit after an assumed expiry never merges as a second creation',
+      where: 'src/client/api/offline/offline-key.ts',
+      find: 'const mayBeStored = state.read.value',
+      put: 'const mayBeStored = baseOf(state).value',
+      caughtBy: { tests: [SEQUENCES] },
+    },
+    {
+      name: 'redone-expiry-deletes',
+      rule: "redo does not turn a put whose TTL has passed into a delete of another writer's value",
+      where: 'src/client/api/offline/offline-expiry.ts',
+      find: '{ ...each, expiry: read.expiry }',
+      put: '{ ...each }',
+      caughtBy: { tests: [SEQUENCES] },
     },
     {
       name: 'merge-commits-after-its-expiry',

@@ -18,11 +18,13 @@ import {
   deletedAtOf,
   dotOf,
   expiryBefore,
+  followsExpiry,
   idOf,
-  keepsExpiry,
+  isOverwrite,
   trailOf,
   type OfflineKeyState,
 } from './offline-key.ts'
+import { clusterHas } from './offline-fetch.ts'
 import { findOrders, type FoundOrder } from './offline-order.ts'
 import { readStoredRules } from './offline-rules.ts'
 
@@ -44,6 +46,10 @@ export async function sendEdits(
     if (timeoutMs >= 1) return { ...options, timeoutMs }
     throw new RingKvError('DEADLINE', 'the timeout ran out before the edits were sent')
   }
+  // An older cluster ignores `deletedAt`, and would merge such an edit as a second creation.
+  const mustAbort =
+    states.some(recreatesExpired) && !(await clusterHas(core, 'actualDeletions', remaining()))
+  const edits = mustAbort ? states.map(withoutMergeAfterExpiry) : states
   const documents = states.filter(({ value }) => value?.type === 'json')
   const age = core.dispatcher.clusterClock.now()
   const context = { core, age, deadlineMs, signal: options.signal, returnsTimestamp: false }
@@ -65,7 +71,7 @@ export async function sendEdits(
       const wanted = states.filter((state) => contended.has(idOf(state))).map(forUpdate)
       await reservation?.acquire(merged(wanted), 0)
       orders = await findOrders(core, ruled, remaining)
-      const then = states.map((state) => operationOf(state, defaults, orders.get(idOf(state)), age))
+      const then = edits.map((state) => operationOf(state, defaults, orders.get(idOf(state)), age))
       return await transactOnce(core, { then }, remaining(), undefined, reservation)
     } catch (error) {
       const outdated = outdatedKeys(error, orders)
@@ -78,6 +84,17 @@ export async function sendEdits(
     }
     await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
   }
+}
+
+function recreatesExpired(state: OfflineKeyState): boolean {
+  const { value, edit } = state
+  return value !== undefined && followsExpiry(edit!) && deletedAtOf(state) !== undefined
+}
+
+function withoutMergeAfterExpiry(state: OfflineKeyState): OfflineKeyState {
+  return recreatesExpired(state)
+    ? { ...state, edit: { ...state.edit!, onConflict: 'abort' } }
+    : state
 }
 
 /** The `idOf` each key that failed only in its fields, and changed after their order was found. */
@@ -116,7 +133,7 @@ function operationOf(
     ...(onConflict === undefined ? {} : { onConflict }),
   }
   if (value === undefined) return { op: 'delete', ...compared }
-  const keepExpiry = keepsExpiry(edit)
+  const keepExpiry = !edit.operations.some(isOverwrite)
   // A clock that was ahead has taken the stored value for expired.
   const ifAbsent = (expiryBefore(edit) ?? 0) > now
   const put = {

@@ -5,18 +5,22 @@
  */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import { hasPassed } from '../../../versions/expiry.ts'
+import { greatestCounter } from '../../../versions/vector-clock.ts'
 import type { Value } from '../../../versions/value.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { CallOptions } from '../options/options.ts'
 import { readVersionAt, readVersions } from './offline-fetch.ts'
 import {
+  clockOf,
   edited,
   freshKey,
   idOf,
   isOverwrite,
   keepsExpiry,
+  missingAfter,
   type DatedOperation,
   type OfflineKeyState,
+  type OfflineVersion,
 } from './offline-key.ts'
 
 type Expiry = Extract<DatedOperation, { op: 'expire' }>
@@ -77,6 +81,26 @@ async function mayBeUnexpired(
     if (hasCode(error, 'PERMISSION_DENIED')) return true
     throw error
   }
+}
+
+/**
+ * The operations to redo on `read`, whose newest dot of the actor is `known`. No expiry that has
+ * passed removes another writer's value: a put whose TTL is over takes the expiry of that value.
+ */
+export function operationsToRedo(
+  state: OfflineKeyState,
+  read: OfflineVersion,
+  known: number,
+  now: number,
+): readonly DatedOperation[] {
+  const missing = missingAfter(known, state)
+  const seen = Math.max(known, greatestCounter(clockOf(state.read)))
+  if (read.value === undefined || greatestCounter(clockOf(read)) <= seen) return missing
+  return missing
+    .filter(({ op }) => op !== 'expire')
+    .map((each) =>
+      each.op === 'put' && hasPassed(each.expiry, now) ? { ...each, expiry: read.expiry } : each,
+    )
 }
 
 /** The state as if the value had not expired, unless the edits do not apply to that value. */

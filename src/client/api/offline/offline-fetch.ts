@@ -1,6 +1,7 @@
 /**
  * Reads the newest versions of many keys from one snapshot, including the contexts of deleted keys.
  */
+import { hasFeature, type Feature } from '../../../base/features.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import { slicesOf } from '../../../base/iterators.ts'
 import { addTo } from '../../../base/maps.ts'
@@ -40,6 +41,21 @@ export async function readVersionAt(
   options: CallOptions,
 ): Promise<OfflineVersion> {
   return (await readAt(core, [target], at, core.deadline(options), options.signal))[0]!.read
+}
+
+/** Asks a node for the cluster version. */
+export async function clusterHas(
+  core: ClientCore,
+  feature: Feature,
+  options: CallOptions,
+): Promise<boolean> {
+  const number = await core.invoke(
+    { kind: 'read', request: { begin: {} } },
+    core.deadline(options),
+    options.signal,
+    ({ begin }) => begin?.clusterVersion ?? 0,
+  )
+  return hasFeature({ clusterVersion: { number } }, feature)
 }
 
 async function readAt(

@@ -56,7 +56,7 @@ export type DatedOperation = OfflineOperation & {
 interface OfflineEdit {
   /**
    * The operations since the key was read or last committed. A put or delete replaces those before
-   * it, except for an expiry, and for the last delete before a put. There is at least one.
+   * it, except for those that tell how the stored value ended. There is at least one.
    */
   readonly operations: readonly DatedOperation[]
   readonly onConflict: Policy | undefined
@@ -154,7 +154,10 @@ function endingsBefore(
   const kept: DatedOperation[] = []
   if (ofStored?.op === 'expire')
     kept.push(op === 'put' && !last ? { ...ofStored, isFinal: true } : ofStored)
-  if (op === 'put' && last) kept.push({ op: 'delete', date: last.date, firstDate: last.firstDate })
+  if (op !== 'put' || last === undefined) return kept
+  kept.push({ op: 'delete', date: last.date, firstDate: last.firstDate })
+  // The stored value has ended with the TTL of a pending put, and not by an explicit delete.
+  if (last.op === 'expire') kept.push({ ...last, isFinal: true })
   return kept
 }
 
@@ -171,15 +174,23 @@ export function expiryBefore({ operations: [first] }: OfflineEdit): number | und
   return first?.op === 'expire' ? first.expiry : undefined
 }
 
-/** The version that the edit is based on. After its expiry, that is the absence of a value. */
+/** Whether a part of the edit was made after the stored value or a pending put seemed to expire. */
+export function followsExpiry({ operations }: OfflineEdit): boolean {
+  return operations.some(({ op }) => op === 'expire')
+}
+
+/** The version that the edit is based on. After an expiry, that is the absence of a value. */
 export function baseOf({ read, edit }: OfflineKeyState): OfflineVersion {
-  if (edit === undefined || expiryBefore(edit) === undefined) return read
+  if (edit === undefined || !followsExpiry(edit)) return read
   return { ...read, value: undefined, context: markedAbsent(read.context) }
 }
 
-/** If the edit has ended a value that the store may have, and then created another: when. */
+/**
+ * If a value that the store may have was deleted or has expired, and the edit has created another:
+ * when. The store then never merges the two.
+ */
 export function deletedAtOf(state: OfflineKeyState): number | undefined {
-  const mayBeStored = baseOf(state).value !== undefined || state.sent.length > 1
+  const mayBeStored = state.read.value !== undefined || state.sent.length > 1
   return mayBeStored ? state.edit!.operations.findLast(endsValue)?.date : undefined
 }
 

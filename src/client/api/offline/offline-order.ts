@@ -4,7 +4,6 @@
  * left out, and the store then reports a conflict for it.
  */
 import { hasCode } from '../../../base/errors.ts'
-import { hasFeature } from '../../../base/features.ts'
 import { NEWEST_RULES } from '../../../versions/evaluation-rules.ts'
 import {
   EDIT_TIMES_BYTES_MAX,
@@ -23,7 +22,7 @@ import { mergeValues } from '../../../versions/merge.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { CallOptions, MergeRules } from '../options/options.ts'
-import { readVersions } from './offline-fetch.ts'
+import { clusterHas, readVersions } from './offline-fetch.ts'
 import { HistoryReader, type PastVersion } from './offline-history.ts'
 import {
   baseOf,
@@ -112,7 +111,7 @@ async function findOrder(
     const [their, my] = [theirs.get(field), mine.get(field)]
     return their && my && laterOf(their, my)
   }
-  if (!(await takesOrders(core, remaining()))) {
+  if (!(await clusterHas(core, 'fieldMerges', remaining()))) {
     // Such a cluster goes by the dots. Where they are wrong, `atomic` makes it report a conflict.
     const byDots = dotOf(state.edit!) > greatestCounter(clockOf(head)) ? 'mine' : 'theirs'
     const isRight = contested.every((field) => field.unchanged ?? laterSideOf(field) === byDots)
@@ -194,16 +193,6 @@ async function theirChanges(
   }
   for (const field of changes.unchanged.keys()) changes.spans.set(field, { from: 0, to: bound })
   return changes.spans
-}
-
-async function takesOrders(core: ClientCore, options: CallOptions): Promise<boolean> {
-  const number = await core.invoke(
-    { kind: 'read', request: { begin: {} } },
-    core.deadline(options),
-    options.signal,
-    ({ begin }) => begin?.clusterVersion ?? 0,
-  )
-  return hasFeature({ clusterVersion: { number } }, 'fieldMerges')
 }
 
 function withoutLww(rules: MergeRules): MergeRules {

@@ -46,6 +46,7 @@ import { OfflineClock } from './offline-clock.ts'
 import { sendEdits } from './offline-commit.ts'
 import {
   findUnexpired,
+  operationsToRedo,
   revocableExpiry,
   valueAt,
   withExpiry,
@@ -60,7 +61,6 @@ import {
   isInDoubt,
   idOf,
   imported,
-  missingAfter,
   withClampedDates,
   rebased,
   markSent,
@@ -249,7 +249,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
   /**
    * Rebases the pending edits of these keys onto their stored versions: increments, list edits and
    * patches apply to the new value, and a put or delete replaces it. An edit that the store already
-   * has is not applied twice. Review the result before committing.
+   * has is not applied twice. A put whose TTL has passed does not delete another writer's value,
+   * but takes its expiry. Review the result before committing.
    * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies; that key is
    *   left unchanged.
    * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit,
@@ -271,7 +272,7 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
       const state = this.keys.get(id)
       if (state?.edit === undefined) this.keys.set(id, fresh)
       else {
-        const missing = missingAfter(known, state)
+        const missing = operationsToRedo(state, fresh.read, known, this.clock.now())
         const date = (minTimestamp: number): number => this.clock.nextTimestamp(minTimestamp)
         this.keys.set(id, rebased(state, fresh.read, missing, date))
       }
