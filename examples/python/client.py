@@ -3,8 +3,10 @@
     apt install python3-grpcio python3-grpc-tools
     python3 -m grpc_tools.protoc -I proto --python_out=. --grpc_python_out=. ringkv/v1/kv.proto
     PYTHONPATH=. python3 examples/python/client.py 127.0.0.1:7401 127.0.0.1:7402
+
+After a fork, create new channels: see docs/reference/grpc.md "Retry writes safely".
 """
-import itertools
+
 import os
 import sys
 import time
@@ -16,10 +18,10 @@ from ringkv.v1 import kv_pb2_grpc
 TIMEOUT_S = 5
 ID_LIFETIME_US = 60_000_000
 RETRYABLE = {"NO_QUORUM", "OVERLOADED", "DEADLINE", "OUTCOME_UNKNOWN"}
+# By default, gRPC receives only 4 MiB.
+OPTIONS = [("grpc.max_receive_message_length", 17 << 20)]
 
-nodes = [kv_pb2_grpc.KvStub(grpc.insecure_channel(address)) for address in sys.argv[1:]]
-client_id = os.urandom(16)
-sequences = itertools.count(1)
+nodes = [kv_pb2_grpc.KvStub(grpc.insecure_channel(address, OPTIONS)) for address in sys.argv[1:]]
 
 
 def error_of(failure):
@@ -41,11 +43,12 @@ def call(method, request, attempts=10):
 
 
 def header():
-    """A new operation id. It expires by the cluster's clock, not by this machine's."""
+    """A new operation id. It expires by the cluster's clock, not by this machine's.
+
+    Each id has its own random client, because forked workers would share one that is stored.
+    """
     now = call("Begin", kv.BeginRequest()).timestamp
-    operation = kv.OperationId(
-        client=client_id, sequence=next(sequences), expiry=now + ID_LIFETIME_US
-    )
+    operation = kv.OperationId(client=os.urandom(16), sequence=1, expiry=now + ID_LIFETIME_US)
     return kv.WriteHeader(id=operation)
 
 
@@ -54,7 +57,8 @@ def put(key, value, **options):
 
 
 def get(key):
-    return call("Get", kv.GetRequest(key=key)).row
+    """A missing key has a context too. A put with an empty context overwrites any value."""
+    return call("Get", kv.GetRequest(key=key, context_if_missing=True)).row
 
 
 put(b"greeting", kv.Value(string="hello"))

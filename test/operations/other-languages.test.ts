@@ -8,6 +8,32 @@ import { useCluster } from '../e2e/harness/cluster.ts'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** Debian installs its modules for the system's interpreter only. */
 const PYTHONS = ['/usr/bin/python3', 'python3']
+/** Runs the example, and then uses its functions as a program that copied them would. */
+const EXAMPLE_AND_MORE = `exec(open("examples/python/client.py").read())
+missing = get(b"created").context
+put(b"created", kv.Value(string="first"), context=missing)
+try:
+    put(b"created", kv.Value(string="second"), context=missing)
+except grpc.RpcError as failure:
+    print("second creation:", error_of(failure).name)
+
+keys = [b"large:%d" % at for at in range(5)]
+for key in keys:
+    put(key, kv.Value(bytes=bytes(1_000_000)))
+gets = [kv.Operation(get=kv.GetRequest(key=key)) for key in keys]
+results = call("Transact", kv.TransactRequest(header=header(), then=gets)).results
+print("large response:", sum(len(result.row.value.bytes) for result in results), flush=True)
+
+# The children must not use the channels of their parent.
+call = lambda *_: kv.BeginResponse(timestamp=1)
+reader, writer = os.pipe()
+ids = set()
+for _ in range(2):
+    if os.fork() == 0:
+        os.write(writer, header().SerializeToString())
+        os._exit(0)
+    ids.add(os.read(reader, 100))
+print("ids after a fork:", len(ids))`
 
 const run = promisify(execFile)
 const works = (program: string, ...args: string[]): boolean => spawnSync(program, args).status === 0
@@ -44,13 +70,16 @@ describe('clients in other languages', () => {
     await run(python, protoc, { cwd: ROOT })
     await cluster.current.node(2).kill()
     const env = { PATH: process.env['PATH'], PYTHONPATH: directory }
-    const example = ['examples/python/client.py', ...endpoints]
+    const example = ['-c', EXAMPLE_AND_MORE, ...endpoints]
     const { stdout } = await run(python, example, { cwd: ROOT, env })
     assert.deepEqual(stdout.trim().split('\n'), [
       'greeting: hello',
       'transfer: True [70, 30]',
       'conflict: hi against hey',
       'after a repeated deposit: 35',
+      'second creation: CONFLICT',
+      'large response: 5000000',
+      'ids after a fork: 2',
     ])
   })
 })
