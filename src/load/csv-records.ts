@@ -29,7 +29,8 @@ export async function* csvRecords(
   options: CsvOptions,
 ): AsyncGenerator<InputRecord> {
   for (let line = 1; line < layout.line; line++) yield skipped(line)
-  let width: number | undefined
+  let widths: number[] = []
+  let width = 0
   const reader = new CsvCells(layout, options)
   const totals = new Totals(options.warn)
   let firstShortLine: number | undefined
@@ -39,9 +40,13 @@ export async function* csvRecords(
       `line ${firstShortLine} is the first with fewer cells than the header; the last cells of such rows are read as empty`,
     )
   }
-  for await (const rows of batches(csvRows(chunks, layout, options), reader.dialect, options)) {
-    width ??= usualWidth(rows)
-    const checks = { width: Math.max(width ?? 0, layout.header.length), reader, onShortRow }
+  const parsed = csvRows(chunks, layout, options)
+  for await (const rows of batches(parsed, layout, reader.dialect, options)) {
+    if (widths.length <= FEW_ROWS) {
+      widths = widths.concat(rows.filter(hasContent).map(({ record }) => record.length))
+      width = Math.max(usualWidth(widths) ?? 0, layout.header.length)
+    }
+    const checks = { width, reader, onShortRow }
     for (const row of rows) {
       const parse: InputRecord['parse'] = (bytesMax) => {
         const loaded = loadRowOf(row, layout, options, checks, bytesMax)
@@ -58,28 +63,47 @@ export async function* csvRecords(
 
 /**
  * Holds back the first rows, and those from an ambiguous cell on, because later rows show how to
- * read them. When a pipe pauses, its rows wait only if some of them would otherwise be refused.
+ * read them. When a pipe pauses, it passes on the rows before the first that could be read in two
+ * ways. Those after it wait too, because the last row of a key wins and a checkpoint is a line.
  */
 async function* batches(
   rows: AsyncIterable<CsvRow | typeof PAUSE>,
+  { header, fields }: CsvLayout,
   dialect: Dialect,
   { warn }: CsvOptions,
 ): AsyncGenerator<CsvRow[]> {
   const held: CsvRow[] = []
   let bytes = 0
   let count = 0
-  const release = (isShort: boolean): CsvRow[] => {
-    const batch = held.splice(0)
-    bytes = 0
-    dialect.settle(isShort)
+  const release = (isShort: boolean, endLine = Infinity): CsvRow[] => {
+    const end = held.findIndex(({ line }) => line >= endLine)
+    const batch = held.splice(0, end === -1 ? held.length : end)
+    for (const { size } of batch) bytes -= size
+    try {
+      dialect.settle(isShort, endLine)
+    } catch (error) {
+      held.length = 0
+      throw error
+    }
     return batch
   }
+  // The first rows show whether an extra cell is a usual last delimiter, or a fault.
+  const isWide = ({ record }: CsvRow): boolean => fields.length > 2 && record.length > header.length
   try {
     for await (const row of rows) {
       if (row === PAUSE) {
-        const option = dialect.needsMoreRows ? dialect.missingOption() : undefined
-        if (option === undefined) yield release(false)
-        else warn?.(`rows wait until later ones show how to read them; ${option} avoids that`)
+        const open = dialect.firstOpen()
+        const wide = count <= FEW_ROWS ? held.find(isWide) : undefined
+        if (open !== undefined) {
+          warn?.(
+            `rows wait from line ${open.line} until later ones show how to read ${open.text}; to avoid that, specify ${open.choices}`,
+          )
+        } else if (wide !== undefined) {
+          warn?.(
+            `rows wait from line ${wide.line}, which has more cells than the header, until ${FEW_ROWS + 1} have arrived`,
+          )
+        }
+        yield release(false, Math.min(open?.line ?? Infinity, wide?.line ?? Infinity))
         continue
       }
       dialect.observe(row.line, row.record)
@@ -97,9 +121,8 @@ async function* batches(
 }
 
 /** Some programs end each row, but not the header, with a delimiter. */
-function usualWidth(rows: readonly CsvRow[]): number | undefined {
-  const widths = rows.filter(hasContent).map(({ record }) => record.length)
-  return widths.length <= FEW_ROWS ? widths[0] : widths.sort((a, b) => a - b)[widths.length >> 1]
+function usualWidth(widths: readonly number[]): number | undefined {
+  return widths.length <= FEW_ROWS ? widths[0] : widths.toSorted((a, b) => a - b)[widths.length >> 1]
 }
 
 function hasContent({ record }: CsvRow): boolean {

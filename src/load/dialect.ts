@@ -109,25 +109,23 @@ export class Dialect {
     }
   }
 
-  /** The option that some cell needs unless later rows decide it; undefined if all can be read. */
-  missingOption(): string | undefined {
-    const open = this.questions().find(
-      (sample) =>
-        sample.assumed === undefined &&
-        (this.meaningOf(sample) === undefined || this.decisiveFor(sample) !== undefined),
-    )
-    return open && optionOf(open.readings)
+  /** The first cell that later rows could give another meaning, and the options that avoid that. */
+  firstOpen(): { line: number; text: string; choices: string } | undefined {
+    const open = this.questions().find((it) => it.assumed === undefined && !this.isCertain(it))
+    return open && { line: open.line, text: open.text, choices: choicesOf(open.readings) }
   }
 
   /**
    * Call before rows are read. Throws a usage error if one row decides how others are read, or if
    * earlier rows were misread.
    * @param isShort whether the whole input has too few rows to confirm what one of them shows
+   * @param endLine the first line that is not read yet
    */
-  settle(isShort: boolean): void {
+  settle(isShort: boolean, endLine = Infinity): void {
     if (this.isSettled) return
     for (const sample of this.questions()) {
       const { line, text, readings, assumed } = sample
+      if (line >= endLine) return
       const meaning = this.meaningOf(sample)
       const decisive = isShort ? undefined : this.decisiveFor(sample)
       if (assumed !== undefined && meaning !== assumed) {
@@ -268,6 +266,25 @@ export class Dialect {
 
   private questions(): Sample[] {
     return [...this.samples.values()].filter(({ readings }) => isAmbiguous(readings))
+  }
+
+  /**
+   * Only two rows of its own column make a meaning certain, since they outrank other columns and
+   * the defaults. A `json` cell has no second meaning: evidence for a decimal comma refuses it.
+   */
+  private isCertain(sample: Sample): boolean {
+    const { column, readings } = sample
+    if (this.meaningOf(sample) === undefined || this.decisiveFor(sample) !== undefined) return false
+    if (this.kinds[column] === 'json' && !this.mayHaveComma) return true
+    const own = [...this.samples.values()].filter(
+      (it) => it.column === column && it.readings.form === readings.form,
+    )
+    return own.every(({ line: typo }) => {
+      const evidence = own.filter((it) => it.isConfirmed || it.line !== typo)
+      const fits = (each: Convention): boolean =>
+        evidence.every((it) => it.readings.values.has(each))
+      return !isAmbiguous(readings, conventionsOf(readings).filter(fits))
+    })
   }
 
   /** A cell without whose row the sample would be read in another way. */

@@ -64,13 +64,60 @@ describe('kvctl load: a pipe', () => {
     assert.match(warnings, /^rows wait .* --date-order/)
   })
 
+  it('holds back rows from the first that could be read in two ways', async () => {
+    const { target } = await load('')
+    const parts = ['id;price\na;7\nb;1.250\n', 'c;19,99\n', 'd;5,5\n', 'e;2.500\n']
+    const { counts, pairs, warnings } = await piped(parts, { target, wholeRow: true })
+    assert.deepEqual(counts, [1, 1, 4, 5])
+    assert.deepEqual(pairs, (await read(parts.join(''), { target, wholeRow: true })).pairs)
+    assert.match(warnings, /^rows wait from line 3 .* --decimal comma for 1250/)
+    const named = await piped(parts, { target, wholeRow: true, decimal: 'comma' })
+    assert.deepEqual(named.counts, [2, 3, 4, 5])
+    const untyped = await piped(['key;value\na;1.250\n', 'b;0.5\nc;0.7\n'], { json: true })
+    assert.deepEqual(untyped.counts, [0, 3])
+  })
+
+  it('stores the values of a file wherever its producer stalls', async () => {
+    const options = { target: (await load('')).target, wholeRow: true }
+    // Each column keeps to one convention, which few of its cells show.
+    const column = (open: string[], shown: string[]) =>
+      fc
+        .constantFrom(...shown)
+        .chain((cell) =>
+          fc.array(fc.constantFrom(...open, ...open, cell), { minLength: 16, maxLength: 16 }),
+        )
+    const numbers = column(['1.250', '7'], ['19,99', '0.5', '8'])
+    const dates = column(['01.02.2026', '2026-03-04'], ['13.02.2026', '02.13.2026'])
+    const rows = fc.integer({ min: 1, max: 16 })
+    const inputs = fc.tuple(numbers, numbers, dates, rows, fc.constantFrom(';', ',', '\t'))
+    let compared = 0
+    const law = fc.asyncProperty(inputs, async ([prices, lons, ats, count, delimiter]) => {
+      const lines = [
+        ['id', 'price', 'place.lon', 'at'],
+        ...prices.slice(0, count).map((price, at) => [at, `"${price}"`, `"${lons[at]}"`, ats[at]]),
+      ].map((cells) => `${cells.join(delimiter)}\n`)
+      const file = await read(lines.join(''), options).catch(() => undefined)
+      if (file?.errors !== '') return
+      compared++
+      assert.deepEqual((await piped(lines, options)).pairs, file.pairs)
+    })
+    await fc.assert(law, { numRuns: 100 })
+    assert.ok(compared > 30, `${compared}`)
+  })
+
+  it('judges an extra cell by the first rows, however they arrive', async () => {
+    const usual = (end: string) => Array.from({ length: 11 }, (_, at) => `${at},1,${end}\n`)
+    const top = 'key,price,note\n'
+    await assert.rejects(piped([`${top}a,1,250,\n`, ...usual('')], { wholeRow: true }), /found 4/)
+    const { pairs } = await piped([`${top}a,1,x\n`, ...usual('x,')], { wholeRow: true })
+    assert.equal(pairs.length, 12)
+  })
+
   it('stops if a row contradicts those that were passed on', async () => {
-    for (const first of ['a;1.250\n', 'a;1.250\nb;0.5\n']) {
-      await assert.rejects(
-        piped([`key;value\n${first}`, 'c;19,99\n'], { json: true }),
-        /line [34]: this row contradicts .*--decimal/,
-      )
-    }
+    await assert.rejects(
+      piped(['key;value\na;1.250\nb;0.5\nc;0.7\n', 'd;19,99\n'], { json: true }),
+      /line 5: this row contradicts .*--decimal/,
+    )
   })
 
   it('pauses when the producer is silent, and loses no input', async () => {
