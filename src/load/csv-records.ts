@@ -122,7 +122,9 @@ async function* batches(
 
 /** Some programs end each row, but not the header, with a delimiter. */
 function usualWidth(widths: readonly number[]): number | undefined {
-  return widths.length <= FEW_ROWS ? widths[0] : widths.toSorted((a, b) => a - b)[widths.length >> 1]
+  return widths.length <= FEW_ROWS
+    ? widths[0]
+    : widths.toSorted((a, b) => a - b)[widths.length >> 1]
 }
 
 function hasContent({ record }: CsvRow): boolean {
