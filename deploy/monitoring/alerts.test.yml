@@ -276,6 +276,24 @@ tests:
         eval_time: 17m
         exp_samples: [{ labels: '{alertname="RingKVWatchStalled", cluster="c"}', value: 1 }]
 
+  - name: a backlog of garbage that is worked off raises nothing, and one that stays does
+    interval: 1m
+    input_series:
+      - *scraped
+      - series: ringkv_gc_lag_seconds{cluster="c", instance="a"}
+        values: 6000-600x10 2x4 60+60x25
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 37m
+        exp_samples:
+          [{ labels: '{alertname="RingKVGarbageCollectionBehind", cluster="c"}', value: 1 }]
+
   - name: free space falls below a tenth
     interval: 1m
     input_series:

@@ -158,6 +158,14 @@ groups:
           summary: 'The disk of {{ $labels.instance }} will be full within two hours.'
           runbook: docs/operations/monitoring.md#ringkvdiskfillingup
 
+      - alert: RingKVGarbageCollectionBehind
+        expr: ringkv_gc_lag_seconds > 300
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Garbage collection on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind.'
+          runbook: docs/operations/monitoring.md#ringkvgarbagecollectionbehind
+
       - alert: RingKVDiskSlow
         expr: |
           histogram_quantile(0.99, sum by (cluster, instance, le) (rate(ringkv_log_sync_seconds_bucket[5m]))) > 0.1

@@ -24,6 +24,7 @@ const HOT_WARNING_RATE = 1_000
 export function symptomFindings(cluster: Cluster): Finding[] {
   return [
     ...fillingDisks(cluster),
+    ...symptomsOf(cluster, 'gc-lag').map(laggingCollection),
     ...symptomsOf(cluster, 'flapping').map(flappingNode),
     ...symptomsOf(cluster, 'hot-key').map(hotKey),
     ...symptomsOf(cluster, 'watch-stalled').map(stalledWatch),
@@ -49,6 +50,18 @@ function fillingDisks(cluster: Cluster): Finding[] {
         'Add disk space or nodes, or find what is growing: a keyspace, its history, or another program.',
       next: 'kvctl keyspace list -o wide',
     })
+  })
+}
+
+function laggingCollection(symptom: Symptom): Finding {
+  const [node, shard] = [symptom.node ?? 0, symptom.shard ?? 0]
+  return warning('gc-lag', symptom, {
+    shards: [shard],
+    problem: `garbage collection on node ${node} is ${formatSeconds(symptom.value ?? 0)} behind, in shard ${shard}`,
+    impact: 'Expired and overwritten data stays on its disk, and slows scans.',
+    advice:
+      'If the lag falls, a backlog is being worked off. Otherwise check that the shard and the placement group have leaders, that no transaction is stuck, and that the disk is not slow.',
+    next: `kvctl shard show ${shard}`,
   })
 }
 

@@ -299,6 +299,11 @@ const STORAGE = [
     ({ engine }) => engine.compactionDebtBytes,
   ),
   gauge(
+    'ringkv_gc_lag_seconds',
+    'How long the oldest MVCC garbage on this node has been collectable without being collected; 0 if there is none. A few seconds are normal.',
+    ({ node }) => node.gcLagSeconds,
+  ),
+  gauge(
     'ringkv_keyspace_keys',
     'Number of live keys in the shards that this node leads.',
     by('keyspace', (measurement) => usageOf(measurement, 'keys')),

@@ -50,6 +50,7 @@ export interface NodeMeasures extends ShardMeasures {
   readonly backupsBroken: number
   readonly backupProtectionRatio: number
   readonly protectedAgeSeconds: number
+  readonly gcLagSeconds: number
 }
 
 /** A keyspace's usage in the shards that this node leads. */

@@ -44,6 +44,7 @@ export function sampleMeasurement(): Measurement {
       backupAgeSeconds: 122,
       backupProtectionRatio: 123,
       protectedAgeSeconds: 124,
+      gcLagSeconds: 9124,
       backupsBroken: 143,
       nodes: { up: 125, suspect: 126, down: 127, draining: 128 },
       tasks: { running: 129, blocked: 130 },

@@ -53,6 +53,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cluster/replication/follower-reads.test.ts',
   'test/cluster/recovery/full-disks.test.ts',
   'test/cluster/data-model/garbage.test.ts',
+  'test/cluster/data-model/garbage-rate.test.ts',
   'test/cluster/membership/graceful-shutdown.test.ts',
   'test/cluster/replication/hibernation.test.ts',
   'test/cluster/membership/host-drain.test.ts',

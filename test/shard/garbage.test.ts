@@ -133,7 +133,7 @@ describe('garbage', () => {
   })
 
   it('keeps a key that was written again, in the last batch of a closed replica', () => {
-    for (const moment of ['before heads are read', 'before staging'] as const) {
+    for (const moment of ['in flight', 'before heads are read', 'before staging'] as const) {
       const shard = new TestShard({ cacheBytes: 0 })
       const { garbage } = shard.machine
       shard.one(write(id(), put('a', '1')))
@@ -148,14 +148,68 @@ describe('garbage', () => {
       const sweep = garbage.begin()!
       for (const list of shard.replica.engine.read(sweep.bounds)) garbage.take(sweep, list)
       garbage.takenAll(sweep)
-      if (moment === 'before heads are read') writeAndClose()
+      if (moment !== 'before staging') writeAndClose()
+      const inFlight = moment === 'in flight' ? shard.replica.stage() : undefined
       const keys = garbage.requestHeads(sweep)
       assert.equal(keys.length, 1, moment)
       garbage.fill(sweep, [shard.replica.engine.get(keys[0]!)])
       garbage.finish(sweep)
+      if (inFlight !== undefined) shard.replica.written(inFlight)
       if (moment === 'before staging') writeAndClose()
       shard.restart()
       assert.equal(shard.value('a'), 'again', moment)
+    }
+  })
+
+  it('deletes a head although other keys are written and evicted during each sweep', () => {
+    const shard = new TestShard({ cacheBytes: 0 })
+    const { garbage } = shard.machine
+    shard.one(write(id(), put('a', 'x', { expiry: timestamp(shard.now + SECOND) })))
+    shard.pass(20 * SECOND)
+    shard.collect()
+    shard.replica.flush()
+    const sweep = garbage.begin()!
+    for (const list of shard.replica.engine.read(sweep.bounds)) garbage.take(sweep, list)
+    const values = garbage.requestHeads(sweep).map((key) => shard.replica.engine.get(key))
+    assert.equal(values.length, 1)
+    shard.one(write(id(), put('other', 'x')))
+    shard.replica.flush()
+    garbage.fill(sweep, values)
+    garbage.finish(sweep)
+    shard.replica.flush()
+    assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })
+  })
+
+  it('sweeps the lists again that a sweep had taken when a split ended it', () => {
+    const shard = new TestShard()
+    const { garbage } = shard.machine
+    for (let round = 0; round < 5; round++) {
+      shard.one(write(id(), put('a', `${round}`)))
+      shard.replica.flush()
+    }
+    shard.collect()
+    const sweep = garbage.begin()!
+    for (const list of shard.replica.engine.read(sweep.bounds)) garbage.take(sweep, list)
+    garbage.takenAll(sweep)
+    garbage.finish(sweep)
+    garbage.keepListsFor(SHARD + 1)
+    garbage.listsCopied(SHARD + 1)
+    shard.replica.sweep()
+    assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })
+  })
+
+  it('counts the bytes that it sweeps toward a compaction only if a restart forgot them', () => {
+    for (const restarts of [false, true]) {
+      const shard = new TestShard()
+      for (let round = 0; round < 11; round++) {
+        shard.one(write(id(), put('a', 'x'.repeat(1000))))
+        shard.replica.flush()
+      }
+      shard.pass(200 * SECOND)
+      shard.collect()
+      if (restarts) shard.restart()
+      shard.replica.sweep()
+      assert.equal(Math.floor(shard.machine.collectedBytes / 2000), 5, `restarts: ${restarts}`)
     }
   })
 

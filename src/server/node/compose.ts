@@ -192,6 +192,7 @@ export class ComposedNode implements Subsystems {
       history: this.stats.history,
       slow: requests.slow,
       indexBuilds: () => indexBuilds(context.cluster.view, maintenance.index),
+      gcLag: () => maintenance.gc.lag,
       stalledWatches: () => requests.gateway.stalledWatches(),
     })
     driver.onElection(({ cause }) => context.meters.elections[cause]++)
@@ -231,6 +232,9 @@ export class ComposedNode implements Subsystems {
         break
       case 'staged':
         this.maintenance.shardStaged(event.shard)
+        break
+      case 'garbage-due':
+        this.maintenance.garbageDue(event.shard)
         break
       default:
         unreachable(event)

@@ -30,7 +30,7 @@ export interface MeasuredNode {
   readonly peers: Peers
   readonly store: Store
   readonly requests: RequestPath
-  readonly maintenance: Pick<Maintenance, 'index'>
+  readonly maintenance: Pick<Maintenance, 'index' | 'gc'>
   readonly membership: ClusterMembership
   readonly hasLeader: (shard: ShardId) => boolean
 }
@@ -66,6 +66,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
     sessions: requests.gateway.sessionCount,
     watches: requests.gateway.watchCount,
     watchLagSeconds: requests.gateway.watchLagMs() / 1000,
+    gcLagSeconds: node.maintenance.gc.lag.ms / 1000,
     logBytes: context.raftLog.totalBytes,
     cacheBytes: store.cacheBytes,
     keyIndexRatio: node.maintenance.index.progress,

@@ -168,6 +168,13 @@ export class ListWriter {
     return this.superseded.size + this.later.size + this.full.length === 0
   }
 
+  /** The total size of the lists. */
+  get bytes(): number {
+    if (this.isEmpty) return 0
+    const lists = [...this.full, ...this.superseded.values(), ...this.later.values()]
+    return lists.reduce((sum, { writer }) => sum + writer.size, 0)
+  }
+
   history(kind: HistoryKind, entry: HeadEntry, at: Timestamp, supersededAt: Timestamp): void {
     const list = this.listOf(entry.keyspace)
     if (supersededAt > list.due) list.due = supersededAt

@@ -10,14 +10,14 @@
  * the other replicas had.
  *
  * A head is deleted only if it is still the listed version when the batch is built. The cache
- * decides this, because it holds every head that changed since the sweep read it; for other heads,
- * the row that the sweep read decides. If the head may have changed and been evicted in between, it
- * is listed again for the next sweep.
+ * decides this for the heads that it holds, and the row that the sweep read for the others. A head
+ * that was written and evicted during the sweep is listed again for the next one.
  */
 import { LazyMap, LazySet } from '../../base/lazy-map.ts'
 import { assert } from '../../base/assert.ts'
 import {
   timestamp,
+  type Key,
   type KeyspaceId,
   type Segment,
   type ShardId,
@@ -71,10 +71,12 @@ interface Shard {
   /** Number of garbage lists that this replica has written. */
   garbageLists: number
   listedSince: Timestamp | undefined
+  collectedBytes: number
   readonly lastTimestamp: Timestamp
   readonly maxCommitTimestamp: Timestamp
   gcPoint(keyspace: KeyspaceId): Timestamp
   isCollected(keyspace: KeyspaceId, head: Version): boolean
+  meanRowBytes(keyspace: KeyspaceId): number
 }
 
 interface ListedHead {
@@ -111,24 +113,33 @@ interface RecentList {
 /** One pass over the due garbage lists of a keyspace. */
 export class Sweep {
   readonly keyspace: KeyspaceId
+  /** No list of the keyspace was due before this time when the sweep began. */
+  readonly from: Timestamp
   /** The engine key range of the lists to read. */
   readonly bounds: KeyBounds
+  /** The key in `bounds` from which lists were not due yet when the sweep began. */
+  readonly undueFrom: Buffer
   /** Keys of the history rows and garbage lists to delete. */
   readonly deletes: Buffer[] = []
   readonly heads: ListedHead[] = []
   /** Heads that were requested from the engine and have not arrived yet. */
   awaited: ListedHead[] = []
-  /** The cache's change counter when the heads were requested. */
-  requestedAt = 0
+  /** Keys whose heads were staged after the sweep requested its heads. */
+  rewritten: Set<Key> | undefined
+  /** Number of history rows that it deletes. */
+  historyRows = 0
   /** The latest due time among its lists. */
   due = UNKNOWN
   /** Number of rows of field indexes that it deletes. */
   fieldRows = 0
   private keyBytes = 0
 
-  constructor(keyspace: KeyspaceId, bounds: KeyBounds) {
+  constructor(state: Shard, keyspace: KeyspaceId, from: Timestamp) {
+    const { segment, shard } = state
     this.keyspace = keyspace
-    this.bounds = bounds
+    this.from = from
+    this.bounds = garbageBounds(segment, shard, keyspace, from)
+    this.undueFrom = garbageKey(segment, shard, keyspace, timestamp(state.gcPoint(keyspace) + 1), 0)
   }
 
   /** Total key bytes of the rows that may be deleted. */
@@ -159,8 +170,17 @@ export class Sweep {
 
 export class Garbage {
   private readonly state: Shard
-  /** For each keyspace, a lower bound on the due time of its lists. */
+  /**
+   * For each keyspace, a lower bound on the due time of its lists. The keyspace that was swept last
+   * comes last.
+   */
   private readonly oldest = new LazyMap<KeyspaceId, Timestamp>()
+  /**
+   * The GC points with which the state was loaded. `collectedBytes` lacks what they had passed, so
+   * the sweeps of those lists add an estimate.
+   */
+  private readonly loadedPoints = new LazyMap<KeyspaceId, Timestamp>()
+  private listedBytes = 0
   private writer = new ListWriter()
   private recent: RecentList[] = []
   /** Number of the last batch that the engine has written. */
@@ -180,6 +200,8 @@ export class Garbage {
   constructor(state: Shard) {
     this.state = state
     for (const keyspace of state.gcPoints.keys()) this.oldest.set(keyspace, UNKNOWN)
+    for (const [keyspace, point] of state.gcPoints)
+      if (point > 0) this.loadedPoints.set(keyspace, point)
   }
 
   get isEmpty(): boolean {
@@ -226,6 +248,13 @@ export class Garbage {
     return this.oldest
   }
 
+  /** The bytes that writes have added to the lists since the last call. */
+  takeListedBytes(): number {
+    const { listedBytes } = this
+    this.listedBytes = 0
+    return listedBytes
+  }
+
   // ---- listing
 
   /**
@@ -238,6 +267,7 @@ export class Garbage {
 
   headWritten(entry: HeadEntry): void {
     this.writer.head(entry)
+    if (this.sweep?.keyspace === entry.keyspace) this.sweep.rewritten?.add(entry.key)
   }
 
   /** Lists a new head, with timestamp `at`, that superseded no version. */
@@ -259,15 +289,16 @@ export class Garbage {
   // ---- sweeping
 
   /**
-   * Starts a sweep of a keyspace whose lists are due or unknown. Returns undefined if there is
-   * nothing to do.
+   * Starts a sweep of a keyspace whose lists are due or unknown. The keyspaces take turns. Returns
+   * undefined if there is nothing to do.
    */
   begin(): Sweep | undefined {
     if (this.sweep !== undefined || this.copyingChildren.size > 0) return undefined
-    const { segment, shard } = this.state
     for (const [keyspace, from] of this.oldest) {
       if (from > this.state.gcPoint(keyspace)) continue
-      this.sweep = new Sweep(keyspace, garbageBounds(segment, shard, keyspace, from))
+      this.oldest.delete(keyspace)
+      this.oldest.set(keyspace, from)
+      this.sweep = new Sweep(this.state, keyspace, from)
       this.sweptBy = 0
       return this.sweep
     }
@@ -295,6 +326,7 @@ export class Garbage {
       }
       const key = historyKey(segment, keyspace, row.token, row.key, row.timestamp)
       sweep.delete(key)
+      sweep.historyRows++
       if (row.kind === 'pointer') sweep.delete(largeKeyFor(key, row.timestamp))
     }
     sweep.delete(list.key)
@@ -310,7 +342,7 @@ export class Garbage {
   /** Returns the keys of the head rows to read and pass to `fill`. */
   requestHeads(sweep: Sweep): Buffer[] {
     const { heads } = this.state
-    sweep.requestedAt = heads.changeCounter
+    if (sweep.heads.length > 0) sweep.rewritten = new Set()
     for (const head of sweep.heads) head.requested = !heads.has(sweep.keyspace, head.row.key)
     sweep.awaited = sweep.heads.filter(({ requested }) => requested)
     return sweep.awaited.map(({ key }) => key)
@@ -347,15 +379,20 @@ export class Garbage {
 
   /** Ends the sweep without deleting its rows. */
   abandon(): void {
+    const { sweep } = this
+    // The lists that it has taken remain in the engine.
+    if (sweep !== undefined && sweep.rows > 0)
+      this.oldest.set(sweep.keyspace, lesser(sweep.from, this.oldest.get(sweep.keyspace) ?? NONE))
     this.sweep = undefined
     this.forgetRecent()
   }
 
   /** Forgets a dropped keyspace, whose rows and lists are all deleted. Abandons a sweep of it. */
   forgetKeyspace(keyspace: KeyspaceId): void {
-    this.oldest.delete(keyspace)
-    this.recent = this.recent.filter((list) => list.keyspace !== keyspace)
     if (this.sweep?.keyspace === keyspace) this.abandon()
+    this.oldest.delete(keyspace)
+    this.loadedPoints.delete(keyspace)
+    this.recent = this.recent.filter((list) => list.keyspace !== keyspace)
   }
 
   // ---- the engine
@@ -365,6 +402,7 @@ export class Garbage {
    * the batch creates.
    */
   stage(sequence: number, batch: WriteBatch, index?: IndexWriter): void {
+    this.listedBytes += this.writer.bytes
     if (this.sweep !== undefined && this.sweptBy === Infinity) {
       this.stageSweep(this.sweep, batch, index)
       this.sweptBy = sequence
@@ -395,6 +433,11 @@ export class Garbage {
     )
     for (const head of sweep.heads) this.stageHead(sweep, head, batch, index)
     for (const key of sweep.deletes) batch.delete(key)
+    this.countDeleted(sweep, sweep.bytes + sweep.historyRows * this.state.meanRowBytes(keyspace))
+  }
+
+  private countDeleted({ keyspace, due }: Sweep, bytes: number): void {
+    if (due <= (this.loadedPoints.get(keyspace) ?? 0)) this.state.collectedBytes += bytes
   }
 
   private stageHead(
@@ -404,14 +447,15 @@ export class Garbage {
     index: IndexWriter | undefined,
   ): void {
     const { state, writer } = this
-    const { keyspace, requestedAt } = sweep
+    const { keyspace, rewritten } = sweep
     const { row, due, requested } = head
     const entry = state.heads.peek(keyspace, row.key)
     if (entry !== undefined && sweep.fieldRows >= FIELD_ROWS_MAX) {
       writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, due)
       return
     }
-    if (entry === undefined && (!requested || state.heads.mayHaveChanged(requestedAt))) {
+    // A closed cache has dropped its entries, also those that the engine lacked.
+    if (entry === undefined && (!requested || rewritten!.has(row.key) || state.heads.isClosed)) {
       writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, due)
       return
     }
@@ -420,6 +464,7 @@ export class Garbage {
     if (version?.timestamp !== row.timestamp) return
     if (state.isCollected(keyspace, version)) {
       batch.delete(head.key)
+      this.countDeleted(sweep, present!.valueBytes)
       const place = { keyspace, key: row.key }
       if (index?.covers(keyspace) === true) index.table.delete(batch, state.segment, place)
       const fieldRows = entry

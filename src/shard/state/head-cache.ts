@@ -107,6 +107,10 @@ export class HeadCache {
     return this.changes
   }
 
+  get isClosed(): boolean {
+    return this.closed
+  }
+
   /** Approximate number of rows that the next `stage` will write. */
   get pendingRows(): number {
     return this.pendingHeads.length + this.pendingHistoryRows

@@ -199,6 +199,24 @@ describe('garbage collection', () => {
     await assertLiveSet(cluster, 10)
   })
 
+  it('removes a list that only a follower has written', async () => {
+    const cluster = await brieflyKeeping(10, { initialShards: 1 })
+    const { node: leader } = cluster.leader(cluster.shards[0]!)
+    const follower = cluster.running.find(({ id }) => id !== leader.id)!
+    const client = cluster.client(leader.id)
+    const expiry = leader.time.wallMicros() + 150_000_000
+    const put = { header: client.header(), key: Buffer.from('key'), value: { string: 'x' }, expiry }
+    await cluster.waitFor(client.ask({ put }))
+    await cluster.time.pass(500)
+    await cluster.waitFor(follower.node.driver.pump.caughtUp())
+    await cluster.waitFor(client.put('key', 'lasting'))
+    await cluster.time.pass(FORGOTTEN_MS)
+    assert.equal((await cluster.waitFor(rowsOf(leader)))['garbage'], 0)
+    assert.equal((await cluster.waitFor(rowsOf(follower)))['garbage'], 1)
+    await cluster.time.pass(FORGOTTEN_MS)
+    await assertLiveSet(cluster, 1)
+  })
+
   it('does not wake shards without garbage', async () => {
     const cluster = await brieflyKeeping(4)
     const client = cluster.client(1)
@@ -316,8 +334,9 @@ describe('garbage collection', () => {
         await cluster.time.pass(2_000)
       }
       const { node: unaware } = cluster.leader(shard)
+      // Its followers know better, but cannot ask for a collection.
       cluster.network.tap = ({ from, kind }) =>
-        from === unaware.id && kind === 'call' ? 'drop' : 'pass'
+        kind === (from === unaware.id ? 'call' : 'forward') ? 'drop' : 'pass'
       await cluster.time.pass(2_000)
       const since = unaware.node.clock.now()
       const client = cluster.client(unaware.id)

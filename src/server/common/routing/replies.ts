@@ -32,6 +32,7 @@ export const COMMAND_REPLIES = {
   abort: ['participant', 'rejected'],
   resolve: ['participant'],
   'fence-names': ['done'],
+  collect: ['done'],
   import: ['done', 'rejected'],
   'finish-import': ['written', 'rejected'],
 } as const satisfies Partial<Record<Command['kind'], readonly CommandReply['kind'][]>>

@@ -17,6 +17,7 @@ import type { Store } from '../../store/lifecycle/store.ts'
 import { hottest } from './hot-spots.ts'
 import { LoadWindows } from './load-windows.ts'
 import { observedKey } from './observed-key.ts'
+import type { GcLag } from '../../store/maintenance/gc-worker.ts'
 import { historyPoint } from './series.ts'
 import { conflictedKeys, replicaReport } from './shard-reports.ts'
 import { Symptoms } from './symptoms.ts'
@@ -27,6 +28,7 @@ export interface DiagnosticsSources {
   readonly history: MetricsHistory
   readonly slow: SlowRequests
   readonly indexBuilds: () => readonly { readonly id: number; readonly progress: number }[]
+  readonly gcLag: () => GcLag
   readonly stalledWatches: () => readonly StalledWatch[]
 }
 

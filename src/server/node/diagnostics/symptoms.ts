@@ -5,6 +5,7 @@ import type { wire } from '../../../net/wire/protobuf.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import type { StalledWatch } from '../../gateway/watch/stalled-watches.ts'
 import type { Peers } from '../../common/peers/peers.ts'
+import type { GcLag } from '../../store/maintenance/gc-worker.ts'
 import { diskFilling, logLatency } from './disk-trends.ts'
 import type { LoadWindows } from './load-windows.ts'
 import { observedKey } from './observed-key.ts'
@@ -12,10 +13,17 @@ import { FLAPPING_PERIOD_MS, Outages } from './outages.ts'
 
 type Symptom = wire.Symptom.$Properties
 
+/**
+ * The lag of garbage collection that is a symptom, and for how long. After a downtime or with a
+ * shorter retention the lag starts high, and usually ends within seconds.
+ */
+const GC_LAG = { minMs: 120_000, forMs: 30_000 }
+
 export interface SymptomSources {
   readonly peers: Peers
   readonly history: MetricsHistory
   readonly load: LoadWindows
+  readonly gcLag: () => GcLag
   readonly stalledWatches: () => readonly StalledWatch[]
 }
 
@@ -25,6 +33,8 @@ export class Symptoms {
   private readonly outages = new Outages()
   /** The monotonic time at which each current condition of this node was first seen. */
   private onsets = new Map<string, number>()
+  /** The monotonic time since which the lag of garbage collection has been high. */
+  private gcLagsSinceMs = Infinity
 
   constructor(context: NodeContext, sources: SymptomSources) {
     this.context = context
@@ -38,6 +48,8 @@ export class Symptoms {
       return { node, isLive: peers.isLive(node), bootCounter: view.node(node)?.boot.counter ?? 0 }
     })
     this.outages.poll(states, this.nowMs)
+    const gcLags = this.sources.gcLag().ms >= GC_LAG.minMs
+    this.gcLagsSinceMs = gcLags ? Math.min(this.gcLagsSinceMs, this.nowMs) : Infinity
     this.updateOnsets()
   }
 
@@ -46,7 +58,13 @@ export class Symptoms {
     const ofLoad = yield* this.ofLoad()
     this.updateOnsets()
     const conditions = [...this.onsets].map(([kind, ms]) => ({ kind, since: this.timeOf(ms) }))
-    const all = [...conditions, ...this.ofDisk(), ...ofLoad, ...this.ofWatches()]
+    const all = [
+      ...conditions,
+      ...this.ofDisk(),
+      ...ofLoad,
+      ...this.ofWatches(),
+      ...this.ofGarbage(),
+    ]
     return all.map((symptom) => ({ ...symptom, node: this.context.self }))
   }
 
@@ -110,6 +128,12 @@ export class Symptoms {
     const key = observedKey(this.context.cluster, { keyspace, key: start })
     const since = this.timeOf(sinceMs)
     return [{ kind: 'watch-stalled', key, since, value: stalled.length, detail: from.peer }]
+  }
+
+  private ofGarbage(): Symptom[] {
+    const { ms, shard } = this.sources.gcLag()
+    if (shard === undefined || this.nowMs - this.gcLagsSinceMs < GC_LAG.forMs) return []
+    return [{ kind: 'gc-lag', shard, since: this.timeOf(this.gcLagsSinceMs), value: ms / 1000 }]
   }
 
   private get nowMs(): number {

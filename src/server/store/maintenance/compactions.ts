@@ -8,11 +8,11 @@
  * data and has finished, and compacts them one at a time. A shard for which the disk has too
  * little free space is tried again in the next round.
  *
- * The count of collected bytes is not persisted. What a restart forgets is below the threshold for
- * a compaction, and the next compaction reclaims it.
+ * The count of collected bytes is not persisted. Rows that a restart leaves to be swept are counted
+ * as they are deleted; the rest is below the threshold, and the next compaction reclaims it.
  */
 import { hasCode } from '../../../base/errors.ts'
-import type { Segment } from '../../../base/ids.ts'
+import type { KeyspaceId, Segment, Timestamp } from '../../../base/ids.ts'
 import { segmentBounds } from '../../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
@@ -32,12 +32,14 @@ const SHORT_OF_SPACE =
 interface Collected {
   readonly atLastCheck: number
   readonly atLastCompaction: number
+  /** The GC points of the keyspaces with garbage, at the check that first saw `atLastCheck`. */
+  readonly unswept?: ReadonlyMap<KeyspaceId, Timestamp>
 }
 
 const NOTHING: Collected = { atLastCheck: 0, atLastCompaction: 0 }
 
-interface Machine extends Pick<ShardMachine, 'segment' | 'collectedBytes' | 'usage'> {
-  readonly garbage: { readonly isDue: boolean }
+interface Machine extends Pick<ShardMachine, 'segment' | 'collectedBytes' | 'usage' | 'gcPoint'> {
+  readonly garbage: Pick<ShardMachine['garbage'], 'dues'>
 }
 
 interface CompactionsOptions extends Pick<NodeContext, 'engine' | 'clock' | 'log' | 'fatal'> {
@@ -77,17 +79,21 @@ export class Compactions {
   }
 
   /**
-   * The bytes that a compaction would reclaim. Returns 0 while collection is still in progress, or
-   * while its deletions have not been written.
+   * The bytes that a compaction would reclaim. Returns 0 while their number grows, or their rows
+   * have not been deleted. Garbage that became due later does not delay the compaction.
    */
   private reclaimableBytes(machine: Machine): number {
-    const { atLastCheck, atLastCompaction } = this.collected.get(machine) ?? NOTHING
+    const { atLastCheck, atLastCompaction, unswept } = this.collected.get(machine) ?? NOTHING
     const { collectedBytes } = machine
-    if (collectedBytes !== atLastCheck)
-      this.collected.set(machine, { atLastCheck: collectedBytes, atLastCompaction })
-    return collectedBytes === atLastCheck && !machine.garbage.isDue
-      ? atLastCheck - atLastCompaction
-      : 0
+    if (collectedBytes === atLastCompaction) return 0
+    const dues = [...machine.garbage.dues()]
+    if (collectedBytes === atLastCheck) {
+      const isSwept = dues.every(([keyspace, due]) => due > (unswept?.get(keyspace) ?? -1))
+      return isSwept ? atLastCheck - atLastCompaction : 0
+    }
+    const points = new Map(dues.map(([keyspace]) => [keyspace, machine.gcPoint(keyspace)]))
+    this.collected.set(machine, { atLastCheck: collectedBytes, atLastCompaction, unswept: points })
+    return 0
   }
 
   private async compact(machines: readonly Machine[]): Promise<void> {

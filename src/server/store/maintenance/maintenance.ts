@@ -23,7 +23,7 @@ export interface MaintenanceDependencies {
   readonly peers: Pick<Peers, 'clock' | 'time' | 'isReachable'>
   readonly driver: Pick<RaftDriver, 'markDirty'>
   readonly store: IndexedStore
-  readonly router: Pick<ShardRouter, 'leaderOf'>
+  readonly router: Pick<ShardRouter, 'leaderOf' | 'propose'>
 }
 
 export class Maintenance {
@@ -47,11 +47,12 @@ export class Maintenance {
     this.gc = new GcWorker({
       ...context,
       replicaOf,
+      router,
       clock: peers.clock,
       monotonic: peers.time,
       settings: () => cluster.shardSettings,
       protectedTimestamps: () => cluster.view.protectedTimestamps,
-      markDirty: (shard) => driver.markDirty(shard),
+      markDirty: (shard, isUrgent) => driver.markDirty(shard, isUrgent),
     })
     this.compactions = new Compactions({ ...context, replicas })
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
@@ -84,6 +85,12 @@ export class Maintenance {
     if (replica === undefined) return
     this.gc.track(replica)
     if (replica.serving) this.sizes.enqueue(replica)
+  }
+
+  /** Call when the engine has written a batch of the shard, and garbage is due. */
+  garbageDue(shard: ShardId): void {
+    const replica = this.store.replica(shard)
+    if (replica !== undefined) this.gc.enqueue(replica)
   }
 
   /** Call once a second. */

@@ -178,10 +178,15 @@ export class ApplyPump {
     if (this.deferred.length > 0) this.options.wake()
   }
 
-  /** Schedules an engine write for a target that has changes that no applied entry caused. */
-  markDirty(target: ApplyTarget): void {
+  /**
+   * Schedules an engine write for a target that has changes that no applied entry caused.
+   * @param isUrgent whether to skip the write delay
+   */
+  markDirty(target: ApplyTarget, isUrgent = false): void {
     const lane = this.lanes.get(target)
-    if (lane !== undefined && !lane.paused) this.batches.markDirty(lane)
+    if (lane === undefined || lane.paused) return
+    this.batches.markDirty(lane)
+    if (isUrgent) this.batches.endDelay(lane)
   }
 
   /** Applies all entries that are ready. Call at the end of a turn, and after `wake`. */

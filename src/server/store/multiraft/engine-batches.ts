@@ -39,7 +39,7 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
   dirty = false
   /** True if its effects must be staged before it applies another entry. */
   isOverdue = false
-  /** The step in which it became dirty. */
+  /** The step in which it became dirty; -Infinity if its delay was ended early. */
   dirtySince = 0
   /** Sequence number that orders the lanes by when they became dirty. */
   dirtyOrder = 0
@@ -170,6 +170,13 @@ export class EngineBatches {
     if (lane.dirty) lane.isOverdue = this.hasFullLane = true
   }
 
+  /** Writes a dirty lane in the next batch that has room. Unlike `expedite`, apply goes on. */
+  endDelay(lane: BatchLane): void {
+    lane.dirtySince = -Infinity
+    this.hasFullLane = true
+    this.write()
+  }
+
   /** Call when the lane's state has been replaced, and the engine holds all of the new state. */
   replaced(lane: BatchLane): void {
     this.markClean(lane)
@@ -276,7 +283,7 @@ export class EngineBatches {
         bytes += Math.max(lane.pendingBytes, lane.target.state.rewrittenBytes ?? 0)
       } else {
         left.push(lane)
-        if (isLaneFull) this.hasFullLane = true
+        if (isLaneFull || lane.dirtySince === -Infinity) this.hasFullLane = true
       }
     }
     this.dirtyLanes = left

@@ -193,9 +193,9 @@ export class RaftDriver implements Delivery {
   }
 
   /** Schedules an engine write for the shard's state machine, without waking its replica. */
-  markDirty(shard: ShardId): void {
+  markDirty(shard: ShardId, isUrgent = false): void {
     const group = this.groups.get(shard)
-    if (group !== undefined) this.pump.markDirty(group)
+    if (group !== undefined) this.pump.markDirty(group, isUrgent)
   }
 
   /**

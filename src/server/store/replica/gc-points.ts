@@ -5,6 +5,9 @@
  * period. A shard that is no longer written to is woken once, for the garbage of its last writes,
  * and a shard without garbage stays hibernated.
  *
+ * A follower may have a list that its leader lacks: it wrote an expiring value to its engine, which
+ * the leader replaced before its own batch. The follower then asks for the collection itself.
+ *
  * Protected timestamps are leases stored in the placement group, and none can be created outside
  * retention. The set that this node last received is therefore complete for everything that was
  * outside retention at that time. While the placement group is unreachable, GC points do not
@@ -22,6 +25,7 @@ import { protects, type ProtectedTimestamp } from '../../../placement/state/prot
 import type { Command } from '../../../shard/messages/command.ts'
 import { internalCall } from '../../common/calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
+import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
 
@@ -36,8 +40,12 @@ const STEP_MICROS_MAX = 600_000_000
 const DEPOSED_LEADER_MICROS = 3_750_000
 /** Outcomes are removed when shard time is this far past their expiry, in microseconds. */
 const OUTCOME_GRACE_MICROS = 1_000_000
+/** How long a follower waits for its leader to advance a GC point, in microseconds. */
+const FOLLOWER_DELAY_MICROS = 10_000_000
+const FORWARD_TIMEOUT_MS = 10_000
 
 export interface GcPointsOptions {
+  readonly router: Pick<ShardRouter, 'propose'>
   readonly clock: HybridClock
   readonly monotonic: Clock
   readonly settings: () => ShardSettings
@@ -65,13 +73,32 @@ export class GcPoints {
     this.knownUpTo = Math.max(this.knownUpTo, known)
   }
 
-  /** Proposes garbage collection for a locally led shard if anything is worth collecting now. */
-  advance(replica: KvReplica): void {
+  /**
+   * How long ago the replica's oldest garbage should have been collected, in microseconds. A GC
+   * point that stands still for lack of a leader or of the placement group adds to it.
+   */
+  lagMicros({ machine }: KvReplica): number {
     const now = this.now()
-    const { machine } = replica
+    let lag = 0
     for (const [keyspace, due] of machine.garbage.dues()) {
-      if (due > 0) this.collect(replica, keyspace, due + this.stepOf(keyspace), now)
+      if (due === 0) continue
+      const point = this.maxGcPoint(keyspace, now, now - this.marginMicros)
+      lag = Math.max(lag, point - this.stepOf(keyspace) - due)
     }
+    return lag
+  }
+
+  /** Proposes garbage collection for the replica's shard if anything is worth collecting now. */
+  advance(replica: KvReplica): void {
+    const { machine, serving, raft } = replica
+    if (!serving && (raft.isLeader || raft.leader === 0)) return
+    const now = this.now()
+    for (const [keyspace, due] of machine.garbage.dues()) {
+      if (due === 0 || (!serving && due <= machine.gcPoint(keyspace))) continue
+      const delay = serving ? 0 : FOLLOWER_DELAY_MICROS
+      this.collect(replica, keyspace, due + this.stepOf(keyspace) + delay, now)
+    }
+    if (!serving) return
     // Counts are kept per time span, and the last span may end after the last garbage.
     for (const [keyspace, due] of machine.countsDue()) this.collect(replica, keyspace, due, now)
     const { outcomesUntil, lastTimestamp } = machine
@@ -88,7 +115,7 @@ export class GcPoints {
 
   /** Advances the GC point of `keyspace` if it can now reach `minimum`. */
   private collect(replica: KvReplica, keyspace: KeyspaceId, minimum: number, now: number): void {
-    const point = this.maxGcPoint(keyspace, now)
+    const point = this.maxGcPoint(keyspace, now, this.knownUpTo)
     const next = replica.machine.gcPoint(keyspace) + this.stepOf(keyspace)
     if (minimum > point || next > point) return
     this.propose(replica, `${replica.shard}/${keyspace}`, { kind: 'collect', keyspace, point })
@@ -109,11 +136,11 @@ export class GcPoints {
   }
 
   /** The timestamp up to which history may be collected. */
-  private maxGcPoint(keyspace: KeyspaceId, now: number): Timestamp {
+  private maxGcPoint(keyspace: KeyspaceId, now: number, knownUpTo: number): Timestamp {
     const rules = this.options.settings().keyspaces.get(keyspace)
     // A GC point would close a hidden keyspace to imports.
     if (rules === undefined || rules.readableFrom === Infinity) return timestamp(0)
-    let point = Math.min(now, this.knownUpTo) - rules.retentionMicros
+    let point = Math.min(now, knownUpTo) - rules.retentionMicros
     for (const protection of this.options.protectedTimestamps()) {
       const applies = protects(protection, keyspace)
       if (applies && protection.expiresAt + this.marginMicros > now)
@@ -131,10 +158,13 @@ export class GcPoints {
   private propose(replica: KvReplica, name: string, command: Command): void {
     if (this.inFlight.has(name)) return
     this.inFlight.add(name)
-    replica.submit(
-      internalCall(command, replica.descriptor.epoch.range, () => {
-        this.inFlight.delete(name)
-      }),
-    )
+    const done = (): void => void this.inFlight.delete(name)
+    const { epoch, range } = replica.descriptor
+    if (replica.serving || command.kind !== 'collect') {
+      replica.submit(internalCall(command, epoch.range, done))
+      return
+    }
+    const { router, monotonic } = this.options
+    router.propose(range.start, command, monotonic.monotonicMs() + FORWARD_TIMEOUT_MS, done)
   }
 }

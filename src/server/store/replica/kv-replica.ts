@@ -515,6 +515,8 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   written(sequence: number): void {
     this.machine.cleanUpTo(sequence)
     this.retryReaders()
+    if (this.machine.garbage.isDue)
+      this.environment.emit({ kind: 'garbage-due', shard: this.shard })
   }
 
   beforeCheckpoint(): void {

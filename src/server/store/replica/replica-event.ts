@@ -37,3 +37,5 @@ export type ReplicaEvent =
    * A replica's changes were staged in an engine write batch, or the replica is new on this node.
    */
   | { readonly kind: 'staged'; readonly shard: ShardId }
+  /** The engine has written a batch of the replica, and the GC point has passed more garbage. */
+  | { readonly kind: 'garbage-due'; readonly shard: ShardId }

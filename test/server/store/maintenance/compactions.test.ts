@@ -13,7 +13,16 @@ function shard(number: number, collectedBytes: number, left: number) {
   return {
     segment: segment(number),
     collectedBytes,
-    garbage: { isDue: false },
+    point: 100,
+    gcPoint() {
+      return this.point
+    },
+    garbage: {
+      due: 101,
+      dues() {
+        return [[KEYSPACE, this.due]]
+      },
+    },
     *usage() {
       yield use
     },
@@ -84,11 +93,20 @@ describe('compactions', () => {
 
   it('wait until the collected rows are deleted', async () => {
     shards = [shard(7, 20 * MIB, 0)]
-    shards[0]!.garbage.isDue = true
+    shards[0]!.garbage.due = 100
     await minutes(5)
     assert.deepEqual(compacted, [])
-    shards[0]!.garbage.isDue = false
+    shards[0]!.garbage.due = 101
     await minutes(1)
+    assert.deepEqual(compacted, [7, 7, 7])
+  })
+
+  it('do not wait for a trickle of later garbage, which is due at every check', async () => {
+    shards = [shard(7, 20 * MIB, 0)]
+    for (let minute = 0; minute < 3; minute++) {
+      shards[0]!.garbage.due = shards[0]!.point += 60
+      await minutes(1)
+    }
     assert.deepEqual(compacted, [7, 7, 7])
   })
 

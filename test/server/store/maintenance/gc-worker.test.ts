@@ -7,12 +7,15 @@ describe('the MVCC garbage collection worker', () => {
     const turns = []
     const visits = { advanced: 0, swept: 0 }
     const garbage = {
-      dues: () => (visits.advanced++, []),
+      isDue: true,
+      dues: () => [],
+      takeListedBytes: () => 0,
       begin: () => {
         visits.swept++
       },
     }
-    const machine = { hasExpiringState: true, inherits: [], countsDue: () => [], garbage }
+    const countsDue = () => (visits.advanced++, [])
+    const machine = { hasExpiringState: true, inherits: [], countsDue, garbage }
     const replicas = Array.from({ length: 3 * SHARDS_PER_SLICE }, (_, shard) => {
       return { shard, serving: true, machine }
     })
