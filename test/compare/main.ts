@@ -1,0 +1,79 @@
+/**
+ * `npm run compare -- COMMIT...` runs the same requests on earlier releases and on this checkout,
+ * and prints the differences by kind. Each is either a fault or belongs in the release notes. A
+ * commit may also be given as the directory of a built checkout.
+ */
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { addTo } from '../../src/base/maps.ts'
+import { AREAS, type Cases, type Result } from './areas.ts'
+
+const ROOT = resolve(import.meta.dirname, '../..')
+
+function checkOut(commit: string): string {
+  const directory = mkdtempSync(join(tmpdir(), 'ringkv-compare-'))
+  process.on('exit', () => rmSync(directory, { recursive: true }))
+  const input = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 2 ** 28 })
+  execFileSync('tar', ['-x', '-C', directory], { input })
+  symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
+  execFileSync(process.execPath, ['scripts/generate.mjs'], { cwd: directory })
+  return directory
+}
+
+/** Names the first result that differs, since later ones follow from it. */
+function differenceOf(before: readonly Result[], after: readonly Result[]) {
+  for (const [at, old] of before.entries()) {
+    const now = after[at] ?? { outcome: 'nothing', stored: '' }
+    const [was, is] = [old.stored.split('\n'), now.stored.split('\n')]
+    const [lost, gained] = [was.find((it) => !is.includes(it)), is.find((it) => !was.includes(it))]
+    const data = (lost ?? gained) ? `: ${lost ?? ''} → ${gained ?? ''}` : ''
+    if (old.outcome !== now.outcome) return { kind: `${old.outcome} → ${now.outcome}`, data }
+    if (old.stored !== now.stored) return { kind: `${old.outcome}, but other data`, data }
+  }
+  return undefined
+}
+
+async function report(title: string, earlier: Cases, current: Map<string, readonly Result[]>) {
+  const kinds = new Map<string, string[]>()
+  let compared = 0
+  for await (const [name, results] of earlier) {
+    // A sequence can exist on one side only if a shorter one differs.
+    if (!current.has(name)) continue
+    compared++
+    const found = differenceOf(results, current.get(name)!)
+    if (found !== undefined) addTo(kinds, found.kind, name + found.data)
+  }
+  console.log(`${title}: ${compared} cases, ${kinds.size} kinds of difference`)
+  for (const [kind, cases] of kinds) {
+    console.log(`  ${kind} (${cases.length})`)
+    const stride = Math.ceil(cases.length / Number(values.examples))
+    for (let at = 0; at < cases.length; at += stride) console.log(`    ${cases[at]!}`)
+  }
+}
+
+const { values, positionals } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    depth: { type: 'string', default: '4' },
+    examples: { type: 'string', default: '4' },
+  },
+  allowPositionals: true,
+})
+const areas = Object.entries(AREAS).filter(([name]) => name === (values.only ?? name))
+const areCounts = [values.depth, values.examples].every((it) => /^[1-9]\d*$/.test(it))
+if (positionals.length === 0 || areas.length === 0 || !areCounts) {
+  const options = `[--only ${Object.keys(AREAS).join('|')}] [--depth STEPS] [--examples COUNT]`
+  console.error(`usage: npm run compare -- COMMIT... ${options}`)
+  process.exit(2)
+}
+const roots = positionals.map((given) => (existsSync(given) ? resolve(given) : checkOut(given)))
+
+for (const [area, run] of areas) {
+  const current = new Map<string, readonly Result[]>()
+  for await (const [name, results] of run(ROOT, Number(values.depth))) current.set(name, results)
+  for (const [at, root] of roots.entries())
+    await report(`${area}, since ${positionals[at]!}`, run(root, Number(values.depth)), current)
+}
