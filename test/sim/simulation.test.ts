@@ -7,6 +7,7 @@ import { FAULT_KINDS, makePlan, type Fault } from './faults.ts'
 import { REGRESSIONS } from './regressions/seeds.ts'
 import { simulate } from './simulation.ts'
 import { simulateAndAssert, testSeeds } from './support.ts'
+import { SLOW_LOG_MS } from './workloads/large.ts'
 import { shown } from './workloads/workload.ts'
 
 describe('a simulated cluster', () => {
@@ -49,6 +50,11 @@ describe('a simulated cluster', () => {
       durationMs: 150_000,
     })
     assert(Math.min(remedies.split, remedies.spread, remedies.gathered) > 0, shown(remedies))
+  })
+
+  it('commits transactions whose large prepares wait for a slow log', async () => {
+    const options = { seed: 19, durationMs: 8_000, kinds: [], slowLogMs: SLOW_LOG_MS }
+    assert.deepEqual((await simulateAndAssert(options)).recorded.workloads, ['large'])
   })
 
   it('serves complete reads from a follower that needs a snapshot', async () => {

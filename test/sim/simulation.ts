@@ -38,6 +38,7 @@ import { RemedyCounter, type LoadRemedies } from './load-remedies.ts'
 import { Trace } from './trace.ts'
 import { NetworkWeather } from './weather.ts'
 import { WORKLOADS, type WorkloadName } from './workloads/index.ts'
+import { SLOW_LOG_MS } from './workloads/large.ts'
 import { isAboutVariedExpiry } from './workloads/outcomes.ts'
 import { shown, type Workload } from './workloads/workload.ts'
 import { ClientFactory, type World } from './world.ts'
@@ -72,6 +73,8 @@ export interface SimulationOptions {
   readonly cpuCapacity?: number | undefined
   /** How long the workload `surge` reads. */
   readonly surgeMs?: number | undefined
+  /** See `World`. It selects that workload. Default: for about one seed in twenty-five. */
+  readonly slowLogMs?: number | undefined
   /** Fault kinds that may be drawn. Default: a random selection of all. */
   readonly kinds?: readonly FaultKind[] | undefined
   /** A fault plan to use instead of one drawn from the seed. */
@@ -124,6 +127,8 @@ const MOSTLY_LARGE = withLargeFrom(4)
 /** Apply may omit values above 4 bytes, although most are stored in their head rows. */
 const MOSTLY_OMITTED = withLargeFrom(128)
 const CLOCK_FAULTS: readonly FaultKind[] = ['clock-jump', 'clock-drift', 'blackout', 'suspend']
+/** The faults beside a slow log. They lose no prepare, unless a leader changes. */
+const SLOW_LOG_FAULTS: readonly FaultKind[] = ['duplicate', 'transfer']
 const CHECK_EVERY_MS = 100
 /** Time allowed to quiesce after healing, including the longest request deadline. */
 const QUIET_WITHIN_MS = 60_000
@@ -153,6 +158,7 @@ interface Setup {
   readonly clockEdges: boolean
   readonly cpuCapacity: number
   readonly surgeMs: number
+  readonly slowLogMs: number
   readonly durationMs: number
 }
 
@@ -231,6 +237,10 @@ class Simulation implements World {
 
   get surgeMs(): number {
     return this.setup.surgeMs
+  }
+
+  get slowLogMs(): number {
+    return this.setup.slowLogMs
   }
 
   async newClient(): Promise<Client> {
@@ -586,11 +596,14 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const mayLackCpu =
     isFree && !checksAvailability && options.shards === undefined && durationMs >= SURGE_MS
   const shortage = mayLackCpu ? cpuShortageOf(options.seed) : undefined
-  const shards =
-    options.shards ?? shortage?.shards ?? (grows ? 0 : choose(forSize, [1, 3, 4, 8, 16]))
+  const drawsSlowLog = isFree && !checksAvailability && options.seed % 20 === 18
+  const slowLogMs = options.slowLogMs ?? (drawsSlowLog ? SLOW_LOG_MS : 0)
+  const hasSlowLog = slowLogMs > 0
+  const shardCounts = hasSlowLog ? [3, 4, 8] : [1, 3, 4, 8, 16]
+  const shards = options.shards ?? shortage?.shards ?? (grows ? 0 : choose(forSize, shardCounts))
   const reads = choose(forSettings, ['lease', 'lease', 'read-index'])
   // Small limits make rare code paths common.
-  const settings = options.settings ?? {
+  const drawn = {
     initialShards: shards === 0 ? 'default' : shards,
     replicas: REPLICAS,
     reads,
@@ -609,15 +622,20 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     // With the short timeout, nodes that will return are sometimes replaced.
     nodeDownAfter: choose(forSettings, [15_000, 300_000]),
   }
+  // Large commands would spend their time on the small limits of the log.
+  const settings =
+    options.settings ?? (hasSlowLog ? { initialShards: shards, replicas: REPLICAS, reads } : drawn)
   const kinds =
     options.kinds ??
     (checksAvailability ? TOLERATED_FAULTS : undefined) ??
+    (hasSlowLog ? SLOW_LOG_FAULTS.filter(() => forKinds.float() < 0.5) : undefined) ??
     FAULT_KINDS.filter((kind) => {
       // These take no random number, which leaves the plans of the other seeds as they are.
       if (kind === 'successor' || kind === 'brake') return options.seed % 8 === 3
       return forKinds.float() < 0.5 && !(clockEdges && CLOCK_FAULTS.includes(kind))
     })
-  const intervalsMs = shortage === undefined ? [300, 1_000, 3_000] : [FAULT_EVERY_MS]
+  const usualMs = hasSlowLog ? [5_000] : [300, 1_000, 3_000]
+  const intervalsMs = shortage === undefined ? usualMs : [FAULT_EVERY_MS]
   const faults =
     options.plan ??
     makePlan(forPlan, {
@@ -637,6 +655,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const workloads = drawWorkloads(forWorkloads, options.seed, checksAvailability)
   // More workloads, or faster ones, would use up the small CPU of the followers too.
   if (shortage !== undefined) workloads.splice(1, Infinity, 'surge')
+  if (hasSlowLog) workloads.splice(0, Infinity, 'large')
   const pace = options.pace ?? (shortage === undefined ? choose(forPace, [1, 2, 4]) : 8)
   const largeValues = options.largeValues ?? options.seed % 3 === 2
   const spreadLeaders =
@@ -655,6 +674,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     clockEdges,
     cpuCapacity: options.cpuCapacity ?? (shortage === undefined ? CPU_CAPACITY : SMALL_CPU),
     surgeMs: options.surgeMs ?? leadInMs + SURGE_MS,
+    slowLogMs,
     durationMs: leadInMs + durationMs,
   }
 }
@@ -685,6 +705,7 @@ function drawWorkloads(
     'refusals',
     'partitions',
     'surge',
+    'large',
   ]
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) => !additional.includes(name),

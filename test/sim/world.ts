@@ -32,6 +32,8 @@ export interface World {
   readonly servesFromMs?: number
   /** How long the workload `surge` reads. Default: until the workers stop. */
   readonly surgeMs?: number
+  /** What the workload `large` adds to each write of a log, in milliseconds. */
+  readonly slowLogMs?: number
   /** Whether a workload has filled all disks. */
   areDisksFull?: boolean
   /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import type { RigClient } from '../rig/rig-client.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
+import { splitShard } from '../rig/split-shard.ts'
 import { shardId } from '../../../src/base/ids.ts'
+import { TRANSACTION_TIMING } from '../../../src/txn/round.ts'
 
 const LARGE = 'x'.repeat(500_000)
 
@@ -61,6 +63,45 @@ describe('a burst of large writes', () => {
     await cluster.waitFor(Promise.all([large, client.ask({ deleteRange })]))
     assert.equal(await cluster.waitFor(other.get('{t}15')), undefined)
   })
+
+  it('is not overtaken by a resolve of one of its writes', async () => {
+    const client = cluster.client(leader.id)
+    const [header, key] = [client.header(), Buffer.from('last')]
+    const [, { written }, { resolve }] = await cluster.waitFor(
+      Promise.all([
+        burst(client),
+        client.ask({ put: { header, key, value: { string: LARGE } } }),
+        client.ask({ resolve: { id: header.id, keys: [{ key }] } }),
+      ]),
+    )
+    assert(written?.timestamp)
+    assert.equal(resolve?.timestamp, written.timestamp)
+  })
+
+  for (const gateway of ['its leader', 'another node']) {
+    it(`delays a transaction through ${gateway} beyond the vote timeout, but does not abort it`, async () => {
+      await splitShard(cluster, cluster.shards[0]!)
+      await cluster.time.pass(2_000)
+      leader = cluster.leader(leader.shardOf('{t}')).node
+      const elsewhere = [...'abcdefgh'].find(
+        (key) => leader.shardOf(key) !== leader.shardOf('{t}'),
+      )!
+      for (const node of cluster.all)
+        node.diskLatencyMs = (operation) => (operation === 'write' ? 200 : 0.2)
+      const node = cluster.nodes.find((each) => (each === leader) === (gateway === 'its leader'))!
+      const client = Object.assign(cluster.client(node.id), { peer: 'other' })
+      const uploads = burst(cluster.client(leader.id), 12)
+      const then = ['{t}', elsewhere].map((key) => ({
+        put: { key: Buffer.from(key), value: { string: LARGE.slice(-50_000) } },
+      }))
+      const startMs = cluster.time.nowMs
+      await cluster.waitFor(
+        client.ask({ timeoutMs: 10_000, transact: { header: client.header(), then } }),
+      )
+      assert(cluster.time.nowMs - startMs > 2 * TRANSACTION_TIMING.voteTimeoutMs)
+      await cluster.waitFor(uploads)
+    })
+  }
 
   it('is not held up by another shard that cannot commit', async () => {
     const stuck = { bytes: new Uint8Array(8 << 20) }

@@ -17,6 +17,7 @@ import { Fresh } from './fresh.ts'
 import { Intervals } from './intervals.ts'
 import { Jobs } from './jobs.ts'
 import { Keys } from './keys.ts'
+import { Large } from './large.ts'
 import { Lists } from './lists.ts'
 import { Live } from './live.ts'
 import { Merges } from './merges.ts'
@@ -75,6 +76,7 @@ export const WORKLOADS = {
   refusals: (world) => new Refusals(world),
   partitions: (world) => new Partitions(world),
   surge: (world) => new Surge(world),
+  large: (world) => new Large(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS

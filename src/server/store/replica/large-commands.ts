@@ -3,14 +3,16 @@
  * few of them are uncommitted at a time, and the others wait here, before their shard
  * has seen them. To the protocol, that is a delay in the network.
  *
- * A command overtakes them unless it comes from the same connection or writes one of their keys.
+ * A command overtakes them unless it comes from the same connection, writes one of their keys or
+ * has one of their operation ids. The commands of an operation share the place of its first one.
  */
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { currentScope, runInScope, type RequestScope } from '../../../base/request-scope.ts'
 import { rejected, type CommandCall } from '../../common/calls/calls.ts'
 import { isLarge, type CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import { nameOf, writtenKeys } from './command-keys.ts'
-import type { ShardId } from '../../../base/ids.ts'
+import { operationKey, type ShardId } from '../../../base/ids.ts'
+import { TRANSACTION_TIMING } from '../../../txn/round.ts'
 
 export interface LargeCommandsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -49,10 +51,13 @@ interface Waiting {
   readonly names: readonly string[]
 }
 
+/** The key of an operation id, or a call without one. */
+type Operation = string | CommandCall
+
 /** The waiting commands of one shard. */
 class Queue {
-  /** In order of arrival. */
-  readonly commands = new Set<Waiting>()
+  /** Both the operations and their commands are in order of arrival. */
+  readonly operations = new Map<Operation, Waiting[]>()
   bytes = 0
   /** How many of them have each name. */
   private readonly names = new Map<string, number>()
@@ -61,14 +66,17 @@ class Queue {
     return names.some((name) => this.names.has(name))
   }
 
-  add(waiting: Waiting): void {
-    this.commands.add(waiting)
+  add(operation: Operation, waiting: Waiting): void {
+    const commands = this.operations.get(operation) ?? []
+    commands.push(waiting)
+    this.operations.set(operation, commands)
     this.count(waiting, 1)
   }
 
-  delete(waiting: Waiting): void {
-    this.commands.delete(waiting)
-    this.count(waiting, -1)
+  deleteFirst(operation: Operation): void {
+    const commands = this.operations.get(operation)!
+    this.count(commands.shift()!, -1)
+    if (commands.length === 0) this.operations.delete(operation)
   }
 
   private count({ call, names }: Waiting, change: 1 | -1): void {
@@ -101,15 +109,18 @@ export class LargeCommands {
   admit(shard: ShardId, call: CommandCall, submit: () => void): void {
     const scope = currentScope()
     const queue = this.queues.get(shard) ?? new Queue()
-    const names = writtenKeys(call.command).map(nameOf)
-    const isRange = call.command.kind === 'delete-range'
+    const { command } = call
+    const operation = 'id' in command ? operationKey(command.id) : call
+    const names = writtenKeys(command).map(nameOf)
+    const isRange = command.kind === 'delete-range'
     // Commands that end a transaction name no keys, and must not keep its locks waiting.
     if ((isRange || names.length > 0) && scope?.peer !== undefined) names.push(scope.peer)
     const isBehind = isRange || (names.length > 0 && queue.hasAny([...names, ANY_KEY]))
-    if (!isLarge(call) && !isBehind) submit()
-    else if (queue.bytes >= this.options.waitingBytesMax) call.onOutcome(TOO_MANY)
+    const needsPlace = isLarge(call) || isBehind
+    if (!needsPlace && !queue.operations.has(operation)) submit()
+    else if (needsPlace && queue.bytes >= this.options.waitingBytesMax) call.onOutcome(TOO_MANY)
     else {
-      queue.add({ call, submit, scope, names: isRange ? [...names, ANY_KEY] : names })
+      queue.add(operation, { call, submit, scope, names: isRange ? [...names, ANY_KEY] : names })
       this.queues.set(shard, queue)
     }
   }
@@ -133,13 +144,27 @@ export class LargeCommands {
 
   private submitWaiting(shard: ShardId, queue: Queue): void {
     const nowMs = this.options.clock.monotonicMs()
-    for (const waiting of queue.commands) {
-      const { call, scope, submit } = waiting
-      const isLate = nowMs >= call.deadlineMs
-      if (!isLate && isLarge(call) && !this.hasRoom(shard)) return
-      queue.delete(waiting)
-      runInScope(scope, isLate ? () => call.onOutcome(TOO_LATE) : submit)
+    for (const [operation, commands] of queue.operations) {
+      for (let first = commands[0]; first !== undefined; first = commands[0]) {
+        const { call, scope, submit } = first
+        const isLate = nowMs >= deadlineOf(call, commands)
+        if (!isLate && isLarge(call) && !this.hasRoom(shard)) return
+        queue.deleteFirst(operation)
+        // What follows may be a copy, which can still take effect.
+        const maybeLogged = commands.length > 0
+        runInScope(scope, isLate ? () => call.onOutcome({ ...TOO_LATE, maybeLogged }) : submit)
+      }
     }
     this.queues.delete(shard)
   }
+}
+
+/**
+ * The deadline of a prepare is not that of its transaction. The coordinator then sends a `resolve`
+ * to ask for the vote, so the prepare stays while one may be on its way or is waiting.
+ */
+function deadlineOf(call: CommandCall, operation: readonly Waiting[]): number {
+  if (call.command.kind !== 'prepare') return call.deadlineMs
+  const latestMs = operation.reduce((ms, each) => Math.max(ms, each.call.deadlineMs), 0)
+  return latestMs + TRANSACTION_TIMING.voteTimeoutMs
 }
