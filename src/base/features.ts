@@ -97,6 +97,7 @@ export const FEATURES = {
   filteredRanges: applied(13, 'validating a query despite expiries outside its filter'),
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),
   seenExpiries: applied(14, 'conflicts for late puts, and for edits after an assumed expiry'),
+  actualRewrites: applied(14, 'counting a patched document once, and not deferring small commands'),
 }
 
 export type Feature = keyof typeof FEATURES

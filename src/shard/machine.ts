@@ -87,6 +87,7 @@ import type { QueryPlan } from './reads/query-page.ts'
 import type { ExtraIndexRows } from './state/extra-index-rows.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { expectedRewrites } from './evaluation/intent-sizes.ts'
+import { seemsSmall } from './evaluation/rewrites.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
 import { newestSizes } from './reads/sizes.ts'
 import { stageRows } from './state/stage-rows.ts'
@@ -402,6 +403,11 @@ export class ShardMachine {
   /** An estimate of the stored bytes that a prepare will rewrite; 0 if they are few. */
   expectedRewrites({ writes }: CommandOf<'prepare'>): number {
     return expectedRewrites(this.state, writes)
+  }
+
+  /** Whether apply will probably not defer the command behind those on large values. */
+  seemsSmall(command: Command): boolean {
+    return seemsSmall(this.state, command)
   }
 
   /**

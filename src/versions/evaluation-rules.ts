@@ -48,6 +48,10 @@ const INTRODUCED_BY = {
   ignoresEmptyDeletes: FEATURES.actualDeletions,
   /** Such a row may also be live, and its expiry does not matter. */
   validatesFilteredRanges: FEATURES.filteredRanges,
+  /** A document counts once toward the limit on rewritten bytes. Before: for each patch. */
+  countsDocumentsOnce: FEATURES.actualRewrites,
+  /** An entry that defers commands on large values still applies those on small ones. */
+  admitsSmallCommands: FEATURES.actualRewrites,
   /** Rewritten bytes are limited (shard/evaluation/rewrites.ts). Before: only parsed JSON. */
   limitsRewrites: FEATURES.rewriteLimit,
   /** A version that is over twice the size of its successor is never stored as a delta. */

@@ -274,13 +274,28 @@ describe('large stored values at apply', () => {
     return deletes
   }
 
-  it('defers conditional writes once an entry has read 8 MiB of merge bases', async () => {
-    const deletes = await outdatedDeletes(10, bytes(10))
+  it('defers small conditional writes once an entry has read 8 and 4 more MiB of merge bases', async () => {
+    const deletes = await outdatedDeletes(15, bytes(10))
     const kinds = async () =>
       (await run(...[...deletes, shard.remove('x')].map(single))).map(kindOf)
-    assert.deepEqual((await kinds()).slice(8), ['CONFLICT', 'deferred', 'written'])
+    assert.deepEqual((await kinds()).slice(13), ['CONFLICT', 'deferred', 'written'])
+    log.batchFields = { ...log.batchFields, evaluationVersion: 9 }
+    assert.deepEqual((await kinds()).slice(8, 10), ['CONFLICT', 'deferred'])
     log.batchFields = { ...log.batchFields, evaluationVersion: 8 }
-    assert.deepEqual((await kinds()).slice(8), ['CONFLICT', 'CONFLICT', 'written'])
+    assert.deepEqual((await kinds()).slice(13), ['CONFLICT', 'CONFLICT', 'written'])
+  })
+
+  it('applies commands on small values behind 8 MiB of rewrites', async () => {
+    await store(names(10), list(MILLION))
+    const kinds = async (name: string) => {
+      const small = [shard.put(name, 'v', { ifAbsent: true }), quietAppend(`${name}-list`)]
+      const large = shard.put(`${name}-large`, bytes(5_000), { ifAbsent: true })
+      const writes = [...names(10).map(quietAppend), ...small, large]
+      return (await run(...writes.map(single))).map(kindOf).slice(9)
+    }
+    assert.deepEqual(await kinds('a'), ['deferred', 'written', 'written', 'deferred'])
+    log.batchFields = { ...log.batchFields, evaluationVersion: 9 }
+    assert.deepEqual(await kinds('b'), ['deferred', 'deferred', 'deferred', 'deferred'])
   })
 
   it('looks for no more conflicts once their merge bases exceed the limit', async () => {
@@ -321,7 +336,7 @@ describe('large stored values at apply', () => {
     assert.equal(kindOf((await run(appends(36)))[0]), 'transacted')
   })
 
-  it('counts a list once and a document for each patch', async () => {
+  it('counts a list or a document once, and bounds the parsed bytes', async () => {
     await store(['list'], list(MILLION))
     await store(['doc'], { type: 'json', value: `{"body":"${'b'.repeat(MILLION)}"}` })
     const patch = {
@@ -332,6 +347,9 @@ describe('large stored values at apply', () => {
     const repeated = async (count: number, operation: WriteOperation) =>
       kindOf((await run(transact(Array<WriteOperation>(count).fill(operation))))[0])
     assert.equal(await repeated(100, append('list')), 'transacted')
+    assert.equal(await repeated(34, patch), 'transacted')
+    assert.equal(await repeated(101, patch), 'TXN_TOO_LARGE')
+    log.batchFields = { ...log.batchFields, evaluationVersion: 9 }
     assert.equal(await repeated(33, patch), 'transacted')
     assert.equal(await repeated(34, patch), 'TXN_TOO_LARGE')
   })

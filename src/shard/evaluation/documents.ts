@@ -7,7 +7,7 @@ import { FEATURES } from '../../base/features.ts'
 import type { Compare, TransactOperation } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { EntryContext } from './entry-context.ts'
-import { exceedsEntry } from './rewrites.ts'
+import { exceedsEntry, passesAsSmall } from './rewrites.ts'
 
 /** Once an entry has parsed this many bytes, its further document commands are deferred. */
 const ENTRY_PARSED_BYTES_MAX = 1 << 20
@@ -19,8 +19,8 @@ export function isDeferred(
   context: EntryContext,
   operations: readonly TransactOperation[],
 ): boolean {
-  if (context.parsedBytes >= ENTRY_PARSED_BYTES_MAX && operations.some(mayParse)) return true
-  return exceedsEntry(context, operations)
+  const parsesTooMuch = context.parsedBytes >= ENTRY_PARSED_BYTES_MAX && operations.some(mayParse)
+  return (parsesTooMuch || exceedsEntry(context, operations)) && !passesAsSmall(context, operations)
 }
 
 function mayParse(operation: TransactOperation): boolean {

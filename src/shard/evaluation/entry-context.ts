@@ -63,6 +63,8 @@ export class EntryContext {
   producedBytes = 0
   /** Bytes of the merge bases that it has read. Replicas agree on them too. */
   baseBytes = 0
+  /** The sum of those three from which small commands are deferred too (rewrites.ts). */
+  spentBytesMax: number | undefined = undefined
   /** The work of the current step (apply-limits.ts), and the work at which it ends. */
   work = 0
   stepWork = Infinity

@@ -5,7 +5,6 @@ import type { Value } from '../../versions/value.ts'
 import { isConditional } from './operation-costs.ts'
 import { isEdit } from './rewrites.ts'
 import type { WriteOperation } from '../messages/command.ts'
-import type { HeadEntry } from '../state/head-entry.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
 /** Fewer bytes than this count as none, because the request itself is charged as much. */
@@ -27,14 +26,13 @@ export function heldBytesOf({ intents, results }: PrepareRecord): number {
 /** An estimate of the stored bytes that the writes will rewrite. It reads no rows. */
 export function expectedRewrites(state: ShardState, writes: readonly WriteOperation[]): number {
   let bytes = 0
-  let lists: Set<HeadEntry> | undefined
+  let counted: Set<string> | undefined
   for (const write of writes) {
     const { op, keyspace, key } = write
     if (op === 'put' ? !isConditional(write) : !isEdit(write)) continue
+    if ((counted ??= new Set()).size === counted.add(`${keyspace}/${key}`).size) continue
     const entry = state.heads.peek(keyspace, key)
-    if (entry === undefined) bytes += Math.max(COUNTED_BYTES_MIN, state.meanRowBytes(keyspace))
-    else if (op === 'put' || op === 'patch' || op === 'mergePatch') bytes += entry.valueBytes
-    else if ((lists ??= new Set()).size < lists.add(entry).size) bytes += entry.valueBytes
+    bytes += entry?.valueBytes ?? Math.max(COUNTED_BYTES_MIN, state.meanRowBytes(keyspace))
   }
   return bytes < COUNTED_BYTES_MIN ? 0 : Math.ceil(bytes)
 }

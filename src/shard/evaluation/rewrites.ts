@@ -5,16 +5,19 @@
  * - A transaction that rewrites more than the entry's `rewriteBytes` in one shard is rejected.
  * - One that has a conflict looks for no more of them once it has read as much of merge bases.
  * - Once an entry has rewritten, returned or compared enough, further such commands are deferred.
+ * - Small ones have an allowance of their own, so that locks and queues do not wait for large ones.
  *
  * The counts depend only on the log. The rejection message is stored in abort records and must not
  * change (see txn/stored-messages.ts).
  */
+import type { KeyRef } from '../../base/ids.ts'
 import type { Rejection } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Batch, Command, TransactOperation, WriteOperation } from '../messages/command.ts'
 import { storedBytes } from '../rows/outlines.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
+import type { ShardState } from '../state/shard-state.ts'
 import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { Evaluated } from './evaluate-operation.ts'
 import { editsEnd, isConditional } from './operation-costs.ts'
@@ -22,6 +25,10 @@ import { editsEnd, isConditional } from './operation-costs.ts'
 /** The least `rewriteBytes`, and that of an entry without one. */
 const REWRITE_BYTES_MIN = 32 << 20
 const ENTRY_BYTES_MAX = 8 << 20
+/** A command is small if the values that it compares, edits or returns have this many bytes. */
+const SMALL_BYTES_MAX = 4 << 10
+/** What an entry may still spend once it defers large commands. A small patch can do much work. */
+const SMALL_ALLOWANCE_BYTES = 4 << 20
 
 /** The results in all votes of a transaction, as large as a response, and the least in each. */
 const VOTES_BYTES_MAX = 16 << 20
@@ -63,14 +70,50 @@ export function exceedsEntry(
   return operations.some(needsValue)
 }
 
-/** Whether an entry that has done enough would defer the command. */
+/** Whether the operations may go on as a small command, in an entry that has done enough. */
+export function passesAsSmall(
+  context: EntryContext,
+  operations: readonly TransactOperation[],
+): boolean {
+  const storedBytesOf = ({ keyspace, key }: KeyRef): number => {
+    const entry = context.locate(keyspace, key)
+    return entry === 'elsewhere' || 'code' in entry ? 0 : context.liveBytes(entry)
+  }
+  if (!context.evaluation.admitsSmallCommands || !areSmall(operations, storedBytesOf)) return false
+  const spentBytes = context.parsedBytes + context.producedBytes + context.baseBytes
+  context.spentBytesMax ??= spentBytes + SMALL_ALLOWANCE_BYTES
+  return spentBytes < context.spentBytesMax
+}
+
+/** Whether an entry that has done enough may defer the command. */
 export function mayBeDeferred(command: Command): boolean {
-  if (command.kind === 'write') return needsValue(command.write)
-  if (command.kind === 'prepare') return command.writes.some(needsValue)
-  return (
-    command.kind === 'transact' &&
-    [command.then, command.otherwise].some((each) => each.some(needsValue))
-  )
+  return operationsOf(command).some(needsValue)
+}
+
+/** A leader's guess of whether a command is small. It takes a value that is not cached for small. */
+export function seemsSmall({ heads }: ShardState, command: Command): boolean {
+  const cachedBytesOf = ({ keyspace, key }: KeyRef): number =>
+    heads.peek(keyspace, key)?.valueBytes ?? 0
+  return areSmall(operationsOf(command), cachedBytesOf)
+}
+
+function areSmall(
+  operations: readonly TransactOperation[],
+  storedBytesOf: (key: KeyRef) => number,
+): boolean {
+  let bytes = 0
+  for (const operation of operations) {
+    if (!needsValue(operation)) continue
+    bytes += storedBytesOf(operation) + (operation.op === 'put' ? valueBytes(operation.value) : 0)
+    if (bytes > SMALL_BYTES_MAX) return false
+  }
+  return true
+}
+
+function operationsOf(command: Command): readonly TransactOperation[] {
+  if (command.kind === 'write') return [command.write]
+  if (command.kind === 'prepare') return command.writes
+  return command.kind === 'transact' ? [...command.then, ...command.otherwise] : []
 }
 
 function needsValue(operation: TransactOperation): boolean {

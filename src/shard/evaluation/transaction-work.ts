@@ -319,9 +319,9 @@ export class TransactionWork {
         const bytes = isPlainPut ? 0 : countRewrite(context, operation, entry, evaluated, tentative)
         if (bytes > 0 && editsEnd(operation)) context.rows.keepShared(entry)
         const counted = before?.rewrittenBytes ?? 0
-        // Each patch or merge writes a whole document, whereas edits of a list share its chunks.
-        const rewrittenBytes =
-          version.value?.type === 'json' ? counted + bytes : Math.max(counted, bytes)
+        // Only the last version of a key stays in memory.
+        const addsUp = version.value?.type === 'json' && !context.evaluation.countsDocumentsOnce
+        const rewrittenBytes = addsUp ? counted + bytes : Math.max(counted, bytes)
         this.rewrittenBytes += rewrittenBytes - counted
         this.tentative.set(entry, { entry, version, storeDot, relativeExpiry, rewrittenBytes })
         // An expiry that moves with the commit timestamp cannot pass before it. A merge may also

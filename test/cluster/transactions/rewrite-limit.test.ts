@@ -39,7 +39,7 @@ describe('a transaction on 34 MB of stored values', () => {
       cluster.assertHealthy()
     })
 
-    it(`counts each patch and each merging put, with ${initialShards} shards`, async () => {
+    it(`counts a patched document once, and each merging put, with ${initialShards} shards`, async () => {
       const settings = { initialShards, memory: '256MiB' }
       const cluster = await RigCluster.started({ nodes: 1, settings })
       const sdk = new RigSdk(cluster)
@@ -50,10 +50,13 @@ describe('a transaction on 34 MB of stored values', () => {
         contexts.push((await cluster.waitFor(kv.get(key)))!.context)
         await cluster.waitFor(kv.put(key, { body: 'b'.repeat(1_000_000) }))
       }
-      const patches = kv.transact((tx) => {
-        for (let i = 0; i < 36; i++) tx.mergePatch(KEYS[i % 12]!, { i })
-      })
-      assert.equal((await sdk.errorOf(patches)).code, 'TXN_TOO_LARGE')
+      const patch = (documents: number) =>
+        kv.transact((tx) => {
+          for (let i = 0; i < 36; i++) tx.mergePatch(KEYS[i % documents]!, { last: i })
+        })
+      assert.equal((await sdk.errorOf(patch(34))).code, 'TXN_TOO_LARGE')
+      await cluster.waitFor(patch(12))
+      assert.equal((await cluster.waitFor(kv.getJson<{ last: number }>(KEYS[11]!)))?.last, 35)
       const merges = kv.transactOnce({
         then: KEYS.map((key, i) => ({ op: 'put', key, value: { i }, context: contexts[i]! })),
       })

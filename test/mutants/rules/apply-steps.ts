@@ -116,6 +116,18 @@ export const APPLY_STEPS: MutantGroup = {
       ['shard/evaluation/transaction-work.ts', 'conflicts.length > 0 && context', 'context'],
     ),
     mutant(
+      'small-commands-pass-before-their-version',
+      'an older entry defers commands whatever their size',
+      LIMITS,
+      ['shard/evaluation/rewrites.ts', '!context.evaluation.admitsSmallCommands || ', ''],
+    ),
+    mutant(
+      'documents-count-once-before-their-version',
+      'an older entry counts a document for each patch',
+      LIMITS,
+      ['shard/evaluation/transaction-work.ts', '!context.evaluation.countsDocumentsOnce', 'false'],
+    ),
+    mutant(
       'rewrites-deferred-before-their-version',
       'an older entry defers only documents',
       LIMITS,

@@ -2,6 +2,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const SCHEDULER = { tests: ['test/server/common/scheduling/work-scheduler.test.ts'] }
 const LARGE = { tests: ['test/cluster/requests/large-commands.test.ts'] }
+const DEFERRED = { tests: ['test/cluster/requests/deferred-edits.test.ts'] }
 
 export const SCHEDULING: MutantGroup = {
   title: 'Scheduling',
@@ -37,6 +38,38 @@ export const SCHEDULING: MutantGroup = {
       find: 'this.names.has(name)',
       put: "name === ''",
       caughtBy: LARGE,
+    },
+    {
+      name: 'resolve-overtakes-large-command',
+      rule: 'a command overtakes no large one of its operation',
+      where: 'src/server/store/replica/large-commands.ts',
+      find: ' && !queue.operations.has(operation)',
+      put: '',
+      caughtBy: LARGE,
+    },
+    {
+      name: 'queued-prepare-expires',
+      rule: 'a large prepare stays in the queue while its coordinator asks for the vote',
+      where: 'src/server/store/replica/large-commands.ts',
+      find: "if (call.command.kind !== 'prepare') return",
+      put: 'return',
+      caughtBy: LARGE,
+    },
+    {
+      name: 'resolve-overtakes-deferred-command',
+      rule: 'a resolve is not proposed while apply may defer a command of its operation',
+      where: 'src/server/store/replica/proposals.ts',
+      find: 'if (early?.has(call) === true) continue',
+      put: '',
+      caughtBy: DEFERRED,
+    },
+    {
+      name: 'small-command-waits-for-large-edits',
+      rule: 'the leader does not hold back a command on small values with the deferred ones',
+      where: 'src/server/store/replica/proposals.ts',
+      find: '!this.replica.machine.seemsSmall(call.command)',
+      put: 'mayBeDeferred(call.command)',
+      caughtBy: DEFERRED,
     },
   ],
 }

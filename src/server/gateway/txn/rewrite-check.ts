@@ -60,10 +60,10 @@ export function checkRewrites(
         const { shards } = context
         for (const row of result.rows) {
           const { key, value } = row
-          const times = edited.filter(
+          const isRewritten = edited.some(
             (each) => each.key === key && each.keyspace === keyspace && rewrites(each, row),
-          ).length
-          const bytes = value?.type === 'int' ? times * Number(value.value) : 0
+          )
+          const bytes = isRewritten && value?.type === 'int' ? Number(value.value) : 0
           const { replicas } = shards.descriptorAt(shards.slotOf(context.tokenOf(keyspace, key)))
           for (const { node } of replicas) bytesOn.set(node, (bytesOn.get(node) ?? 0) + bytes)
         }
@@ -75,23 +75,18 @@ export function checkRewrites(
   readNext()
 }
 
-/** The writes that may rewrite a stored value. A list counts once, as it does in a shard. */
+/** The writes that may rewrite a stored value. Only the first write of a key can. */
 function rewritesIn(
   { cluster }: GatewayContext,
   operations: readonly TransactOperation[],
 ): TransactOperation[] {
-  const replaced = new Set<string>()
-  const lists = new Set<string>()
+  const written = new Set<string>()
   return operations.filter((operation) => {
     const { op, keyspace, key } = operation
     const name = qualifiedKey(keyspace, key)
-    if (op === 'get' || replaced.has(name) || lists.has(name)) return false
-    if (op === 'patch' || op === 'mergePatch') return true
-    if (isEdit(operation)) {
-      lists.add(name)
-      return true
-    }
-    replaced.add(name)
+    if (op === 'get' || written.has(name)) return false
+    written.add(name)
+    if (isEdit(operation)) return true
     if (operation.op !== 'put' || operation.context.length === 0) return false
     const policy = operation.policy ?? cluster.rules(keyspace)?.policy
     return policy === 'auto' || policy === 'text'

@@ -11,7 +11,7 @@
  * apply, where they are recorded.
  */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
-import { timestamp, type KeyspaceId, type Timestamp } from '../../../base/ids.ts'
+import { operationKey, timestamp, type KeyspaceId, type Timestamp } from '../../../base/ids.ts'
 import { NONE } from '../../../raft/index.ts'
 import { evaluationNeededBy, isRecorded } from '../../../shard/commands/index.ts'
 import { encodeBatch } from '../../../shard/entries/command-codec.ts'
@@ -98,8 +98,11 @@ export class Proposals {
   /** Number of splits in the open batch. A split gets an entry of its own. */
   private splitsOpen = 0
   private splitProposed = false
+  /** Whether the open batch may have a `resolve`. */
+  private isResolveOpen = false
   /** The most commands per entry that apply may defer. It would load their values in vain. */
   private deferrableMax = Infinity
+  private readonly wereDeferred = new WeakSet<CommandCall>()
   /** The clock has been advanced past every timestamp in the log. */
   private isClockSynced = false
   private readonly proposed = new HighChurnMap<number, Proposal>()
@@ -184,6 +187,7 @@ export class Proposals {
     // Every later write must be above the restored versions.
     if ('asOf' in command) this.replica.environment.clock.merge(command.asOf)
     if (command.kind === 'split') this.splitsOpen++
+    else if (command.kind === 'resolve') this.isResolveOpen = true
     call.marks?.push({
       stage: 'proposal_queue',
       atMs: this.replica.environment.monotonic.monotonicMs(),
@@ -202,11 +206,14 @@ export class Proposals {
   }
 
   /** Sizes the next entries by how many of an entry's commands apply has deferred. */
-  noteDeferred(calls: readonly CommandCall[], deferred: number): void {
-    if (deferred > 0) this.deferrableMax = Math.max(1, calls.filter(isDeferrable).length - deferred)
-    else if (this.deferrableMax < BATCH_COMMANDS_MAX)
-      this.deferrableMax += calls.filter(isDeferrable).length
-    else this.deferrableMax = Infinity
+  noteDeferred(calls: readonly CommandCall[], deferred: readonly CommandCall[]): void {
+    if (deferred.length === 0 && this.deferrableMax >= BATCH_COMMANDS_MAX) {
+      this.deferrableMax = Infinity
+      return
+    }
+    for (const call of deferred) this.wereDeferred.add(call)
+    const applied = calls.filter((call) => this.isDeferrable(call)).length - deferred.length
+    this.deferrableMax = deferred.length > 0 ? Math.max(1, applied) : this.deferrableMax + applied
   }
 
   /** Marks the open batch as awaited, so that it is proposed as soon as possible. */
@@ -279,7 +286,9 @@ export class Proposals {
   /** Proposes the open commands as one entry, or as several if they exceed the batch limits. */
   closeBatch(): void {
     while (this.open.length > 0 && this.mayPropose) {
-      this.propose(this.nextCalls())
+      const calls = this.nextCalls()
+      if (calls.length === 0) return
+      this.propose(calls)
     }
     if (this.open.length === 0) this.isAwaited = false
   }
@@ -387,10 +396,33 @@ export class Proposals {
     this.dropped(call)
   }
 
+  /** Whether the call counts toward `deferrableMax`. */
+  private isDeferrable(call: CommandCall): boolean {
+    return this.wereDeferred.has(call) || !this.replica.machine.seemsSmall(call.command)
+  }
+
+  /**
+   * The open `resolve` commands that follow a command of their operation which apply may still
+   * defer. They stay in the open batch, or they would overtake that command and fence it.
+   */
+  private earlyResolves(): ReadonlySet<CommandCall> {
+    const early = new Set<CommandCall>()
+    const undecided = new Set<string>()
+    const inFlight = [...this.proposed.values()].flatMap(({ calls }) => calls)
+    for (const call of [...inFlight, ...this.open]) {
+      const { command } = call
+      if (command.kind === 'resolve' && undecided.has(operationKey(command.id))) early.add(call)
+      else if (isRecorded(command) && mayBeDeferred(command))
+        undecided.add(operationKey(command.id))
+    }
+    return early
+  }
+
   private nextCalls(): CommandCall[] {
     const { batchBytesMax } = this.replica.environment
     const fits = this.open.length <= BATCH_COMMANDS_MAX && this.openBytes <= batchBytesMax
-    if (fits && this.splitsOpen === 0 && this.open.length <= this.deferrableMax) {
+    const isPlain = this.splitsOpen === 0 && !this.isResolveOpen
+    if (fits && isPlain && this.open.length <= this.deferrableMax) {
       const all = this.open
       this.open = []
       this.openBytes = 0
@@ -399,12 +431,18 @@ export class Proposals {
     let bytes = 0
     let deferrable = 0
     const calls = new Set<CommandCall>()
+    const early = this.isResolveOpen ? this.earlyResolves() : undefined
     for (const call of this.open) {
+      if (early?.has(call) === true) continue
       const size = call.bytes.length
       const isFull = calls.size === BATCH_COMMANDS_MAX || bytes + size > batchBytesMax
       // An entry with a split keeps all its values, and later commands would have no effect.
       if (calls.size > 0 && (isFull || isSplit(call))) break
-      if (this.deferrableMax < Infinity && isDeferrable(call) && ++deferrable > this.deferrableMax)
+      if (
+        this.deferrableMax < Infinity &&
+        this.isDeferrable(call) &&
+        ++deferrable > this.deferrableMax
+      )
         continue
       bytes += size
       calls.add(call)
@@ -415,6 +453,7 @@ export class Proposals {
     }
     this.openBytes -= bytes
     this.open = this.open.filter((call) => !calls.has(call))
+    this.isResolveOpen &&= this.open.some(({ command }) => command.kind === 'resolve')
     return [...calls]
   }
 
@@ -488,10 +527,6 @@ export class Proposals {
       return !keyspaceIds.has(keyspace)
     })
   }
-}
-
-function isDeferrable({ command }: CommandCall): boolean {
-  return mayBeDeferred(command)
 }
 
 function isSplit({ command }: CommandCall): boolean {

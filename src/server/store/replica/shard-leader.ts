@@ -348,7 +348,7 @@ export class ShardLeader {
       }
       call.onOutcome({ kind: 'reply', reply })
     }
-    this.proposals.noteDeferred(calls, deferred.length)
+    this.proposals.noteDeferred(calls, deferred)
     if (deferred.length === 0) return
     // Behind newer commands, they could be deferred again and again.
     for (const call of deferred) this.retry(call)
