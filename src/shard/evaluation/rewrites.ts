@@ -90,7 +90,7 @@ export function mayBeDeferred(command: Command): boolean {
   return operationsOf(command).some(needsValue)
 }
 
-/** A leader's guess of whether a command is small. It takes a value that is not cached for small. */
+/** A leader's guess of whether a command is small. A value that is not cached counts as empty. */
 export function seemsSmall({ heads }: ShardState, command: Command): boolean {
   const cachedBytesOf = ({ keyspace, key }: KeyRef): number =>
     heads.peek(keyspace, key)?.valueBytes ?? 0

@@ -83,7 +83,7 @@ describe('a burst of large writes', () => {
       await splitShard(cluster, cluster.shards[0]!)
       await cluster.time.pass(2_000)
       leader = cluster.leader(leader.shardOf('{t}')).node
-      const elsewhere = [...'abcdefgh'].find(
+      const elsewhere = ['a', 'b', 'c', 'd', 'e', 'f'].find(
         (key) => leader.shardOf(key) !== leader.shardOf('{t}'),
       )!
       for (const node of cluster.all)
