@@ -102,3 +102,21 @@ describe('a node that cannot dial', () => {
     }
   })
 })
+
+describe('a node that has died', () => {
+  it('is not reported as running while a long election timeout hides its death', async () => {
+    const settings = { initialShards: 1, raftElection: 6_000 }
+    const cluster = await RigCluster.started({ nodes: 3, settings })
+    await cluster.time.pass(3_000)
+    const [watcher, dead] = [cluster.node(1), cluster.node(3)]
+    const { peers } = watcher.node
+    cluster.crash(dead.id)
+    peers.dials.dialFailed(dead.id)
+    let seconds = 0
+    for (; peers.dials.isFailing(dead.id); seconds++) {
+      assert.deepEqual(peers.dials.faults, [])
+      await cluster.time.pass(1_000)
+    }
+    assert(seconds > 5, `it was probed for ${seconds} s`)
+  })
+})

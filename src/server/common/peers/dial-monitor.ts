@@ -5,6 +5,9 @@
  *
  * A failed dial marks the peer. Requests then avoid it and dial no more, so a probe on a new
  * connection finds out when the fault has ended.
+ *
+ * A dead peer still counts as reachable until the failure detector times out. A failed probe thus
+ * counts toward a report only if a heartbeat has shown the peer to run since the previous one.
  */
 import type { NodeId } from '../../../base/ids.ts'
 import { messageOf } from '../../../base/message-of.ts'
@@ -16,6 +19,8 @@ const REPORTED_FAILURES = 3
 export interface DialMonitorOptions extends Pick<NodeEnvironment, 'log'> {
   /** Whether heartbeats pass in both directions. */
   readonly isReachable: (peer: NodeId) => boolean
+  /** Changes with each heartbeat of the peer that confirms one of this node. */
+  readonly echoOf: (peer: NodeId) => number
   /** A peer that is stopping accepts no new connections, which is no fault. */
   readonly isStopping: (peer: NodeId) => boolean
   readonly addressOf: (peer: NodeId) => string | undefined
@@ -31,6 +36,8 @@ export interface DialFault {
 
 interface Marked {
   failures: number
+  /** The peer's echo at the last failure. */
+  echo: number
   isProbing: boolean
   /** Undefined until the fault is reported. */
   fault: DialFault | undefined
@@ -51,7 +58,8 @@ export class DialMonitor {
 
   dialFailed(peer: NodeId): void {
     if (this.marked.has(peer) || !this.options.isReachable(peer)) return
-    this.marked.set(peer, { failures: 0, isProbing: false, fault: undefined })
+    const echo = this.options.echoOf(peer)
+    this.marked.set(peer, { failures: 0, echo, isProbing: false, fault: undefined })
   }
 
   /** Whether a dial has failed, and no probe has succeeded since. */
@@ -70,7 +78,7 @@ export class DialMonitor {
   }
 
   private async probe(peer: NodeId, address: string, marked: Marked): Promise<void> {
-    const { probe, log } = this.options
+    const { probe, echoOf, log } = this.options
     marked.isProbing = true
     const reason = await probe(peer, address).then(() => undefined, messageOf)
     marked.isProbing = false
@@ -79,7 +87,9 @@ export class DialMonitor {
       this.marked.delete(peer)
       if (marked.fault !== undefined)
         log('info', 'a peer accepts new connections again', { peerNode: peer, address })
-    } else if (++marked.failures >= REPORTED_FAILURES) {
+    } else if (echoOf(peer) !== marked.echo) {
+      marked.echo = echoOf(peer)
+      if (++marked.failures < REPORTED_FAILURES) return
       if (marked.fault === undefined)
         log('warn', 'a running peer accepts no new connection', { peerNode: peer, address, reason })
       marked.fault = { peer, address, reason }

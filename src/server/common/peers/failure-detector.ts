@@ -142,6 +142,11 @@ export class FailureDetector {
     this.noteTimeouts(known)
   }
 
+  /** The last echo from the peer. Only a peer that runs can change it. */
+  echoOf(peer: NodeId): number {
+    return this.peers.get(peer)?.echo ?? 0
+  }
+
   /** Whether messages have recently passed in both directions. */
   isReachable(peer: NodeId): boolean {
     return this.peers.get(peer)?.isReachable ?? false

@@ -107,6 +107,7 @@ export class Peers {
     this.dials = new DialMonitor({
       log,
       isReachable: (peer) => this.isReachable(peer),
+      echoOf: (peer) => this.heartbeats.failureDetector.echoOf(peer),
       isStopping: (peer) => this.healthOf(peer).stopping,
       addressOf: (peer) => this.addressBook.addressOf(peer),
       probe: (peer, address) => context.transport.probe(peer, address),
