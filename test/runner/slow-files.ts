@@ -27,6 +27,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/client/recipes/queue-obstacles.test.ts',
   'test/client/recipes/queue-replace.test.ts',
   'test/client/recipes/queue-turns.test.ts',
+  'test/client/recipes/renewals.test.ts',
   'test/client/recipes/work-queue.test.ts',
   'test/client/recovery.test.ts',
   'test/cluster/access/backup-access.test.ts',

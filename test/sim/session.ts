@@ -27,6 +27,8 @@ export interface SessionHost {
   clockOf(node: NodeId): number
   /** The sessions that are open or opening. */
   readonly sessions: Set<SimSession>
+  /** The name by which a node knows the connection of a new session. */
+  nextPeer(): string
 }
 
 /** Time from the loss of a frame until both ends notice. */
@@ -46,6 +48,7 @@ export class SimSession implements Session {
   private readonly host: SessionHost
   readonly client: NodeId
   readonly node: NodeId
+  readonly peer: string
   private readonly time: NodeTime
   private readonly events: SessionEvents
   private readonly waiting = new Map<number, Receiver>()
@@ -68,6 +71,7 @@ export class SimSession implements Session {
     this.client = client.id
     this.time = client.time
     this.node = node
+    this.peer = host.nextPeer()
     this.events = events
     this.forgetBreak = host.network.onBreak([node], () => this.fail('connection reset'))
     host.sessions.add(this)
@@ -218,7 +222,7 @@ export class SimSession implements Session {
 class ServerEnd implements SessionRequester {
   readonly client: string
   readonly actor: string
-  readonly peer = 'simulated'
+  readonly peer: string
   readonly wantsRoutes: boolean
   readonly wantsCpuState = true
   connected = true
@@ -238,6 +242,7 @@ class ServerEnd implements SessionRequester {
     clock: () => number,
   ) {
     this.session = session
+    this.peer = session.peer
     this.gateway = gateway
     this.boot = boot
     this.client = Buffer.from(hello.client).toString('hex')

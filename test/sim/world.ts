@@ -54,8 +54,10 @@ export class ClientFactory {
   private readonly instances = new Set<ClientProcess>()
   private readonly firstId: number
   private count = 0
+  private connections = 0
 
-  constructor(cluster: RigCluster, random: SeededRandom) {
+  /** Without `namesConnections`, a node takes all sessions for one connection. */
+  constructor(cluster: RigCluster, random: SeededRandom, { namesConnections = false } = {}) {
     this.cluster = cluster
     this.random = random
     this.firstId = CLIENT_IDS_GAP * (1 + Math.round(cluster.all.length / CLIENT_IDS_GAP)) + 1
@@ -67,7 +69,13 @@ export class ClientFactory {
       },
       clockOf: (id) => cluster.node(id).node.peers.clockReading,
       sessions: new Set(),
+      nextPeer: () => (namesConnections ? `simulated-${++this.connections}` : 'simulated'),
     }
+  }
+
+  /** The number of sessions that are open or opening. */
+  get sessionCount(): number {
+    return this.host.sessions.size
   }
 
   async create(actor?: string): Promise<ClientProcess> {

@@ -113,13 +113,13 @@ export class Dispatcher implements CallOwner {
   private readonly openWaiters: (() => void)[] = []
   private readonly foreignListeners: (() => void)[] = []
   private readonly closeListeners = new Set<() => void>()
-  private readonly cluster: DispatcherOptions['cluster']
+  private readonly options: DispatcherOptions
 
   constructor(options: DispatcherOptions) {
     this.clock = options.clock
     this.scheduler = options.scheduler
     this.random = options.random
-    this.cluster = options.cluster
+    this.options = options
     this.clusterClock = new ClusterClock(options.elapsed ?? options.clock)
     this.ids = new OperationIds(options.clientId, options.clock, () => this.clusterClock.now())
     const hello = { client: options.clientId, actor: options.actor }
@@ -175,7 +175,7 @@ export class Dispatcher implements CallOwner {
 
   /** Undefined if no node has reported one. */
   get clusterId(): string | undefined {
-    return this.cluster?.id
+    return this.options.cluster?.id
   }
 
   /** Returns `WRONG_CLUSTER` if all (or any) of the addresses belong to other clusters. */
@@ -197,6 +197,19 @@ export class Dispatcher implements CallOwner {
 
   get isClosed(): boolean {
     return this.closed
+  }
+
+  /** Whether any call other than a long poll is open. */
+  get hasRequests(): boolean {
+    return this.openCalls.hasRequests
+  }
+
+  /** A dispatcher for the same cluster and user, with its own sessions. It closes with this one. */
+  sibling(clientId: Uint8Array): Dispatcher {
+    const seeds = [...new Set([...this.openAddresses(), ...this.options.seeds])]
+    const sibling = new Dispatcher({ ...this.options, seeds, clientId })
+    this.onClose(() => sibling.close())
+    return sibling
   }
 
   /** Returns a watch id that is unique within this client. */

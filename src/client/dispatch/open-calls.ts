@@ -11,6 +11,13 @@ export class OpenCalls {
     return this.first === undefined
   }
 
+  /** Whether any is not a long poll. */
+  get hasRequests(): boolean {
+    let call = this.first
+    while (call?.isLongPoll === true) call = call.next
+    return call !== undefined
+  }
+
   add(call: Call): void {
     call.next = this.first
     if (this.first !== undefined) this.first.previous = call

@@ -159,7 +159,7 @@ export class HeldLock implements AsyncDisposable {
     const sentMs = key.runtime.nowMs()
     const timeoutMs = Math.min(key.ttlMs * RENEW_SHARE, key.runtime.timeoutMs)
     try {
-      const { succeeded, timestamp } = await key.replace(holder, holder, { timeoutMs })
+      const { succeeded, timestamp } = await key.renew(holder, timeoutMs)
       if (!succeeded) {
         this.end('is lost: it has expired or was deleted')
         return

@@ -5,6 +5,7 @@
 import { invalid } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
+import type { Client } from '../api/client.ts'
 import { KnownKeys } from '../api/options/known-keys.ts'
 import {
   checkTransaction,
@@ -24,12 +25,15 @@ import { finishingOf, inOrder, withKeepTime } from './queue-ids.ts'
 import type { Candidate, JobRecord, QueueContext } from './queue-keys.ts'
 import type { Producer } from './queue-producer.ts'
 import { keepReplaced, removeJob } from './queue-replace.ts'
+import { clientForRenewal } from './renewals.ts'
 
 /** The default delay after the first failure, which doubles up to the maximum, in milliseconds. */
 const BACKOFF_MS = 1_000
 const BACKOFF_MS_MAX = 900_000
 /** The most UTF-16 code units of an error that a dead letter keeps. */
 const ERROR_UNITS_MAX = 1_000
+/** The share of the visibility timeout for which an extension may wait for a new session. */
+const DIAL_SHARE = 1 / 6
 
 /** Options of `job.fail`. */
 export interface FailOptions {
@@ -92,7 +96,11 @@ export class Job<Payload = JsonData> {
       const { context } = this
       if (tx === undefined) {
         const finishing = await finishingOf(context, this.record)
-        await this.write({ op: 'delete', ...context.keys.scope, key: this.key }, finishing)
+        await this.write(
+          context.kv,
+          { op: 'delete', ...context.keys.scope, key: this.key },
+          finishing,
+        )
       } else {
         checkTransaction(tx)
         await inOrder(context, tx, this.id, () => this.ackIn(tx))
@@ -105,7 +113,9 @@ export class Job<Payload = JsonData> {
   extend(): Promise<void>
   async extend(unexpected?: unknown): Promise<void> {
     refuseTransaction(unexpected)
-    return this.write({ op: 'put', ...this.context.keys.scope, key: this.key, value: this.record })
+    const { kv, keys, runtime, visibilityMs } = this.context
+    const client = await clientForRenewal(kv, runtime, visibilityMs * DIAL_SHARE)
+    return this.write(client, { op: 'put', ...keys.scope, key: this.key, value: this.record })
   }
 
   /**
@@ -185,8 +195,8 @@ export class Job<Payload = JsonData> {
   }
 
   /** An extension whose response was lost leaves a newer version that is still this delivery. */
-  private async write(operation: AnyOperation, other?: AnyOperation): Promise<void> {
-    const { kv, keys } = this.context
+  private async write(kv: Client, operation: AnyOperation, other?: AnyOperation): Promise<void> {
+    const { keys } = this.context
     const slot = { ...keys.scope, key: this.key }
     const then = other === undefined ? [operation] : [operation, other]
     for (;;) {

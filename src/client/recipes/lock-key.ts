@@ -13,6 +13,7 @@ import type { JsonData } from '../wire/documents.ts'
 import type { Entry } from '../wire/entries.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { optional } from './arguments.ts'
+import { clientForRenewal } from './renewals.ts'
 import { Runtime, type Scope } from './runtime.ts'
 
 /** The shortest wait for an expiry, in milliseconds, since the node's clock may be behind. */
@@ -65,14 +66,21 @@ export class LockKey {
     current: Holder | undefined,
     next: Holder,
     options: { readonly timeoutMs?: number; readonly signal?: AbortSignal },
+    kv = this.kv,
   ): Promise<OneShotResult> {
     const target = { key: this.key, ...this.keyspace }
     const compare = [current === undefined ? { ...target, exists: false } : this.isHeldBy(current)]
     const then = [{ op: 'put', ...target, value: next, ttlMs: this.storedTtlMs }] as const
     const oneShot = { compare, then, else: [{ op: 'get', ...target }] as const }
-    const result = await this.kv.transactOnce(oneShot, options)
+    const result = await kv.transactOnce(oneShot, options)
     this.runtime.sawKeyspace()
     return result
+  }
+
+  /** Restarts the TTL if the key has the value `holder`. It waits for no other request. */
+  async renew(holder: Holder, timeoutMs: number): Promise<OneShotResult> {
+    const kv = await clientForRenewal(this.kv, this.runtime, timeoutMs / 2)
+    return this.replace(holder, holder, { timeoutMs }, kv)
   }
 
   async delete(holder: Holder): Promise<void> {

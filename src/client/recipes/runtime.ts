@@ -1,6 +1,6 @@
 /**
  * The defaults of a client, and its clocks, timers and randomness, which the simulator controls.
- * Locks and queues take nothing else from its internals. Every request uses a public method.
+ * Only renewals.ts takes anything else from its internals. Every request uses a public method.
  */
 import { createHash } from 'node:crypto'
 import { backoffMs } from '../../base/backoff.ts'
