@@ -5,7 +5,9 @@ import { fileURLToPath } from 'node:url'
 import { compareRuns } from './kvbench/compare.ts'
 import {
   delayOf,
+  ignoredFlags,
   limitOf,
+  needsFill,
   planOf,
   workersOf,
   type Flags,
@@ -24,15 +26,16 @@ import { searchRate } from './kvbench/search.ts'
 import { sumOfRuns } from './kvbench/sum.ts'
 import { cellsOf, pointOf, TIMELINE_TITLES, timelineLine } from './kvbench/timeline.ts'
 import { isWorkerProcess, serveAsWorker, Workers } from './kvbench/workers.ts'
-import { isYcsb } from './kvbench/ycsb.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, usageError } from '../base/exit.ts'
 import { printableLines } from '../base/printable.ts'
 import { reportFailure } from './kvctl/common/failure.ts'
 import { ProgressLine, renderProgress } from './kvctl/output/progress.ts'
 import { handleOutputErrors } from './kvctl/output/output-errors.ts'
 
-/** npx forwards Ctrl-C, so signals within this many milliseconds are one key press. */
+/** npx and `timeout` repeat a signal, so signals within this many milliseconds count as one. */
 const SAME_PRESS_MS = 500
+/** As a shell reports a process that SIGTERM has ended. */
+const EXIT_TERMINATED = 143
 
 async function fill(plan: BenchPlan, workers: Workers): Promise<void> {
   const { first, end } = keyRangeOf(plan)
@@ -54,15 +57,21 @@ async function fill(plan: BenchPlan, workers: Workers): Promise<void> {
   }
 }
 
-/** The first Ctrl-C aborts the signal, and a later one ends the process. */
+/** The first Ctrl-C or SIGTERM aborts the signal, with an exit code. Another ends the process. */
 function catchInterrupt(): AbortSignal {
   const controller = new AbortController()
-  process.on('SIGINT', function interrupt() {
+  const interrupt = (signal: NodeJS.Signals): void => {
     if (controller.signal.aborted) return
-    process.stderr.write('finishing the operations in flight; Ctrl-C again discards the results\n')
-    controller.abort()
-    setTimeout(() => process.off('SIGINT', interrupt), SAME_PRESS_MS).unref()
-  })
+    const [name, code] =
+      signal === 'SIGINT' ? ['Ctrl-C', EXIT_INTERRUPTED] : [signal, EXIT_TERMINATED]
+    process.stderr.write(`finishing the operations in flight; ${name} again discards the results\n`)
+    controller.abort(code)
+    setTimeout(
+      () => process.off('SIGINT', interrupt).off('SIGTERM', interrupt),
+      SAME_PRESS_MS,
+    ).unref()
+  }
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt)
   return controller.signal
 }
 
@@ -94,9 +103,10 @@ function conclude(
   interrupted: AbortSignal,
   log?: IntervalLog,
 ): void {
-  if (!record) throw new CliError(EXIT_INTERRUPTED, 'interrupted before anything was measured')
+  const code = (interrupted.reason as number | undefined) ?? EXIT_INTERRUPTED
+  if (!record) throw new CliError(code, 'interrupted before anything was measured')
   const { firstError, summary } = publish(record, flags, log)
-  if (interrupted.aborted) throw new CliError(EXIT_INTERRUPTED, '')
+  if (interrupted.aborted) throw new CliError(code, '')
   if (firstError !== undefined) throw new CliError(EXIT_FAILED, `first error: ${firstError}`)
   if (record.search?.rate === null) throw new CliError(EXIT_FAILED, 'no rate was confirmed')
   if (summary.operations === 0)
@@ -134,18 +144,17 @@ async function runSearch(
   conclude(last && { ...last, search }, flags, interrupted)
 }
 
-async function run(workload: Workload, flags: Flags): Promise<void> {
+async function run(workload: Workload, flags: Flags, given: readonly string[]): Promise<void> {
   const plan = planOf(workload, flags)
   const count = workersOf(plan, flags)
   const limitMs = limitOf(plan, flags)
   // Check these first, so that a bad start does not load keys, nor a bad path lose the results.
   delayOf(plan, Date.now())
   if (flags.out !== undefined) prepareOut(flags.out)
-  const reads =
-    ['get', 'mixed', 'query', 'scan', 'scan-deleted', 'txn'].includes(workload) || isYcsb(workload)
+  for (const text of ignoredFlags(plan, flags, given)) process.stderr.write(`warning: ${text}\n`)
   const workers = new Workers(count, fileURLToPath(import.meta.url))
   try {
-    if (flags.fill && reads) await fill(plan, workers)
+    if (flags.fill && needsFill(workload)) await fill(plan, workers)
     if (limitMs === undefined) await runOnce(plan, workers, flags)
     else await runSearch(plan, limitMs, workers, flags)
   } finally {

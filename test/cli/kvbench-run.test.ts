@@ -123,6 +123,63 @@ describe('a run of kvbench', () => {
       assert.match(text, /omit the warm-up and 20 failed operations/)
   })
 
+  it('keeps the comments of its interval log in the header, in lines that C can read', async () => {
+    const run = await simulate({}, (host) => (starved(host), rejecting(host)))
+    const [header, body] = filesOf(run)
+      ['hlog']!.trimEnd()
+      .split(/\n"StartTimestamp".*\n/)
+    for (const line of header!.split('\n')) assert.match(line, /^#.{1,125}$/)
+    assert.match(header!.replaceAll(']\n#[', ' '), /20 failed operations.*or add load hosts\.\]$/)
+    for (const line of body!.split('\n')) assert.match(line, /^\d/)
+  })
+
+  it('draws no point for a part of a second, nor a rate that lacks a worker', async () => {
+    const pointsOf = (run: RunRecord) =>
+      [
+        ...filesOf(run)
+          ['html']!.split('Timeline as a table')[1]!
+          .matchAll(/<tr>.*?<\/tr>/g),
+      ]
+        .slice(1)
+        .map(([row]) => row.split(/<.*?>/).filter(Boolean).slice(0, 2).join(' '))
+    assert.deepEqual(pointsOf(await simulate({ warmUpMs: 1000 }, taking(25))), ['1 100', '2 100'])
+    const odd = await simulate({ warmUpMs: 1000, durationMs: 2004 }, taking(25))
+    assert.deepEqual(pointsOf(odd), ['1 100', '2.004 100'])
+    const [early, late] = await Promise.all(
+      [1000, 2000].map((durationMs) => simulate({ durationMs }, taking(1))),
+    )
+    const interrupted = { ...late!, results: [...early!.results, ...late!.results] }
+    assert.equal(pointsOf(interrupted)[1], 'finishing -')
+  })
+
+  it('has a range, and is said to differ from another only beyond it', async () => {
+    const pausing =
+      (usualMs: number, slowMs: number): Service =>
+      (host) => {
+        let count = 0
+        return () => sleep(host, ++count > 300 && count <= 320 ? slowMs : usualMs)
+      }
+    const runs = []
+    for (const service of [pausing(1, 194), pausing(2, 35), taking(400)])
+      runs.push({ ...(await simulate({ durationMs: 10_000 }, service)), name: '' })
+    assert.match(
+      describeSummary(runs[0]!, reportOf(runs[0]!).summary),
+      /range +100 to 100 ops\/s, p99 1 to 194 ms/,
+    )
+    const short = { ...(await simulate({ durationMs: 1000 }, taking(1))), name: '' }
+    const { table, html, json } = compareRuns([...runs, short])
+    assert.match(table, /p99 ms +194\S+ +35\S+ +~0\.18 +400\S+ +2\.06 /)
+    assert.match(table, /p99 ms +1 to 194 +2 to 35 +400 to 400 +-\n/)
+    for (const text of [table, html]) {
+      assert.match(text, /B from A is within their ranges.*: ops\/s, p99, p99\.9, max, mean\./)
+      assert.match(text, /D is too short for a range/)
+    }
+    assert.deepEqual(
+      JSON.parse(json).runs.map((run: { withinRange: { p99: unknown } }) => run.withinRange.p99),
+      [true, true, false, null],
+    )
+  })
+
   it('puts an operation in the period in which it was due, and plots the periods', async () => {
     const run = await simulate({ durationMs: 3000 }, (host) => {
       let count = 0

@@ -136,4 +136,29 @@ describe("kvbench's search for the highest rate", () => {
     )
     assert.doesNotMatch(searchSection({ ...cut, steps: [] }), /NaN|Infinity|undefined/)
   })
+
+  it('names each change of the cluster once, and no node that was down throughout', () => {
+    const at = (second: number) => `2027-01-15T08:00:${second}Z`
+    const down = (node: number, from: number, fromSecond = 0, end?: number) => {
+      const text = `node ${node} down`
+      return { kind: 'node-down', text, start: at(from), end: end && at(end), fromSecond }
+    }
+    const warningsOf = (...events: object[][]) => {
+      const steps = events.map((each) => ({ verdict: 'passed', events: each }))
+      return searchWarnings({ limitedBy: 'latency', steps } as unknown as Search)
+        .join()
+        .replace('The cluster changed during the search: ', '')
+        .replaceAll('08:00:', '')
+    }
+    assert.equal(warningsOf([down(3, 10)], [down(3, 20)], [down(3, 30)]), '')
+    assert.equal(warningsOf([down(3, 10, 4)], [down(3, 20)]), '10Z to the end node 3 down.')
+    assert.equal(
+      warningsOf([down(3, 10)], [down(2, 20), down(3, 20)], [down(2, 30), down(3, 30)]),
+      '20Z to the end node 2 down.',
+    )
+    assert.equal(warningsOf([down(3, 10)], [down(3, 20, 0, 25)]), '10Z to 25Z node 3 down.')
+    assert.equal(warningsOf([down(3, 10)], [down(3, 20)], []), '10Z to step 2 node 3 down.')
+    const repair = (from: number) => ({ ...down(0, from), kind: 'repair', text: `of ${from}` })
+    assert.equal(warningsOf([repair(10)], [repair(20)]), '10Z to the end repair.')
+  })
 })

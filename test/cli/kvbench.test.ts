@@ -2,7 +2,14 @@ import assert from 'node:assert/strict'
 import { fileURLToPath } from 'node:url'
 import sinon from 'sinon'
 import { clusterFactsOf, describeCluster } from '../../src/cli/kvbench/cluster-facts.ts'
-import { delayOf, limitOf, planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
+import {
+  delayOf,
+  ignoredFlags,
+  limitOf,
+  planOf,
+  workersOf,
+  type Flags,
+} from '../../src/cli/kvbench/flags.ts'
 import { buildProgram } from '../../src/cli/kvbench/program.ts'
 import { encodeHistogram, newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
 import { keyPicker, keyRangeOf } from '../../src/cli/kvbench/keys.ts'
@@ -284,5 +291,32 @@ describe('kvbench', () => {
     const skewed = counts(0.99)
     assert.ok(skewed.at(-1)! > 0, 'every key has its turn')
     assert.ok(skewed[0]! > 5000, `zipfian: ${skewed[0]!}`)
+  })
+
+  it('warns of each given flag that the workload ignores', async () => {
+    const all = '--keys 10000 --zipf 0.5 --value-bytes 9 --read-fraction 0.5 --seed 2 --no-fill'
+    for (const [line, expected] of [
+      ['merge', ''],
+      [`mixed ${all}`, ''],
+      [`query ${all}`, ''],
+      [`put ${all}`, '--read-fraction --no-fill'],
+      [`get ${all}`, '--value-bytes --read-fraction'],
+      ['get --hot --keys 5 --value-bytes 9', '--keys'],
+      [`transfer ${all}`, '--value-bytes --read-fraction --no-fill'],
+      [`queue ${all}`, '--keys --zipf --read-fraction --no-fill'],
+      [`scan-deleted ${all}`, '--value-bytes --zipf --read-fraction --seed'],
+      [`rmw ${all}`, '--value-bytes --keys --zipf --read-fraction --seed --no-fill'],
+      ['ycsb-a --zipf 0 --read-fraction 1', '--read-fraction --zipf'],
+    ]) {
+      let warnings: string[] | undefined
+      const run = (workload: Workload, flags: Flags, given: readonly string[]) => {
+        warnings = ignoredFlags(planOf(workload, flags), flags, given)
+        return Promise.resolve()
+      }
+      const program = buildProgram({ run, sum: sinon.fake(), compare: sinon.fake() })
+      await program.parseAsync(`${line} --endpoints a:1`.split(' '), { from: 'user' })
+      const flags = warnings!.map((text) => / ignores (\S+)/.exec(text)![1])
+      assert.equal(flags.join(' '), expected, line)
+    }
   })
 })

@@ -171,6 +171,20 @@ describe('kvbench against a cluster', () => {
     assert.match(readFileSync(join(cluster.directory, 'both.html'), 'utf8'), /A: Interrupted/)
   })
 
+  it('saves a run whose process group gets SIGTERM, as from timeout or systemd', async () => {
+    const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
+    const line = 'incr --workers 2 --warm-up 0s --timeout 50s --rate 20 --duration 1h --progress'
+    const words = [...line.split(' '), '--value-bytes', '9', '--out', 'ended']
+    const options = { environment, cwd: cluster.directory, ownGroup: true }
+    const child = new Child(kvbenchProgram(), words, options)
+    await eventually('a second is measured', () => child.stderr.includes('p99 ms'), 60_000).finally(
+      () => child.signal('SIGTERM'),
+    )
+    assert.equal((await child.exit(60_000)).code, 143, child.stderr)
+    assert.match(child.stderr, /^warning: incr ignores --value-bytes/)
+    assert.match(readFileSync(join(cluster.directory, 'ended.html'), 'utf8'), /Interrupted after/)
+  })
+
   it('measures the queries and the indexed writes apart', async () => {
     const out = join(cluster.directory, 'query')
     const line = `query --keys 150 --in-flight 40 --workers 2 --timeout 50s --out ${out}`

@@ -19,7 +19,6 @@ describe("HdrHistogram's Java reader", () => {
 
   it('finds the operations of all generators in the log of their sum', async function () {
     if (!existsSync(JAR)) this.skip()
-    // Failures add comments between the intervals.
     const halfFailing: Service = (host) => {
       let count = 0
       return () => (++count % 2 ? sleep(host, 100) : Promise.reject(new Error('no')))

@@ -4,6 +4,7 @@ import { printable } from '../../base/printable.ts'
 import { drawChart, escapeMarkup, percentileChart, SERIES_MAX } from './chart.ts'
 import { describeCluster } from './cluster-facts.ts'
 import { htmlPage, htmlTable } from './html-page.ts'
+import { describeRange, overlap } from './ranges.ts'
 import { describeRun, FAILED_RULE, reportOf, type Report } from './report.ts'
 import { WORK_PARAMETERS, type SavedRun } from './saved-run.ts'
 import { describeResult } from './search-report.ts'
@@ -15,6 +16,7 @@ const PARAMETERS = [
   ['warmUpMs', '--warm-up (ms)'],
 ] as const
 const NOTE = `The latencies omit the warm-up. ${FAILED_RULE}`
+const RANGE_NOTE = 'A range spans the figures of a run and of up to five consecutive parts of it.'
 /** The labels of the figures that are not latencies. */
 const COUNTS: Readonly<Record<string, string>> = { operationsPerSecond: 'ops/s', failed: 'failed' }
 
@@ -29,16 +31,37 @@ export function compareRuns(saved: readonly SavedRun[]): Record<'table' | 'json'
       base.map(([key, value]) => [key, value ? figures[key]! / value : null]),
     )
     const { name, cluster, plan, search } = run
-    return { name, cluster, plan, figures, ratios, warnings: reports[at]!.summary.warnings, search }
+    const { warnings, ranges = {} } = reports[at]!.summary
+    const withinRange = Object.fromEntries(
+      base.map(([key]) => [key, overlap(reports[0]!.summary.ranges?.[key], ranges[key])]),
+    )
+    return { name, cluster, plan, figures, ratios, ranges, withinRange, warnings, search }
   })
   const figureRows = base.map(([key]) => [
-    COUNTS[key] ?? `${key} ms`,
-    ...runs.flatMap(({ figures, ratios }, at) => {
+    labelOf(key),
+    ...runs.flatMap(({ figures, ratios, withinRange }, at) => {
       const figure =
         key in COUNTS ? Math.round(figures[key]!).toLocaleString('en-US') : figures[key]!.toFixed(2)
-      return at === 0 ? [figure] : [figure, ratios[key]?.toFixed(2) ?? '-']
+      const ratio = ratios[key]?.toFixed(2).replace(/^/, withinRange[key] ? '~' : '')
+      return at === 0 ? [figure] : [figure, ratio ?? '-']
     }),
   ])
+  const varying = base.map(([key]) => key).filter((key) => key !== 'failed')
+  const rangeRows = [
+    ['range', ...runs.map((_, at) => letterOf(at))],
+    ...varying.map((key) => [
+      labelOf(key),
+      ...runs.map(({ ranges }) => describeRange(ranges, key)),
+    ]),
+  ]
+  const verdicts = runs.flatMap(({ ranges, withinRange }, at) => {
+    if (!('p99' in ranges)) return `${letterOf(at)} is too short for a range.`
+    const within = at === 0 ? [] : varying.filter((key) => withinRange[key])
+    if (within.length === 0) return []
+    const names = within.map((key) => COUNTS[key] ?? key).join(', ')
+    return `~ The difference of ${letterOf(at)} from A is within their ranges, and may be noise: ${names}.`
+  })
+  const notes = [...verdicts, RANGE_NOTE, NOTE]
   const titles = runs.flatMap((_, at) => (at === 0 ? 'A' : [letterOf(at), `${letterOf(at)} / A`]))
   const rows = [['', ...titles], ...figureRows]
   const legend = saved.map(
@@ -59,10 +82,18 @@ export function compareRuns(saved: readonly SavedRun[]): Record<'table' | 'json'
   const body = [
     ...legend.map((line) => `<p>${escapeMarkup(line)}</p>`),
     htmlTable(rows),
-    `<p>${NOTE}</p>`,
+    htmlTable(rangeRows),
+    ...notes.map((note) => `<p>${note}</p>`),
     drawChart(percentileChart('Latency by percentile', histograms)),
   ]
-  const lines = [...legend, ...tableLines(rows), NOTE, ...warnings.map((text) => `WARNING ${text}`)]
+  const lines = [
+    ...legend,
+    ...tableLines(rows),
+    '',
+    ...tableLines(rangeRows),
+    ...notes,
+    ...warnings.map((text) => `WARNING ${text}`),
+  ]
   const page = { title: `comparison of ${runs.length} runs`, json, failure: [], warnings }
   return { table: lines.map(printable).join('\n'), json, html: htmlPage(page, body.join('\n')) }
 }
@@ -74,6 +105,10 @@ function figuresOf({ summary, histogram, withFailed }: Report): Record<string, n
     ...summary.latencyWithFailedMs,
     failed,
   }
+}
+
+function labelOf(key: string): string {
+  return COUNTS[key] ?? `${key} ms`
 }
 
 function letterOf(index: number): string {

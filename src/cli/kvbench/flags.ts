@@ -11,7 +11,14 @@ import { quoted } from '../../base/printable.ts'
 import { parseInstant } from '../../base/instant.ts'
 import { durationOf } from '../../base/quantities.ts'
 import { parseBytes, parseCount, parseDuration } from '../../syntax/units.ts'
-import { WORKLOADS, type BenchPlan, type Part, type Workload } from './plan.ts'
+import {
+  hasIntegers,
+  hasOneKey,
+  WORKLOADS,
+  type BenchPlan,
+  type Part,
+  type Workload,
+} from './plan.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import { isYcsb, YCSB_ZIPF } from './ycsb.ts'
 
@@ -127,6 +134,34 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     )
   }
   return plan
+}
+
+/** Whether the workload reads keys that must be loaded first. */
+export function needsFill(workload: Workload): boolean {
+  const readers = ['get', 'mixed', 'query', 'scan', 'scan-deleted', 'txn']
+  return readers.includes(workload) || isYcsb(workload)
+}
+
+/** A warning for each of the `given` flags that has no effect on the run. */
+export function ignoredFlags(plan: BenchPlan, flags: Flags, given: readonly string[]): string[] {
+  const { workload, hot } = plan
+  const is = (...workloads: Workload[]): boolean => workloads.includes(workload)
+  const hasNoKeys = hasOneKey(plan) || is('append', 'queue')
+  const hasNoValues = hasIntegers(workload) || is('scan-deleted')
+  const writesNothing = !flags.fill && is('get', 'scan', 'ycsb-c')
+  const isIgnored: Readonly<Record<string, boolean>> = {
+    '--keys': hasNoKeys,
+    '--zipf': hasNoKeys || is('scan-deleted'),
+    '--value-bytes': hasNoValues || writesNothing,
+    '--read-fraction': !is('mixed', 'query'),
+    '--seed': is('merge', 'rmw', 'scan-deleted') || (hot && is('incr')),
+    '--no-fill': !needsFill(workload),
+  }
+  const run = `${workload}${hot ? ' --hot' : ''}${writesNothing ? ' --no-fill' : ''}`
+  const warnings = given.flatMap((flag) => (isIgnored[flag] ? `${run} ignores ${flag}` : []))
+  if (given.includes('--zipf') && isYcsb(workload) && Number(flags.zipf) === 0)
+    warnings.push(`${workload} ignores --zipf 0, and uses ${YCSB_ZIPF}`)
+  return warnings
 }
 
 /** Returns the number of workers. Throws a usage error if a worker would be idle. */

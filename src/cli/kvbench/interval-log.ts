@@ -1,16 +1,18 @@
 /**
  * Writes HdrHistogram's interval log (format 1.3), a line at a time, so that an interrupted run
  * leaves its log. Values are nanoseconds, which HdrHistogram's tools assume by default.
+ * Comments are only in the header, because its C reader fails at any other.
  */
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { HistogramLogWriter } from 'hdr-histogram-js'
 import { CliError, EXIT_FAILED } from '../../base/exit.ts'
 import { messageOf } from '../../base/message-of.ts'
-import { counted } from '../../syntax/counted.ts'
 import { commentsOf, inNanoseconds } from './histogram.ts'
 import type { Interval } from './intervals.ts'
 
 const NANOS_PER_MS = 1_000_000
+/** The C reader takes 127 bytes of a header line. This leaves room for `#[`, `]` and its end. */
+const NOTE_PART = /\S.{0,122}(?=\s|$)|\S{123}/g
 
 export class IntervalLog {
   private readonly path: string
@@ -23,30 +25,32 @@ export class IntervalLog {
   }
 
   /** Appends an interval. A failed write ends the log but not the run; `finish` reports it. */
-  add({ startMs, lengthMs, dateMs, latencies, errors }: Interval): void {
+  add({ startMs, lengthMs, dateMs, latencies }: Interval): void {
     let text = ''
     const writer = new HistogramLogWriter((line) => (text += line))
     if (!this.hasHeader) writeHeader(writer, dateMs - startMs)
     const [start, end] = [startMs / 1000, (startMs + lengthMs) / 1000]
     writer.outputIntervalHistogram(inNanoseconds(latencies), start, end, NANOS_PER_MS)
-    if (errors > 0)
-      writer.outputComment(`[The interval above omits ${counted(errors, 'failed operation')}]`)
-    this.write(text)
+    this.write(() => (this.hasHeader ? appendFileSync : writeFileSync)(this.path, text))
+    this.hasHeader = true
   }
 
-  /** Appends notes about the whole run. Throws if the log is incomplete. */
+  /** Adds notes about the whole run to the header. Throws if the log is incomplete. */
   finish(notes: readonly string[]): void {
-    this.write(commentsOf(notes))
+    const comments = commentsOf(notes.flatMap((note) => note.match(NOTE_PART) ?? []))
+    this.write(() => {
+      const text = readFileSync(this.path, 'utf8').replace(/^(?=")/m, () => comments)
+      writeFileSync(`${this.path}.new`, text)
+      renameSync(`${this.path}.new`, this.path)
+    })
     if (this.failure === undefined) return
     throw new CliError(EXIT_FAILED, `cannot write ${this.path}: ${this.failure}`)
   }
 
-  private write(text: string): void {
+  private write(change: () => void): void {
     if (this.failure !== undefined) return
     try {
-      if (this.hasHeader) appendFileSync(this.path, text)
-      else writeFileSync(this.path, text)
-      this.hasHeader = true
+      change()
     } catch (error) {
       this.failure = messageOf(error)
     }

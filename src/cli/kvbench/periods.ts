@@ -88,9 +88,9 @@ function periodOf(
 }
 
 /** For example `14:05:09Z to 14:05:31Z rebalance of 9 replicas`. */
-export function describeEvent({ start, end, text }: TimelineEvent): string {
+export function describeEvent({ start, end, text }: TimelineEvent, until = 'the end'): string {
   const clock = (date: string): string => `${date.slice(11, 19)}Z`
-  return `${clock(start)} to ${end === undefined ? 'the end' : clock(end)} ${text}`
+  return `${clock(start)} to ${end === undefined ? until : clock(end)} ${text}`
 }
 
 export function eventRows(summary: Partial<EventSummary>): SummaryRow[] {

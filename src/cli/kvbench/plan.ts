@@ -33,6 +33,14 @@ export function isTransactional(workload: Workload): boolean {
   return ['txn', 'txn2', 'transfer-once', 'rmw', 'transfer', 'slow-txn'].includes(workload)
 }
 
+export function hasIntegers(workload: Workload): boolean {
+  return ['incr', 'merge', 'rmw', 'transfer', 'transfer-once', 'slow-txn'].includes(workload)
+}
+
+export function hasOneKey({ workload, hot }: BenchPlan): boolean {
+  return hot || ['merge', 'rmw', 'patch'].includes(workload)
+}
+
 /** One of several equal parts, numbered from 1. */
 export interface Part {
   readonly number: number

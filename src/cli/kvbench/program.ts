@@ -52,8 +52,11 @@ shards, which is permanent; "kvctl config set loadSplitReplicas=0" prevents that
 
 "generator" shows how busy the busiest worker was, and how late operations were sent (in a closed
 loop, how late they could have been). A warning says if the generator was the limit. "with failed"
-counts each failed operation as at least --timeout; the other latencies omit them. Ctrl-C ends the
-run, waits for the operations in flight, and reports the results so far.
+counts each failed operation as at least --timeout; the other latencies omit them. Ctrl-C or SIGTERM
+ends the run, waits for the operations in flight, and reports the results so far.
+
+"range" shows how much a run varied. Its seconds are divided into up to five consecutive parts, and
+the range spans the figures of the parts and of the whole. Separate runs can differ by more.
 
 An operation that completes after the measured time counts toward latency but not throughput.
 "retries" counts transactions retried after a conflict, not requests resent after a failover.
@@ -92,10 +95,12 @@ merged, and --out writes the same files as for a single run.`
 
 const COMPARE_HELP = `
 Ratios are relative to the first run, and latencies include failed operations. The parameters that
-differ are listed. --out writes PATH.html and PATH.json.`
+differ are listed. A ratio is marked with ~ if the ranges of the two runs overlap, so that the
+difference may be noise. --out writes PATH.html and PATH.json.`
 
 export interface Actions {
-  run(workload: Workload, flags: Flags): Promise<void>
+  /** @param given the flags that are on the command line, such as `--keys` */
+  run(workload: Workload, flags: Flags, given: readonly string[]): Promise<void>
   sum(paths: string[], flags: OutputFlags): Promise<void>
   compare(paths: string[], flags: OutputFlags): Promise<void>
 }
@@ -108,9 +113,12 @@ function outputOption(): Option {
 
 /** Without `actions`, the program only parses. */
 export function buildProgram(actions?: Actions): CliCommand {
-  const program = runCommand().action((workload: Workload, flags: Flags) =>
-    actions?.run(workload, flags),
-  )
+  const program = runCommand()
+  const given = (): string[] =>
+    program.options
+      .filter((option) => program.getOptionValueSource(option.attributeName()) === 'cli')
+      .map((option) => option.long!)
+  program.action((workload: Workload, flags: Flags) => actions?.run(workload, flags, given()))
   for (const [name, description, help] of [
     ['sum', 'add up the saved runs of several load hosts', SUM_HELP],
     ['compare', 'show saved runs side by side, with their ratios', COMPARE_HELP],
@@ -123,10 +131,8 @@ export function buildProgram(actions?: Actions): CliCommand {
       .option('--out <path>', 'write the report to files that start with PATH')
       .epilog(help)
       .action((paths: string[], flags: OutputFlags) => {
-        const stray = program.options.find(
-          (option) => program.getOptionValueSource(option.attributeName()) === 'cli',
-        )
-        if (stray && actions) throw usageError(`${stray.long!} cannot precede ${name}`)
+        const [stray] = given()
+        if (stray && actions) throw usageError(`${stray} cannot precede ${name}`)
         return actions?.[name](paths, flags)
       })
   }

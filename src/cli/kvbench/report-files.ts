@@ -6,7 +6,7 @@ import { usageError } from '../../base/exit.ts'
 import { commentsOf } from './histogram.ts'
 import { htmlReport } from './html-report.ts'
 import { IntervalLog } from './interval-log.ts'
-import { decodeInterval } from './intervals.ts'
+import { decodeInterval, type Interval } from './intervals.ts'
 import { ACCESSES } from './plan.ts'
 import {
   describeFailure,
@@ -17,8 +17,8 @@ import {
   summaryRows,
   type Report,
 } from './report.ts'
-import { saveRun, type RunRecord } from './saved-run.ts'
-import { pointOf } from './timeline.ts'
+import { commonMs, saveRun, type RunRecord } from './saved-run.ts'
+import { timelineOf } from './timeline.ts'
 
 const HGRM_TICKS = 5
 
@@ -44,7 +44,7 @@ export function writeReport(
   log = writeLog(path, run),
 ): void {
   const { summary } = report
-  const { omits, warnings, events = [], measuredMs } = summary
+  const { omits, warnings, events = [] } = summary
   const hgrm = (suffix: string, micros: Histogram, note = omits): void => {
     const table = micros.outputPercentileDistribution(HGRM_TICKS, 1000)
     writeFileSync(`${path}${suffix}.hgrm`, table + commentsOf([note, ...warnings]))
@@ -67,14 +67,19 @@ export function writeReport(
     omits,
     search: run.search,
     offeredRate: run.plan.rate,
-    timeline: run.intervals.map((interval) => pointOf(decodeInterval(interval), measuredMs)),
+    timeline: timelineOf(decoded(run), commonMs(run)),
   })
   writeFileSync(`${path}.html`, html)
   log.finish([omits, ...warnings])
 }
 
-function writeLog(path: string, { intervals }: RunRecord): IntervalLog {
+function writeLog(path: string, run: RunRecord): IntervalLog {
   const log = new IntervalLog(`${path}.hlog`)
-  for (const interval of intervals) log.add(decodeInterval(interval))
+  for (const interval of decoded(run)) log.add(interval)
   return log
+}
+
+/** One at a time, because a decoded histogram is large. */
+function* decoded({ intervals }: RunRecord): Generator<Interval> {
+  for (const interval of intervals) yield decodeInterval(interval)
 }

@@ -10,7 +10,16 @@ import {
 } from './generator.ts'
 import { latencyOf, mergeHistograms, type LatencyMs, type NamedHistogram } from './histogram.ts'
 import { eventRows, summarizeEvents, type EventSummary } from './periods.ts'
-import { ACCESSES, isTransactional, type Access, type BenchPlan, type BenchResult } from './plan.ts'
+import {
+  ACCESSES,
+  hasIntegers,
+  hasOneKey,
+  isTransactional,
+  type Access,
+  type BenchPlan,
+  type BenchResult,
+} from './plan.ts'
+import { describeRange, rangesOf, type Ranges } from './ranges.ts'
 import { describePart, type RunRecord, type Setup } from './saved-run.ts'
 import { LIST_LENGTH_DEFAULT } from './sdk-workloads.ts'
 import { describeSearch, searchWarnings } from './search-report.ts'
@@ -30,6 +39,7 @@ export interface Summary extends Partial<EventSummary & Record<Access, AccessSum
   /** Of the operations that succeeded. */
   readonly latencyMs: LatencyMs
   readonly latencyWithFailedMs: LatencyMs
+  readonly ranges?: Ranges
   /** A sentence that says what `latencyMs` leaves out. */
   readonly omits: string
   readonly generator: GeneratorSummary
@@ -54,9 +64,11 @@ export interface Report {
   readonly firstError: string | undefined
 }
 
-export function reportOf({ plan, results, events, intervals, search, sources }: RunRecord): Report {
+export function reportOf(run: RunRecord): Report {
+  const { plan, results, events, intervals, search, sources } = run
   const report = summarize(results)
-  const { measuredMs } = report.summary
+  const { measuredMs, operationsPerSecond, latencyWithFailedMs } = report.summary
+  const ranges = rangesOf(run, { operationsPerSecond, ...latencyWithFailedMs })
   const { byPeriod, ...periods } = summarizeEvents(events, intervals, measuredMs)
   const warnings = [...(search ? searchWarnings(search) : []), ...report.summary.warnings]
   if (measuredMs < plan.durationMs)
@@ -64,7 +76,7 @@ export function reportOf({ plan, results, events, intervals, search, sources }: 
   const parts = sources[0]?.part?.of ?? 0
   if (sources.length > 1 && sources.length < parts)
     warnings.push(`This sum has only ${sources.length} of ${parts} parts.`)
-  return { ...report, byPeriod, summary: { ...report.summary, ...periods, warnings } }
+  return { ...report, byPeriod, summary: { ...report.summary, ...periods, ranges, warnings } }
 }
 
 export function summarize(results: readonly BenchResult[]): Report {
@@ -173,7 +185,7 @@ export function describeRun({ plan, workers, sources }: Setup): string {
 }
 
 export function summaryRows({ plan, cluster }: Setup, summary: Summary): SummaryRow[] {
-  const { latencyMs, reads, writes, retries, attemptsPerCommit, misses } = summary
+  const { latencyMs, reads, writes, retries, attemptsPerCommit, misses, ranges = {} } = summary
   const rate = formatCount(Math.round(summary.operationsPerSecond))
   const rows: SummaryRow[] = [{ label: 'ops/s', text: rate }]
   // Omit the latency if no operation succeeded, rather than print 0.
@@ -185,6 +197,10 @@ export function summaryRows({ plan, cluster }: Setup, summary: Summary): Summary
   if (Object.keys(summary.errors).length > 0) {
     const text = '(each as at least the timeout)'
     rows.push({ label: 'with failed', latencyMs: summary.latencyWithFailedMs, text })
+  }
+  if ('p99' in ranges) {
+    const [rates, p99] = ['operationsPerSecond', 'p99'].map((key) => describeRange(ranges, key))
+    rows.push({ label: 'range', text: `${rates!} ops/s, p99 ${p99!} ms` })
   }
   if (retries > 0) rows.push({ label: 'retries', text: formatCount(retries) })
   if (isTransactional(plan.workload) && attemptsPerCommit > 0)
@@ -208,11 +224,9 @@ function describeData(plan: BenchPlan): string[] {
   if (workload === 'append' || workload === 'queue') {
     return [`${valueBytes} B elements`, `list of ${formatCount(listLength)}`]
   }
-  const hasIntegers = ['incr', 'merge', 'rmw', 'transfer', 'transfer-once', 'slow-txn']
-  const isHot = plan.hot || ['merge', 'rmw', 'patch'].includes(workload)
   return [
-    hasIntegers.includes(workload) ? 'integers' : `${valueBytes} B values`,
-    isHot ? 'one hot key' : `${count} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
+    hasIntegers(workload) ? 'integers' : `${valueBytes} B values`,
+    hasOneKey(plan) ? 'one hot key' : `${count} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
   ]
 }
 

@@ -59,6 +59,11 @@ export const WORK_PARAMETERS = [
   ['durationMs', '--duration (ms)'],
 ] as const
 
+/** The time that all workers measured. An interrupt can reach them in different seconds. */
+export function commonMs({ results }: RunRecord): number {
+  return Math.min(...results.map(({ measuredMs }) => measuredMs))
+}
+
 export function describePart({ number, of }: Part): string {
   return `${number}/${of}`
 }

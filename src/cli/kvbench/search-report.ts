@@ -3,7 +3,7 @@ import { formatCount } from '../../syntax/counted.ts'
 import { drawChart, escapeMarkup, type Series } from './chart.ts'
 import { GENERATOR_REMEDY } from './generator.ts'
 import { FAILURE_COLOR, htmlTable, REFERENCE_COLOR } from './html-page.ts'
-import { describeEvent } from './periods.ts'
+import { describeEvent, type TimelineEvent } from './periods.ts'
 import type { Failure, Search, Step } from './search.ts'
 import { timelineLine } from './timeline.ts'
 
@@ -46,8 +46,40 @@ function lastRunTitle({ rate }: Search): string {
   return rate === null ? 'The last run' : 'The confirming run'
 }
 
+/**
+ * Each step records the events that are under way, so one that outlasts a step is joined with its
+ * continuation. A node that is down throughout is no change.
+ */
+function changesDuring(steps: readonly Step[]): string[] {
+  const changes: { event: TimelineEvent; isOld: boolean; lastStep: number }[] = []
+  for (const [step, { events }] of steps.entries()) {
+    for (const event of events) {
+      const isOutage = event.kind === 'node-down'
+      const earlier = changes.find(
+        ({ event: { kind, text, end }, lastStep }) =>
+          lastStep === step - 1 &&
+          end === undefined &&
+          (isOutage ? text === event.text : kind === event.kind),
+      )
+      if (earlier === undefined) {
+        const isOld = isOutage && step === 0 && event.fromSecond === 0
+        changes.push({ event, isOld, lastStep: step })
+      } else {
+        // The steps' counts of replicas overlap, so they are left out.
+        const text = isOutage ? event.text : event.kind
+        earlier.event = { ...earlier.event, text, end: event.end }
+        earlier.lastStep = step
+      }
+    }
+  }
+  return changes.flatMap(({ event, isOld, lastStep }) => {
+    if (lastStep < steps.length - 1) return describeEvent(event, `step ${lastStep + 1}`)
+    return isOld && event.end === undefined ? [] : describeEvent(event)
+  })
+}
+
 export function searchWarnings({ limitedBy, steps }: Search): string[] {
-  const events = new Set(steps.flatMap((step) => step.events.map(describeEvent)))
+  const events = changesDuring(steps)
   const bound = steps.findLast(({ verdict }) => verdict !== 'passed')
   const warnings: string[] = []
   if (limitedBy === 'interrupted') warnings.push('The search was interrupted.')
@@ -57,8 +89,8 @@ export function searchWarnings({ limitedBy, steps }: Search): string[] {
       `The generator was at its limit at ${rate} ops/s, so the cluster may take more. ${GENERATOR_REMEDY}`,
     )
   }
-  if (events.size > 0)
-    warnings.push(`The cluster changed during the search: ${[...events].join('; ')}.`)
+  if (events.length > 0)
+    warnings.push(`The cluster changed during the search: ${events.join('; ')}.`)
   return warnings
 }
 

@@ -1,5 +1,5 @@
 /** The rate, latencies and errors of each interval of a run, and their lines on the terminal. */
-import type { Interval } from './intervals.ts'
+import { INTERVAL_MS, sumOfIntervals, type Interval } from './intervals.ts'
 
 /** `finishing` follows the measured time, and lasts until the last operation has completed. */
 export type Phase = 'warm-up' | 'measured' | 'finishing'
@@ -33,6 +33,28 @@ export function pointOf(interval: Interval, durationMs: number): TimelinePoint {
     latencyMs: latencies.totalCount === 0 ? undefined : latencyMs,
     errors,
   }
+}
+
+/**
+ * The points of a chart. An interval of less than a second has too few operations for figures of
+ * its own, so it joins the point before it.
+ */
+export function timelineOf(intervals: Iterable<Interval>, durationMs: number): TimelinePoint[] {
+  const points: TimelinePoint[] = []
+  let last: Interval | undefined
+  for (const interval of intervals) {
+    if (last === undefined || interval.lengthMs >= INTERVAL_MS) {
+      points.push(pointOf((last = interval), durationMs))
+      continue
+    }
+    const lengthMs = last.lengthMs + interval.lengthMs
+    last = { ...sumOfIntervals([last, interval]), lengthMs }
+    const { phase, second, rate } = points.pop()!
+    // No operations start after the measured time, so those that end then add nothing to its rate.
+    const isLate = phase === 'measured' && interval.startMs >= durationMs
+    points.push({ ...pointOf(last, durationMs), ...(isLate && { second, rate }) })
+  }
+  return points
 }
 
 /** The figures of a point, in the order of `TIMELINE_TITLES`. */

@@ -57,8 +57,8 @@ export function serveAsWorker(): void {
       if (++keys % KEYS_PER_MESSAGE === 0) send({ filled: KEYS_PER_MESSAGE })
     }).finally(() => send({ filled: keys % KEYS_PER_MESSAGE }))
   }
-  // Ctrl-C reaches the whole process group, but the parent decides what it means.
-  process.on('SIGINT', () => undefined)
+  // Ctrl-C, `timeout` and systemd signal the whole process group, but the parent decides.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
   process.on('message', (order: Order) => {
     if (order === 'start') start()
     else if (order === 'stop') interrupt.abort()
@@ -123,7 +123,7 @@ export class Workers {
   }
 
   close(): void {
-    for (const child of this.children) child.kill()
+    for (const child of this.children) child.kill('SIGKILL')
   }
 
   private tell(order: Order): void {
