@@ -43,6 +43,7 @@ import { RequestPath } from './request-path.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { EngineThreads } from '../common/scheduling/engine-threads.ts'
 import { WorkScheduler } from '../common/scheduling/work-scheduler.ts'
+import { NodeSignals } from '../common/signals/node-signals.ts'
 
 /** Election timeouts for which a node stays overloaded after it has stopped refusing calls. */
 const OVERLOAD_ELECTIONS = 4
@@ -55,6 +56,7 @@ export class ComposedNode implements Subsystems {
   readonly cluster: ClusterState
   readonly handlers: NodeHandlers = nodeHandlers(this)
   readonly transport: Transport
+  readonly signals: NodeSignals
   readonly load: NodeLoad
   readonly pools: Pools
   readonly pacer: Pacer
@@ -78,10 +80,12 @@ export class ComposedNode implements Subsystems {
     this.environment = environment
     this.cluster = new ClusterState(environment.release)
     this.transport = environment.connect(this.handlers, () => this.peers.clockReading)
-    const { clock, idleMs = () => 0 } = environment
+    const { clock } = environment
     const meters = new Meters()
     const holdMs = OVERLOAD_ELECTIONS * config.raftElection
-    this.load = new NodeLoad({ clock, meters, idleMs, holdMs })
+    this.signals = new NodeSignals({ ...environment, meters })
+    const { loop } = this.signals
+    this.load = new NodeLoad({ clock, meters, loop, holdMs })
     this.pools = createPools(config)
     this.pacer = new Pacer(environment, this.load, config.snapshotRate)
     this.work = new WorkScheduler({ ...environment, meters })
@@ -90,7 +94,7 @@ export class ComposedNode implements Subsystems {
       scheduler: environment.scheduler,
       tickMs: config.raftTick,
       ticksPerWakeup: () => this.ticksPerWakeup,
-      onLag: (lateMs) => this.load.recordTick(lateMs),
+      onLag: (lateMs) => loop.recordTick(lateMs),
     })
     const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
@@ -106,6 +110,7 @@ export class ComposedNode implements Subsystems {
       cluster,
       transport,
       ticker,
+      signals: this.signals,
       load,
       pacer,
       keyIndex,
@@ -150,7 +155,7 @@ export class ComposedNode implements Subsystems {
       emit: (event) => this.onReplicaEvent(event),
       propose: (command) => this.membership.placement.propose(command),
     })
-    const requests = new RequestPath(context, peers, store, this.pipelining)
+    const requests = new RequestPath(context, peers, store)
     const { router } = requests
     const maintenance = new Maintenance(inBackground(context), { peers, driver, store, router })
 

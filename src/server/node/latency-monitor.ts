@@ -1,7 +1,7 @@
 /**
- * Finds out whether this node is too slow to lead. Once a second it measures its disk and links,
- * publishes both latencies in its heartbeats, and compares them with those of the nodes that share
- * a replica set with it. See docs/internals/raft.md "Slow nodes".
+ * Finds out whether this node is too slow to lead. Once a second it publishes the latencies of its
+ * disk and links in its heartbeats, and compares them with those of the nodes that share a replica
+ * set with it. See docs/internals/raft.md "Slow nodes".
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
@@ -10,7 +10,6 @@ import { replicaSetKey } from '../../placement/state/replica-sets.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
 import type { PeerHeartbeats } from '../common/peers/peer-heartbeats.ts'
-import { DiskLatency } from './disk-latency.ts'
 import { slowDiskAlarm, slowLinksAlarm } from './slow-alarms.ts'
 import { SLOW_MS, Slowness } from './slowness.ts'
 
@@ -33,23 +32,17 @@ export class LatencyMonitor {
   private readonly context: NodeContext
   private readonly heartbeats: PeerHeartbeats
   private readonly shards: () => LocalShards
-  private readonly diskLatency: DiskLatency
   private readonly disk = new Slowness()
   private readonly links = new Slowness()
   private readonly recentMs: Record<keyof Latencies, number[]> = { diskMicros: [], linkMicros: [] }
   private leastLinkMs = Infinity
   private linkCause: 'link' | 'distance' = 'distance'
-  /** The longest event loop lag in this second. */
-  private lagMs = 0
   private sets = { foundFor: '', ageSeconds: Infinity }
 
   constructor(context: NodeContext, heartbeats: PeerHeartbeats, shards: () => LocalShards) {
     this.context = context
     this.heartbeats = heartbeats
     this.shards = shards
-    this.diskLatency = new DiskLatency(context.clock, context.raftLog)
-    context.raftLog.observeWrites(this.diskLatency)
-    context.load.onTick((lateMs) => (this.lagMs = Math.max(this.lagMs, lateMs)))
     heartbeats.outbox.latencies = { diskMicros: 0, linkMicros: 0 }
   }
 
@@ -64,9 +57,8 @@ export class LatencyMonitor {
     // A node that has lost all its replicas must still be able to recover.
     const isNeeded = hasNeighbors || this.cause !== undefined
     if (isNeeded) this.measure()
-    this.lagMs = 0
     this.findReplicaSets()
-    if (isNeeded && mayProbe) this.diskLatency.probeIfDue(this.disk.isSuspect)
+    if (isNeeded && mayProbe) this.context.signals.disk.probeIfDue(this.disk.isSuspect)
   }
 
   alarms(): ReplicaAlarm[] {
@@ -77,7 +69,7 @@ export class LatencyMonitor {
     const linkMs = this.heartbeats.latencies.quorumRoundTripMs()
     const wasSlow = { disk: this.disk.verdict !== undefined, links: this.slowLinkMs > 0 }
     this.heartbeats.outbox.latencies = {
-      diskMicros: this.compare('diskMicros', this.disk, this.diskLatency.takeMs()),
+      diskMicros: this.compare('diskMicros', this.disk, this.context.signals.lastSecond.diskMs),
       linkMicros: this.compare('linkMicros', this.links, linkMs < Infinity ? linkMs : undefined),
     }
     if (linkMs > 0) this.leastLinkMs = Math.min(this.leastLinkMs, linkMs)
@@ -95,7 +87,8 @@ export class LatencyMonitor {
   private compare(of: keyof Latencies, slowness: Slowness, ownMs: number | undefined): number {
     if (ownMs !== undefined) {
       // A long turn can delay both the start of a write or a heartbeat, and the notice of its end.
-      slowness.record({ ownMs, peersMs: this.heartbeats.latencies.typicalMs(of) }, 2 * this.lagMs)
+      const excusedMs = 2 * this.context.signals.lastSecond.lag.maxMs
+      slowness.record({ ownMs, peersMs: this.heartbeats.latencies.typicalMs(of) }, excusedMs)
     }
     const recent = this.recentMs[of]
     const latestMs = ownMs ?? recent.at(-1)

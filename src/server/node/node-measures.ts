@@ -77,7 +77,7 @@ export function* measureNode(context: NodeContext, node: MeasuredNode): Sliced<N
       Object.entries(context.pools).map(([name, pool]) => [name, pool.usedBytes / pool.bytesMax]),
     ),
     loadLevel: LOAD_LEVELS[context.load.level],
-    ...peerMeasures(context.self, peers),
+    ...peerMeasures(context, peers),
     ...protectionMeasures(context, peers.time.wallMicros()),
   }
 }
@@ -107,13 +107,19 @@ function tasksOf({ store, membership }: MeasuredNode): NodeMeasures['tasks'] {
 }
 
 function peerMeasures(
-  self: NodeId,
+  { self, signals }: NodeContext,
   peers: Peers,
 ): Pick<NodeMeasures, 'clockOffsetSeconds' | 'roundTripSeconds' | 'peersUnreachable'> {
   const { time } = peers
   const others = [...peers.nodes]
-  const offsets = sortedSeconds([self, ...others].map((node) => time.aheadOf(node)))
-  const roundTrips = sortedSeconds(others.map((node) => time.roundTripMicros(node)))
+  const offsets = sortedSeconds(
+    [self, ...others].map((node) => time.aheadOf(node)),
+    1e6,
+  )
+  const roundTrips = sortedSeconds(
+    others.map((node) => signals.roundTrips.latestMs(node)),
+    1e3,
+  )
   return {
     clockOffsetSeconds: (time.aheadOf(self) ?? 0) / 1e6 - medianOf(offsets),
     roundTripSeconds: {
@@ -125,8 +131,8 @@ function peerMeasures(
   }
 }
 
-function sortedSeconds(micros: readonly (number | undefined)[]): number[] {
-  return micros.flatMap((each) => (each === undefined ? [] : each / 1e6)).sort((a, b) => a - b)
+function sortedSeconds(times: readonly (number | undefined)[], perSecond: number): number[] {
+  return times.flatMap((each) => (each === undefined ? [] : each / perSecond)).sort((a, b) => a - b)
 }
 
 function medianOf(sorted: readonly number[]): number {

@@ -15,6 +15,7 @@ import {
   type Leadership,
   type LeadershipOptions,
 } from '../common/routing/leadership.ts'
+import { Lag } from '../common/signals/event-loop.ts'
 import { measureNode, type MeasuredNode } from './node-measures.ts'
 import { OverloadLog } from './overload-log.ts'
 import { sumKeyspaces } from './shard-census.ts'
@@ -32,12 +33,11 @@ export class NodeStats {
   private readonly overloadLog: OverloadLog
   /** The start of the current interval of the history, in cluster time; 0 = not known yet. */
   private intervalStart = 0
-  private eventLoopDelayMs = 0
-  /** The ticks since the last sample, and the sum of their delays. */
-  private ticks = { count: 0, lateMs: 0 }
+  /** Since the last sample. */
+  private lag = new Lag()
 
   constructor(context: NodeContext, sources: NodeStatsSources) {
-    const { self, meters, load } = context
+    const { self, meters } = context
     const { peers, store, requests } = sources
     this.context = context
     this.sources = sources
@@ -51,11 +51,6 @@ export class NodeStats {
       hasReplica: (shard) => store.replica(shard) !== undefined,
       isLive: (node) => peers.isLive(node),
     }
-    load.onTick((lateMs) => {
-      this.eventLoopDelayMs = Math.max(this.eventLoopDelayMs, lateMs)
-      this.ticks.count++
-      this.ticks.lateMs += lateMs
-    })
   }
 
   /** The node's part of a scrape. With many shards it takes several turns of the event loop. */
@@ -71,6 +66,7 @@ export class NodeStats {
 
   everySecond(): void {
     this.overloadLog.everySecond(this.meters.requests.overloaded)
+    this.lag.add(this.context.signals.lastSecond.lag)
     this.sampleHistory()
   }
 
@@ -84,14 +80,12 @@ export class NodeStats {
     this.intervalStart = at
     if (previous === 0) return
     const record = (node: NodeMeasures): void => {
-      const { cpuMs, eventLoopDelayMs } = this
-      const meanEventLoopDelayMs = this.ticks.lateMs / (this.ticks.count || 1)
-      this.eventLoopDelayMs = 0
-      this.ticks = { count: 0, lateMs: 0 }
+      const { cpuMs, lag } = this
+      this.lag = new Lag()
       this.history.record(at, clock.monotonicMs(), node, {
         cpuMs,
-        eventLoopDelayMs,
-        meanEventLoopDelayMs,
+        eventLoopDelayMs: lag.maxMs,
+        meanEventLoopDelayMs: lag.meanMs,
       })
     }
     runSliced(scheduler, this.measureNode(), record, (error) => {

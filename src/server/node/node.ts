@@ -150,9 +150,11 @@ export class Node extends ComposedNode {
   }
 
   private everySecond(): void {
-    this.load.everySecond(this.driver.takeSlowness())
+    const { signals } = this
+    signals.everySecond()
+    this.load.everySecond(signals.lastSecond)
     this.pacer.everySecond()
-    this.pipelining.everySecond(this.peers.time.roundTripsMicros(), this.load.idleShare)
+    this.pipelining.everySecond(signals.roundTrips.typicalMs, signals.loop.idleShare)
     this.latency.everySecond(!this.fitness.diskSpace.isShort)
     // No heartbeat may have the new latencies without the flag that follows from them.
     this.fitness.update()
@@ -164,7 +166,7 @@ export class Node extends ComposedNode {
     this.store.everySecond()
     this.requests.everySecond()
     const { localHealth, latencies } = this.peers.heartbeats
-    const cpuLoad = isHealthy(localHealth) ? this.environment.resources().cpuLoad : undefined
+    const cpuLoad = isHealthy(localHealth) ? signals.lastSecond.cpuLoad : undefined
     this.requests.gateway.cpu.everySecond(cpuLoad, latencies.farthestMs())
     this.stats.everySecond()
     this.diagnostics.everySecond()

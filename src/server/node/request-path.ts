@@ -36,12 +36,7 @@ export class RequestPath {
   readonly slow: SlowRequests
   readonly meters: Meters
 
-  constructor(
-    context: NodeContext,
-    peers: Peers,
-    store: Store,
-    links: { readonly farthestLinkMicros: number },
-  ) {
+  constructor(context: NodeContext, peers: Peers, store: Store) {
     const { self, config, cluster, meters, clock, scheduler, log } = context
     const { time } = peers
     const slowMs = config.slowRequest === 0 ? Infinity : config.slowRequest
@@ -101,7 +96,7 @@ export class RequestPath {
         commitBacklog: store.commitBacklog,
         clock: peers.clock,
         possibleLagMicros: () => time.possibleLagMicros(),
-        farthestLinkMicros: () => links.farthestLinkMicros,
+        farthestLinkMicros: () => 1000 * context.signals.roundTrips.farthestMs,
         timeKnown: () => time.known,
         timeGuessed: () => time.guessed,
         monotonic: time,

@@ -34,7 +34,7 @@ export async function startHttp(
     process: counters(),
     certificates: security.validities(),
   }))
-  node.load.onTick((lateMs) => metrics.recordLateness(lateMs))
+  node.signals.loop.onTick((lateMs) => metrics.recordLateness(lateMs))
   const server = createServer((request, response) => {
     respond(request.url?.split('?')[0], response, node, metrics).catch((error: unknown) => {
       node.environment.log('error', 'an HTTP request failed with an internal error', { error })

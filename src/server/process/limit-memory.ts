@@ -33,7 +33,7 @@ export function limitMemory(node: Node, connections: Connections, log: NodeLog):
     if (bytes > config.writeBuffer * WRITE_BUFFER_SHARE) await engine.flush()
   }
   const flushed = (): void => (flushing = undefined)
-  load.onTick((lateMs) => {
+  node.signals.loop.onTick((lateMs) => {
     const [bytes, inTransit] = [residentBytes(), bytesInTransit(pools)]
     // Prepared values may be waiting for an election, which an overloaded node would delay.
     load.recordBacklog(inTransit - pools.intents.usedBytes, lateMs)

@@ -18,6 +18,7 @@ import { type Pacer } from '../memory/pacer.ts'
 import type { Ticker } from './ticker.ts'
 import type { ScheduledEngines } from '../scheduling/engine-threads.ts'
 import type { WorkScheduler } from '../scheduling/work-scheduler.ts'
+import type { NodeSignals } from '../signals/node-signals.ts'
 
 export interface NodeContext extends NodeEnvironment {
   readonly self: NodeId
@@ -37,6 +38,7 @@ export interface NodeContext extends NodeEnvironment {
   readonly transport: Transport
   readonly meters: Meters
   readonly ticker: Ticker
+  readonly signals: NodeSignals
   readonly load: NodeLoad
   readonly pools: Pools
   readonly pacer: Pacer

@@ -1,11 +1,11 @@
 /**
  * How busy the node is with its clients. Background work slows down with it, and an overloaded
  * node lengthens its timeouts.
- *
- * Event loop lag is the delay of the node's own ticks: a monitoring timer would wake idle nodes.
  */
 import type { Clock } from '../../../base/clock.ts'
 import { totalOf, type Meters } from '../../../metrics/meters.ts'
+import type { EventLoop } from '../signals/event-loop.ts'
+import type { Second } from '../signals/node-signals.ts'
 
 export type LoadLevel =
   /** Hardly any request has arrived for a second. */
@@ -19,8 +19,7 @@ export type LoadLevel =
 export interface NodeLoadOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly meters: Meters
-  /** The total time for which the event loop has waited for events, in milliseconds. */
-  readonly idleMs: () => number
+  readonly loop: Pick<EventLoop, 'idleMs' | 'idleShare' | 'intervalStartMs'>
   /** How long the node stays overloaded, in milliseconds. */
   readonly holdMs: number
 }
@@ -29,13 +28,9 @@ export interface NodeLoadOptions {
 const IDLE_OPERATIONS_MAX = 16
 /** A tick is late if it lags by more than this, in milliseconds. */
 const LAG_MAX_MS = 20
-/** Late ticks per second that are tolerated. A single one is usually a garbage collection. */
-const LATE_TICKS_MAX = 1
 /** The disk is slow if log writes take more than this multiple of their usual time. */
 const SLOWNESS_MAX = 3
-/** Overload is measured in intervals of this many milliseconds, to precede an election. */
-const INTERVAL_MS = 500
-/** Fewer refusals in an interval may be those of a few calls with very short timeouts. */
+/** Fewer refusals in an interval of `EventLoop` may be those of a few calls with short timeouts. */
 const REFUSALS_MIN = 32
 /** With an event loop that is idle for more than this share, calls wait for something else. */
 const IDLE_SHARE_MAX = 0.1
@@ -44,9 +39,8 @@ const OVERLOAD_BACKLOG_BYTES = 8 << 20
 
 export class NodeLoad {
   private readonly options: NodeLoadOptions
-  private readonly listeners: ((lateMs: number) => void)[] = []
-  private second = { operations: 0, lateTicks: 0, wasServing: false, wasSlow: false }
-  private interval = { startMs: 0, idleMs: 0, refusals: 0, idleShare: 1 }
+  private second = { operations: 0, wasServing: false, wasSlow: false }
+  private interval = { startMs: 0, refusals: 0 }
   private overloadedUntilMs = -Infinity
 
   constructor(options: NodeLoadOptions) {
@@ -66,28 +60,7 @@ export class NodeLoad {
 
   /** The total time for which the event loop has waited for events, in milliseconds. */
   get idleMs(): number {
-    return this.options.idleMs()
-  }
-
-  /** The share of the last interval for which the event loop waited for events. */
-  get idleShare(): number {
-    return this.interval.idleShare
-  }
-
-  /** Calls `listener` at every tick, with its lag in milliseconds. */
-  onTick(listener: (lateMs: number) => void): void {
-    this.listeners.push(listener)
-  }
-
-  recordTick(lateMs: number): void {
-    if (lateMs > LAG_MAX_MS) this.second.lateTicks++
-    for (const listener of this.listeners) listener(lateMs)
-    const startMs = this.options.clock.monotonicMs()
-    const elapsedMs = startMs - this.interval.startMs
-    if (elapsedMs < INTERVAL_MS) return
-    const { idleMs } = this
-    const idleShare = (idleMs - this.interval.idleMs) / elapsedMs
-    this.interval = { startMs, idleMs, refusals: 0, idleShare }
+    return this.options.loop.idleMs()
   }
 
   /** @param bytes of the requests and responses that were in transit at a tick with this lag */
@@ -98,15 +71,16 @@ export class NodeLoad {
 
   /** Records that a call was refused because it could not start in time. */
   recordRefusal(): void {
-    if (++this.interval.refusals < REFUSALS_MIN || this.idleShare >= IDLE_SHARE_MAX) return
+    const { intervalStartMs: startMs, idleShare } = this.options.loop
+    if (startMs !== this.interval.startMs) this.interval = { startMs, refusals: 0 }
+    if (++this.interval.refusals < REFUSALS_MIN || idleShare >= IDLE_SHARE_MAX) return
     this.overloadedUntilMs = this.options.clock.monotonicMs() + this.options.holdMs
   }
 
-  /** @param slowness the log write latency of the last second, as a multiple of its usual value */
-  everySecond(slowness: number): void {
+  everySecond({ lag, logSlowness }: Pick<Second, 'lag' | 'logSlowness'>): void {
     const operations = operationCount(this.options.meters)
-    const wasSlow = this.second.lateTicks > LATE_TICKS_MAX || slowness > SLOWNESS_MAX
-    this.second = { operations, lateTicks: 0, wasServing: this.isServing(operations), wasSlow }
+    const wasSlow = lag.repeatedMs > LAG_MAX_MS || logSlowness > SLOWNESS_MAX
+    this.second = { operations, wasServing: this.isServing(operations), wasSlow }
   }
 
   private isServing(operations: number): boolean {

@@ -171,17 +171,6 @@ export class ClusterClock implements Clock {
     return base === undefined || this.base === undefined ? undefined : Math.round(base - this.base)
   }
 
-  /** The latest round trip to a peer, in microseconds; undefined without a recent measurement. */
-  roundTripMicros(node: NodeId): number | undefined {
-    const measurement = this.freshMeasurement(node)
-    return measurement && 2 * measurement.errorMicros
-  }
-
-  /** The latest round trip to each peer with a recent measurement, in microseconds. */
-  roundTripsMicros(): number[] {
-    return [...this.peers.keys()].flatMap((node) => this.roundTripMicros(node) ?? [])
-  }
-
   /** Whether a node's wall clock is known to be off by more than the maximum offset. */
   isNodeSkewed(node: NodeId): boolean {
     if (node === this.options.self) return this.isSkewed

@@ -3,7 +3,7 @@
  * shards the two nodes share. Each part of the message has its own consumer:
  *
  * - the boot id and the arrival itself feed the failure detector;
- * - the clock sample feeds clock synchronization;
+ * - the clock sample feeds clock synchronization and the round trips;
  * - the health flags say whether the sender should lead shards;
  * - the latencies let the receiver find out whether it is slower than its peers;
  * - the map version tells the receiver that its cluster map is old;
@@ -12,10 +12,10 @@
  *
  * Idle peers get a heartbeat only every few intervals, so that a large or idle cluster stays cheap.
  */
-import type { Clock } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import type { PeerHeartbeat, HealthFlags } from '../../../net/peer/transport.ts'
 import type { NodeContext } from '../context/node-context.ts'
+import type { RoundTrips } from '../signals/round-trips.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import { HeartbeatOutbox, type HeartbeatOutboxOptions } from './heartbeat-outbox.ts'
 import type { LeaderAnnouncer } from './leader-announcer.ts'
@@ -46,7 +46,7 @@ export interface RaftPayload {
 }
 
 export interface PeerHeartbeatsOptions extends HeartbeatOutboxOptions, Pick<NodeContext, 'ticker'> {
-  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly roundTrips: RoundTrips
   readonly peers: ReadonlySet<NodeId>
   /** Ticks per heartbeat interval. */
   readonly heartbeatTicks: number
@@ -73,7 +73,7 @@ export class PeerHeartbeats {
     this.options = options
     this.ticksToInterval = options.heartbeatTicks
     this.failureDetector = new FailureDetector(options.electionTicks)
-    this.latencies = new PeerLatencies(options.clock, this.failureDetector)
+    this.latencies = new PeerLatencies(options.roundTrips, this.failureDetector)
     this.outbox = new HeartbeatOutbox(options)
   }
 
@@ -145,13 +145,16 @@ export class PeerHeartbeats {
 
   receive(from: NodeId, heartbeat: PeerHeartbeat): void {
     if (this.isStopped) return
-    const { ticker, clockSync, announcements } = this.options
+    const { ticker, clockSync, roundTrips, announcements } = this.options
     const { failureDetector, raft } = this
     const { clock, pause, close } = heartbeat
     ticker.catchUp()
-    if (clock !== undefined) clockSync.receiveSample(from, clock)
+    if (clock !== undefined) {
+      clockSync.receiveSample(from, clock)
+      roundTrips.record(from, clock)
+    }
     this.health.record(from, heartbeat.healthFlags, heartbeat.latencies)
-    this.latencies.record(from, heartbeat)
+    this.latencies.record(from, heartbeat.latencies)
     const hasRestarted = failureDetector.recordHeartbeat(from, heartbeat.bootId)
     if (clock !== undefined) failureDetector.recordEcho(from, clock.echoMicros)
     if (pause > 0) {

@@ -2,30 +2,20 @@
  * The round trips to the nodes that share a replica set with this one, and the latencies that they
  * report of themselves. Other peers are ignored, so the cost does not grow with the cluster.
  */
-import type { Clock } from '../../../base/clock.ts'
 import type { NodeId } from '../../../base/ids.ts'
-import type { Latencies, PeerHeartbeat } from '../../../net/peer/transport.ts'
+import type { Latencies } from '../../../net/peer/transport.ts'
+import { lowerMedian, type RoundTrips } from '../signals/round-trips.ts'
 import type { FailureDetector } from './failure-detector.ts'
 
-/** The round trip to a peer is the median of this many heartbeats. */
-const ROUND_TRIPS_KEPT = 5
-
-interface Neighbor {
-  /** In milliseconds, newest last. */
-  readonly roundTrips: number[]
-  /** The shortest of all round trips, in which queueing has no part. */
-  leastMs?: number
-  reported: Latencies | undefined
-}
-
 export class PeerLatencies {
-  private readonly clock: Pick<Clock, 'monotonicMs'>
+  private readonly roundTrips: RoundTrips
   private readonly detector: Pick<FailureDetector, 'isReachable'>
-  private neighbors = new Map<NodeId, Neighbor>()
+  /** What each neighbor has reported. */
+  private neighbors = new Map<NodeId, Latencies | undefined>()
   private sets: readonly (readonly NodeId[])[] = []
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, detector: Pick<FailureDetector, 'isReachable'>) {
-    this.clock = clock
+  constructor(roundTrips: RoundTrips, detector: Pick<FailureDetector, 'isReachable'>) {
+    this.roundTrips = roundTrips
     this.detector = detector
   }
 
@@ -37,26 +27,16 @@ export class PeerLatencies {
   setReplicaSets(sets: readonly (readonly NodeId[])[]): void {
     const known = this.neighbors
     this.sets = sets
-    this.neighbors = new Map(
-      sets.flat().map((peer) => [peer, known.get(peer) ?? { roundTrips: [], reported: undefined }]),
-    )
+    this.neighbors = new Map(sets.flat().map((peer) => [peer, known.get(peer)]))
   }
 
-  /** Unlike cluster time, this needs the long round trips too. */
-  record(peer: NodeId, { clock, latencies }: PeerHeartbeat): void {
-    const neighbor = this.neighbors.get(peer)
-    if (neighbor === undefined) return
-    neighbor.reported = latencies
-    if (clock === undefined || clock.echoMicros === 0) return
-    const { roundTrips } = neighbor
-    const ms = Math.max(0, this.clock.monotonicMs() - (clock.echoMicros + clock.heldMicros) / 1000)
-    if (roundTrips.push(ms) > ROUND_TRIPS_KEPT) roundTrips.shift()
-    neighbor.leastMs = Math.min(neighbor.leastMs ?? ms, ms)
+  record(peer: NodeId, reported: Latencies | undefined): void {
+    if (this.neighbors.has(peer)) this.neighbors.set(peer, reported)
   }
 
   /** The round trip to the farthest neighbor that has responded, without queueing. */
   farthestMs(): number {
-    return Math.max(0, ...[...this.neighbors.values()].map(({ leastMs = 0 }) => leastMs))
+    return Math.max(0, ...[...this.neighbors.keys()].map((peer) => this.roundTrips.leastMs(peer)))
   }
 
   /**
@@ -71,7 +51,7 @@ export class PeerLatencies {
 
   /** The latency that half of the neighbors stay within, in milliseconds; Infinity if unknown. */
   typicalMs(of: keyof Latencies): number {
-    const reported = [...this.neighbors].map(([peer, { reported }]) => {
+    const reported = [...this.neighbors].map(([peer, reported]) => {
       return this.detector.isReachable(peer) ? (reported?.[of] ?? 0) / 1000 : 0
     })
     return lowerMedian(reported.filter((ms) => ms > 0))
@@ -85,12 +65,6 @@ export class PeerLatencies {
   }
 
   private roundTripMs(peer: NodeId): number {
-    return this.detector.isReachable(peer)
-      ? lowerMedian(this.neighbors.get(peer)!.roundTrips)
-      : Infinity
+    return this.detector.isReachable(peer) ? this.roundTrips.medianMs(peer) : Infinity
   }
-}
-
-function lowerMedian(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[(values.length - 1) >> 1] ?? Infinity
 }

@@ -100,6 +100,7 @@ export class Peers {
       ...raftTicks(config),
       peers: this.known,
       clockSync: time,
+      roundTrips: context.signals.roundTrips,
       announcements: this.announcements,
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
       mapVersion: () => cluster.view.version,
@@ -112,7 +113,7 @@ export class Peers {
       addressOf: (peer) => this.addressBook.addressOf(peer),
       probe: (peer, address) => context.transport.probe(peer, address),
     })
-    context.load.onTick((lateMs) => {
+    context.signals.loop.onTick((lateMs) => {
       this.heartbeats.missTicks(Math.floor(lateMs / config.raftTick))
     })
   }

@@ -19,7 +19,6 @@ import type { ApplyPump } from './apply-pump.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'
 import type { DrivenGroup } from './driven-group.ts'
 import type { SnapshotInstaller } from './snapshot-installer.ts'
-import { WriteLatency } from './write-latency.ts'
 import type { ReplicaOwner } from './replica-owner.ts'
 
 export interface LogWriterOptions {
@@ -43,7 +42,6 @@ interface PendingResponses {
 }
 
 export class LogWriter {
-  readonly latency = new WriteLatency()
   private readonly options: LogWriterOptions
   private readonly pump: ApplyPump
   private readonly installer: SnapshotInstaller
@@ -108,9 +106,7 @@ export class LogWriter {
     this.disk.writeStarted()
     this.lastWrite.then(() => {
       this.disk.writeDone()
-      const tookMs = clock.monotonicMs() - startedMs
-      this.latency.record(tookMs)
-      meters.logWrites.observe(tookMs)
+      meters.logWrites.observe(clock.monotonicMs() - startedMs)
       for (const { group, responses, hasOwnWrite, snapshot, lastIndex } of pending) {
         if (hasOwnWrite) group.writesInFlight--
         if (lastIndex !== undefined) group.replica.entriesReached?.('durable', lastIndex)

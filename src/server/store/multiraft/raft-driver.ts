@@ -221,11 +221,6 @@ export class RaftDriver implements Delivery {
     return groups.filter(({ removed }) => !removed).map(({ replica }) => replica)
   }
 
-  /** The ratio of the current log write latency to its baseline. Call once a second. */
-  takeSlowness(): number {
-    return this.logWriter.latency.takeSlowness()
-  }
-
   /**
    * Updates this node's health flags, adding the driver's own disk stall detection. The replicas of
    * an unhealthy node campaign only where no other replica does.

@@ -13,33 +13,18 @@ const PIPELINED_ENTRIES = 4
 const SLOW_LINK_MICROS = 5_000
 /** A node is short of processor time if its event loop is idle for less than this share. */
 const IDLE_SHARE_MIN = 0.3
-const SAMPLES = 8
 
 export class Pipelining {
   /** With this many entries of a shard in flight, a batch that is not full has to wait. */
   entriesInFlightMax = 1
   /** The round trip to a typical peer, in microseconds; 0 unless the link is slow. */
   slowLinkMicros = 0
-  /** The round trip to the farthest peer, in microseconds. */
-  farthestLinkMicros = 0
-  private readonly typical: number[] = []
-  private readonly farthest: number[] = []
 
-  /** @param roundTrips the latest round trip to each peer that has one, in microseconds */
-  everySecond(roundTrips: readonly number[], idleShare: number): void {
-    const sorted = roundTrips.toSorted((a, b) => a - b)
-    this.farthestLinkMicros = leastWith(this.farthest, sorted.at(-1))
-    // The lower median, because the nearer half of the followers completes a quorum.
-    const least = leastWith(this.typical, sorted[(sorted.length - 1) >> 1])
-    const isSlow = least >= SLOW_LINK_MICROS
-    this.slowLinkMicros = isSlow ? Math.round(least) : 0
+  /** @param roundTripMs to a typical peer, without queueing */
+  everySecond(roundTripMs: number, idleShare: number): void {
+    const micros = Math.round(1000 * roundTripMs)
+    const isSlow = micros >= SLOW_LINK_MICROS
+    this.slowLinkMicros = isSlow ? micros : 0
     this.entriesInFlightMax = isSlow && idleShare >= IDLE_SHARE_MIN ? PIPELINED_ENTRIES : 1
   }
-}
-
-/** Adds a sample, and returns the least of the recent ones; 0 without a sample. */
-function leastWith(samples: number[], sample: number | undefined): number {
-  if (sample === undefined) return 0
-  if (samples.push(sample) > SAMPLES) samples.shift()
-  return Math.min(...samples)
 }

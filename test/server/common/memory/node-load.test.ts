@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { Meters } from '../../../../src/metrics/meters.ts'
 import { NodeLoad, type LoadLevel } from '../../../../src/server/common/memory/node-load.ts'
+import { EventLoop } from '../../../../src/server/common/signals/event-loop.ts'
 
 describe('the load of a node', () => {
   let load: NodeLoad
+  let loop: EventLoop
   let meters: Meters
   let nowMs: number
   let idleMs: number
@@ -12,27 +14,28 @@ describe('the load of a node', () => {
     nowMs = idleMs = 0
     meters = new Meters()
     const clock = { monotonicMs: () => nowMs }
-    load = new NodeLoad({ clock, meters, idleMs: () => idleMs, holdMs: 2000 })
+    loop = new EventLoop(clock, () => idleMs)
+    load = new NodeLoad({ clock, meters, loop, holdMs: 2000 })
   })
 
   function afterSecond(operations: number, lags: number[], slowness = 1): LoadLevel {
     meters.requests.kinds.get.succeeded += operations
-    for (const lag of lags) load.recordTick(lag)
-    load.everySecond(slowness)
+    for (const lag of lags) loop.recordTick(lag)
+    load.everySecond({ lag: loop.takeLag(), logSlowness: slowness })
     return load.level
   }
 
   function afterHalfSecond(busyShare: number, refusals: number): LoadLevel {
     nowMs += 500
     idleMs += 500 * (1 - busyShare)
-    load.recordTick(0)
+    loop.recordTick(0)
     for (let i = 0; i < refusals; i++) load.recordRefusal()
     return load.level
   }
 
   it('reports the lag of every tick to its listeners', () => {
     const reported: number[] = []
-    load.onTick((lateMs) => reported.push(lateMs))
+    loop.onTick((lateMs) => reported.push(lateMs))
     afterSecond(0, [0, 32, 11])
     assert.deepEqual(reported, [0, 32, 11])
   })

@@ -20,6 +20,7 @@ import { ERROR_TRAILER } from '../../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../../src/net/wire/protobuf.ts'
 import { Meters } from '../../../../src/metrics/meters.ts'
 import { NodeLoad } from '../../../../src/server/common/memory/node-load.ts'
+import { EventLoop } from '../../../../src/server/common/signals/event-loop.ts'
 import { listen, newServer, RecordingLog, until } from '../../../net/support.ts'
 import { serviceOptions, testConnections, testIntake, testPools } from './support.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
@@ -46,7 +47,8 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
   let readings = 0
   const longTurns = { monotonicMs: () => (readings += 100) }
   const idleMs = () => (isBusy ? 0 : state.nowMs)
-  const load = new NodeLoad({ clock, idleMs, meters: new Meters(), holdMs: 2000 })
+  const eventLoop = new EventLoop(clock, idleMs)
+  const load = new NodeLoad({ clock, loop: eventLoop, meters: new Meters(), holdMs: 2000 })
   const intake = testIntake({
     clock: { ...systemClock, ...clock },
     scheduler: { ...systemScheduler, endOfTurn: later, after: (_ms, run) => later(run) },
@@ -78,7 +80,7 @@ function manual(bytesMax = 32 * MIB, { isBusy = false, log = new RecordingLog().
       for (let i = 0; i < count; i++) {
         const now = due
         due = []
-        load.recordTick(0)
+        eventLoop.recordTick(0)
         for (const run of now) run()
         state.wasOverloaded ||= load.isOverloaded
       }

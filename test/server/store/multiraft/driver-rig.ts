@@ -25,6 +25,7 @@ import {
 } from '../../../../src/raft/messages.ts'
 import { LeaderAnnouncer } from '../../../../src/server/common/peers/leader-announcer.ts'
 import { PeerHeartbeats } from '../../../../src/server/common/peers/peer-heartbeats.ts'
+import { RoundTrips } from '../../../../src/server/common/signals/round-trips.ts'
 import { RaftDriver } from '../../../../src/server/store/multiraft/raft-driver.ts'
 import type { Replica } from '../../../../src/server/store/multiraft/replica.ts'
 import type { ReplicatedState } from '../../../../src/server/store/multiraft/replicated-state.ts'
@@ -208,7 +209,7 @@ export class DriverRig {
       peerHeartbeats: new PeerHeartbeats({
         transport: { sendPeerHeartbeat: () => undefined },
         ticker,
-        clock: { monotonicMs: () => 0 },
+        roundTrips: new RoundTrips({ monotonicMs: () => 0 }),
         bootId: 'boot',
         peers: new Set(),
         heartbeatTicks: 2,

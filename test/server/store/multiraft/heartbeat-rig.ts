@@ -22,6 +22,7 @@ import {
 } from '../../../../src/server/store/multiraft/hibernation.ts'
 import { RaftHeartbeats } from '../../../../src/server/store/multiraft/raft-heartbeats.ts'
 import { PeerHeartbeats } from '../../../../src/server/common/peers/peer-heartbeats.ts'
+import { RoundTrips } from '../../../../src/server/common/signals/round-trips.ts'
 import { conf, ELECTION_TICKS, TestReplica, TICK_MS } from '../../../raft/test-replica.ts'
 
 export const HEARTBEAT_TICKS = 2
@@ -99,7 +100,7 @@ export class HeartbeatNode {
           cluster.sentHeartbeats.push({ from: self, to, heartbeat }),
       },
       ticker: ticker as never,
-      clock: { monotonicMs: () => 0 },
+      roundTrips: new RoundTrips({ monotonicMs: () => 0 }),
       bootId,
       peers: new Set(cluster.ids.filter((other) => other !== self)),
       heartbeatTicks: HEARTBEAT_TICKS,

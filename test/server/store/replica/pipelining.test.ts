@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { maxSkewMicros } from '../../../../src/base/clock-skew.ts'
+import { nodeId } from '../../../../src/base/ids.ts'
+import { RoundTrips } from '../../../../src/server/common/signals/round-trips.ts'
 import { Pipelining } from '../../../../src/server/store/replica/pipelining.ts'
 import { operationId, put, write } from '../../../shard/replica.ts'
 import { TestLeader } from './test-leader.ts'
@@ -9,7 +11,13 @@ const [NEAR, FAR] = [300, 80_000]
 /** Submits six writes in separate turns, after these seconds of round trips. */
 function leaderAfter(seconds: readonly number[][], idleShare: number): TestLeader {
   const pipelining = new Pipelining()
-  for (const roundTrips of seconds) pipelining.everySecond(roundTrips, idleShare)
+  const roundTrips = new RoundTrips({ monotonicMs: () => 1_000 })
+  for (const second of seconds) {
+    for (const [i, micros] of second.entries())
+      roundTrips.record(nodeId(i + 1), { echoMicros: 1_000_001 - micros, heldMicros: 0 })
+    roundTrips.everySecond()
+    pipelining.everySecond(roundTrips.typicalMs, idleShare)
+  }
   const led = new TestLeader({ conditions: { pipelining } })
   for (let sequence = 2; sequence < 8; sequence++) {
     led.submit(write(operationId(sequence), put('k', 'new')))

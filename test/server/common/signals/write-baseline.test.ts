@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict'
-import { WriteLatency } from '../../../../src/server/store/multiraft/write-latency.ts'
+import { Meters } from '../../../../src/metrics/meters.ts'
+import { WriteBaseline } from '../../../../src/server/common/signals/write-baseline.ts'
 
 describe('log write latency', () => {
-  let times: WriteLatency
+  let times: WriteBaseline
+  let meters: Meters
 
   beforeEach(() => {
-    times = new WriteLatency()
+    meters = new Meters()
+    times = new WriteBaseline(meters.logWrites)
   })
 
   function second(...writesMs: number[]): number {
-    for (const ms of writesMs) times.record(ms)
+    for (const ms of writesMs) meters.logWrites.observe(ms)
     return times.takeSlowness()
   }
 

@@ -3,9 +3,9 @@
  * Only small writes count, without their wait for earlier ones. A node that has none, because it is
  * idle or all its writes are large, probes the disk.
  */
-import type { Clock } from '../../base/clock.ts'
-import type { RaftLog } from '../../storage/raft-log.ts'
-import type { WriteObserver } from '../../storage/wal.ts'
+import type { Clock } from '../../../base/clock.ts'
+import type { RaftLog } from '../../../storage/raft-log.ts'
+import type { WriteObserver } from '../../../storage/wal.ts'
 
 /** The time of a larger write depends on the disk's throughput. */
 const SMALL_WRITE_BYTES = 256 * 1024

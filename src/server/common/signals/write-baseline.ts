@@ -6,17 +6,22 @@
 const SECONDS_KEPT = 60
 const MINUTES_KEPT = 60
 
-export class WriteLatency {
-  private sumMs = 0
-  private count = 0
+/** The log writes so far, and their total time in milliseconds. */
+interface WriteTotals {
+  readonly sum: number
+  readonly count: number
+}
+
+export class WriteBaseline {
+  private readonly writes: WriteTotals
+  private taken: WriteTotals = { sum: 0, count: 0 }
   /** Mean latency of each second of the current minute, in milliseconds. */
   private seconds: number[] = []
   /** Mean latency of each earlier minute, newest last. */
   private readonly minutes: number[] = []
 
-  record(ms: number): void {
-    this.sumMs += ms
-    this.count++
+  constructor(writes: WriteTotals) {
+    this.writes = writes
   }
 
   /**
@@ -24,10 +29,10 @@ export class WriteLatency {
    * once a second.
    */
   takeSlowness(): number {
-    const { sumMs, count, minutes } = this
-    this.sumMs = this.count = 0
-    if (count === 0) return 1
-    const mean = sumMs / count
+    const { writes, taken, minutes } = this
+    if (writes.count === taken.count) return 1
+    const mean = (writes.sum - taken.sum) / (writes.count - taken.count)
+    this.taken = { sum: writes.sum, count: writes.count }
     this.seconds.push(mean)
     if (this.seconds.length === SECONDS_KEPT) {
       minutes.push(meanOf(this.seconds))
