@@ -133,7 +133,7 @@ export class ComposedNode implements Subsystems {
       peerUnreachable: (peer) => this.requests.router.peerLost(peer),
     })
     const driver = createRaftDriver(context, peers, () => this.store)
-    const latency = new LatencyMonitor(context, peers.heartbeats, () => this.store)
+    const latency = new LatencyMonitor(context, peers, () => this.store)
     const fitness = new LeaderFitness(
       context,
       peers,

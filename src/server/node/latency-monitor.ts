@@ -9,9 +9,11 @@ import type { Latencies, SlowCause } from '../../net/peer/transport.ts'
 import { replicaSetKey } from '../../placement/state/replica-sets.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import type { NodeContext } from '../common/context/node-context.ts'
+import type { LinkCheck } from '../common/peers/link-check.ts'
 import type { PeerHeartbeats } from '../common/peers/peer-heartbeats.ts'
+import type { Peers } from '../common/peers/peers.ts'
 import { slowDiskAlarm, slowLinksAlarm } from './slow-alarms.ts'
-import { SLOW_MS, Slowness } from './slowness.ts'
+import { isSlowLatency, SLOW_MS, Slowness } from './slowness.ts'
 
 /** A published latency is the mean of this many seconds, so one lucky write is no reference. */
 const PUBLISHED_SECONDS = 4
@@ -31,6 +33,7 @@ export class LatencyMonitor {
   cause: SlowCause | undefined
   private readonly context: NodeContext
   private readonly heartbeats: PeerHeartbeats
+  private readonly linkCheck: LinkCheck
   private readonly shards: () => LocalShards
   private readonly disk = new Slowness()
   private readonly links = new Slowness()
@@ -39,9 +42,10 @@ export class LatencyMonitor {
   private linkCause: 'link' | 'distance' = 'distance'
   private sets = { foundFor: '', ageSeconds: Infinity }
 
-  constructor(context: NodeContext, heartbeats: PeerHeartbeats, shards: () => LocalShards) {
+  constructor(context: NodeContext, { heartbeats, linkCheck }: Peers, shards: () => LocalShards) {
     this.context = context
     this.heartbeats = heartbeats
+    this.linkCheck = linkCheck
     this.shards = shards
     heartbeats.outbox.latencies = { diskMicros: 0, linkMicros: 0 }
   }
@@ -56,7 +60,9 @@ export class LatencyMonitor {
     const { hasNeighbors } = this.heartbeats.latencies
     // A node that has lost all its replicas must still be able to recover.
     const isNeeded = hasNeighbors || this.cause !== undefined
-    if (isNeeded) this.measure()
+    const checked = this.linkCheck.everySecond()
+    if (checked === 'backlog') this.links.dismiss()
+    if (isNeeded) this.measure(checked === 'slow')
     this.findReplicaSets()
     if (isNeeded && mayProbe) this.context.signals.disk.probeIfDue(this.disk.isSuspect)
   }
@@ -65,12 +71,23 @@ export class LatencyMonitor {
     return [this.diskAlarm(), this.linksAlarm()].filter((alarm) => alarm !== undefined)
   }
 
-  private measure(): void {
-    const linkMs = this.heartbeats.latencies.quorumRoundTripMs()
-    const wasSlow = { disk: this.disk.verdict !== undefined, links: this.slowLinkMs > 0 }
-    this.heartbeats.outbox.latencies = {
-      diskMicros: this.compare('diskMicros', this.disk, this.context.signals.lastSecond.diskMs),
-      linkMicros: this.compare('linkMicros', this.links, linkMs < Infinity ? linkMs : undefined),
+  /** @param isLinkSlow whether a check has just found the links slow without a backlog */
+  private measure(isLinkSlow: boolean): void {
+    const { latencies, outbox } = this.heartbeats
+    const { disk, links, linkCheck } = this
+    const linkMs = latencies.quorumRoundTripMs()
+    const wasSlow = { disk: disk.verdict !== undefined, links: this.slowLinkMs > 0 }
+    const mayBlameLinks = isLinkSlow || !linkCheck.mayHaveBacklog
+    const measuredMs = linkMs < Infinity ? linkMs : undefined
+    // The published round trip includes the backlog, which also lengthens those of the peers.
+    outbox.latencies = {
+      diskMicros: this.compare('diskMicros', disk, this.context.signals.lastSecond.diskMs),
+      linkMicros: this.compare('linkMicros', links, measuredMs, mayBlameLinks),
+    }
+    if (links.isDue) {
+      linkCheck.start((ownMs) => {
+        return isSlowLatency({ ownMs, peersMs: latencies.typicalMs('linkMicros') }, this.excusedMs)
+      })
     }
     if (linkMs > 0) this.leastLinkMs = Math.min(this.leastLinkMs, linkMs)
     if (!wasSlow.links && this.slowLinkMs > 0) {
@@ -84,17 +101,26 @@ export class LatencyMonitor {
   }
 
   /** Returns the latency to publish, in microseconds; 0 before the first measurement. */
-  private compare(of: keyof Latencies, slowness: Slowness, ownMs: number | undefined): number {
+  private compare(
+    of: keyof Latencies,
+    slowness: Slowness,
+    ownMs: number | undefined,
+    mayBegin = true,
+  ): number {
     if (ownMs !== undefined) {
-      // A long turn can delay both the start of a write or a heartbeat, and the notice of its end.
-      const excusedMs = 2 * this.context.signals.lastSecond.lag.maxMs
-      slowness.record({ ownMs, peersMs: this.heartbeats.latencies.typicalMs(of) }, excusedMs)
+      const peersMs = this.heartbeats.latencies.typicalMs(of)
+      slowness.record({ ownMs, peersMs }, this.excusedMs, mayBegin)
     }
     const recent = this.recentMs[of]
     const latestMs = ownMs ?? recent.at(-1)
     if (latestMs === undefined) return 0
     if (recent.push(latestMs) > PUBLISHED_SECONDS) recent.shift()
     return Math.max(1, Math.round((1000 * recent.reduce((sum, ms) => sum + ms)) / recent.length))
+  }
+
+  /** A long turn can delay both the start of a write or a heartbeat, and the notice of its end. */
+  private get excusedMs(): number {
+    return 2 * this.context.signals.lastSecond.lag.maxMs
   }
 
   private currentCause(): SlowCause | undefined {

@@ -24,6 +24,11 @@ export interface Comparison {
   readonly peersMs: number
 }
 
+/** @param excusedMs how much of the latency this node's own event loop may have caused */
+export function isSlowLatency({ ownMs, peersMs }: Comparison, excusedMs: number): boolean {
+  return ownMs - excusedMs > SLOW_MS && ownMs >= SLOW_FACTOR * peersMs
+}
+
 export class Slowness {
   /** The latest slow second while the node is slow; otherwise undefined. */
   verdict: Comparison | undefined
@@ -43,16 +48,25 @@ export class Slowness {
     return this.window.length < WINDOW_SECONDS && 2 * this.slowSeconds > this.window.length
   }
 
-  /** @param excusedMs how much of the latency this node's own event loop may have caused */
-  record(second: Comparison, excusedMs: number): void {
-    const { ownMs, peersMs } = second
-    const isSlow = ownMs - excusedMs > SLOW_MS && ownMs >= SLOW_FACTOR * peersMs
+  /** Whether enough seconds were slow for a verdict that has not been given. */
+  get isDue(): boolean {
+    return this.verdict === undefined && this.slowSeconds >= SLOW_SECONDS
+  }
+
+  /** @param mayBegin false while the slow seconds may have another cause */
+  record(second: Comparison, excusedMs: number, mayBegin = true): void {
+    const isSlow = isSlowLatency(second, excusedMs)
     if (this.window.push(isSlow) > WINDOW_SECONDS) this.window.shift()
     if (this.verdict !== undefined) {
       if (isSlow) this.verdict = second
       this.countRecovery(second)
-    } else if (this.slowSeconds >= SLOW_SECONDS) this.begin(second)
+    } else if (this.isDue && mayBegin) this.begin(second)
     else this.secondsSinceRecovery++
+  }
+
+  /** Forgets the slow seconds so far, because they had another cause. */
+  dismiss(): void {
+    this.window.fill(false)
   }
 
   private get slowSeconds(): number {

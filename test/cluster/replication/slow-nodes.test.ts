@@ -293,6 +293,84 @@ describe('a slow node', () => {
     assert.deepEqual([ledBy(far), cluster.leader(pinned!).node.id], [1, far.id])
   })
 
+  describe('under uploads that fill its link', () => {
+    /** Gives each node one queue for all that it sends to its peers. */
+    function narrowLinks(
+      megabitsOf: (node: number) => number,
+      delayMs: (packet: Packet) => number = () => 0,
+    ): void {
+      const freeAtMs = new Map<number, number>()
+      slowLinks((packet) => {
+        const { from, envelopes } = packet
+        const entries = envelopes.flatMap(({ message }) => message.entries)
+        const bits = 8 * entries.reduce((bytes, { data }) => bytes + data.length, 0)
+        const { nowMs } = cluster.time
+        const sentMs = Math.max(nowMs, freeAtMs.get(from) ?? 0) + bits / megabitsOf(from) / 1000
+        freeAtMs.set(from, sentMs)
+        return sentMs - nowMs + delayMs(packet)
+      })
+    }
+
+    /** Keeps puts in flight while `goesOn`, and returns the megabits per second that they stored. */
+    async function upload(callers: number, bytes: number, goesOn: (ms: number) => boolean) {
+      const [client, value] = [cluster.client(leader.id), 'x'.repeat(bytes)]
+      const startMs = cluster.time.nowMs
+      let stored = 0
+      const call = async (_: unknown, caller: number): Promise<void> => {
+        await new Promise<void>((start) => cluster.time.after((caller * 1_000) / callers, start))
+        while (goesOn(cluster.time.nowMs - startMs)) {
+          await client.put(`upload-${caller}`, value)
+          stored += bytes
+        }
+      }
+      await cluster.waitFor(Promise.all(Array.from({ length: callers }, call)))
+      return (8 * stored) / (cluster.time.nowMs - startMs) / 1000
+    }
+
+    beforeEach(() => start({ settings: LARGE_LOG }))
+
+    for (const [megabits, callers, bytes] of [
+      [100, 8, 1_000_000],
+      [20, 40, 20_000],
+    ] as const) {
+      it(`keeps the lead on equal links of ${megabits} Mbit/s, with ${callers} callers`, async () => {
+        narrowLinks(() => megabits)
+        await assertNothingMoves(async () => {
+          const { latencies } = leader.node.peers.heartbeats
+          let longestMs = 0
+          const rate = await upload(callers, bytes, (ms) => {
+            assert.deepEqual(flags(), [])
+            longestMs = Math.max(longestMs, latencies.quorumRoundTripMs())
+            return ms < 18_000
+          })
+          assert(longestMs > 300, 'there was no backlog')
+          // Each value goes to two followers.
+          assert(2 * rate > 0.9 * megabits, `the uploads got ${rate} Mbit/s`)
+        })
+      })
+    }
+
+    const delayed = (isDelayed: (packet: Packet) => boolean) => (): void =>
+      narrowLinks(
+        () => 40,
+        (it) => (isDelayed(it) ? 150 : 0),
+      )
+    for (const [fault, inject] of Object.entries({
+      'slow sending': delayed(({ from }) => from === leader.id),
+      'slow receiving': delayed(({ to }) => to === leader.id),
+      'a link of 5 Mbit/s': () => narrowLinks((node) => (node === leader.id ? 5 : 1_000)),
+    })) {
+      it(`hands over within 15 s with ${fault}`, async () => {
+        inject()
+        await upload(8, fault.startsWith('slow') ? 200_000 : 30_000, (ms) => {
+          assert(ms < HANDOVER_MS, 'the node still leads')
+          return ledBy(leader) > 0
+        })
+        assert.deepEqual([flagOf(leader), flags()], ['link', ['link']])
+      })
+    }
+  })
+
   describe('is not assumed', () => {
     beforeEach(() => start({ settings: LARGE_LOG }))
 

@@ -33,6 +33,22 @@ export const SLOW_NODES: MutantGroup = {
       caughtBy: UNIT,
     },
     {
+      name: 'backlog-counts-as-slow-link',
+      rule: 'a node does not take its own backlog for a slow link',
+      where: 'src/server/node/latency-monitor.ts',
+      find: 'isLinkSlow || !linkCheck.mayHaveBacklog',
+      put: 'true',
+      caughtBy: CLUSTER,
+    },
+    {
+      name: 'backlog-hides-slow-link',
+      rule: 'a slow link costs the lead under load too',
+      where: 'src/server/common/peers/link-check.ts',
+      find: "this.end('slow')",
+      put: "this.end('backlog')",
+      caughtBy: CLUSTER,
+    },
+    {
       name: 'relapse-recovers-as-fast',
       rule: 'each relapse lengthens the recovery',
       where: 'src/server/node/slowness.ts',

@@ -45,8 +45,18 @@ export class PeerLatencies {
    * 0 without a replica set, and Infinity if no quorum is reachable.
    */
   quorumRoundTripMs(): number {
-    const ofSets = this.sets.map((set) => lowerMedian(set.map((peer) => this.roundTripMs(peer))))
-    return ofSets.length === 0 ? 0 : ofSets.reduce((least, ms) => Math.min(least, ms))
+    return this.sets.length === 0 ? 0 : this.leastOfQuorum((peer) => this.roundTrips.medianMs(peer))
+  }
+
+  /**
+   * The latest round trip to a quorum, and when the latest heartbeat that a quorum has echoed was
+   * sent. Undefined if no quorum is reachable.
+   */
+  latestOfQuorum(): { readonly roundTripMs: number; readonly sentMs: number } | undefined {
+    const { roundTrips } = this
+    const roundTripMs = this.leastOfQuorum((peer) => roundTrips.latestMs(peer) ?? Infinity)
+    if (roundTripMs === Infinity) return undefined
+    return { roundTripMs, sentMs: -this.leastOfQuorum((peer) => -roundTrips.latestSentMs(peer)) }
   }
 
   /** The latency that half of the neighbors stay within, in milliseconds; Infinity if unknown. */
@@ -60,11 +70,14 @@ export class PeerLatencies {
   /** The reachable neighbors with a round trip above `ms`, ascending. */
   fartherThan(ms: number): NodeId[] {
     const isFar = (peer: NodeId): boolean =>
-      this.detector.isReachable(peer) && this.roundTripMs(peer) > ms
+      this.detector.isReachable(peer) && this.roundTrips.medianMs(peer) > ms
     return [...this.neighbors.keys()].filter(isFar).sort((a, b) => a - b)
   }
 
-  private roundTripMs(peer: NodeId): number {
-    return this.detector.isReachable(peer) ? this.roundTrips.medianMs(peer) : Infinity
+  /** The least value that a quorum of some replica set stays within; Infinity if there is none. */
+  private leastOfQuorum(valueOf: (peer: NodeId) => number): number {
+    const ofPeer = (peer: NodeId): number =>
+      this.detector.isReachable(peer) ? valueOf(peer) : Infinity
+    return this.sets.reduce((least, set) => Math.min(least, lowerMedian(set.map(ofPeer))), Infinity)
   }
 }

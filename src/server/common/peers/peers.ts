@@ -16,6 +16,7 @@ import { ClockMonitor } from './clock-monitor.ts'
 import { AddressBook } from './address-book.ts'
 import { DialMonitor } from './dial-monitor.ts'
 import { LeaderAnnouncer } from './leader-announcer.ts'
+import { LinkCheck } from './link-check.ts'
 import { PeerDiscovery } from './peer-discovery.ts'
 import { ownClockAfterMs } from './own-clock.ts'
 import { PeerHeartbeats } from './peer-heartbeats.ts'
@@ -51,6 +52,7 @@ export class Peers {
   readonly suspends: SuspendDetector
   readonly announcements: LeaderAnnouncer
   readonly heartbeats: PeerHeartbeats
+  readonly linkCheck: LinkCheck
   readonly dials: DialMonitor
   private readonly context: NodeContext
   private readonly listener: PeersListener
@@ -104,6 +106,11 @@ export class Peers {
       announcements: this.announcements,
       recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
       mapVersion: () => cluster.view.version,
+    })
+    this.linkCheck = new LinkCheck({
+      clock: context.clock,
+      latencies: this.heartbeats.latencies,
+      send: (to, append) => context.transport.sendRaft(to, append),
     })
     this.dials = new DialMonitor({
       log,
@@ -179,6 +186,7 @@ export class Peers {
       if (++this.ticks % factor === 0) groups.tick(this.heartbeats.failureDetector.tick())
       this.heartbeats.tick()
     }
+    this.linkCheck.tick()
     const unreachable = this.heartbeats.failureDetector.takeUnreachable()
     for (const peer of unreachable) this.listener.peerUnreachable(peer)
   }

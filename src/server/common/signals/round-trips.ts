@@ -14,6 +14,8 @@ interface Link {
   /** The latest round trip at each of the last seconds. */
   readonly seconds: number[]
   leastMs: number
+  /** When this node sent the heartbeat that was echoed last. */
+  sentMs: number
   silentSeconds: number
 }
 
@@ -40,11 +42,12 @@ export class RoundTrips {
     const ms = Math.max(0, elapsedMs - heldMs)
     let link = this.links.get(peer)
     if (link === undefined) {
-      link = { heartbeats: [], seconds: [], leastMs: ms, silentSeconds: 0 }
+      link = { heartbeats: [], seconds: [], leastMs: ms, sentMs, silentSeconds: 0 }
       this.links.set(peer, link)
     }
     if (link.heartbeats.push(ms) > HEARTBEATS_KEPT) link.heartbeats.shift()
     link.leastMs = Math.min(link.leastMs, ms)
+    link.sentMs = sentMs
     link.silentSeconds = 0
   }
 
@@ -64,6 +67,11 @@ export class RoundTrips {
   latestMs(peer: NodeId): number | undefined {
     const link = this.links.get(peer)
     return link && link.silentSeconds <= SECONDS_KEPT ? link.heartbeats.at(-1) : undefined
+  }
+
+  /** When this node sent the heartbeat of `latestMs`, on its monotonic clock. */
+  latestSentMs(peer: NodeId): number {
+    return this.links.get(peer)?.sentMs ?? -Infinity
   }
 
   /** What a message takes now, with queueing; Infinity if the peer has never responded. */

@@ -28,6 +28,7 @@ export function createRaftDriver(
   return new RaftDriver({
     ...context,
     peerHeartbeats: peers.heartbeats,
+    linkCheck: peers.linkCheck,
     electionTicks: raftTicks(config).electionTicks,
     hibernateAfterIntervals: Math.ceil(config.raftHibernateAfter / config.raftHeartbeat),
     maxPendingBytes: PENDING_BYTES_MAX,

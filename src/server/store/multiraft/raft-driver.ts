@@ -19,6 +19,7 @@ import type { RaftEnvelope, HealthFlags } from '../../../net/peer/transport.ts'
 import type { ElectionCause } from '../../../raft/index.ts'
 import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../../raft/messages.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
+import type { LinkCheck } from '../../common/peers/link-check.ts'
 import type { PeerHeartbeats } from '../../common/peers/peer-heartbeats.ts'
 import { areSameFlags, isHealthy } from '../../common/peers/peer-health.ts'
 import { ApplyPump } from './apply-pump.ts'
@@ -52,6 +53,7 @@ export interface RaftDriverOptions
   readonly work: Pick<NodeContext['work'], 'raftRan'>
   readonly meters: LogWriterOptions['meters'] & Pick<NodeContext['meters'], 'apply'>
   readonly peerHeartbeats: PeerHeartbeats
+  readonly linkCheck: Pick<LinkCheck, 'holds'>
   /** The election timeout, in ticks. */
   readonly electionTicks: number
   /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */
@@ -409,7 +411,9 @@ export class RaftDriver implements Delivery {
     const to = group.replica.nodeOf(message.to)
     if (to === undefined) return
     if (message.type === 'MsgSnap') this.options.owner().snapshotSent(group.replica, message.to)
-    this.options.transport.sendRaft(to, { shard: group.replica.shard, message })
+    const envelope = { shard: group.replica.shard, message }
+    if (message.type === 'MsgApp' && this.options.linkCheck.holds(to, envelope)) return
+    this.options.transport.sendRaft(to, envelope)
   }
 }
 

@@ -206,6 +206,7 @@ export class DriverRig {
       self: nodeId(1),
       gathersLeaders: () => false,
       ticker,
+      linkCheck: { holds: () => false },
       peerHeartbeats: new PeerHeartbeats({
         transport: { sendPeerHeartbeat: () => undefined },
         ticker,
