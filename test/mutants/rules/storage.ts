@@ -199,8 +199,8 @@ export const STORAGE: MutantGroup = {
       name: 'dirty-rows-over-a-snapshot',
       rule: 'pending writes are dropped when a snapshot replaces the state',
       where: 'src/server/store/multiraft/engine-batches.ts',
-      find: 'if (lane.removed || (lane.paused && lane.target.state.hasChildRows !== true)) continue',
-      put: 'if (lane.removed) continue',
+      find: "if (lane.state === 'replacing' && lane.target.state.hasChildRows !== true) continue",
+      put: '',
       caughtBy: { tests: ['test/server/store/multiraft/apply-pump.test.ts'] },
     },
     {

@@ -45,10 +45,6 @@ class Lane extends BatchLane<ApplyTarget> {
   readonly committed: CommittedBatch[] = []
   /** Position of the next entry in the first committed batch. */
   position = 0
-  /** True while the next entry waits for rows from the engine. */
-  waiting = false
-  /** True while those rows are being read, as opposed to those of a prefetch. */
-  isReading = false
   /** Its charge in the `apply` pool. */
   heldBytes = 0
   /** Number of prefetches in flight. */
@@ -127,7 +123,7 @@ export class ApplyPump {
   remove(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
-    lane.removed = true
+    lane.state = 'removed'
     this.lanes.delete(target)
     this.charge(lane)
   }
@@ -140,7 +136,7 @@ export class ApplyPump {
   pause(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
-    lane.paused = true
+    lane.state = 'replacing'
     this.charge(lane)
     const dropped = lane.committed.splice(0)
     lane.position = 0
@@ -151,7 +147,7 @@ export class ApplyPump {
   resume(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
-    lane.paused = false
+    lane.state = 'runnable'
     this.batches.replaced(lane)
     this.runnable.push(lane)
   }
@@ -184,7 +180,7 @@ export class ApplyPump {
    */
   markDirty(target: ApplyTarget, isUrgent = false): void {
     const lane = this.lanes.get(target)
-    if (lane === undefined || lane.paused) return
+    if (lane === undefined || lane.state === 'replacing') return
     this.batches.markDirty(lane)
     if (isUrgent) this.batches.endDelay(lane)
   }
@@ -275,15 +271,15 @@ export class ApplyPump {
   private runLane(lane: Lane, workMax: number): number {
     lane.deferredBytes = 0
     let work = 0
-    while (lane.committed.length > 0 && !lane.waiting && !lane.removed && !lane.paused) {
+    while (lane.committed.length > 0 && lane.state === 'runnable') {
       const { state } = lane.target
       const isMidEntry = state.isMidEntry === true
       if (work >= workMax || (!isMidEntry && this.batches.isBehind)) {
         this.runnable.push(lane)
         break
       }
-      if (lane.isOverdue && !isMidEntry) this.batches.writeIfNeeded()
-      if (isMidEntry ? !this.memory.mayContinue(lane) : lane.isOverdue) {
+      if (lane.effects === 'overdue' && !isMidEntry) this.batches.writeIfNeeded()
+      if (isMidEntry ? !this.memory.mayContinue(lane) : lane.effects === 'overdue') {
         this.parked.add(lane)
         break
       }
@@ -320,8 +316,7 @@ export class ApplyPump {
   }
 
   private charge(lane: Lane): void {
-    const { heldBytes = 0, isMidEntry = false } =
-      lane.removed || lane.paused ? {} : lane.target.state
+    const { heldBytes = 0, isMidEntry = false } = lane.isAbandoned ? {} : lane.target.state
     if (this.memory.hold(lane, heldBytes, isMidEntry)) this.unpark()
   }
 
@@ -342,14 +337,10 @@ export class ApplyPump {
    * them.
    */
   private awaitRows(lane: Lane, rows: PendingRows): void {
-    lane.waiting = true
     if (lane.prefetches === 0 || lane.target.state.isMidEntry === true) {
-      lane.isReading = true
-      this.reader.request(rows, () => {
-        lane.isReading = false
-        this.unblock(lane)
-      })
-    }
+      lane.state = rows
+      this.reader.request(rows, () => this.rowsRead(lane, rows))
+    } else lane.state = 'prefetching'
     this.prefetchDeferred(lane)
   }
 
@@ -371,8 +362,7 @@ export class ApplyPump {
     lane.prefetches++
     this.reader.request(rows, () => {
       lane.prefetches--
-      this.charge(lane)
-      if (lane.waiting && !lane.isReading) this.unblock(lane)
+      this.rowsRead(lane, 'prefetching')
     })
   }
 
@@ -391,10 +381,11 @@ export class ApplyPump {
     })
   }
 
-  private unblock(lane: Lane): void {
-    lane.waiting = false
+  /** Makes the lane runnable if it still waits for that read. */
+  private rowsRead(lane: Lane, read: PendingRows | 'prefetching'): void {
     this.charge(lane)
-    if (lane.removed) return
+    if (lane.state !== read) return
+    lane.state = 'runnable'
     this.runnable.push(lane)
     this.options.wake()
   }

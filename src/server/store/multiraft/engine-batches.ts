@@ -20,7 +20,7 @@
 import type { Scheduler, Timer } from '../../../base/clock.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
-import type { ReplicatedState } from './replicated-state.ts'
+import type { PendingRows, ReplicatedState } from './replicated-state.ts'
 
 /** A replica whose effects are written in the batches. */
 export interface BatchTarget {
@@ -29,16 +29,21 @@ export interface BatchTarget {
   durablyApplied(index: number): void
 }
 
+/**
+ * What keeps a shard from applying its next entry, if anything:
+ * - these rows, which are being read for it;
+ * - `prefetching`: a prefetch, which may be reading its rows;
+ * - `replacing`: a snapshot is replacing its state. That ends a wait for rows;
+ * - `removed`, which is final.
+ */
+type LaneState = 'runnable' | PendingRows | 'prefetching' | 'replacing' | 'removed'
+
 /** The engine write state of one shard, called its _lane_. */
 export class BatchLane<Target extends BatchTarget = BatchTarget> {
   readonly target: Target
-  removed = false
-  /** True while a snapshot is replacing the state. */
-  paused = false
-  /** True while the shard has effects that are not staged in a batch. */
-  dirty = false
-  /** True if its effects must be staged before it applies another entry. */
-  isOverdue = false
+  state: LaneState = 'runnable'
+  /** Whether it has effects that no batch has yet. `overdue` ones must precede its next entry. */
+  effects: 'clean' | 'dirty' | 'overdue' = 'clean'
   /** The step in which it became dirty; -Infinity if its delay was ended early. */
   dirtySince = 0
   /** Sequence number that orders the lanes by when they became dirty. */
@@ -55,6 +60,11 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
   constructor(target: Target) {
     this.target = target
     this.writtenIndex = this.writingIndex = target.state.appliedIndex
+  }
+
+  /** Whether its state machine is being given up, with any entry that has begun. */
+  get isAbandoned(): boolean {
+    return this.state === 'replacing' || this.state === 'removed'
   }
 }
 
@@ -101,8 +111,8 @@ const SHARD_ROWS = 4000
 /** The same two limits in bytes. While a batch is written, it is in memory three times. */
 const BATCH_BYTES = 2 * 2 ** 20
 
-function isFull({ target: { state }, pendingBytes, isOverdue }: BatchLane): boolean {
-  if (isOverdue || state.awaitsStage === true) return true
+function isFull({ target: { state }, pendingBytes, effects }: BatchLane): boolean {
+  if (effects === 'overdue' || state.awaitsStage === true) return true
   return state.pendingRows >= SHARD_ROWS || pendingBytes >= BATCH_BYTES
 }
 
@@ -157,8 +167,8 @@ export class EngineBatches {
 
   /** Records that the lane's state machine has effects to write. */
   markDirty(lane: BatchLane): void {
-    if (lane.dirty) return
-    lane.dirty = true
+    if (lane.effects !== 'clean') return
+    lane.effects = 'dirty'
     lane.dirtySince = this.step
     lane.dirtyOrder = ++this.lastDirtyOrder
     this.dirtyLanes.push(lane)
@@ -167,7 +177,9 @@ export class EngineBatches {
 
   /** Makes the lane's effects due at once. */
   expedite(lane: BatchLane): void {
-    if (lane.dirty) lane.isOverdue = this.hasFullLane = true
+    if (lane.effects === 'clean') return
+    lane.effects = 'overdue'
+    this.hasFullLane = true
   }
 
   /** Writes a dirty lane in the next batch that has room. Unlike `expedite`, apply goes on. */
@@ -225,7 +237,7 @@ export class EngineBatches {
   }
 
   private markClean(lane: BatchLane): void {
-    lane.dirty = lane.isOverdue = false
+    lane.effects = 'clean'
     this.pendingBytes -= lane.pendingBytes
     lane.pendingBytes = 0
   }
@@ -273,9 +285,9 @@ export class EngineBatches {
       const hasCredit = taken.length + 1 <= this.credit
       const isEarly = hasPaused && taken.length === 0 && lane.target.state.pendingRows >= BUSY_ROWS
       const isDue = isUrgent || hasCredit || isLaneFull || isEarly || lane.dirtySince <= dueSince
-      if (lane.target.state.isMidEntry === true && !lane.removed && !lane.paused) {
+      if (lane.target.state.isMidEntry === true && !lane.isAbandoned) {
         // Otherwise a shard whose every entry pauses might never be written.
-        if (isDue) lane.isOverdue = true
+        if (isDue) lane.effects = 'overdue'
         left.push(lane)
       } else if (isDue && rows < BATCH_ROWS && bytes < BATCH_BYTES) {
         taken.push(lane)
@@ -306,7 +318,8 @@ export class EngineBatches {
       // A state that a snapshot is replacing must not be written: its rows, including `meta`, would
       // overwrite the new ones. The exception is a state with rows for the right-hand shard of a
       // split; the snapshot waits for that write (`caughtUp`).
-      if (lane.removed || (lane.paused && lane.target.state.hasChildRows !== true)) continue
+      if (lane.state === 'removed') continue
+      if (lane.state === 'replacing' && lane.target.state.hasChildRows !== true) continue
       lane.target.state.stage(sequence, batch)
       lane.writingIndex = lane.target.state.stagedIndex
     }
@@ -319,7 +332,7 @@ export class EngineBatches {
   private written(sequence: number, lanes: readonly BatchLane[]): void {
     this.writing = false
     for (const lane of lanes) {
-      if (lane.removed) continue
+      if (lane.state === 'removed') continue
       lane.writtenIndex = lane.writingIndex
       lane.target.state.written(sequence)
     }
@@ -349,7 +362,7 @@ export class EngineBatches {
     this.bytesSinceCheckpoint = 0
     await this.engine.flush()
     for (const { lane, index } of written) {
-      if (lane.removed) continue
+      if (lane.state === 'removed') continue
       lane.durableIndex = index
       // Also if the index is unchanged: followers may have caught up, so that more log can be
       // truncated.
