@@ -57,7 +57,7 @@ import { shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
 import { commandBlocker } from './entries/command-locks.ts'
 import { decodeMeta, encodeMeta, type MetaRow, type NewShard } from './state/meta-row.ts'
 import type { NameFences } from './state/name-fences.ts'
-import { NO_LIMITS, type ApplyLimits } from './evaluation/apply-limits.ts'
+import { BLOCKED, NO_LIMITS, type ApplyLimits, type ApplyWait } from './evaluation/apply-limits.ts'
 import { EntryRows } from './evaluation/entry-rows.ts'
 import { EntryRun } from './entries/entry-run.ts'
 import {
@@ -95,27 +95,20 @@ import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
 import { clampedUsage, type KeyspaceUse } from './state/usage.ts'
 
-export type ApplyResult =
-  | {
-      readonly kind: 'applied'
-      /** One reply per command of the entry, in order. */
-      readonly replies: readonly CommandReply[]
-      readonly released: readonly ReleasedLocks[]
-      /** The conflicts that the entry has added to the conflict log. */
-      readonly conflicts: readonly DetectedConflict[]
-      /**
-       * The right-hand shard as of this entry, if the entry split the shard. The caller decides
-       * whether to start a replica from it, because the node may already have one. From now on the
-       * segment's rows in that token range belong to the child.
-       */
-      readonly child?: ShardMachine | undefined
-    }
-  /** Fill this fetch, then call `apply` again. */
-  | { readonly kind: 'needs'; readonly fetch: RowFetch }
-  /** A step has ended. Call `apply` again in a later event-loop turn. */
-  | { readonly kind: 'paused' }
-  /** The entry cannot begin until the engine has written the earlier ones. */
-  | { readonly kind: 'blocked' }
+export interface AppliedEntry {
+  readonly kind: 'applied'
+  /** One reply per command of the entry, in order. */
+  readonly replies: readonly CommandReply[]
+  readonly released: readonly ReleasedLocks[]
+  /** The conflicts that the entry has added to the conflict log. */
+  readonly conflicts: readonly DetectedConflict[]
+  /**
+   * The right-hand shard as of this entry, if the entry split the shard. The caller decides
+   * whether to start a replica from it, because the node may already have one. From now on the
+   * segment's rows in that token range belong to the child.
+   */
+  readonly child?: ShardMachine | undefined
+}
 
 export interface ApplyOptions {
   /** False if no caller waits for the replies, which then omit the rows that were read. */
@@ -123,10 +116,7 @@ export interface ApplyOptions {
   readonly limits?: ApplyLimits
 }
 
-const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [], conflicts: [] }
-
-const PAUSED: ApplyResult = { kind: 'paused' }
-const BLOCKED: ApplyResult = { kind: 'blocked' }
+const NOTHING_APPLIED: AppliedEntry = { kind: 'applied', replies: [], released: [], conflicts: [] }
 
 /** Tables whose rows a replica loads at startup. */
 const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const
@@ -472,7 +462,7 @@ export class ShardMachine {
     term: number,
     batch: Batch | undefined,
     { needsReplies = true, limits = NO_LIMITS }: ApplyOptions = {},
-  ): ApplyResult {
+  ): AppliedEntry | ApplyWait {
     this.checkPosition(index, term)
     this.lastWork = 0
     if (batch === undefined) {
@@ -485,11 +475,11 @@ export class ShardMachine {
     if (this.run === undefined) context.needsReplies = needsReplies
     context.work = 0
     context.stepWork = limits.stepWork
-    const pause = run.step()
+    const wait = run.step()
     this.lastWork = context.work
-    if (pause !== undefined) {
+    if (wait !== undefined) {
       this.run = run
-      return pause === 'turn' ? PAUSED : { kind: 'needs', fetch: pause }
+      return wait
     }
     const { state } = this
     if (batch.commands.length === 0) state.lastTimestamp = batch.writeTimestamp
@@ -502,7 +492,7 @@ export class ShardMachine {
   }
 
   /** Changes nothing unless it returns the run. */
-  private begin(index: number, batch: Batch, limits: ApplyLimits): EntryRun | ApplyResult {
+  private begin(index: number, batch: Batch, limits: ApplyLimits): EntryRun | ApplyWait {
     const { state } = this
     const { hasOutlines } = state.heads
     // The right-hand shard must not inherit outlines.

@@ -6,9 +6,9 @@ import { loadInSlices } from '../../src/server/store/replica/engine-rows.ts'
 import { joinedEngine } from '../../src/server/store/engine/joined-engine.ts'
 import { readChangePage } from '../../src/server/store/replica/changes-page.ts'
 import { ExportSearches } from '../../src/server/store/replica/export-searches.ts'
-import { NO_LIMITS } from '../../src/shard/evaluation/apply-limits.ts'
+import { NO_LIMITS, type ApplyWait } from '../../src/shard/evaluation/apply-limits.ts'
 import type { IndexWriter } from '../../src/shard/rows/index-writer.ts'
-import { ShardMachine, type ApplyResult } from '../../src/shard/machine.ts'
+import { ShardMachine, type AppliedEntry } from '../../src/shard/machine.ts'
 import type { Batch } from '../../src/shard/messages/command.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
 import {
@@ -39,7 +39,7 @@ export class JoinedReplica {
   limits = NO_LIMITS
   index: IndexWriter | undefined
   /** Called with the result of each call of the machine's `apply`. */
-  onStep: (result: ApplyResult) => Promise<void> | void = () => undefined
+  onStep: (result: AppliedEntry | ApplyWait) => Promise<void> | void = () => undefined
   private readonly cacheBytes: number
   private sequence = 0
   private writing: WriteBatch | undefined

@@ -22,7 +22,8 @@ import type { RawNode } from '../../src/raft/index.ts'
 import type { Entry } from '../../src/raft/messages.ts'
 import { KvReplica } from '../../src/server/store/replica/kv-replica.ts'
 import { PlacementReplica } from '../../src/server/store/placement/placement-replica.ts'
-import { ShardMachine, type ApplyResult } from '../../src/shard/machine.ts'
+import type { ApplyWait } from '../../src/shard/evaluation/apply-limits.ts'
+import { ShardMachine, type AppliedEntry } from '../../src/shard/machine.ts'
 import { encodeCommandReply } from '../../src/shard/messages/reply-codec.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import type { RigCluster } from '../cluster/rig/rig-cluster.ts'
@@ -97,7 +98,7 @@ export class Invariants {
   private readonly cluster: RigCluster
   private readonly trace: Trace
   private readonly groups = new Map<ShardId, GroupRecord>()
-  private lastReplies: ApplyResult | undefined
+  private lastReplies: AppliedEntry | ApplyWait | undefined
   /** Digests of right-hand shards at the moment of their split. */
   private readonly children = new Map<ShardId, string>()
 
@@ -148,7 +149,7 @@ export class Invariants {
   }
 
   /** Records the replies of an entry, just before the replica calls `applied`. */
-  replied(result: ApplyResult): void {
+  replied(result: AppliedEntry | ApplyWait): void {
     this.lastReplies = result
     if (result.kind === 'applied' && result.child !== undefined) this.wasSplit(result.child)
   }
@@ -356,7 +357,7 @@ export function stateText(machine: ShardMachine): string {
     .join('\n')
 }
 
-function hashOfReplies(result: ApplyResult | undefined): number {
+function hashOfReplies(result: AppliedEntry | ApplyWait | undefined): number {
   let hash = 0
   if (result?.kind !== 'applied') return hash
   for (const reply of result.replies) hash = xxh32(encodeCommandReply(reply), hash)

@@ -9,7 +9,7 @@ import type { EntryContext } from '../evaluation/entry-context.ts'
 import { STALE_EPOCH } from '../evaluation/replies.ts'
 import type { Command } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
-import type { Pause, Steps } from '../evaluation/apply-limits.ts'
+import { PAUSED, type ApplyWait, type Steps } from '../evaluation/apply-limits.ts'
 import { pinHeads } from './needed-rows.ts'
 
 export class EntryRun {
@@ -25,14 +25,14 @@ export class EntryRun {
   }
 
   /** Returns undefined once all commands are applied. */
-  step(): Pause | undefined {
+  step(): ApplyWait | undefined {
     const { context, replies } = this
     const { commands } = context.batch
     while (replies.length < commands.length) {
       const command = commands[replies.length]!
       // After a split, the descriptor must not be seen without the right-hand shard.
       if (context.work >= context.stepWork && this.rest === undefined && !context.split)
-        return this.pause('turn')
+        return this.pause(PAUSED)
       let reply = this.rest ?? this.begin(command)
       if (!('kind' in reply)) {
         this.rest = reply
@@ -63,7 +63,7 @@ export class EntryRun {
     return definitionOf(command).apply(context, command)
   }
 
-  private pause(pause: Pause): Pause {
+  private pause(wait: ApplyWait): ApplyWait {
     const { context } = this
     if (!this.hasPaused) {
       this.hasPaused = true
@@ -71,6 +71,6 @@ export class EntryRun {
       pinHeads(context.state, context.batch)
       context.rows.expectMissing()
     }
-    return pause
+    return wait
   }
 }

@@ -30,8 +30,17 @@ export const NO_LIMITS: ApplyLimits = { ...APPLY_LIMITS, stepWork: Infinity, kep
 /** The work of an operation, a condition or a validated row, apart from its values. */
 export const ITEM_WORK = 256
 
-/** Why an entry stops for now: it needs these rows, or lets the event loop turn. */
-export type Pause = RowFetch | 'turn'
+/** Why an entry stops for now. Apply it again after the wait. */
+export type ApplyWait<Rows = RowFetch> =
+  /** It needs these rows from the engine. */
+  | { readonly kind: 'needs'; readonly fetch: Rows }
+  /** A step has ended, so it continues in a later turn of the event loop. */
+  | { readonly kind: 'paused' }
+  /** It cannot begin until the engine has written the earlier entries. */
+  | { readonly kind: 'blocked' }
+
+export const PAUSED: ApplyWait<never> = { kind: 'paused' }
+export const BLOCKED: ApplyWait<never> = { kind: 'blocked' }
 
 /** A part of an entry that may pause. */
-export type Steps<Result> = Generator<Pause, Result, void>
+export type Steps<Result> = Generator<ApplyWait, Result, void>

@@ -160,5 +160,5 @@ export class EntryRows {
 }
 
 function* read(fetch: RowFetch): Steps<void> {
-  while (!fetch.filled) yield fetch
+  while (!fetch.filled) yield { kind: 'needs', fetch }
 }

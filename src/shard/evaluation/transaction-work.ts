@@ -32,7 +32,7 @@ import { conflictRejection } from './conflict-rejection.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
-import { ITEM_WORK, type Steps } from './apply-limits.ts'
+import { ITEM_WORK, PAUSED, type Steps } from './apply-limits.ts'
 import { storedBytes } from '../rows/outlines.ts'
 import { editsEnd, loadFor, loadLive, workOf } from './operation-costs.ts'
 import { writesOverQuota } from './quota.ts'
@@ -161,7 +161,7 @@ export class TransactionWork {
     }
     for (const check of ranges) {
       const rule = this.context.rules(check.keyspace)?.partition
-      if (context.work >= context.stepWork) yield 'turn'
+      if (context.work >= context.stepWork) yield PAUSED
       const validation = new RangeValidation(state, check, writeTimestamp, rule, evaluation)
       yield* context.rows.visitRange(check, false, (key, head) => {
         context.work += ITEM_WORK
@@ -188,7 +188,7 @@ export class TransactionWork {
     const { rows } = context
     // Their order does not matter, and this one loads each value once.
     for (const compare of rows.mayLack ? compares.toSorted(byKey) : compares) {
-      if (context.work >= context.stepWork) yield 'turn'
+      if (context.work >= context.stepWork) yield PAUSED
       const entry = this.readable(compare.keyspace, compare.key)
       if (isStop(entry)) return false
       context.work += ITEM_WORK
@@ -214,7 +214,7 @@ export class TransactionWork {
       return { kind: 'rejected', rejection: rewritesTooMuch(rewriteLimit) }
     const conflicts: RejectedWrite[] = []
     for (const operation of operations) {
-      if (context.work >= context.stepWork) yield 'turn'
+      if (context.work >= context.stepWork) yield PAUSED
       const { op, keyspace, key } = operation
       const entry = op === 'get' ? this.readable(keyspace, key) : this.writable(keyspace, key)
       if (isStop(entry)) return entry

@@ -2,7 +2,7 @@
 import { SHORT_LIST_BYTES } from '../../versions/types/list-chunks.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import { ITEM_WORK, type Steps } from './apply-limits.ts'
+import { ITEM_WORK, PAUSED, type Steps } from './apply-limits.ts'
 import { planDelta } from '../rows/delta-rows.ts'
 import { mayWriteAhead } from '../rows/around-batch.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
@@ -22,7 +22,7 @@ const IN_BATCH_BYTES_MAX = 4 << 20
 export function* writeHeads(context: EntryContext, writes: Iterable<HeadWrite>): Steps<void> {
   let bytes = 0
   for (const { entry, version } of writes) {
-    if (context.work >= context.stepWork) yield 'turn'
+    if (context.work >= context.stepWork) yield PAUSED
     if (context.rows.mayLack) yield* loadForDelta(context, entry, version)
     writeHead(context, entry, version)
     bytes += entry.valueBytes

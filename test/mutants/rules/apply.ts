@@ -478,7 +478,7 @@ export const TIMESTAMPS: MutantGroup = {
       name: 'entry-before-child-rows',
       rule: 'no entry begins before the rows of a split are staged',
       where: 'src/server/store/replica/kv-replica.ts',
-      find: "    if (this.unstagedChildren.length > 0) return 'write'\n",
+      find: '    if (this.unstagedChildren.length > 0) return BLOCKED\n',
       put: '',
       caughtBy: { tests: ['test/cluster/requests/paused-entries.test.ts'] },
     },

@@ -18,12 +18,12 @@ import { assert } from '../../../base/assert.ts'
 import type { Timer } from '../../../base/clock.ts'
 import type { ApplyMeters } from '../../../metrics/apply-meters.ts'
 import type { Entry, Message } from '../../../raft/messages.ts'
-import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
+import type { ApplyLimits, ApplyWait } from '../../../shard/evaluation/apply-limits.ts'
 import type { Engine } from '../../../storage/engine.ts'
 import type { Pool } from '../../common/memory/pool.ts'
 import { ApplyMemory } from './apply-memory.ts'
 import { BatchLane, EngineBatches, type BatchOptions, type BatchTarget } from './engine-batches.ts'
-import type { ApplyWait, PendingRows } from './replicated-state.ts'
+import type { PendingRows } from './replicated-state.ts'
 import { RowReader } from './row-reader.ts'
 
 /** A replica whose entries the pump applies. */
@@ -305,14 +305,14 @@ export class ApplyPump {
     return work
   }
 
-  private wait(lane: Lane, wait: ApplyWait): void {
-    if (wait === 'turn') {
+  private wait(lane: Lane, wait: ApplyWait<PendingRows>): void {
+    if (wait.kind === 'paused') {
       this.isYielding = true
       this.runnable.push(lane)
-    } else if (wait === 'write') {
+    } else if (wait.kind === 'blocked') {
       this.batches.expedite(lane)
       this.parked.add(lane)
-    } else this.awaitRows(lane, wait)
+    } else this.awaitRows(lane, wait.fetch)
   }
 
   private charge(lane: Lane): void {
@@ -326,7 +326,7 @@ export class ApplyPump {
     if (this.runnable.length > 0) this.options.wake()
   }
 
-  private applyOne(lane: Lane, entry: Entry): ApplyWait | undefined {
+  private applyOne(lane: Lane, entry: Entry): ApplyWait<PendingRows> | undefined {
     if (entry.type === 'normal') return lane.target.state.apply(entry)
     lane.target.applyConfChange(entry)
     return undefined

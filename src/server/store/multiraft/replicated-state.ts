@@ -4,6 +4,7 @@
  * then staged as rows for the storage engine.
  */
 import type { Entry } from '../../../raft/messages.ts'
+import type { ApplyWait } from '../../../shard/evaluation/apply-limits.ts'
 import type { Row } from '../../../storage/engine.ts'
 import type { WantedRows } from '../../../storage/row-slices.ts'
 import type { WriteBatch } from '../../../storage/write-batch.ts'
@@ -13,12 +14,6 @@ export interface PendingRows extends WantedRows {
   /** Supplies the results for the first `keys` and the first `ranges`, and removes those. */
   fill(values: readonly (Buffer | undefined)[], ranges: readonly (readonly Row[])[]): void
 }
-
-/**
- * What an entry waits for: rows, the next event-loop turn, or the engine's write of the entries
- * before it.
- */
-export type ApplyWait = PendingRows | 'turn' | 'write'
 
 export interface ReplicatedState {
   /**
@@ -55,7 +50,7 @@ export interface ReplicatedState {
    * Applies one committed entry and replies to its callers. If it returns something to wait for,
    * call it again afterwards. The effects stay in memory until `stage`.
    */
-  apply(entry: Entry): ApplyWait | undefined
+  apply(entry: Entry): ApplyWait<PendingRows> | undefined
   /**
    * Adds the rows changed since the last call, and the applied index, to `batch`. `sequence`
    * increases with each batch.

@@ -27,6 +27,7 @@ import {
   type ReadState,
 } from '../../../raft/index.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
+import { BLOCKED, type ApplyWait } from '../../../shard/evaluation/apply-limits.ts'
 import { confStateOf, descriptorAfter } from '../../../shard/membership.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import { decodeBatch } from '../../../shard/entries/command-codec.ts'
@@ -39,7 +40,7 @@ import type { DetectedConflict } from '../../../txn/types.ts'
 import type { CommandCall, ReadCall } from '../../common/calls/calls.ts'
 import type { KnownLeader } from '../../common/cluster/leader-table.ts'
 import type { Replica } from '../multiraft/replica.ts'
-import type { ApplyWait, PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
+import type { PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
 import { FollowerReads } from './follower-reads.ts'
 import { servingFailed, type ReplicaEnvironment } from './environment.ts'
 import { isStaleCommand, isStaleRead, MAP_IS_STALE } from './stale-maps.ts'
@@ -418,7 +419,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
   apply(entry: Entry): ApplyWait | undefined {
     // A snapshot may replace this state at any time, and needs the child's rows staged first. That
     // is impossible once an entry has paused.
-    if (this.unstagedChildren.length > 0) return 'write'
+    if (this.unstagedChildren.length > 0) return BLOCKED
     const { index, term } = entry
     const batch = entry.data.length === 0 ? undefined : this.batchOf(entry)
     const { config } = this.descriptor.epoch
@@ -432,8 +433,7 @@ export class KvReplica implements Replica, ReplicatedState, ReplicaContext {
       needsReplies: leader !== undefined,
       limits: this.environment.applyLimits,
     })
-    if (result.kind === 'needs') return result.fetch
-    if (result.kind !== 'applied') return result.kind === 'paused' ? 'turn' : 'write'
+    if (result.kind !== 'applied') return result
     const heads = this.headsToSend?.finish()
     this.headsToSend = undefined
     if (heads !== undefined) this.sendStoredHeads(entry, heads)

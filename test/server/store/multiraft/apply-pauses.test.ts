@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { Pool } from '../../../../src/server/common/memory/pool.ts'
+import { PAUSED } from '../../../../src/shard/evaluation/apply-limits.ts'
 import { entries, PumpRig, type Target } from './pump-rig.ts'
 
 describe('the apply pump, with entries of much work', () => {
@@ -31,7 +32,7 @@ describe('the apply pump, with entries of much work', () => {
       control.steps++
       const isMidEntry = control.isEndless
       Object.assign(state, { isMidEntry, heldBytes: isMidEntry ? heldBytes : 0 })
-      return isMidEntry ? 'turn' : apply(entry)
+      return isMidEntry ? PAUSED : apply(entry)
     }) as typeof apply)
     return control
   }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { ApplyMeters } from '../../../../src/metrics/apply-meters.ts'
 import { Pool } from '../../../../src/server/common/memory/pool.ts'
-import { APPLY_LIMITS } from '../../../../src/shard/evaluation/apply-limits.ts'
+import { APPLY_LIMITS, type ApplyWait } from '../../../../src/shard/evaluation/apply-limits.ts'
 import type { Entry } from '../../../../src/raft/messages.ts'
 import {
   ApplyPump,
@@ -56,9 +56,9 @@ export class RowState implements ReplicatedState {
     return this.missing(entry)
   }
 
-  apply(entry: Entry): PendingRows | undefined {
+  apply(entry: Entry): ApplyWait<PendingRows> | undefined {
     const missing = this.missing(entry)
-    if (missing !== undefined) return missing
+    if (missing !== undefined) return { kind: 'needs', fetch: missing }
     assert.equal(entry.index, this.appliedIndex + 1, `${this.shard} out of order`)
     this.appliedIndex = entry.index
     this.applied.push(`${entry.index}`)
