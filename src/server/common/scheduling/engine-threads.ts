@@ -1,7 +1,6 @@
 /**
  * Shares the thread pool between the engine reads of point reads, pages and background work. Beside
- * writes they leave a thread to log writes and apply. The reads of a connection that is the node's
- * only writer are exempt from that limit (`WorkScheduler.discountOf`).
+ * writes they leave a thread to log writes and apply.
  */
 import { currentScope } from '../../../base/request-scope.ts'
 import {
@@ -24,24 +23,19 @@ export type ScheduledEngines = Readonly<Record<ReadClass, Engine>>
 const JOBS_MAX = 128
 /** Beside writes, point reads get what these leave of the pool. One is for the writes alone. */
 const THREADS = { page: 2, background: 1, write: 1 }
-/** With this many jobs, the only writer asks for throughput, so its pages are not held back. */
-const SATURATING_JOBS = 48
 
 /** Calls that start together, and which the engine passes to one thread. */
 class Job {
   /** How much of `JOBS_MAX` it takes. */
   readonly weight: number
-  /** The factor for the cost of its results. */
-  readonly discount: number
   keys = 0
   /** The calls that have no result yet. */
   open = 0
   /** The calls that wait for a thread; undefined once the job has one. */
   starts: (() => void)[] | undefined = []
 
-  constructor(weight: number, discount: number) {
+  constructor(weight: number) {
     this.weight = weight
-    this.discount = discount
   }
 }
 
@@ -52,7 +46,6 @@ class Threads {
   /** The weight of a job beside writes. */
   private readonly threadWeight: number
   private readonly waiting = new FairQueue<Job>()
-  private jobs = 0
   private runningWeight = 0
 
   constructor(readClass: ReadClass, work: WorkScheduler, count: number) {
@@ -62,17 +55,13 @@ class Threads {
   }
 
   request(connection: string | undefined): Job {
-    const { work, readClass } = this
-    const mayDiscount = ++this.jobs > SATURATING_JOBS || readClass === 'read'
-    const discount = mayDiscount ? work.discountOf(readClass, connection) : 1
-    const job = new Job(work.hasWrites && discount === 1 ? this.threadWeight : 1, discount)
+    const job = new Job(this.work.hasWrites ? this.threadWeight : 1)
     if (this.waiting.size === 0 && this.runningWeight < JOBS_MAX) this.start(job)
     else this.waiting.add(connection, job)
     return job
   }
 
   release(job: Job): void {
-    this.jobs--
     this.runningWeight -= job.weight
     while (this.waiting.size > 0 && this.runningWeight < JOBS_MAX) this.start(this.waiting.shift()!)
   }
@@ -130,7 +119,7 @@ class ScheduledReader implements EngineReader {
         resolve(result)
       }
       const deliver = (result: Result): void =>
-        work.run(readClass, this.connection, costOf(result) * job.discount, () => succeed(result))
+        work.run(readClass, this.connection, costOf(result), () => succeed(result))
       const start = (): void => void read().then(readClass === 'read' ? succeed : deliver, fail)
       if (job.starts === undefined) start()
       else job.starts.push(start)

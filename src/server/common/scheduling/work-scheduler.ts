@@ -41,8 +41,6 @@ const SKIPPED_TURNS_MAX = 2
  */
 const SKIPPING_MS = 10
 
-const SEVERAL = Symbol('several connections')
-
 interface Waiter {
   readonly sinceMs: number
   readonly run: () => void
@@ -73,8 +71,6 @@ export class WorkScheduler {
   private lastWriteMs = -Infinity
   /** The work of apply so far. It tells a follower that there are writes. */
   private appliedWork = 0
-  /** The connection on which all recent writes have arrived; undefined if none has. */
-  private writer: string | typeof SEVERAL | undefined
 
   constructor(options: WorkSchedulerOptions) {
     this.options = options
@@ -111,23 +107,10 @@ export class WorkScheduler {
     } else this.wait(workClass, connection, () => this.run(workClass, connection, cost, work))
   }
 
-  /**
-   * A client's write has arrived, so turns must be short.
-   * @param connection undefined if it is unknown
-   */
-  writeArrived(connection: string | typeof SEVERAL = SEVERAL): void {
-    this.writer = (this.writer ?? connection) === connection ? connection : SEVERAL
+  /** A client's write has arrived, so turns must be short. */
+  writeArrived(): void {
     this.hasWrites = this.hasNewWrite = true
     this.schedule()
-  }
-
-  /**
-   * The factor for the cost of a connection's reads. If it is the only writer, they delay no other
-   * client's writes, and count as if the turns were long.
-   */
-  discountOf(workClass: WorkClass, connection: string | undefined): number {
-    const isOnlyWriter = connection !== undefined && connection === this.writer
-    return isOnlyWriter ? BUDGETS[workClass].short / BUDGETS[workClass].long : 1
   }
 
   /** Raft has run in this turn, so its messages and responses are about to be sent. */
@@ -169,7 +152,6 @@ export class WorkScheduler {
     this.hasNewWrite = false
     this.appliedWork = work
     this.hasWrites = nowMs - this.lastWriteMs < WRITES_HOLD_MS
-    if (!this.hasWrites) this.writer = undefined
   }
 
   private serve(workClass: WorkClass, lane: Lane, nowMs: number): void {

@@ -384,8 +384,8 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     const cost = REQUEST_COST + elements * ELEMENT_COST + size * BYTE_COST
     const admissionClass = admissionClassOf(body)
     const workClass = size > LARGE_BYTES ? 'large' : admissionClass
-    if (admissionClass === 'write') work.writeArrived(this.peer)
-    work.charge(workClass, cost * work.discountOf(workClass, this.peer))
+    if (admissionClass === 'write') work.writeArrived()
+    work.charge(workClass, cost)
   }
 
   /** Returns the number of elements if the request may be decoded now. If not, deals with it. */

@@ -67,15 +67,6 @@ describe('the scheduler of a node', () => {
     assert.deepEqual(perTurn('read'), [64, 16, 16, 4])
   })
 
-  it('does not hold back the reads of the only writer, until another one writes', () => {
-    const discounts = () => ['a', 'b', undefined].map((each) => loop.work.discountOf('read', each))
-    loop.work.writeArrived('a')
-    assert.deepEqual(discounts(), [1 / 4, 1, 1])
-    loop.work.writeArrived('b')
-    loop.work.writeArrived('b')
-    assert.deepEqual(discounts(), [1, 1, 1])
-  })
-
   it('admits a write at once, however much other work waits', () => {
     for (const workClass of WORK_CLASSES.slice(1)) submit(workClass, 1000)
     submit('write', 1)
