@@ -119,8 +119,20 @@ describe('requests on large stored values', () => {
       // An edit holds what it rewrites and a get what it returns, within limits that do not scale.
       const isHeld = effect === 'edit' || ('build' in testCase.action && effect === 'read')
       const produced = isHeld && testCase.action.kind !== 'condition' ? count * VALUE_BYTES : 0
+      // Other reads are served without the log, and so without apply.
+      const isOneEntry = shape === 'one shard' || shape === 'one key'
+      const isApplied = isOneEntry || ('build' in testCase.action && effect !== 'read')
+      if (isOneEntry) {
+        const held = cluster.all.map(({ node }) => node.stats.meters.apply.heldBytesMax)
+        assert(Math.max(...held) > 0, 'no node held a value')
+      }
       for (const { id, node } of cluster.all) {
         const { sliceBytesMax, stepWorkMax, heldBytesMax } = node.stats.meters.apply
+        if (isApplied) {
+          const { valueBytes } = SCALE.sets[testCase.size]
+          assert(sliceBytesMax > valueBytes / 2, `node ${id} read only ${sliceBytesMax} bytes`)
+          assert(stepWorkMax > 0, `node ${id} did no work`)
+        }
         assert(sliceBytesMax <= SLICE_BYTES_MAX, `node ${id} read ${sliceBytesMax} bytes at once`)
         assert(stepWorkMax <= STEP_WORK_MAX, `node ${id} did ${stepWorkMax} of work in one turn`)
         // A restarted node also replays earlier cases.
