@@ -84,8 +84,7 @@ export class ComposedNode implements Subsystems {
     const meters = new Meters()
     const holdMs = OVERLOAD_ELECTIONS * config.raftElection
     this.signals = new NodeSignals({ ...environment, meters })
-    const { loop } = this.signals
-    this.load = new NodeLoad({ clock, meters, loop, holdMs })
+    this.load = new NodeLoad({ clock, meters, loop: this.signals.loop, holdMs })
     this.pools = createPools(config)
     this.pacer = new Pacer(environment, this.load, config.snapshotRate)
     this.work = new WorkScheduler({ ...environment, meters })
@@ -94,7 +93,7 @@ export class ComposedNode implements Subsystems {
       scheduler: environment.scheduler,
       tickMs: config.raftTick,
       ticksPerWakeup: () => this.ticksPerWakeup,
-      onLag: (lateMs) => loop.recordTick(lateMs),
+      onLag: (lateMs) => this.signals.loop.recordTick(lateMs),
     })
     const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)

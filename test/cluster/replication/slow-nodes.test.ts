@@ -311,7 +311,7 @@ describe('a slow node', () => {
       })
     }
 
-    /** Keeps puts in flight while `goesOn`, and returns the megabits per second that they stored. */
+    /** Keeps puts in flight while `goesOn`, and returns the rate of stored values in Mbit/s. */
     async function upload(callers: number, bytes: number, goesOn: (ms: number) => boolean) {
       const [client, value] = [cluster.client(leader.id), 'x'.repeat(bytes)]
       const startMs = cluster.time.nowMs
