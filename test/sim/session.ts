@@ -283,9 +283,9 @@ class ServerEnd implements SessionRequester {
     this.session.fromNode(this.boot, () => this.session.nodeCutOff(isCutOff))
   }
 
-  /** This hint takes no packet, whose random delay would change the run of every recorded seed. */
   notifyCpuState(state: wire.CpuState): void {
-    if (this.connected && this.boot.isAlive) this.session.nodeCpuState(state)
+    if (!this.connected || !this.boot.isAlive) return
+    this.session.fromNode(this.boot, () => this.session.nodeCpuState(state))
   }
 
   forceReauthentication(): void {

@@ -47,7 +47,7 @@ describe('a simulated cluster', () => {
       workloads: ['surge'],
       cpuCapacity: SMALL_CPU,
       surgeMs: 100_000,
-      durationMs: 150_000,
+      durationMs: 165_000,
     })
     assert(Math.min(remedies.split, remedies.spread, remedies.gathered) > 0, shown(remedies))
   })
