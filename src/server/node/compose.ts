@@ -80,7 +80,7 @@ export class ComposedNode implements Subsystems {
     this.environment = environment
     this.cluster = new ClusterState(environment.release)
     this.transport = environment.connect(this.handlers, () => this.peers.clockReading)
-    const { clock } = environment
+    const { clock, scheduler } = environment
     const meters = new Meters()
     const holdMs = OVERLOAD_ELECTIONS * config.raftElection
     this.signals = new NodeSignals({ ...environment, meters })
@@ -90,7 +90,7 @@ export class ComposedNode implements Subsystems {
     this.work = new WorkScheduler({ ...environment, meters })
     this.ticker = new Ticker({
       clock,
-      scheduler: environment.scheduler,
+      scheduler,
       tickMs: config.raftTick,
       ticksPerWakeup: () => this.ticksPerWakeup,
       onLag: (lateMs) => this.signals.loop.recordTick(lateMs),
@@ -164,7 +164,6 @@ export class ComposedNode implements Subsystems {
     cluster.onChange(() => {
       pacer.changeSnapshotRate(cluster.view.settings.snapshotRate || config.snapshotRate)
     })
-
     driver.onElection((election) => logElection(environment.log, election))
     logMembership(environment.log, cluster)
 

@@ -28,12 +28,12 @@ describe('the apply pump, with entries of much work', () => {
   function pausing({ state }: Target, heldBytes = 0) {
     const control = { isEndless: true, steps: 0 }
     const apply = state.apply.bind(state)
-    sinon.replace(state, 'apply', ((entry: Parameters<typeof apply>[0]) => {
+    sinon.replace(state, 'apply', (entry: Parameters<typeof apply>[0]) => {
       control.steps++
       const isMidEntry = control.isEndless
       Object.assign(state, { isMidEntry, heldBytes: isMidEntry ? heldBytes : 0 })
       return isMidEntry ? PAUSED : apply(entry)
-    }) as typeof apply)
+    })
     return control
   }
 
