@@ -35,7 +35,7 @@ export const APPLY_STEPS: MutantGroup = {
       PUMP,
       [
         'server/store/multiraft/engine-batches.ts',
-        '        if (isDue) lane.isOverdue = true\n',
+        "        if (isDue) lane.effects = 'overdue'\n",
         '',
       ],
     ),
