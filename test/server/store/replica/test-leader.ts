@@ -84,7 +84,7 @@ export const SETTINGS: Settings = {
 /**
  * The highest evaluation version to decode, so that tests can inspect entries of future versions.
  */
-const NEWEST_DECODED = 9
+const NEWEST_DECODED = EVALUATION_VERSION + 1
 
 interface Proposed {
   readonly index: number
