@@ -198,18 +198,16 @@ export function summaryRows({ plan, cluster }: Setup, summary: Summary): Summary
     const text = '(each as at least the timeout)'
     rows.push({ label: 'with failed', latencyMs: summary.latencyWithFailedMs, text })
   }
-  if ('p99' in ranges) {
-    const [rates, p99] = ['operationsPerSecond', 'p99'].map((key) => describeRange(ranges, key))
-    rows.push({ label: 'range', text: `${rates!} ops/s, p99 ${p99!} ms` })
-  }
   if (retries > 0) rows.push({ label: 'retries', text: formatCount(retries) })
   if (isTransactional(plan.workload) && attemptsPerCommit > 0)
     rows.push({ label: 'attempts', text: `${attemptsPerCommit.toFixed(2)} per commit` })
   if (misses > 0) rows.push({ label: 'not found', text: formatCount(misses) })
   const errors = Object.entries(summary.errors).map(([code, count]) => `${code} ${count}`)
+  const [rates, p99] = ['operationsPerSecond', 'p99'].map((key) => describeRange(ranges, key))
   return [
     ...rows,
     { label: 'errors', text: errors.join(', ') || 'none' },
+    ...('p99' in ranges ? [{ label: 'range', text: `${rates!} ops/s, p99 ${p99!} ms` }] : []),
     { label: 'cluster', text: describeCluster(cluster) },
     { label: 'generator', text: describeGenerator(summary.generator) },
     ...eventRows(summary),
