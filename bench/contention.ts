@@ -6,14 +6,16 @@ import { runBlock, runRounds, type Measure } from './compare/measure.ts'
 import { ratesTable } from './compare/report.ts'
 import { startOtherBuild, startRingKv, type RingKvSystem } from './compare/ringkv.ts'
 import { count, prepareCounts } from './contention/counts.ts'
+import { measureOverload } from './contention/overload.ts'
 import { MEASURES, targetsOf, type Findings } from './contention/targets.ts'
 import { parseFlags } from './lib/flags.ts'
 import { checkTargets, targetsTable } from './lib/targets.ts'
 
-const { against, ...flags } = parseFlags('contention', {
+const { against, overload, ...flags } = parseFlags('contention', {
   rounds: [3, 'runs per workload'],
   seconds: [3, 'measured duration of each run'],
   against: ['', 'another built checkout to measure in turns'],
+  overload: [false, 'measure only one key at three times its capacity'],
 })
 
 /** The unmeasured start of a run, in milliseconds. It lets the queues reach their length. */
@@ -59,10 +61,13 @@ async function measureAll(systems: RingKvSystem[]): Promise<void> {
   }
 }
 
-await warmUpClient()
-const running: RingKvSystem[] = []
-try {
-  await measureAll(running)
-} finally {
-  for (const system of running) await system.stop()
+if (overload) checkTargets(await measureOverload())
+else {
+  await warmUpClient()
+  const running: RingKvSystem[] = []
+  try {
+    await measureAll(running)
+  } finally {
+    for (const system of running) await system.stop()
+  }
 }

@@ -13,8 +13,13 @@
  * No cycle can form. A chain of ordered waits moves through ever later keys. Once a chain reaches
  * another kind of wait, all that follow are of that kind too, and the owners get strictly younger.
  *
+ * A request normally waits briefly, and its client repeats it to show that it is alive. Thousands
+ * of such repeats would leave no time for the holder, so a request far back in a queue is
+ * **parked**: it waits until its deadline, or until a holder of that key has lost its lease.
+ *
  * There are no callbacks. The leader collects finished requests with `takeResult`.
  */
+import { partitionPoint } from '../base/binary-search.ts'
 
 /**
  * Holders of `read` share a key with each other, as do holders of `write`. `update` is exclusive.
@@ -41,12 +46,16 @@ export interface ReservationRequest {
   readonly bytes: number
   /** Monotonic time at which the request stops waiting, in milliseconds. */
   readonly untilMs: number
+  /** The time up to which it may be parked. Absent = it is never parked or passed over. */
+  readonly deadlineMs?: number
 }
 
 export interface ReservationResult<Request> {
   readonly request: Request
-  /** After `died` and `timed-out`, the owner keeps the keys that it has acquired. */
-  readonly verdict: 'granted' | 'died' | 'timed-out' | 'released'
+  /** Except after `released`, the owner keeps the keys that it has acquired. */
+  readonly verdict: 'granted' | 'died' | 'timed-out' | 'queue-full' | 'released'
+  /** It has waited beyond its `untilMs`. */
+  readonly wasParked: boolean
 }
 
 export interface ReservationOptions {
@@ -60,6 +69,14 @@ export interface ReservationOptions {
 
 /** Estimated memory of one reserved key besides its name, in bytes. */
 const HOLD_BYTES = 200
+/** A request is parked if this many are ahead of it at the end of its normal wait. */
+const PARKED_FROM = 128
+/** The share of `waitersMax` from which no queue grows that long. The rest is for other keys. */
+const PARKED_SHARE = 0.5
+/** The weight of the latest handover in a key's average. */
+const HANDOVER_WEIGHT = 0.25
+/** In an overloaded queue, a request needs time for this many handovers to get its turn. */
+const HANDOVERS_NEEDED = 2
 
 interface Owner<Request> {
   readonly id: string
@@ -81,6 +98,7 @@ interface Waiter<Request> {
   next: number
   /** The key in whose queue it waits. */
   key: KeyState<Request> | undefined
+  isParked: boolean
 }
 
 interface KeyState<Request> {
@@ -90,6 +108,9 @@ interface KeyState<Request> {
   mode: ReservationMode
   /** Oldest first. Only the head can be a wait-die request. */
   readonly queue: Waiter<Request>[]
+  /** When the queue last advanced, and the average time between that and the time before. */
+  advancedMs: number | undefined
+  handoverMs: number
 }
 
 export class ReservationTable<Request extends ReservationRequest> {
@@ -154,7 +175,7 @@ export class ReservationTable<Request extends ReservationRequest> {
     const { waitersMax, bytesMax } = this.options
     if (this.waiterCount >= waitersMax || this.bytes + request.bytes > bytesMax) return 'full'
     const owner = this.ownerOf(request)
-    const waiter: Waiter<Request> = { request, owner, next: 0, key: undefined }
+    const waiter: Waiter<Request> = { request, owner, next: 0, key: undefined, isParked: false }
     owner.waiters.add(waiter)
     this.waiterCount++
     this.bytes += request.bytes
@@ -190,14 +211,17 @@ export class ReservationTable<Request extends ReservationRequest> {
   expire(holdMsMax: number): number {
     const nowMs = this.options.nowMs()
     let expired = 0
+    for (const key of this.keys.values()) park(key, nowMs)
     for (const owner of [...this.owners.values()]) {
       for (const waiter of owner.waiters) {
-        if (waiter.request.untilMs <= nowMs) this.finish(waiter, 'timed-out')
+        const { untilMs, deadlineMs } = waiter.request
+        if ((waiter.isParked ? deadlineMs! : untilMs) <= nowMs) this.finish(waiter, 'timed-out')
       }
       const hasLapsed = owner.waiters.size === 0 && owner.leaseEndMs <= nowMs
       const isHolder = owner.held.length > 0
       if (!hasLapsed && !(isHolder && owner.sinceMs + holdMsMax <= nowMs)) continue
       if (isHolder) expired++
+      for (const key of owner.held) this.endParking(key, nowMs)
       this.drop(owner, 'timed-out')
     }
     this.advanceQueues()
@@ -235,6 +259,16 @@ export class ReservationTable<Request extends ReservationRequest> {
     return owner
   }
 
+  /**
+   * The client of a lapsed holder may be gone, and each of its parked requests would hold the key
+   * for a lease. Recent requests stay, or the repeats could make one holder lapse after the other.
+   */
+  private endParking({ queue }: KeyState<Request>, nowMs: number): void {
+    const sinceMs = nowMs - this.options.leaseMs
+    const old = queue.filter(({ isParked, request }) => isParked && request.untilMs <= sinceMs)
+    for (const waiter of old) this.finish(waiter, 'timed-out')
+  }
+
   private extendLease(owner: Owner<Request>): void {
     owner.leaseEndMs = this.options.nowMs() + this.options.leaseMs
   }
@@ -264,7 +298,17 @@ export class ReservationTable<Request extends ReservationRequest> {
   private keyOf(name: string): KeyState<Request> {
     let key = this.keys.get(name)
     if (key === undefined) {
-      this.keys.set(name, (key = { name, holders: new Set(), mode: 'update', queue: [] }))
+      this.keys.set(
+        name,
+        (key = {
+          name,
+          holders: new Set(),
+          mode: 'update',
+          queue: [],
+          advancedMs: undefined,
+          handoverMs: 0,
+        }),
+      )
     }
     return key
   }
@@ -283,10 +327,14 @@ export class ReservationTable<Request extends ReservationRequest> {
 
   private enqueue(key: KeyState<Request>, waiter: Waiter<Request>): void {
     const { queue } = key
-    let position = queue.length
-    while (position > 0 && isOlder(waiter.owner, queue[position - 1]!.owner)) position--
+    const position = partitionPoint(queue.length, (i) => !isOlder(waiter.owner, queue[i]!.owner))
     if (position > 0 && !waiter.request.isOrdered) {
       this.finish(waiter, 'died')
+      return
+    }
+    const isCrowded = this.waiterCount > this.options.waitersMax * PARKED_SHARE
+    if (isCrowded && position >= PARKED_FROM && waiter.request.deadlineMs !== undefined) {
+      this.finish(waiter, 'queue-full')
       return
     }
     if (position === 0 && queue[0]?.request.isOrdered === false) this.finish(queue[0], 'died')
@@ -306,7 +354,7 @@ export class ReservationTable<Request extends ReservationRequest> {
     if (owner.waiters.size === 0 && owner.held.length === 0) this.owners.delete(owner.id)
     this.waiterCount--
     this.bytes -= request.bytes
-    this.results.push({ request, verdict })
+    this.results.push({ request, verdict, wasParked: waiter.isParked })
   }
 
   private drop(owner: Owner<Request>, verdict: ReservationResult<Request>['verdict']): void {
@@ -329,7 +377,8 @@ export class ReservationTable<Request extends ReservationRequest> {
   }
 
   private advance(key: KeyState<Request>): void {
-    for (let head = key.queue[0]; head !== undefined; head = key.queue[0]) {
+    while (key.queue.length > 0) {
+      const head = key.holders.size === 0 ? this.handOver(key) : key.queue[0]!
       const mode = modeOf(head)
       if (isFree(key, head.owner, mode)) {
         const sharing = mode === 'update' ? [] : key.queue.filter((each) => modeOf(each) === mode)
@@ -342,12 +391,40 @@ export class ReservationTable<Request extends ReservationRequest> {
     }
   }
 
+  /**
+   * Chooses the next holder of a free key: the oldest, unless the queue is too long for all to have
+   * their turn. The oldest are then always about to time out, and would hold the key in vain.
+   */
+  private handOver(key: KeyState<Request>): Waiter<Request> {
+    const { queue, advancedMs } = key
+    const nowMs = this.options.nowMs()
+    if (advancedMs !== undefined)
+      key.handoverMs += (nowMs - advancedMs - key.handoverMs) * HANDOVER_WEIGHT
+    key.advancedMs = nowMs
+    const hasTime = ({ request }: Waiter<Request>, handovers: number): boolean =>
+      (request.deadlineMs ?? Infinity) >= nowMs + handovers * key.handoverMs
+    const [head, last] = [queue[0]!, queue.at(-1)!]
+    if (!head.request.isOrdered || hasTime(last, queue.length)) return head
+    return queue.find((waiter) => hasTime(waiter, HANDOVERS_NEEDED)) ?? head
+  }
+
   private admit(key: KeyState<Request>, waiter: Waiter<Request>): void {
     key.queue.splice(key.queue.indexOf(waiter), 1)
     waiter.key = undefined
     this.hold(key, waiter.owner, modeOf(waiter))
     waiter.next++
     this.acquire(waiter)
+  }
+}
+
+function park<Request extends ReservationRequest>(
+  { queue }: KeyState<Request>,
+  nowMs: number,
+): void {
+  for (let i = PARKED_FROM; i < queue.length; i++) {
+    const waiter = queue[i]!
+    const { untilMs, deadlineMs } = waiter.request
+    if (untilMs <= nowMs && deadlineMs !== undefined) waiter.isParked = true
   }
 }
 

@@ -56,6 +56,46 @@ class Table {
   }
 }
 
+describe('a long queue of reservations', () => {
+  const ages = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i)
+  const timedOut = (from: number, to: number) => ages(from, to).map((age) => `${age} timed-out`)
+
+  /** Owner 0 holds the key, and 200 wait. They arrive youngest first. */
+  function queued(): Table {
+    const t = new Table({ waitersMax: 400 })
+    t.ask(0, 'au')
+    for (const age of ages(1, 201).reverse()) t.ask(age, 'au', { untilMs: 400, deadlineMs: 3000 })
+    return t
+  }
+
+  it('keeps the requests behind the first 128 until their deadline', () => {
+    const t = queued()
+    assert.deepEqual(t.at(400).reverse(), timedOut(1, 129))
+    assert.deepEqual(t.release(0), ['129 granted'])
+    for (const nowMs of [1200, 2100, 2999]) {
+      assert.deepEqual(t.at(nowMs), [])
+      t.table.renew('129')
+    }
+    assert.deepEqual(t.at(3000).reverse(), timedOut(130, 201))
+  })
+
+  it('is not handed to one parked request after the other if their client is gone', () => {
+    const t = queued()
+    t.at(400)
+    assert.deepEqual(t.at(LEASE_MS), ['129 granted'])
+    assert.deepEqual(t.at(2 * LEASE_MS), timedOut(130, 201))
+    assert.equal(t.table.isEmpty, true)
+  })
+
+  it('leaves half of the places to short queues and older requests', () => {
+    const t = queued()
+    assert.deepEqual(t.ask(201, 'au', { deadlineMs: 3000 }), ['201 queue-full'])
+    assert.deepEqual(t.ask(0.5, 'au', { deadlineMs: 3000 }), [])
+    assert.deepEqual(t.ask(202, 'bu', { deadlineMs: 3000 }), ['202 granted'])
+    assert.deepEqual(t.ask(203, 'bu', { deadlineMs: 3000 }), [])
+  })
+})
+
 describe('the reservation table', () => {
   it('hands a key to the oldest transaction, whenever it arrived', () => {
     const t = new Table()

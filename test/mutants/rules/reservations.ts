@@ -57,6 +57,22 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: [TABLE] },
     },
     {
+      name: 'parked-requests-outlive-their-client',
+      rule: 'the parked requests of a client that is gone do not each hold the key for a lease',
+      where: 'src/txn/reservations.ts',
+      find: '      for (const key of owner.held) this.endParking(key, nowMs)\n',
+      put: '',
+      caughtBy: { tests: [TABLE] },
+    },
+    {
+      name: 'overloaded-key-goes-to-expiring-request',
+      rule: 'an overloaded key goes to a transaction that has time to commit',
+      where: 'src/txn/reservations.ts',
+      find: 'const HANDOVERS_NEEDED = 2',
+      put: 'const HANDOVERS_NEEDED = 0',
+      caughtBy: { tests: ['test/cluster/transactions/hot-key.test.ts'] },
+    },
+    {
       name: 'shards-reserved-in-any-order',
       rule: 'the shards of a reservation are acquired in ring order',
       where: 'src/server/gateway/txn/key-acquisition.ts',

@@ -4,10 +4,14 @@
  * attempt commits with.
  */
 import type { Timer } from '../../../base/clock.ts'
-import { RingKvError } from '../../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { describeValue } from '../../../base/describe-value.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
-import { RESERVATION_LEASE_MS, RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
+import {
+  RESERVATION_LEASE_MS,
+  RESERVATION_WAIT_MS,
+  RESERVED_KEYS_MAX,
+} from '../../../base/reservation-limits.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Header } from '../../dispatch/call.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
@@ -78,6 +82,8 @@ export class Reservation {
   wasLost = false
   private readonly context: TransactionContext
   private readonly takeSkippedCommit: () => boolean
+  /** In the client's queue, it would leave the key idle until all first attempts have lost. */
+  private readonly isRetry: boolean
   private readonly header: Header
   /** By `useId`: the keys that were asked for, and those that were granted. */
   private readonly requested = new Map<string, KeyUse>()
@@ -90,11 +96,11 @@ export class Reservation {
   private hasEnded = false
 
   /** @param takeSkippedCommit see `RetryState` */
-  constructor(context: TransactionContext, takeSkippedCommit: () => boolean) {
+  constructor(context: TransactionContext, isRetry: boolean, takeSkippedCommit: () => boolean) {
+    this.isRetry = isRetry
     this.context = context
     this.takeSkippedCommit = takeSkippedCommit
     this.header = context.core.newHeader(context.deadlineMs)
-    this.scheduleRenewal()
   }
 
   /** Whether other writers have had to wait for longer than a lease. */
@@ -112,11 +118,25 @@ export class Reservation {
    * @throws RingKvError RETRY if the attempt must start over, or has waited until its deadline
    */
   async acquire(uses: readonly KeyUse[], floor: number): Promise<Grant | undefined> {
+    try {
+      return await this.waitForGrant(uses, floor)
+    } finally {
+      // Not earlier, because thousands of transactions may wait.
+      if (this.renewal === undefined && !this.hasEnded) this.scheduleRenewal()
+    }
+  }
+
+  private async waitForGrant(uses: readonly KeyUse[], floor: number): Promise<Grant | undefined> {
     const { core, age, deadlineMs } = this.context
     const keys = uses.map(encodeKeyUse)
     const reserve = { id: this.header.id, keys, age, floor, holdsOthers: this.held.size > 0 }
+    let askedMs = core.dispatcher.nowMs()
     for (let hasWaited = false; canReserve(core) && !this.hasEnded; hasWaited = true) {
-      if (hasWaited && deadlineMs - core.dispatcher.nowMs() < WAIT_MS_MIN) throw this.giveUp(uses)
+      const nowMs = core.dispatcher.nowMs()
+      // A request that was far back in its queue has waited as long as its node's margin allows.
+      const neededMs = nowMs - askedMs > 2 * RESERVATION_WAIT_MS ? RESERVATION_WAIT_MS : WAIT_MS_MIN
+      if (hasWaited && deadlineMs - nowMs < neededMs) throw this.giveUp(uses)
+      askedMs = nowMs
       for (const use of uses) this.requested.set(useId(use), use)
       try {
         const grant = await this.request(reserve, uses, hasWaited)
@@ -160,7 +180,7 @@ export class Reservation {
     const others = uses.length === 1 ? '' : ` or one of ${uses.length - 1} other keys`
     const key = describeValue(keyText(uses[0]!.key))
     this.hasGivenUp = true
-    return new RingKvError('RETRY', `other transactions have kept key "${key}"${others} reserved`)
+    return rejectionError('RETRY', `other transactions have kept key "${key}"${others} reserved`)
   }
 
   /** A release that names a rejected key would be rejected too. */
@@ -177,7 +197,7 @@ export class Reservation {
     const skippedCommit = this.takeSkippedCommit()
     const request = { reserve: skippedCommit ? { ...reserve, skippedCommit } : reserve }
     const { keyspace, key } = uses[0]!
-    const completes = hasWaited || this.held.size > 0
+    const completes = this.isRetry || hasWaited || this.held.size > 0
     const invocation = { kind: 'read', request, keyspace, key, completes } as const
     return core.invoke(invocation, deadlineMs, signal, (response) =>
       response.reserve?.granted === true ? this.accept(response.reserve, uses) : undefined,

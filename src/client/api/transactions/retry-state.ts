@@ -1,5 +1,5 @@
 /** What the attempts of an interactive transaction have shown, and what the next one does. */
-import { hasCode, RingKvError } from '../../../base/errors.ts'
+import { hasCode, rejectionError, RingKvError } from '../../../base/errors.ts'
 import { withCallerStack } from '../caller-stack.ts'
 import { canReserve, type Reservation, type TransactionContext } from './reservation.ts'
 import { pauseBeforeRetry, starved, starvedOr } from './transaction-retries.ts'
@@ -10,13 +10,22 @@ import { merged, type KeyUse } from './wanted-keys.ts'
  * expected to help.
  */
 const LONG_LOSSES_MAX = 2
-/** An attempt that took longer, or a larger share of its timeout, sends its commit in any case. */
+/**
+ * An attempt sends its commit in any case if it ran for longer after its first read, or has used a
+ * larger share of its time since that read was sent. Time in queues does not make a retry costly.
+ */
 const SKIPPED_ATTEMPT_MAX = { ms: 100, share: 0.25 }
 const CONTENDED = 'another transaction has reserved a key; try again'
 const LAPSED = 'a reservation ended before the function did: see the setting reservationMaxMs'
 const SNAPSHOT_HINT =
   "If the function only reads, pass { consistency: 'snapshot' }: it then runs once, with no limit " +
   'on its reads'
+
+/** The monotonic times of an attempt's first read, in milliseconds; 0 = not yet. */
+export interface FirstRead {
+  sentMs: number
+  doneMs: number
+}
 
 export class RetryState {
   /** The number of the current attempt, from 1. */
@@ -42,10 +51,14 @@ export class RetryState {
   }
 
   /** Call it after the body. Returns the reason to retry, if the commit is not worth sending. */
-  skipCommit(intendsToWrite: boolean, expectsToLose: boolean): RingKvError | undefined {
+  skipCommit(
+    intendsToWrite: boolean,
+    expectsToLose: boolean,
+    firstRead: FirstRead,
+  ): RingKvError | undefined {
     this.mayWrite ||= intendsToWrite
-    this.hasSkippedCommit = this.attempt === 1 && expectsToLose && this.canAffordRetry()
-    return this.hasSkippedCommit ? new RingKvError('RETRY', CONTENDED) : undefined
+    this.hasSkippedCommit = this.attempt === 1 && expectsToLose && this.canAffordRetry(firstRead)
+    return this.hasSkippedCommit ? rejectionError('RETRY', CONTENDED) : undefined
   }
 
   /** Whether an attempt has lost without sending its commit, and no node has been told yet. */
@@ -90,11 +103,13 @@ export class RetryState {
   }
 
   /** Contention is only a hint, so the skipped commit might have succeeded. */
-  private canAffordRetry(): boolean {
+  private canAffordRetry({ sentMs, doneMs }: FirstRead): boolean {
     const { core, deadlineMs } = this.context
-    const usedMs = core.dispatcher.nowMs() - this.sinceMs
+    const nowMs = core.dispatcher.nowMs()
     const { ms, share } = SKIPPED_ATTEMPT_MAX
-    return usedMs <= Math.min(ms, share * (deadlineMs - this.sinceMs)) && canReserve(core)
+    return (
+      nowMs - doneMs <= ms && nowMs - sentMs <= share * (deadlineMs - sentMs) && canReserve(core)
+    )
   }
 
   private withHint(error: unknown): unknown {

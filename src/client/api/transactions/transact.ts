@@ -165,7 +165,7 @@ async function runUntilCommitted<Result>(
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
       const expectsToLose = bodyResult.error === undefined && transaction.expectsToLose
       ending =
-        retries.skipCommit(transaction.intendsToWrite, expectsToLose) ??
+        retries.skipCommit(transaction.intendsToWrite, expectsToLose, reads.firstRead) ??
         (await finishAttempt(context, transaction, reads, bodyResult, attempt))
     } catch (error) {
       throw retries.failure(error)

@@ -21,6 +21,7 @@ import {
   type Reservation,
   type TransactionContext,
 } from './reservation.ts'
+import type { FirstRead } from './retry-state.ts'
 import type { Snapshot } from './snapshot.ts'
 import { explicitUses, forUpdate, pointId, type KeyName, type KeyUse } from './wanted-keys.ts'
 
@@ -41,6 +42,7 @@ export class TransactionReads {
   readonly context: TransactionContext
   /** A grant replaces it. */
   snapshot: Snapshot
+  readonly firstRead: FirstRead = { sentMs: 0, doneMs: 0 }
   private readonly mode: AttemptMode
   /** Settles after the locking reads so far. Later reads wait, because the snapshot may move. */
   private locking: Promise<unknown> | undefined
@@ -275,10 +277,12 @@ export class TransactionReads {
       keyspace,
       ...(key && { key }),
       completes: this.hasRead,
+      onSent: () => (this.firstRead.sentMs ||= core.dispatcher.nowMs()),
     } as const
     try {
       const result = await core.invoke(invocation, deadlineMs, signal, decode)
       this.hasRead = true
+      this.firstRead.doneMs ||= core.dispatcher.nowMs()
       return result
     } catch (error) {
       throw hasCode(error, 'SNAPSHOT_TOO_OLD') ? this.readSet.lostSnapshot(error) : error

@@ -8,7 +8,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
-import { RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
+import { RESERVATION_MARGIN_MS, RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../../shard/messages/request.ts'
 import { lastChangeOf } from '../../../versions/expiry.ts'
 import type { GatewayContext } from '../shared/context.ts'
@@ -17,8 +17,6 @@ import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
 
 /** Rows that keep changing are not reserved any more, so the request starts over. */
 const REREADS_MAX = 3
-/** A wait ends this many milliseconds before the deadline, because a leader notices at a tick. */
-const MARGIN_MS = 75
 
 /** The keys of a request that one shard owns. */
 export interface ShardKeys {
@@ -80,7 +78,7 @@ export function keysByShard(context: GatewayContext, keys: readonly ReservedKey[
 
 /** How long a request may still wait for its keys, in milliseconds. Not positive = not at all. */
 export function waitLeftMs(context: GatewayContext, deadlineMs: number): number {
-  return deadlineMs - MARGIN_MS - context.options.monotonic.monotonicMs()
+  return deadlineMs - RESERVATION_MARGIN_MS - context.options.monotonic.monotonicMs()
 }
 
 export class KeyAcquisition {

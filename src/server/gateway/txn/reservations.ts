@@ -26,7 +26,7 @@ interface SessionReservation {
   /** A token in each shard. */
   readonly tokens: readonly Token[]
   /** Monotonic time by which the lease has ended, in milliseconds. */
-  readonly untilMs: number
+  untilMs: number
 }
 
 export class GatewayReservations {
@@ -60,8 +60,9 @@ export class GatewayReservations {
     const deadlineMs = context.deadlineOf(request)
     const isOrdered = body.holdsOthers !== true
     if (body.skippedCommit === true) context.options.meters.requests.retries++
-    this.remember(from, id, tokens)
+    const known = this.remember(from, id, tokens, deadlineMs)
     new KeyAcquisition(context, { id, age, shards, isOrdered, floor, deadlineMs }, (result) => {
+      if (known !== undefined) known.untilMs = this.nowMs + RESERVATION_LEASE_MS
       if (result.kind === 'failed' || !from.connected) releaseKeys(context, id, tokens)
       if (result.kind === 'failed') context.respondError(from, request.id, result.error)
       else from.respond(request.id, { reserve: responseOf(result, keys, age) })
@@ -72,7 +73,7 @@ export class GatewayReservations {
     const { context } = this
     const id = this.idOf(from, body)
     const tokens = this.tokensOf(body)
-    this.remember(from, id, tokens)
+    this.remember(from, id, tokens, this.nowMs + RESERVATION_WAIT_MS)
     sendToHolders(context, { kind: 'renew', id }, tokens, context.deadlineOf(request), (held) => {
       if (held instanceof RingKvError) context.respondError(from, request.id, held)
       else from.respond(request.id, { reservation: { held } })
@@ -100,11 +101,15 @@ export class GatewayReservations {
 
   /** Call once per second. */
   forgetExpired(): void {
-    const nowMs = this.context.options.monotonic.monotonicMs()
+    const { nowMs } = this
     for (const [client, reservations] of this.bySession) {
       for (const [name, { untilMs }] of reservations) if (untilMs < nowMs) reservations.delete(name)
       if (reservations.size === 0) this.bySession.delete(client)
     }
+  }
+
+  private get nowMs(): number {
+    return this.context.options.monotonic.monotonicMs()
   }
 
   private idOf(from: Requester, body: wire.ReservationRequest.$Properties): OperationId {
@@ -151,16 +156,22 @@ export class GatewayReservations {
     return keys.map((key) => (key?.range ? undefined : key))
   }
 
-  private remember(from: Requester, id: OperationId, added: readonly Token[]): void {
-    if (from.client === '') return
-    const { shards, options } = this.context
+  /** @param startMs the latest time at which the lease begins */
+  private remember(
+    from: Requester,
+    id: OperationId,
+    added: readonly Token[],
+    startMs: number,
+  ): SessionReservation | undefined {
+    if (from.client === '') return undefined
+    const { shards } = this.context
     const reservations = this.bySession.get(from.client) ?? new Map<string, SessionReservation>()
     const name = operationKey(id)
     const all = [...(reservations.get(name)?.tokens ?? []), ...added]
     const tokens = participantsOf(shards, all).map(({ token }) => token)
-    const untilMs = options.monotonic.monotonicMs() + RESERVATION_WAIT_MS + RESERVATION_LEASE_MS
-    reservations.set(name, { from, id, tokens, untilMs })
-    this.bySession.set(from.client, reservations)
+    const reservation = { from, id, tokens, untilMs: startMs + RESERVATION_LEASE_MS }
+    this.bySession.set(from.client, reservations.set(name, reservation))
+    return reservation
   }
 }
 

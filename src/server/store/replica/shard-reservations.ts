@@ -6,7 +6,11 @@
  */
 import { operationKey, type KeyRef } from '../../../base/ids.ts'
 import { currentScope } from '../../../base/request-scope.ts'
-import { RESERVATION_LEASE_MS, STARVATION_MICROS } from '../../../base/reservation-limits.ts'
+import {
+  RESERVATION_LEASE_MS,
+  RESERVATION_MARGIN_MS,
+  STARVATION_MICROS,
+} from '../../../base/reservation-limits.ts'
 import { isRecorded } from '../../../shard/commands/index.ts'
 import type { Command, RecordedCommand } from '../../../shard/messages/command.ts'
 import type { ReservationRead, ReserveRead } from '../../../shard/messages/request.ts'
@@ -41,6 +45,10 @@ const WRITE_MARGIN_MS = 100
 
 const QUEUES_FULL = rejected('OVERLOADED', 'too many keys of this shard are reserved or awaited', {
   retryAfterMs: 100,
+})
+/** Thousands of requests are ahead, and frequent retries would slow them down. */
+const LONG_QUEUE = rejected('OVERLOADED', 'too many transactions wait for this key', {
+  retryAfterMs: 3000,
 })
 const DIED = rejected('RETRY', 'another transaction has reserved a key; try again')
 const ENDED = rejected('RETRY', 'the transaction with this operation id has ended')
@@ -168,8 +176,9 @@ export class ShardReservations {
       return
     }
     const untilMs = environment.monotonic.monotonicMs() + read.waitMs
+    const deadlineMs = Math.max(untilMs, call.deadlineMs - RESERVATION_MARGIN_MS)
     const terms = { owner, age, claims, isOrdered, isLast, untilMs, bytes: bytesOf(claims) }
-    if (!this.submit(call, { ...terms, call, read, scope: currentScope() })) {
+    if (!this.submit(call, { ...terms, deadlineMs, call, read, scope: currentScope() })) {
       call.onReadOutcome(QUEUES_FULL)
     }
   }
@@ -261,14 +270,21 @@ export class ShardReservations {
     }
   }
 
-  private finish({ request, verdict }: ReservationResult<Request>): void {
+  private finish({ request, verdict, wasParked }: ReservationResult<Request>): void {
     if ('write' in request) {
       this.admitted.add(request.write)
       this.retry(request.write)
       this.table.release(request.owner)
-    } else if (verdict === 'granted') this.grants.add(request)
+    } else if (verdict === 'granted') this.grants.add(wasParked ? this.restarted(request) : request)
+    else if (verdict === 'queue-full') request.call.onReadOutcome(LONG_QUEUE)
     else if (verdict === 'timed-out') request.call.onReadOutcome(reservedReply(false))
     else request.call.onReadOutcome(verdict === 'died' ? DIED : ENDED)
+  }
+
+  /** Gives a parked request the usual time to wait for the previous holder's write. */
+  private restarted(request: ReservationRequest & Grant): Grant {
+    const untilMs = this.replica.environment.monotonic.monotonicMs() + request.read.waitMs
+    return { ...request, untilMs: Math.min(untilMs, request.deadlineMs!) }
   }
 }
 

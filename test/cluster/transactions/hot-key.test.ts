@@ -1,0 +1,104 @@
+/**
+ * A key at three times its capacity. Work takes no simulated time, so the tests also count the
+ * requests, which on real nodes take the time that the holder of the key needs.
+ */
+import assert from 'node:assert/strict'
+import type { Client } from '../../../src/client/api/client.ts'
+import { RigCluster } from '../rig/rig-cluster.ts'
+import { RigSdk } from '../rig/rig-sdk.ts'
+
+const TIMEOUT_MS = 10_000
+
+describe('an overloaded hot key', () => {
+  let cluster: RigCluster
+  let clients: Client[]
+  let started = 0
+  /** The transactions that have committed, in that order, each with its simulated time. */
+  let commits: { readonly number: number; readonly atMs: number }[]
+
+  async function start(clientCount: number): Promise<void> {
+    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
+    const sdk = new RigSdk(cluster)
+    clients = []
+    while (clients.length < clientCount) clients.push(await sdk.connect(`c${clients.length}`))
+    started = 0
+    commits = []
+  }
+
+  /** Holds the key for `bodyMs`, which sets its capacity. */
+  async function add(bodyMs: number): Promise<void> {
+    const number = started++
+    try {
+      await clients[number % clients.length]!.transact(
+        async (tx) => {
+          const value = (await tx.getInt('stock')) ?? 0n
+          await new Promise<void>((resolve) => cluster.node(1).time.after(bodyMs, resolve))
+          tx.put('stock', value + 1n)
+        },
+        { timeoutMs: TIMEOUT_MS },
+      )
+      commits.push({ number, atMs: cluster.time.nowMs })
+    } catch (error) {
+      assert.match((error as { code: string }).code, /^(RETRY|OVERLOADED|OUTCOME_UNKNOWN)$/)
+    }
+  }
+
+  const burst = (count: number, bodyMs: number) =>
+    cluster.waitFor(Promise.all(Array.from({ length: count }, () => add(bodyMs))), 2 * TIMEOUT_MS)
+
+  /** Starts three transactions per `bodyMs`. Returns the used capacity, once they time out. */
+  async function sustain(bodyMs: number): Promise<number> {
+    const halfMs = cluster.time.nowMs + TIMEOUT_MS + 2000
+    const calls: Promise<void>[] = []
+    while (cluster.time.nowMs < halfMs + TIMEOUT_MS / 2) {
+      calls.push(add(bodyMs), add(bodyMs), add(bodyMs))
+      await cluster.time.pass(bodyMs)
+    }
+    const share = (commits.filter(({ atMs }) => atMs >= halfMs).length * bodyMs) / (TIMEOUT_MS / 2)
+    await cluster.waitFor(Promise.all(calls), 2 * TIMEOUT_MS)
+    return share
+  }
+
+  function reservesPerTransaction(): number {
+    return cluster.node(1).node.stats.meters.requests.kinds.reserve.succeeded / started
+  }
+
+  afterEach(() => cluster.assertHealthy())
+
+  for (const clientCount of [1, 50]) {
+    it(`keeps its rate in a burst from ${clientCount} clients, with few requests`, async () => {
+      await start(clientCount)
+      await burst(1000, 30)
+      assert(commits.length >= (0.8 * TIMEOUT_MS) / 30, `${commits.length} commits`)
+      const requests = reservesPerTransaction()
+      assert(requests > 1 && requests < 5, `${requests} requests`)
+    })
+
+    it(`keeps its rate under sustained load from ${clientCount} clients`, async () => {
+      await start(clientCount)
+      const share = await sustain(50)
+      assert(share >= 0.8, `${share} of the capacity`)
+      const requests = reservesPerTransaction()
+      assert(requests > 1 && requests < 7, `${requests} requests`)
+    })
+  }
+
+  it('does not go to transactions that have too little time left for their function', async () => {
+    await start(1)
+    const share = await sustain(500)
+    assert(share >= 0.8, `${share} of the capacity`)
+  })
+
+  it('commits a long queue below its capacity, oldest first', async () => {
+    await start(5)
+    const calls: Promise<void>[] = []
+    while (started < 400) {
+      calls.push(add(20))
+      await cluster.time.pass(2)
+    }
+    await cluster.waitFor(Promise.all(calls), TIMEOUT_MS)
+    assert.equal(commits.length, 400)
+    const overtaken = Math.max(...commits.map(({ number }, position) => position - number))
+    assert(overtaken <= 20, `${overtaken} younger transactions went first`)
+  })
+})
