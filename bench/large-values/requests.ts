@@ -151,6 +151,7 @@ const REQUESTS: Record<Kind, readonly (Pick<Action, 'name'> & Partial<Action> & 
   ],
   begin: [],
   resolve: [],
+  acknowledge: [],
   renew: [],
   release: [],
 }

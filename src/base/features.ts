@@ -98,6 +98,7 @@ export const FEATURES = {
   rewriteLimit: applied(13, 'one limit on the stored bytes that a transaction rewrites'),
   seenExpiries: applied(14, 'conflicts for late puts, and for edits after an assumed expiry'),
   actualRewrites: applied(14, 'counting a patched document once, and not deferring small commands'),
+  lastMarks: applied(14, 'dropping the outcomes of clients that are idle or closed'),
 }
 
 export type Feature = keyof typeof FEATURES

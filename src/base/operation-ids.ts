@@ -25,7 +25,7 @@ const RESOLVE_MICROS = 30_000_000
 export const CLIENT_BYTES = 16
 /** The client ids of the series differ in this byte, which limits their number. */
 const SERIES_BYTE = CLIENT_BYTES - 1
-const SERIES_MAX = 256
+export const SERIES_MAX = 256
 /**
  * Number of ids after which the series is chosen again. A few more outcomes cost a shard less than
  * another client id.
@@ -86,6 +86,11 @@ export class OperationIds {
     return this.seriesOf(id).lowWater
   }
 
+  /** The low-water mark of a client id, which may be bound to a user; 0 = not one of these. */
+  lowWaterOf(client: string): number {
+    return this.all.find((series) => client.startsWith(series.client))?.lowWater ?? 0
+  }
+
   /** Records that the outcome was seen. Idempotent. */
   acknowledge(id: SentId): void {
     this.seriesOf(id).acknowledge(id.sequence)
@@ -112,8 +117,8 @@ export class OperationIds {
   }
 
   /**
-   * Picks the first series that is not stalled. Earlier series are preferred because a shard learns
-   * that a series' mark has advanced only from a new request in that series.
+   * Picks the first series that is not stalled. Earlier series are preferred because each client
+   * id takes memory in the shards.
    */
   private choose(): IdSeries {
     const { all } = this

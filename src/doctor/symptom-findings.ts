@@ -27,6 +27,7 @@ export function symptomFindings(cluster: Cluster): Finding[] {
     ...symptomsOf(cluster, 'gc-lag').map(laggingCollection),
     ...symptomsOf(cluster, 'flapping').map(flappingNode),
     ...symptomsOf(cluster, 'hot-key').map(hotKey),
+    ...symptomsOf(cluster, 'outcomes-full').map(fullOutcomeTable),
     ...symptomsOf(cluster, 'watch-stalled').map(stalledWatch),
     ...unexaminedNodes(cluster),
   ]
@@ -86,6 +87,20 @@ function hotKey(symptom: Symptom): Finding {
     impact: 'One leader serves a key, so neither splits nor more nodes can spread this load.',
     advice: 'Cache the key, read it with stale reads, or divide it into several keys.',
     next: 'kvctl hot',
+  })
+}
+
+function fullOutcomeTable(symptom: Symptom): Finding {
+  const { node, shard, value, reference } = symptom
+  const more = reference ? `, as are those of ${counted(reference, 'other shard')} there` : ''
+  return warning('outcomes-full', symptom, {
+    shards: [shard ?? 0],
+    problem: `the outcome table of shard ${shard ?? 0} on node ${node ?? 0} is full at ${formatBytes(value ?? 0)}${more}`,
+    impact:
+      'Clients with many unacknowledged writes get OVERLOADED until outcomes expire, usually in a minute.',
+    advice:
+      'Look for clients that crash, exit without close(), or send no low-water mark. Otherwise raise outcomesMax.',
+    next: `kvctl shard show ${shard ?? 0}`,
   })
 }
 

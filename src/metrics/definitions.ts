@@ -36,7 +36,7 @@ const REQUESTS = [
       labels: ['kind'],
       read: ({ meters }) =>
         Object.values(meters.requests.kinds)
-          .filter(({ kind }) => !['watch', 'list_wait', 'unknown'].includes(kind))
+          .filter(({ kind }) => !['watch', 'list_wait', 'acknowledge', 'unknown'].includes(kind))
           .map(({ kind, latency }) => [[kind], latency]),
     },
   ),

@@ -23,6 +23,7 @@ const ACCESS = {
   commit: 'write',
   begin: 'neither',
   resolve: 'neither',
+  acknowledge: 'neither',
   reserve: 'neither',
   watch: 'neither',
   list_wait: 'neither',

@@ -272,6 +272,16 @@ export class ShardMachine {
     return this.state.outcomes.bytes
   }
 
+  /** See `OutcomeTable.baseBytes`. */
+  get baseOutcomeBytes(): number {
+    return this.state.outcomes.baseBytes
+  }
+
+  /** The number of this client's records in the outcome table. */
+  outcomeCount(client: string): number {
+    return this.state.outcomes.recordCount(client)
+  }
+
   /** Whether the command's low-water mark would remove records from the outcome table. */
   relievesOutcomes(command: Command): boolean {
     return 'lowWater' in command && this.state.outcomes.isRelievedBy(command.id, command.lowWater)

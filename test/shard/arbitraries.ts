@@ -261,6 +261,10 @@ const commandsByKind: { readonly [Kind in CommandKind]: fc.Arbitrary<CommandOf<K
     mapVersion: fc.nat(),
     keyspaces: few(aKeyspace),
   }),
+  acknowledge: plain({
+    kind: fc.constant('acknowledge'),
+    marks: few(anId.map(({ client, sequence }) => ({ client, lowWater: sequence }))),
+  }),
   settle: plain({ kind: fc.constant('settle'), config: fc.nat(2 ** 31 - 1) }),
   import: fc.tuple(aKeyspace, few(fc.tuple(aKey, aValue))).map(([keyspace, rows]) => {
     const writer = new ByteWriter()

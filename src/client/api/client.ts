@@ -798,11 +798,11 @@ export class Client implements AsyncDisposable {
   /**
    * Closes all connections, after which the client no longer keeps the process alive. Calls in
    * flight fail immediately: with `OUTCOME_UNKNOWN` if a write was sent, and otherwise with
-   * `SHUTTING_DOWN`.
+   * `SHUTTING_DOWN`. After concurrent writes, it waits up to 250 ms to tell the nodes that their
+   * outcomes can be dropped.
    */
   close(): Promise<void> {
-    this.core.dispatcher.close()
-    return Promise.resolve()
+    return this.core.dispatcher.close()
   }
 
   /** Calls `close`, for `await using`. */

@@ -11,6 +11,7 @@
 import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
+import { FEATURES } from '../../base/features.ts'
 import { keyBytes } from '../../base/ids.ts'
 import { OperationIds } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
@@ -34,6 +35,7 @@ import {
 } from '../wire/errors.ts'
 import { CallQueues } from './call-queues.ts'
 import { FollowerGateways } from './follower-gateways.ts'
+import { LastMarks } from './last-marks.ts'
 import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type PoolOptions, type SessionSlot } from './session-pool.ts'
@@ -93,6 +95,7 @@ export class Dispatcher implements CallOwner {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly pool: SessionPool
   private readonly followers: FollowerGateways
+  private readonly lastMarks: LastMarks
   /** Runs only while a call is open, so that an idle program is not woken up. */
   private sweeper: Timer | undefined
   private readonly openCalls = new OpenCalls()
@@ -110,6 +113,8 @@ export class Dispatcher implements CallOwner {
   readonly ownWrites = new OwnWrites()
   private watches = 0
   private closed = false
+  /** Resolves when `close` has ended the sessions. */
+  private closing = Promise.resolve()
   private readonly openWaiters: (() => void)[] = []
   private readonly foreignListeners: (() => void)[] = []
   private readonly closeListeners = new Set<() => void>()
@@ -136,6 +141,12 @@ export class Dispatcher implements CallOwner {
       },
     )
     this.followers = new FollowerGateways(this.routes, this.pool)
+    this.lastMarks = new LastMarks({
+      ids: this.ids,
+      scheduler: this.scheduler,
+      clusterTime: () => this.clusterClock.now(),
+      sessionOf: (address) => this.pool.connected(address)?.session,
+    })
     this.pool.start()
   }
 
@@ -242,8 +253,9 @@ export class Dispatcher implements CallOwner {
     this.giveUp(call, rejectionError('DEADLINE', why))
   }
 
-  close(): void {
-    if (this.closed) return
+  /** Fails all calls at once. The sessions end after delivering the last low-water marks. */
+  close(): Promise<void> {
+    if (this.closed) return this.closing
     this.closed = true
     this.sweeper?.cancel()
     this.backlogTimer?.cancel()
@@ -251,8 +263,14 @@ export class Dispatcher implements CallOwner {
       this.giveUp(call, closedError())
     }
     this.parked = []
-    this.pool.close()
+    this.closing = new Promise((resolve) =>
+      this.lastMarks.close(() => {
+        this.pool.close()
+        resolve()
+      }),
+    )
     for (const run of this.closeListeners) run()
+    return this.closing
   }
 
   // ---- responses --------------------------------------------------------------------------------
@@ -370,6 +388,8 @@ export class Dispatcher implements CallOwner {
     call.attempt.slot = slot
     this.pool.requestSent(slot, call.isLongPoll)
     if (request.reserve) slot.window.countReservations(1)
+    if (header !== undefined && this.routes.clusterVersion >= FEATURES.lastMarks.since)
+      this.lastMarks.sent(slot.address, header)
     call.onSent?.(slot.address)
     return true
   }

@@ -33,6 +33,7 @@ import { GatewayReads } from './read/reads.ts'
 import { GatewayTransactions } from './txn/transactions.ts'
 import type { StalledWatch } from './watch/stalled-watches.ts'
 import { GatewayWatches, shuttingDownError } from './watch/watches.ts'
+import { acknowledge } from './write/acknowledge.ts'
 import { GatewayWrites, type WriteBody } from './write/writes.ts'
 import { CpuFeed } from './cpu-feed.ts'
 import type { RouteFeed } from './route-feed.ts'
@@ -131,6 +132,7 @@ export class Gateway implements SessionHandler {
     this.listWaits.tick()
     this.reservations.forgetExpired()
     this.oneShots.forgetExpired()
+    this.context.sendLastMarks()
     const { access } = this.context.options
     if (access.isSecure) this.disconnectUnless((identity) => access.isStillValid(identity))
   }
@@ -370,6 +372,7 @@ function handlersOf(
     begin: transactions.begin.bind(transactions),
     commit: transactions.commit.bind(transactions),
     resolve: transactions.resolve.bind(transactions),
+    acknowledge: (from, request, body) => acknowledge(context, from, request, body),
     reserve: reservations.reserve.bind(reservations),
     renew: reservations.renew.bind(reservations),
     release: reservations.release.bind(reservations),

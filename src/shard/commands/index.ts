@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.ts'
 import type { Command, CommandKind, CommandOf, RecordedCommand } from '../messages/command.ts'
 import { abort } from './abort.ts'
+import { acknowledge } from './acknowledge.ts'
 import { collect } from './collect.ts'
 import { commit } from './commit.ts'
 import type { CommandDefinition } from './definition.ts'
@@ -40,6 +41,7 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   import: importRows,
   'finish-import': finishImport,
   'fence-names': fenceNames,
+  acknowledge,
 }
 
 /** The definitions, indexed by command number. */

@@ -240,6 +240,14 @@ export type Command =
       readonly mapVersion: number
       readonly keyspaces: readonly KeyspaceId[]
     }
+  /** Raises the low-water marks of clients that have stopped writing to this shard. */
+  | { readonly kind: 'acknowledge'; readonly marks: readonly LowWaterMark[] }
+
+/** The client has received the outcome of every sequence number below `lowWater`. */
+export interface LowWaterMark {
+  readonly client: string
+  readonly lowWater: number
+}
 
 /** The share of a keyspace's rows that a split moves to the child, in millionths. */
 export interface KeyspaceShare {

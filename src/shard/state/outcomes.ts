@@ -51,6 +51,8 @@ export const FENCE_PREFIX = '!'
 const RECORD_BYTES = 260
 const CLIENT_BYTES = 500
 const PARTICIPANT_BYTES = 40
+/** A client with fewer records than this in a shard may use the reserve of a full table. */
+export const FEW_RECORDS = 16
 /** Width of a clean-up bucket, in microseconds of shard time. */
 const BUCKET_MICROS = 1_000_000
 /**
@@ -118,6 +120,8 @@ export class OutcomeTable {
   private sweptBucket = 0
   private currentRow: OutcomeRow | undefined
   private estimatedBytes = 0
+  /** The number of records, if at most `FEW_RECORDS` count for each client. */
+  private fewRecords = 0
   private greatestExpiry = timestamp(0)
 
   constructor(segment: Segment, shard: ShardId) {
@@ -128,6 +132,15 @@ export class OutcomeTable {
   /** Estimated bytes in memory, for the setting `outcomesMax`. */
   get bytes(): number {
     return this.estimatedBytes
+  }
+
+  /** The part of `bytes` that the table would have if every client had few records. */
+  get baseBytes(): number {
+    return this.clients.size * CLIENT_BYTES + this.fewRecords * RECORD_BYTES
+  }
+
+  recordCount(client: string): number {
+    return this.clients.get(client)?.records.size ?? 0
   }
 
   /** An upper bound on the expiry of all marks and records; 0 = there are none. */
@@ -205,6 +218,16 @@ export class OutcomeTable {
    */
   advanceMark(id: OperationId, lowWater: number, shardTime: Timestamp): void {
     this.clientOf(id, lowWater, shardTime)
+  }
+
+  /**
+   * Raises a mark that has not expired. The client has no records otherwise, and replicas differ in
+   * whether they still know it.
+   */
+  acknowledge(name: string, lowWater: number, shardTime: Timestamp): void {
+    const client = this.clients.get(name)
+    if (client !== undefined && client.greatestExpiry >= shardTime && lowWater > client.mark)
+      this.raiseMark(client, lowWater)
   }
 
   /** Records that every participant has applied this cross-shard commit. */
@@ -450,6 +473,7 @@ export class OutcomeTable {
     const record: OutcomeRecord = { client, sequence, expiry, outcome, row, slot, forgotten }
     row.records.push(record)
     row.live += 1
+    if (client.records.size < FEW_RECORDS && !client.records.has(sequence)) this.fewRecords++
     client.records.set(sequence, record)
     if (outcome.kind === 'committed' && !forgotten) this.unforgotten.set(record, true)
     this.estimatedBytes += outcomeBytes(outcome)
@@ -460,7 +484,8 @@ export class OutcomeTable {
     const { row, client } = record
     row.records[record.slot] = undefined
     row.live -= 1
-    client.records.delete(record.sequence)
+    if (client.records.delete(record.sequence) && client.records.size < FEW_RECORDS)
+      this.fewRecords--
     this.estimatedBytes -= outcomeBytes(record.outcome)
     if (row.live > 0) return
     row.bucket?.delete(row.index)

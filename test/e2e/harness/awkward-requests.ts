@@ -155,6 +155,7 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
     id: { client: Buffer.alloc(16, 9), sequence: 1, expiry: now + 60_000_000 },
     keys: [{ key: b(each) }],
   }),
+  Acknowledge: () => ({ marks: [{ client: Buffer.alloc(16, 9), lowWater: 1 }] }),
   DeleteRange: (each) => ({ partitionOf: b(`${each}2`) }),
   Delete: (each) => ({ key: b(`${each}3`) }),
 }

@@ -9,6 +9,14 @@ export const OUTCOMES_GROUP: MutantGroup = {
   title: 'Reported outcomes',
   mutants: [
     {
+      name: 'last-mark-passes-unknown-outcome',
+      rule: 'the mark of an idle or closing client does not pass an unknown outcome',
+      where: 'src/client/dispatch/last-marks.ts',
+      find: 'lowWater: ids.lowWater(last)',
+      put: 'lowWater: last.sequence + 1',
+      caughtBy: { tests: ['test/cluster/requests/last-marks.test.ts'] },
+    },
+    {
       name: 'false-condition-resolves-committed',
       rule: 'a conditional write whose condition was false is resolved as aborted',
       where: 'src/server/gateway/txn/transactions.ts',

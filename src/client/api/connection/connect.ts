@@ -85,7 +85,7 @@ export async function connect(
   try {
     await firstSession(dispatcher, cluster, addresses, connectTimeoutMs, signal)
   } catch (error) {
-    dispatcher.close()
+    await dispatcher.close()
     if (!hasCode(error, 'NO_QUORUM')) throw error
     throw await diagnoseTlsError(error, addresses, options.tls)
   }

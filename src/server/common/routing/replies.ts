@@ -33,6 +33,7 @@ export const COMMAND_REPLIES = {
   resolve: ['participant'],
   'fence-names': ['done'],
   collect: ['done'],
+  acknowledge: ['done'],
   import: ['done', 'rejected'],
   'finish-import': ['written', 'rejected'],
 } as const satisfies Partial<Record<Command['kind'], readonly CommandReply['kind'][]>>

@@ -11,7 +11,8 @@
  * waiting-requests.ts.
  */
 import type { NodeId, ShardId } from '../../../base/ids.ts'
-import { scopedScheduler } from '../../../base/request-scope.ts'
+import { runInScope, scopedScheduler } from '../../../base/request-scope.ts'
+import { isRecorded } from '../../../shard/commands/index.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read } from '../../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
@@ -21,6 +22,7 @@ import { RetryLoop, type Routing, type RoutingOptions } from './retry-loop.ts'
 import { COMMAND_REPLIES, READ_REPLIES, type ResultOf, type RoutingError } from './replies.ts'
 import type { RouteOptions } from './routed-request.ts'
 import { WaitingRequests } from './waiting-requests.ts'
+import { WrittenShards } from './written-shards.ts'
 
 export interface ShardRouterOptions extends RoutingOptions {
   /** Called when the known leader of a shard changes or becomes unknown. */
@@ -32,6 +34,7 @@ export class ShardRouter implements Routing {
   readonly waiting: WaitingRequests
   readonly overdue: OverduePeers
   readonly searches: LeaderSearches
+  readonly written: WrittenShards
   /** The leader cache, fed by other nodes and by local replicas. */
   private readonly leaders = new LeaderTable()
   private readonly stopListening: () => void
@@ -42,6 +45,9 @@ export class ShardRouter implements Routing {
     this.waiting = new WaitingRequests(options.clock, options.scheduler)
     this.overdue = new OverduePeers(options, this.waiting)
     this.searches = new LeaderSearches(options)
+    this.written = new WrittenShards(options, (token, command, deadlineMs) =>
+      runInScope(undefined, () => this.propose(token, command, deadlineMs, () => undefined)),
+    )
     this.stopListening = options.cluster.onChange(({ descriptors }) => {
       if (descriptors.length > 0) this.searches.wakeAll()
     })
@@ -66,6 +72,7 @@ export class ShardRouter implements Routing {
     options?: RouteOptions,
   ): void {
     const replies = COMMAND_REPLIES[command.kind]
+    if (isRecorded(command)) this.written.add(token, command)
     new RetryLoop(this, { token, command, replies, deadlineMs, options, done }).dispatch()
   }
 
@@ -80,6 +87,7 @@ export class ShardRouter implements Routing {
     done: (result: CommandReply | RoutingError) => void,
     options?: RouteOptions,
   ): void {
+    if (isRecorded(command)) this.written.add(token, command)
     new RetryLoop(this, {
       token,
       command,

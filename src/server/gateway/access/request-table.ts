@@ -140,6 +140,8 @@ export const REQUESTS: {
       if (body.pop) checkRead(authorizer, body.pop)
     },
   },
+  // It affects only the caller's own operation ids.
+  acknowledge: { metric: 'acknowledge', firstKey: () => undefined, authorize: () => undefined },
   // The handler leaves out the optional keys that may not be written, and rows that may not be
   // read.
   reserve: {

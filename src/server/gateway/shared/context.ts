@@ -211,6 +211,11 @@ export class GatewayContext {
     }
   }
 
+  /** Call once per second. Sends the low-water marks that no write has taken to their shards. */
+  sendLastMarks(): void {
+    this.router.written.tick(this.options.clock.peek(), (client) => this.ids.lowWaterOf(client))
+  }
+
   /** Where the keys are in the other keyspaces that the operation may have reached by name. */
   formerLocations(id: OperationId, keys: readonly KeyRef[]): KeyLocation[] {
     return keys.flatMap(({ keyspace, key }) => {

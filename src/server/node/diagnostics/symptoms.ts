@@ -6,6 +6,7 @@ import type { NodeContext } from '../../common/context/node-context.ts'
 import type { StalledWatch } from '../../gateway/watch/stalled-watches.ts'
 import type { Peers } from '../../common/peers/peers.ts'
 import type { GcLag } from '../../store/maintenance/gc-worker.ts'
+import type { Store } from '../../store/lifecycle/store.ts'
 import { diskFilling, logLatency } from './disk-trends.ts'
 import type { LoadWindows } from './load-windows.ts'
 import { observedKey } from './observed-key.ts'
@@ -21,6 +22,7 @@ const GC_LAG = { minMs: 120_000, forMs: 30_000 }
 
 export interface SymptomSources {
   readonly peers: Peers
+  readonly store: Store
   readonly history: MetricsHistory
   readonly load: LoadWindows
   readonly gcLag: () => GcLag
@@ -62,6 +64,7 @@ export class Symptoms {
       ...conditions,
       ...this.ofDisk(),
       ...ofLoad,
+      ...this.ofOutcomes(),
       ...this.ofWatches(),
       ...this.ofGarbage(),
     ]
@@ -119,6 +122,18 @@ export class Symptoms {
     const { shard, requests, nodeRequests, sinceMs } = hot
     const [key, since] = [observedKey(this.context.cluster, hot), this.timeOf(sinceMs)]
     return [{ kind: 'hot-key', shard, key, since, value: requests, reference: nodeRequests }]
+  }
+
+  /** A table whose records have all expired is emptied by the next write. */
+  private ofOutcomes(): Symptom[] {
+    const now = this.sources.peers.time.wallMicros()
+    const [largest, ...others] = [...this.sources.store.replicas()]
+      .filter(({ serving, machine }) => serving && machine.outcomesUntil > now)
+      .filter(({ environment, machine }) => !environment.conditions.outcomes.hasRoom(machine))
+      .sort((one, other) => other.machine.outcomeBytes - one.machine.outcomeBytes)
+    if (largest === undefined) return []
+    const { shard, machine } = largest
+    return [{ kind: 'outcomes-full', shard, value: machine.outcomeBytes, reference: others.length }]
   }
 
   private ofWatches(): Symptom[] {

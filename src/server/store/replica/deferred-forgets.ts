@@ -1,6 +1,6 @@
 /**
- * The `forget` commands that wait on a leader for an entry to share. They only free memory, and on
- * a shard with few writes each would otherwise cost an entry of its own.
+ * The `forget` and `acknowledge` commands that wait on a leader for an entry to share. They only
+ * free memory, and on a shard with few writes each would otherwise cost an entry of its own.
  *
  * They wait outside the open batch, whose commands count as the node's commit backlog and are
  * proposed at the next tick.

@@ -56,6 +56,7 @@ export class EntryWrites {
       case 'abort':
       case 'resolve':
       case 'forget':
+      case 'acknowledge':
       case 'raise-read-bound':
       case 'collect':
       case 'settle':

@@ -22,7 +22,7 @@ export interface NodeConditions {
   readonly latestTimeMicros: number
   readonly pipelining: Readonly<Pick<Pipelining, 'entriesInFlightMax' | 'slowLinkMicros'>>
   /** The memory for outcome (deduplication) tables. */
-  readonly outcomes: Pick<OutcomeBudget, 'hasRoom'>
+  readonly outcomes: Pick<OutcomeBudget, 'hasRoom' | 'hasReserve'>
   /** Whether this node's data disk is below its reserve, or a peer reports any health flag. */
   readonly isAnyDiskShort: boolean
   /** Whether this node's data disk has used more than half of its reserve. */

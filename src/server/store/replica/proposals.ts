@@ -16,8 +16,14 @@ import { NONE } from '../../../raft/index.ts'
 import { evaluationNeededBy, isRecorded } from '../../../shard/commands/index.ts'
 import { encodeBatch } from '../../../shard/entries/command-codec.ts'
 import { collectKeyspaces } from '../../../shard/entries/named-keyspaces.ts'
-import { type Batch, type Command, type KeyspaceRules } from '../../../shard/messages/command.ts'
+import type {
+  Batch,
+  Command,
+  KeyspaceRules,
+  RecordedCommand,
+} from '../../../shard/messages/command.ts'
 import type { Read } from '../../../shard/messages/request.ts'
+import { FEW_RECORDS } from '../../../shard/state/outcomes.ts'
 import {
   internalCall,
   rejected,
@@ -352,9 +358,7 @@ export class Proposals {
       return NEEDS_NEWER_VERSION
     if (command.kind === 'import') return diskRejection(this.replica)
     if (!isRecorded(command)) return undefined
-    // Low-water marks arrive only with commands. Rejecting those too would keep the table full
-    // until its entries expire.
-    if (!conditions.outcomes.hasRoom(machine) && !machine.relievesOutcomes(command)) {
+    if (!conditions.outcomes.hasRoom(machine) && !this.fitsFullTable(command)) {
       // Entries expire only if shard time advances.
       this.raiseReadBound(clock.peek())
       return rejected('OVERLOADED', "the shard's deduplication table is full; try again", {
@@ -369,6 +373,19 @@ export class Proposals {
     const maybeLogged = mustLog || this.hasCopyOf(command)
     // The disk reserve exists to complete commands that may already be logged.
     return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...rejection, maybeLogged }
+  }
+
+  /** Whether the command frees records, needs none, or may use the outcome table's reserve. */
+  private fitsFullTable(command: RecordedCommand): boolean {
+    const { machine, environment } = this.replica
+    if (machine.relievesOutcomes(command) || this.hasCopyOf(command)) return true
+    const { client } = command.id
+    let records = machine.outcomeCount(client)
+    if (records >= FEW_RECORDS || !environment.conditions.outcomes.hasReserve(machine)) return false
+    return !this.hasPending(
+      ({ command: other }) =>
+        isRecorded(other) && other.id.client === client && ++records >= FEW_RECORDS,
+    )
   }
 
   /**

@@ -92,7 +92,7 @@ export class ShardLeader {
       this.split.request(call, call.command)
       return
     }
-    if (call.command.kind === 'forget') {
+    if (call.command.kind === 'forget' || call.command.kind === 'acknowledge') {
       this.forgets.add(call, this.replica.environment.monotonic.monotonicMs())
       // A hibernating replica would get no ticks.
       this.wake()

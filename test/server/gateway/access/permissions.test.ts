@@ -155,7 +155,7 @@ describe('permissions of client requests', () => {
     assert.deepEqual(Object.keys(REQUESTS).sort(), kinds)
     const bodies = [...OF_KEY.map(([, of]) => of('x')), ...OF_RANGE.map(([, of]) => of({}))]
     const tested = bodies.map((body) => Object.keys(body)[0])
-    const all = new Set([...tested, 'begin', 'resolve', 'renew', 'release'])
+    const all = new Set([...tested, 'begin', 'resolve', 'acknowledge', 'renew', 'release'])
     assert.deepEqual([...all].sort(), kinds)
     assert.deepEqual(Object.keys(KV_SERVICE).sort(), rpcsIn('kv.proto'))
   })

@@ -14,13 +14,26 @@ describe('the budget of outcome tables', () => {
       store: () => ({ count: sets.length, replicas: () => replicas }),
     })
     return replicas.map(({ machine }) => {
-      while (budget.hasRoom(machine)) machine.outcomeBytes++
+      while (budget.hasReserve(machine)) machine.outcomeBytes++
       return --machine.outcomeBytes
     })
   }
 
   it('gives a single shard all of it', () => {
     assert.deepEqual(filled([1, 2, 3]), [100])
+  })
+
+  it('keeps an eighth for clients with few records, even if others have overrun it', () => {
+    const admitted = (outcomeBytes: number, baseOutcomeBytes: number): boolean[] => {
+      const machine = { outcomeBytes, baseOutcomeBytes, descriptor: { replicas: [{ node: 1 }] } }
+      const store = () => ({ count: 1, replicas: () => [{ machine }] })
+      const budget = new OutcomeBudget({ bytesMax: 800, clock: { monotonicMs: () => 0 }, store })
+      return [budget.hasRoom(machine), budget.hasReserve(machine)]
+    }
+    assert.deepEqual(admitted(700, 700), [true, true])
+    assert.deepEqual(admitted(701, 701), [false, true])
+    assert.deepEqual(admitted(801, 201), [false, false])
+    assert.deepEqual(admitted(5000, 200), [false, true])
   })
 
   it('lends a busy shard half of the other shares', () => {

@@ -243,7 +243,7 @@ describe('a leader’s proposals', () => {
   })
 
   it('are rejected while the outcome table is full, and advance shard time so that entries expire', () => {
-    led.conditions.outcomes = { hasRoom: () => false }
+    led.conditions.outcomes = { hasRoom: () => false, hasReserve: () => false }
     assert.equal(outcomeOf(submit()), 'OVERLOADED')
     submit(commit(operationId(3), T0))
     proposals.closeBatch()
