@@ -63,9 +63,10 @@ async function burst(counter: Counter, perSecond: number): Promise<number> {
 async function sustained(counter: Counter, perSecond: number): Promise<number> {
   const calls: Promise<void>[] = []
   const offerUntil = async (endMs: number): Promise<{ commits: number; ms: number }> => {
-    for (; counter.elapsedMs < endMs; await pause(STEP_MS)) {
+    while (counter.elapsedMs < endMs) {
       const due = (perSecond * counter.elapsedMs) / 1000
       while (calls.length < due) calls.push(counter.add())
+      await pause(STEP_MS)
     }
     return { commits: counter.commits, ms: counter.elapsedMs }
   }

@@ -219,7 +219,7 @@ export class Dispatcher implements CallOwner {
   sibling(clientId: Uint8Array): Dispatcher {
     const seeds = [...new Set([...this.openAddresses(), ...this.options.seeds])]
     const sibling = new Dispatcher({ ...this.options, seeds, clientId })
-    this.onClose(() => sibling.close())
+    this.onClose(() => void sibling.close())
     return sibling
   }
 
