@@ -240,6 +240,7 @@ export class OutcomeTable {
     this.unforgotten.delete(record)
     this.markChanged(record.row)
     if (this.isObsolete(record, shardTime)) this.drop(record)
+    this.dropIfExpired(record.client, shardTime)
   }
 
   /**
@@ -337,8 +338,10 @@ export class OutcomeTable {
       this.scheduleRowCleanup(row)
       if (row.live === 0) this.markChanged(row)
     }
-    for (const client of this.clients.values())
-      if (!client.isScheduled) this.scheduleClientCleanup(client)
+    for (const client of this.clients.values()) {
+      if (!this.dropIfExpired(client, shardTime) && !client.isScheduled)
+        this.scheduleClientCleanup(client)
+    }
   }
 
   /**
@@ -386,6 +389,7 @@ export class OutcomeTable {
       this.unforgotten.delete(record)
       this.markChanged(record.row)
       if (this.isObsolete(record, shardTime)) this.drop(record)
+      this.dropIfExpired(record.client, shardTime)
     }
   }
 
@@ -545,7 +549,9 @@ export class OutcomeTable {
 
   private sweepRow(row: OutcomeRow, shardTime: Timestamp): void {
     for (const record of row.records) {
-      if (record !== undefined && this.isObsolete(record, shardTime)) this.drop(record)
+      if (record === undefined || !this.isObsolete(record, shardTime)) continue
+      this.drop(record)
+      this.dropIfExpired(record.client, shardTime)
     }
     // The remaining records are commits that await their `forget`, which drops them.
   }
@@ -557,17 +563,19 @@ export class OutcomeTable {
 
   private sweepClient(client: ClientState, shardTime: Timestamp): void {
     client.isScheduled = false
-    if (client.greatestExpiry >= shardTime || client.records.size > 0) {
-      // The client has been active since, or has commits that await their `forget`. Check again
-      // later.
-      client.isScheduled = true
-      const again = Math.max(client.greatestExpiry, shardTime + MARK_EXPIRY_STEP_MICROS)
-      addToBucket(this.clientBuckets, again, client)
-      return
-    }
+    if (this.dropIfExpired(client, shardTime)) return
+    // A client that has expired goes with its last record.
+    if (client.greatestExpiry >= shardTime) this.scheduleClientCleanup(client)
+  }
+
+  /** Removes a client with an obsolete mark and no records. Returns whether it is gone. */
+  private dropIfExpired(client: ClientState, shardTime: Timestamp): boolean {
+    if (this.clients.get(client.name) !== client) return true
+    if (client.greatestExpiry >= shardTime || client.records.size > 0) return false
     this.clients.delete(client.name)
     this.estimatedBytes -= CLIENT_BYTES
     this.markClientChanged(client)
+    return true
   }
 }
 

@@ -160,6 +160,28 @@ describe('outcome table', () => {
     assert.equal(fixture.markRows, 0)
   })
 
+  it('frees an expired mark with its last record, although shard time then stands still', () => {
+    for (const last of ['forgotten', 'in a later row', 'in the other half', 'loaded']) {
+      const fixture = new Fixture()
+      const id = operationId(1, T0 + SECOND, 'early')
+      const end = timestamp(T0 + 32 * SECOND)
+      if (last === 'in a later row') fixture.record([id, operationId(1, T0 + 30 * SECOND, 'late')])
+      else fixture.record([id], last === 'loaded' ? applied() : committed)
+      fixture.stage()
+      if (last === 'loaded') fixture.reload(end)
+      else for (const time of [end - 3 * SECOND, end]) fixture.table.sweep(timestamp(time))
+      if (last === 'forgotten') fixture.table.forget(id, end)
+      if (last === 'in the other half')
+        fixture.table.forgetForeignCommits({ start: 0, end: 0 }, end)
+      fixture.stage()
+      assert.deepEqual(
+        [fixture.table.bytes, fixture.markRows, fixture.outcomeRows],
+        [0, 0, 0],
+        last,
+      )
+    }
+  })
+
   it('never lowers a live mark, and resets the mark of a client that returns after it expired', () => {
     const fixture = new Fixture()
     const expiry = T0 + 5 * SECOND
