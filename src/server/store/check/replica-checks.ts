@@ -71,6 +71,10 @@ export class ReplicaChecks {
   /** Call once a second. */
   tick(): void {
     for (const shard of this.progress.unfinished()) this.runningCheck(shard)
+    for (const [shard, { replica, isRunning }] of this.checks) {
+      // It would keep a closed replica in memory.
+      if (!isRunning && this.options.replicaOf(shard) !== replica) this.checks.delete(shard)
+    }
     this.findDue()
     for (const [shard, check] of this.failedChecks) if (this.isOutdated(check)) this.due.add(shard)
     if (!this.isChecking && this.due.size > 0) void this.checkDue()

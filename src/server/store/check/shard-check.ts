@@ -86,7 +86,7 @@ export class ShardCheck {
   readonly id: number
   /** The descriptor at the start of the check. */
   readonly descriptor: Descriptor
-  private readonly replica: KvReplica
+  readonly replica: KvReplica
   private readonly options: ShardCheckOptions
   private readonly rangeEpoch: number
   private readonly term: number
