@@ -145,7 +145,7 @@ export class Trials {
     return runNode(
       this.workspace.directory,
       [
-        ...[...NODE_OPTIONS, 'test/sim/main.ts', '--trace', '0', ...args],
+        ...[...NODE_OPTIONS, 'test/sim/main.ts', '--trace', '0', '--skip-drain', ...args],
         ...['--first', String(first), '--seeds', String(seeds)],
         ...['--seconds', String(seconds), '--real-minutes', String(SIM_MINUTES)],
       ],

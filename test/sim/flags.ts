@@ -17,6 +17,7 @@ export const USAGE = `npm run sim -- --seed N: runs seeds of the simulator and r
   --pace P          workers pause P times longer: a lighter load
   --real-minutes M  start no seed after M real minutes; without --seeds, run until then
   --workers N       run N seeds at a time in separate processes, and show progress
+  --skip-drain      do not check at the end that the load has left nothing behind
   --stop            start no seed after one has failed
   --shrink          make the plan of a failing seed as short as possible
   --trace N         show the last N events of a failing run (default 40)
@@ -42,6 +43,7 @@ const { values } = parseArgs({
     'real-minutes': { type: 'string' },
     workers: { type: 'string' },
     stop: { type: 'boolean', default: false },
+    'skip-drain': { type: 'boolean' },
     shrink: { type: 'boolean', default: false },
     state: { type: 'string' },
     raft: { type: 'string' },
@@ -76,6 +78,7 @@ export const common: Omit<SimulationOptions, 'seed'> = {
       ? undefined
       : { shard: Number(values.raft), text: (text: string) => console.log(text) },
   durationMs: durationMs(),
+  drains: values['skip-drain'] !== true,
 }
 
 /** The command line that replays one seed with the same options. */

@@ -1,22 +1,24 @@
 /**
  * Deterministic simulation testing: one run of one seed. A cluster of real nodes (test/cluster/rig)
- * and real SDK clients run on simulated time, network and disks. A run has three phases:
+ * and real SDK clients run on simulated time, network and disks. A run has four phases:
  *
  * 1. Workloads (workloads/) send requests while the injector (injector.ts) applies a fault plan
  *    (faults.ts). Safety invariants (invariants.ts) are checked throughout.
  * 2. All faults are healed, and the cluster must recover in bounded time: every shard has a leader,
  *    every request has completed, no lock remains, and all replicas are equal.
  * 3. Each workload verifies its results.
+ * 4. The clients vanish and the retention passes. Nothing may be left of their load (leftovers.ts).
  *
  * A run depends only on its options, so a seed reproduces it exactly; trace.ts hashes the events to
  * prove that. Failures are returned in the result, not thrown.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
-import { shardId, type ShardId } from '../../src/base/ids.ts'
+import { shardId, timestamp, type ShardId } from '../../src/base/ids.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import type { Settings } from '../../src/config/load.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
+import type { PlacementCommand } from '../../src/placement/commands/command.ts'
 import { mayHoldReplicas } from '../../src/placement/state/nodes.ts'
 import { decodeWork } from '../../src/placement/scheduler/placement-work.ts'
 import { changeSettings } from '../../src/server/services/admin/settings.ts'
@@ -26,6 +28,7 @@ import { randomLimits } from '../shard/random-limits.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import { CPU_CAPACITY } from '../cluster/rig/rig-cpu.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
+import type { RigNode } from '../cluster/rig/rig-node.ts'
 import { TOLERATED_FAULTS, toleratedFromMs } from './availability.ts'
 import type { ClientProcess } from './client-process.ts'
 import { cpuShortageOf, FAULT_EVERY_MS, leadInFaults, SMALL_CPU, SURGE_MS } from './cpu-shortage.ts'
@@ -34,6 +37,7 @@ import { choose, shuffled, FAULT_KINDS, makePlan, type Fault, type FaultKind } f
 import type { RecordedHistory } from './history.ts'
 import { Injector } from './injector.ts'
 import { Invariants, stateText, type InvariantOptions } from './invariants.ts'
+import { leftInEngine, leftInMemory, leftInTables } from './leftovers.ts'
 import { RemedyCounter, type LoadRemedies } from './load-remedies.ts'
 import { Trace } from './trace.ts'
 import { NetworkWeather } from './weather.ts'
@@ -82,6 +86,8 @@ export interface SimulationOptions {
   readonly workloads?: readonly WorkloadName[] | undefined
   /** Simulated time under faults, milliseconds. */
   readonly durationMs?: number | undefined
+  /** Whether the run has its fourth phase, which takes about a second of CPU time. Default: no. */
+  readonly drains?: boolean | undefined
   readonly watch?: InvariantOptions | undefined
   /** For debugging: receives every Raft message of a shard as it is sent. */
   readonly showRaft?: { readonly shard: number; readonly text: (text: string) => void } | undefined
@@ -121,6 +127,11 @@ const REPLICAS = 3
 const SHOWN_EVENTS = 1_000
 /** Time for the last commits and forgets, which are sent once a second. */
 const DRAIN_MS = 3_000
+/** Time for all that the load has left to go. The outcomes of `twice` stay for five minutes. */
+const DRAINED_WITHIN_MS = 420_000
+/** It is no multiple of the periods of background work, which could be running at every poll. */
+const DRAINED_EVERY_MS = 4_700
+const RETENTION_MS_MIN = 1_000
 const DIGEST_EVERY = 32
 /** A large-value threshold low enough for the workloads' small values. */
 const MOSTLY_LARGE = withLargeFrom(4)
@@ -348,6 +359,64 @@ class Simulation implements World {
     await this.until(() => this.unlocked(shards), 'no lock left in the end')
     for (const shard of shards) await this.checkEqual(shard)
     this.checkInvariants()
+    if (this.options.drains === true) await this.checkDrained(injector)
+  }
+
+  private async checkDrained(injector: Injector): Promise<void> {
+    const { cluster } = this
+    this.clients.crashAll()
+    await this.shortenRetention(injector)
+    const ended = timestamp(Math.max(...cluster.running.map(({ node }) => node.clock.peek())))
+    const endMs = cluster.time.nowMs + DRAINED_WITHIN_MS + injector.mostAheadMs
+    pauseReplicaChecks(cluster, true)
+    await this.untilNothingLeft(leftInTables, endMs)
+    await this.untilNothingLeft(leftInMemory, endMs)
+    // Extra index rows are swept after a replica check.
+    pauseReplicaChecks(cluster, false)
+    await this.untilNothingLeft((node) => leftInEngine(node, ended), endMs)
+  }
+
+  private async untilNothingLeft(
+    find: (node: RigNode) => Promise<string[]> | string[],
+    endMs: number,
+  ): Promise<void> {
+    const { cluster } = this
+    for (;;) {
+      const found = cluster.running.map(async (node) =>
+        (await find(node)).map((text) => `  node ${node.id}: ${text}`),
+      )
+      const left = (await cluster.waitFor(Promise.all(found))).flat()
+      if (left.length === 0) return
+      assert(cluster.time.nowMs < endMs, `left after the retention:\n${left.join('\n')}`)
+      await cluster.time.pass(DRAINED_EVERY_MS)
+      this.checkInvariants()
+      if (this.failure !== undefined) throw this.failure
+    }
+  }
+
+  /** Sets the shortest retention everywhere, and releases all protected timestamps. */
+  private async shortenRetention(injector: Injector): Promise<void> {
+    const { node } = injector.lastingNode
+    const { view } = node.cluster
+    const unchanged = { id: 0, policy: undefined, quotaBytes: undefined }
+    const commands: PlacementCommand[] = [
+      { kind: 'set-settings', changes: { transactionLifetimeMs: RETENTION_MS_MIN } },
+      ...view.keyspaces().map(({ name }) => {
+        return {
+          kind: 'alter-keyspace',
+          name,
+          retentionMs: RETENTION_MS_MIN,
+          ...unchanged,
+        } as const
+      }),
+      ...view.protectedTimestamps.map(({ id }) => {
+        return { kind: 'release-hold', at: node.clock.now(), hold: id } as const
+      }),
+    ]
+    for (const command of commands) {
+      const reply = await this.cluster.waitFor(node.membership.placement.propose(command))
+      assert(reply.kind !== 'error', `${command.kind}: ${shown(reply)}`)
+    }
   }
 
   private async checkEqual(shard: ShardId): Promise<void> {
@@ -558,6 +627,7 @@ class Simulation implements World {
       recorded: {
         seed: this.options.seed,
         ...setup,
+        drains: this.options.drains,
         workloads: this.workloads.map(({ name }) => name as WorkloadName),
       },
       histories: new Map(
@@ -568,6 +638,12 @@ class Simulation implements World {
       ),
     }
   }
+}
+
+/** Checks every two seconds would take most of the CPU time of an idle cluster. */
+function pauseReplicaChecks(cluster: RigCluster, isPaused: boolean): void {
+  for (const { node, config } of cluster.running)
+    node.maintenance.checks['options'].everyMs = isPaused ? 0 : config.replicaCheckEvery
 }
 
 const NO_SHARDS: readonly ShardId[] = [shardId(1)]

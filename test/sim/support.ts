@@ -23,7 +23,8 @@ export async function simulateAndAssert(options: SimulationOptions): Promise<Sim
 export function testSeeds(first: number, last: number): void {
   for (let seed = first; seed <= last; seed++) {
     it(`keeps its guarantees under the faults of seed ${seed}`, async () => {
-      const { requestsCompleted } = await simulateAndAssert({ seed, durationMs: DURATION_MS })
+      const options = { seed, durationMs: DURATION_MS, drains: true }
+      const { requestsCompleted } = await simulateAndAssert(options)
       assert(requestsCompleted > 0, 'no request completed')
     })
   }

@@ -52,6 +52,8 @@ export class ClientFactory {
   private readonly random: SeededRandom
   private readonly host: SessionHost
   private readonly instances = new Set<ClientProcess>()
+  /** Also those that a client has ended, which their node may not have noticed. */
+  private readonly allSessions: SimSession[] = []
   private readonly firstId: number
   private count = 0
   private connections = 0
@@ -89,8 +91,11 @@ export class ClientFactory {
       clock: time,
       scheduler: time,
       random,
-      openSession: (address, hello, events) =>
-        new SimSession(this.host, { id, time }, this.nodeAt(address), hello, events),
+      openSession: (address, hello, events) => {
+        const session = new SimSession(this.host, { id, time }, this.nodeAt(address), hello, events)
+        this.allSessions.push(session)
+        return session
+      },
       seeds: this.cluster.all.map((node) => node.address),
       actor: defaults.actor,
       cluster: { id: 'rig' },
@@ -137,6 +142,12 @@ export class ClientFactory {
       for (const session of sessions) session.abandoned()
     })
     instance.crash()
+  }
+
+  /** Crashes every client process. Nodes notice at once. */
+  crashAll(): void {
+    while (this.instances.size > 0) this.crash(0, 0)
+    for (const session of this.allSessions.splice(0)) session.abandoned()
   }
 
   /** Breaks every connection between clients and this node. Both sides keep running. */
