@@ -5,7 +5,7 @@ import { buildProgram } from '../../../src/cli/kvctl/program.ts'
 import { AdminClient } from '../../../src/client/api/admin/admin-client.ts'
 import { problemsOf } from '../../../src/doctor/status-problems.ts'
 import { clusterBy } from '../../../src/deploy/rolling/cluster.ts'
-import { BEFORE } from '../rig/releases.ts'
+import { releaseAt } from '../rig/releases.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
 import { RigCluster, type RigOptions } from '../rig/rig-cluster.ts'
 import type { Packet } from '../rig/rig-network.ts'
@@ -263,7 +263,7 @@ describe('a slow node', () => {
   })
 
   it('hands over below cluster version 13, with a flag that older nodes know', async () => {
-    await start({ release: BEFORE })
+    await start({ release: releaseAt(12) })
     slowDisk(leader)
     await assertHandsOver()
     assert(followers[0].node.peers.healthOf(leader.id).resting)
