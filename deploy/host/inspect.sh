@@ -12,7 +12,11 @@ for manifest in /opt/ringkv/*/dist/cli/kvd.js; do
   [ -e "$manifest" ] || continue
   version=${manifest#/opt/ringkv/}
   version=${version%%/*}
-  if [ ! -L "/opt/ringkv/$version" ]; then echo "version $version"; fi
+  [ ! -L "/opt/ringkv/$version" ] || continue
+  echo "version $version"
+  # The name of the directory is only a label. These lines tell what it contains.
+  base=/opt/ringkv/$version/dist/base
+  echo "build $version $(grep -hsE 'VERSION = |software: ' "$base/release.js" "$base/version.js" | base64 -w0)"
 done
 # use.sh sets the link before it installs the unit. If it was interrupted there, it must run again.
 has_unit() { [ -s /etc/systemd/system/ringkv@.service ] || systemctl is-active --quiet 'ringkv@*'; }

@@ -5,8 +5,12 @@
 #   PACKAGE  the path of the uploaded archive; if unset, only tests the installed version
 #   SHA256   its checksum
 #   VERSION  its version
+#   STAGED   not empty if nodes may run from another build of this version; roll.sh then replaces it
 set -eu
-: "${VERSION:?}"
+: "${VERSION:?}" "${STAGED=}"
+
+staged=/opt/ringkv/.$VERSION.staged
+rm -rf "$staged"
 
 # Starts kvd of the installation in $1, which loads the storage engine. The PATH is systemd's.
 try_kvd() {
@@ -51,6 +55,8 @@ if [ -f "$top/MANIFEST" ] && ! (cd "$top" && sha256sum --check --strict --quiet 
 fi
 try_kvd "$top"
 chmod 755 "$top"
-rm -rf "/opt/ringkv/$VERSION"
-mv "$top" "/opt/ringkv/$VERSION"
+target=/opt/ringkv/$VERSION
+if [ -n "$STAGED" ]; then target=$staged; fi
+rm -rf "$target"
+mv "$top" "$target"
 sync -f /opt/ringkv 2>/dev/null || sync

@@ -15,6 +15,14 @@ for port in $PORTS; do set -- "$@" "ringkv@$port"; done
 status=0
 systemctl stop "$@" || status=1
 if [ -n "$VERSION" ]; then
+  # install.sh has left another build of an installed version aside while the nodes were running.
+  staged=/opt/ringkv/.$VERSION.staged
+  if [ -d "$staged" ]; then
+    rm -rf "$staged.old"
+    mv "/opt/ringkv/$VERSION" "$staged.old"
+    mv -T "$staged" "/opt/ringkv/$VERSION" || status=1
+    rm -rf "$staged.old"
+  fi
   export VERSION USER_NAME
   sh "/opt/ringkv/$VERSION/deploy/host/use.sh" || status=1
 fi

@@ -241,6 +241,9 @@ describe('the certificates of a cluster on hosts', () => {
   it('come from the second CA only when every node trusts it', async () => {
     stuck.add('b')
     await assert.rejects(rotate(), /does not take/)
+    assert.equal(nextStep(TOPOLOGY, folder, hosts.states(TOPOLOGY)), 1)
+    // Earlier releases do not record that a step is unfinished.
+    rmSync(join(folder.path, 'ca', 'unfinished'))
     await assert.rejects(rotate(), /does not take/)
     stuck.clear()
     while (nextStep(TOPOLOGY, folder, hosts.states(TOPOLOGY)) !== 1) await rotate()

@@ -34,7 +34,7 @@ export class Hosts {
       const files = this.of(address)
       const ports = (variables['PORTS'] ?? variables['PORT'] ?? '').split(' ')
       if (name === 'install') files.set(`version ${variables['VERSION']!}`, '')
-      if (name === 'use') files.set(`current ${variables['VERSION']!}`, '')
+      if (name === 'use') files.set('current', variables['VERSION']!)
       // Erasing a host's only node also uninstalls the software.
       if (name === 'erase') files.clear()
       for (const port of ports) {

@@ -28,12 +28,16 @@ const STATES = new Map([
 
 describe('the plan of an upgrade', () => {
   it('skips nodes that run the version, but not those that need a restart to run it', () => {
-    const names = nodesWithout('2.0.0', TOPOLOGY.hosts, STATES).map(({ address }) => address)
+    const names = nodesWithout({ version: '2.0.0' }, TOPOLOGY.hosts, STATES).map(
+      ({ address }) => address,
+    )
     assert.deepEqual(names, ['a:7401', 'b:7400'])
   })
 
   it('rolls back a partial upgrade on all nodes whose version a restart would change', () => {
-    const names = nodesWithout('1.0.0', TOPOLOGY.hosts, STATES).map(({ address }) => address)
+    const names = nodesWithout({ version: '1.0.0' }, TOPOLOGY.hosts, STATES).map(
+      ({ address }) => address,
+    )
     assert.deepEqual(names, ['a:7400', 'a:7401'])
   })
 

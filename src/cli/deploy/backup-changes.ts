@@ -16,7 +16,7 @@ import { surveyBackups, type InstalledBackup } from '../../deploy/backup/state.t
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { revocationsOf } from '../../deploy/cluster/revocation.ts'
 import type { CertificateOf } from '../../deploy/plan/certificate-plan.ts'
-import { PlanError } from '../../deploy/plan/deploy-plan.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { ExecutionError } from '../../deploy/plan/execute.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'

@@ -14,6 +14,7 @@ import { certificatesIn, commonNameOf } from '../../security/pem.ts'
 import { readPublic } from '../../security/private-file.ts'
 import { usageError } from '../../base/exit.ts'
 import { certificatesAt } from '../kvctl/layouts/certificate.ts'
+import { withClusterChange } from './aftermath.ts'
 import { backupCertificateSteps } from './backup-changes.ts'
 import {
   withChanges,
@@ -47,7 +48,7 @@ function addList(certs: CliCommand, environment: Environment): void {
   const list = withHosts(certs.command('list', { isDefault: true })).description(
     'list all certificates and their expiry dates',
   )
-  list.action(() => withSecure(list, environment, show))
+  list.action(() => withSession(list, environment, ifSecure(show)))
 }
 
 function addRenew(certs: CliCommand, environment: Environment): void {
@@ -57,32 +58,36 @@ function addRenew(certs: CliCommand, environment: Environment): void {
     .epilog(`\nUser certificates are written to NAME-tls/certs; distribute them to the users yourself.
 Without a CA key, nothing is renewed: replace the files there, and this command installs them.`)
   renew.action(() =>
-    withSecure(renew, environment, async (session) => {
-      const { certificates } = session
-      const which = renew.opts<{ all?: boolean }>().all === true ? 'all' : 'ending'
-      certificates.assertComplete(session.hosts)
-      const due = (await certificates.due(which)).map(({ file }) => file)
-      const { canSign } = certificates
-      if (session.isDryRun) {
-        const certificateOf: CertificateOf = (host) =>
-          canSign && due.includes(hostFileOf(host)) ? undefined : certificates.of(host)
-        const backup = await backupCertificateSteps(session, certificateOf, canSign ? due : [])
-        session.showPlan([[...planOf(session, await inspect(session), certificateOf), ...backup]])
-        return
-      }
-      if (canSign && due.length === 0) {
-        session.notify('no certificate expires soon; use --all to renew them anyway')
-      } else if (!canSign && due.length > 0) {
-        session.notify(
-          `there is no CA key, so get new certificates from your CA: ${due.join(', ')}`,
-        )
-      }
-      await session.audited('certs renew', async () => {
-        if (canSign) await certificates.renew(which)
-        await distribute(session, (host) => certificates.of(host))
-      })
-      await show(session)
-    }),
+    withClusterChange(
+      renew,
+      environment,
+      ifSecure(async (session) => {
+        const { certificates } = session
+        const which = renew.opts<{ all?: boolean }>().all === true ? 'all' : 'ending'
+        certificates.assertComplete(session.hosts)
+        const due = (await certificates.due(which)).map(({ file }) => file)
+        const { canSign } = certificates
+        if (session.isDryRun) {
+          const certificateOf: CertificateOf = (host) =>
+            canSign && due.includes(hostFileOf(host)) ? undefined : certificates.of(host)
+          const backup = await backupCertificateSteps(session, certificateOf, canSign ? due : [])
+          session.showPlan([[...planOf(session, await inspect(session), certificateOf), ...backup]])
+          return
+        }
+        if (canSign && due.length === 0) {
+          session.notify('no certificate expires soon; use --all to renew them anyway')
+        } else if (!canSign && due.length > 0) {
+          session.notify(
+            `there is no CA key, so get new certificates from your CA: ${due.join(', ')}`,
+          )
+        }
+        await session.audited('certs renew', async () => {
+          if (canSign) await certificates.renew(which)
+          await distribute(session, (host) => certificates.of(host))
+        })
+        await show(session)
+      }),
+    ),
   )
 }
 
@@ -94,41 +99,49 @@ function addRotate(certs: CliCommand, environment: Environment): void {
 The cluster stays available. Between the steps, distribute the new files to your users. An
 interrupted step is repeated by the next run.`)
   rotate.action(() =>
-    withSecure(rotate, environment, async (session) => {
-      const { topology, certificates, output } = session
-      if (session.isLimited)
-        throw usageError('--limit cannot be used: the CA must be rotated on all hosts together')
-      if (!certificates.canSign) {
-        throw usageError(
-          `there is no CA key in ${certificates.authorityKey}: replace the files yourself, and run "ringkv-deploy certs renew" after each step`,
+    withClusterChange(
+      rotate,
+      environment,
+      ifSecure(async (session) => {
+        const { topology, certificates, output } = session
+        if (session.isLimited)
+          throw usageError('--limit cannot be used: the CA must be rotated on all hosts together')
+        if (!certificates.canSign) {
+          throw usageError(
+            `there is no CA key in ${certificates.authorityKey}: replace the files yourself, and run "ringkv-deploy certs renew" after each step`,
+          )
+        }
+        certificates.assertComplete(session.hosts)
+        const supplied = suppliedAuthority(rotate)
+        if (supplied !== undefined) warnOfOtherAuthorities(session, supplied.certificate)
+        const step = nextStep(topology, certificates, await inspect(session))
+        if (
+          step === 1 &&
+          supplied === undefined &&
+          new Rotation(certificates).startedStep() === 0
+        ) {
+          session.notify(
+            'this rotation creates a new CA; to use an existing one, pass --ca-cert and --ca-key',
+          )
+        }
+        if (session.isDryRun) {
+          const title = `step ${step} of 3: install new certificate files`
+          session.showPlan([topology.hosts.map((host) => ({ host, title }))])
+          return
+        }
+        await session.audited(`certs rotate-ca, step ${step}`, () =>
+          rotateAuthority(
+            topology,
+            certificates,
+            step,
+            (certificateOf) => distribute(session, certificateOf),
+            supplied,
+          ),
         )
-      }
-      certificates.assertComplete(session.hosts)
-      const supplied = suppliedAuthority(rotate)
-      if (supplied !== undefined) warnOfOtherAuthorities(session, supplied.certificate)
-      const step = nextStep(topology, certificates, await inspect(session))
-      if (step === 1 && supplied === undefined && new Rotation(certificates).startedStep() === 0) {
-        session.notify(
-          'this rotation creates a new CA; to use an existing one, pass --ca-cert and --ca-key',
-        )
-      }
-      if (session.isDryRun) {
-        const title = `step ${step} of 3: install new certificate files`
-        session.showPlan([topology.hosts.map((host) => ({ host, title }))])
-        return
-      }
-      await session.audited(`certs rotate-ca, step ${step}`, () =>
-        rotateAuthority(
-          topology,
-          certificates,
-          step,
-          (certificateOf) => distribute(session, certificateOf),
-          supplied,
-        ),
-      )
-      if (output.structured) output.data({ step, of: 3 })
-      else output.line(`OK step ${step} of 3: ${ADVICE[step]}`)
-    }),
+        if (output.structured) output.data({ step, of: 3 })
+        else output.line(`OK step ${step} of 3: ${ADVICE[step]}`)
+      }),
+    ),
   )
 }
 
@@ -148,17 +161,15 @@ function warnOfOtherAuthorities({ notify }: DeploySession, file: string): void {
   )
 }
 
-function withSecure(
-  command: CliCommand,
-  environment: Environment,
-  work: (session: DeploySession) => Promise<void>,
-): Promise<void> {
-  return withSession(command, environment, async (session) => {
+type Work = (session: DeploySession) => Promise<void>
+
+function ifSecure(work: Work): Work {
+  return async (session) => {
     if (!session.isSecure)
       throw usageError('the cluster has no certificates: the topology sets "security: insecure"')
     session.certificates.assertExists()
     await work(session)
-  })
+  }
 }
 
 async function show({ certificates, output }: DeploySession): Promise<void> {

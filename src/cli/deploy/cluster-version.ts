@@ -6,10 +6,19 @@ import { hasCode } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import { until } from '../../deploy/cluster/waiting.ts'
+import type { ReachedVersion } from '../../deploy/plan/versions.ts'
 import type { DeploySession } from './session.ts'
 
 /** Time for all nodes to report their supported versions. Status reports arrive every second. */
 const REPORT_TIMEOUT_MS = 30_000
+
+/** Undefined if the cluster does not respond, or is too old to have a cluster version. */
+export function reachedVersion(session: DeploySession): Promise<ReachedVersion | undefined> {
+  return withAdmin(session, (admin) => admin.call('ShowVersion')).then(
+    ({ version, software }) => ({ number: version, software }),
+    () => undefined,
+  )
+}
 
 /** Pins the cluster version, so that nodes can roll back to the previous release. */
 export async function pinVersion(session: DeploySession): Promise<void> {

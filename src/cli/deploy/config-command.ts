@@ -1,19 +1,21 @@
 /** `ringkv-deploy config`: applies the topology's node settings with a rolling restart. */
 import type { CliCommand } from '../common/command.ts'
 import { changesBeyondConfig } from '../../deploy/plan/beyond-config.ts'
-import { configureStep, PlanError, startModeOf } from '../../deploy/plan/deploy-plan.ts'
+import { configureStep, startModeOf } from '../../deploy/plan/deploy-plan.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type States } from '../../deploy/plan/host-state.ts'
 import type { Step } from '../../deploy/plan/step.ts'
 import { BACKUP_NAME } from '../../deploy/topology/backup-relations.ts'
 import { parseDuration } from '../../syntax/units.ts'
+import { withClusterChange } from './aftermath.ts'
 import { pendingBackup } from './backup-changes.ts'
 import { CHANGED_SETTINGS, type ChangedSetting } from './layouts.ts'
 import { compareWithCluster } from './cluster-comparison.ts'
 import { runRollingRestart } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
-import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { withChanges, type DeploySession, type Environment } from './session.ts'
 
 export function addConfigCommand(program: CliCommand, environment: Environment): void {
   const config = withChanges(program.command('config'))
@@ -28,7 +30,7 @@ writes the settings of a host's nodes just before their restart. With --dry-run 
 differences. It also installs, changes, moves or removes the backup service. To change cluster-wide
 settings, use "kvctl config set", and to change the replication factor, "kvctl cluster replicas".`)
   config.action(() =>
-    withSession(config, environment, async (session) => {
+    withClusterChange(config, environment, async (session) => {
       const waitMs = parseDuration(config.opts<{ wait: string }>().wait)
       const backup = await pendingBackup(session)
       await run(
@@ -62,8 +64,8 @@ async function run(
   }
   const since = new Date().toISOString()
   const progress = { command: 'config', settings: true, since, left: [...running] }
-  const preparation = [...recording, idle].filter((stage) => stage.length > 0)
-  await runRollingRestart(session, progress, backWithinMs, preparation)
+  const steps = [...recording, idle].filter((stage) => stage.length > 0)
+  await runRollingRestart(session, progress, backWithinMs, { steps })
 }
 
 interface Changes {

@@ -10,8 +10,10 @@ import {
   type Package,
 } from '../../deploy/plan/deploy-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import type { States } from '../../deploy/plan/host-state.ts'
+import { reachedOn, type States } from '../../deploy/plan/host-state.ts'
 import { awaitServing } from '../../deploy/plan/serving.ts'
+import type { Plan } from '../../deploy/plan/step.ts'
+import { checkVersions, isMislabeled, mislabeledText } from '../../deploy/plan/versions.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { messageOf } from '../../base/message-of.ts'
 import { usageError } from '../../base/exit.ts'
@@ -68,6 +70,7 @@ async function run(
   const plan = () => planDeploy({ ...deployment, isBootstrapped: isBootstrapped(states) })
   // Plan first: planning rejects unsafe deployments before anything is changed.
   const first = plan()
+  checkStarting(session, first, states, program)
   const backup = await pendingBackup(session, { startsStopped: true })
   session.showLayout()
   if (session.isSecure) {
@@ -99,6 +102,21 @@ async function run(
   // The environment comes first, because it is needed to restore if the backup cannot start.
   printEnvironment(session)
   await backup.apply()
+}
+
+/** Asks only the hosts, since the cluster may be down. */
+function checkStarting(session: DeploySession, plan: Plan, states: States, program: Package): void {
+  const label = session.topology.cluster.version
+  const reached = reachedOn(states)
+  const installing = plan.flat().filter(({ file }) => file !== undefined)
+  if (installing.length > 0)
+    checkVersions({ label, build: program.build, file: program.file, reached })
+  for (const { address } of session.hosts) {
+    if (installing.some(({ host }) => host.address === address)) continue
+    const build = states.get(address)!.builds.get(label)
+    checkVersions({ label, build, reached })
+    if (isMislabeled(label, build)) session.warn(mislabeledText(label, build))
+  }
 }
 
 /** The cluster may be down, since this command also starts it. */

@@ -2,10 +2,10 @@
 import { settleInParallel } from '../../base/parallel.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
-import { awaitUp } from '../../deploy/cluster/waiting.ts'
-import { membersOf, type Member } from '../../deploy/cluster/members.ts'
+import { watchingMembers } from '../../deploy/cluster/stalls.ts'
+import { awaitUp, type Waiter } from '../../deploy/cluster/waiting.ts'
+import type { Member } from '../../deploy/cluster/members.ts'
 import {
-  PlanError,
   planDeploy,
   planJoinConfiguration,
   type Deployment,
@@ -20,22 +20,25 @@ import {
 } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan } from '../../deploy/plan/step.ts'
+import { checkVersions } from '../../deploy/plan/versions.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
+import { reachedVersion } from './cluster-version.ts'
+import { packageOf, type PackageFlags } from './package-file.ts'
 import type { DeploySession } from './session.ts'
 
-/** Returns the cluster's members. Throws `PlanError` if new nodes would run a different version. */
-export async function servingMembers(
+/** Returns the package for new nodes. Throws `PlanError` if they could not join with it. */
+export async function joiningPackage(
   session: DeploySession,
-  admin: AdminClient,
-): Promise<readonly Member[]> {
-  const members = await membersOf(admin)
-  const { version } = session.topology.cluster
-  const other = members.find((member) => member.isUp && member.version !== version)
-  if (other === undefined) return members
-  throw new PlanError(
-    `the cluster runs version ${other.version}, but the topology specifies ${version}; ` +
-      `set it to ${other.version}`,
-  )
+  members: readonly Member[],
+  flags: PackageFlags,
+): Promise<Package> {
+  const label = session.topology.cluster.version
+  // An outdated topology is the better explanation for a missing package.
+  checkVersions({ label, build: undefined, reached: [], members })
+  const program = await packageOf(session, flags)
+  const { build, file } = program
+  checkVersions({ label, build, file, reached: [await reachedVersion(session)], members })
+  return program
 }
 
 /** Plans the join of these nodes from the current state of their hosts. */
@@ -89,6 +92,15 @@ export async function join(
   const addresses = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
   session.notify(`waiting for nodes to join: ${addresses.join(', ')}`)
   await awaitUp(admin, addresses, gone, watchingCrashes(session, hosts), waitMs)
+}
+
+/** A waiter for moves to these new nodes. */
+export function watchingMoves(
+  session: DeploySession,
+  admin: AdminClient,
+  hosts: readonly Host[],
+): Waiter {
+  return watchingMembers(watchingCrashes(session, hosts), admin)
 }
 
 /**

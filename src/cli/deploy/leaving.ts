@@ -5,8 +5,10 @@ import { hasCode } from '../../base/errors.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
-import { certificatesToRevoke } from '../../deploy/cluster/revocation.ts'
+import { certificatesToRevoke, retireCertificate } from '../../deploy/cluster/revocation.ts'
+import { watchingMembers } from '../../deploy/cluster/stalls.ts'
 import { drainTogether } from '../kvctl/nodes/drain.ts'
+import type { ShownStep } from './layouts.ts'
 import { awaitTasks } from './moves.ts'
 import type { DeploySession } from './session.ts'
 
@@ -37,7 +39,7 @@ export async function leave(
   await awaitTasks(
     admin,
     planned.flatMap(({ task }) => task?.id ?? []),
-    session,
+    watchingMembers(session, admin),
   )
 }
 
@@ -64,4 +66,39 @@ export async function revokeCertificates(
   const serials = certificates.map(({ serial }) => serial)
   notify(`${host}: revoked its certificates (${serials.join(', ')})`)
   return serials
+}
+
+/** The nodes that were to replace this host, but have died and were taken out of the topology. */
+export function lostSuccessors(
+  { topology }: DeploySession,
+  members: readonly Member[],
+  name: string,
+): readonly Member[] {
+  const ids = members.filter(({ host }) => host === name).map(({ successor }) => successor)
+  const hosts = members
+    .filter(({ id, host }) => ids.includes(id) && topology.hosts.every((it) => it.address !== host))
+    .map(({ host }) => host)
+  return members.filter(({ host, isUp }) => !isUp && hosts.includes(host))
+}
+
+/** Declares nodes lost. If `revokes`, hosts that the topology omits lose their certificates. */
+export async function abandon(
+  session: DeploySession,
+  admin: AdminClient,
+  lost: readonly Member[],
+  revokes: boolean,
+): Promise<readonly string[]> {
+  const serials: string[] = []
+  for (const host of new Set(lost.map((member) => member.host))) {
+    if (!revokes || session.topology.hosts.some(({ address }) => address === host)) continue
+    retireCertificate(session.certificates, host)
+    serials.push(...(await revokeCertificates(session, admin, host, [])))
+  }
+  if (lost.length > 0) await leave(session, admin, lost, true)
+  return serials
+}
+
+/** The steps of a plan that declare these nodes lost. */
+export function lossSteps(lost: readonly Member[]): readonly ShownStep[] {
+  return lost.map(({ id, host }) => ({ host: { address: host }, title: `declare node ${id} lost` }))
 }

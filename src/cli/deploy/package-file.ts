@@ -4,6 +4,8 @@ import { createReadStream, existsSync, readFileSync } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import type { CliCommand } from '../common/command.ts'
 import type { Package } from '../../deploy/plan/deploy-plan.ts'
+import { buildOfPackage } from '../../deploy/plan/package-build.ts'
+import { namesRelease } from '../../deploy/plan/versions.ts'
 import { usageError } from '../../base/exit.ts'
 import type { DeploySession } from './session.ts'
 
@@ -24,12 +26,20 @@ export function packageName(version: string): string {
 }
 
 /** Returns the package for the topology's version. Throws like `packageIn`. */
-export function packageOf({ topology }: DeploySession, flags: PackageFlags): Promise<Package> {
-  return packageIn(flags.package ?? packageName(topology.cluster.version))
+export function packageOf(session: DeploySession, flags: PackageFlags): Promise<Package> {
+  const { version } = session.topology.cluster
+  return packageIn(session, flags.package ?? packageName(version), version)
 }
 
-/** Throws if the file is missing or does not match the `.sha256` file next to it. */
-export async function packageIn(file: string): Promise<Package> {
+/**
+ * Throws if the file is missing or does not match the `.sha256` file next to it.
+ * @param label the version under which it is to be installed
+ */
+export async function packageIn(
+  session: DeploySession,
+  file: string,
+  label: string,
+): Promise<Package> {
   if (!existsSync(file)) {
     throw usageError(`package ${file} not found; specify the package with --package`)
   }
@@ -42,5 +52,9 @@ export async function packageIn(file: string): Promise<Package> {
       `${file} is corrupt: its checksum does not match ${checksumFile}; download it again`,
     )
   }
-  return { file, sha256 }
+  const build = await buildOfPackage(file)
+  if (build === undefined) session.warn(`the release in ${file} cannot be read, and is not checked`)
+  else if (!namesRelease(label) && build.release !== label)
+    session.notify(`version ${label} stands for RingKV ${build.release}, from ${file}`)
+  return { file, sha256, build }
 }

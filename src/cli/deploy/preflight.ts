@@ -1,7 +1,7 @@
 /** Preflight checks that keep new nodes from starting on unsuitable hosts. */
 import type { CliCommand } from '../common/command.ts'
 import { checkHosts } from '../../deploy/check/run.ts'
-import { PlanError } from '../../deploy/plan/deploy-plan.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'

@@ -3,27 +3,35 @@ import type { CliCommand } from '../common/command.ts'
 import { quoted } from '../../base/printable.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
-import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
-import type { Member } from '../../deploy/cluster/members.ts'
+import { membersOf, type Member } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
-import { awaitNotLive } from '../../deploy/cluster/waiting.ts'
+import { awaitNotLive, confirmUp } from '../../deploy/cluster/waiting.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { planReplacement } from '../../deploy/plan/replacement.ts'
 import { planSuccession } from '../../deploy/plan/succession.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { hostOfAddress } from '../../base/address.ts'
 import { CliError, EXIT_NOT_FOUND } from '../../base/exit.ts'
 import { parseDuration } from '../../syntax/units.ts'
+import { withClusterChange } from './aftermath.ts'
 import { followWithBackup } from './backup-changes.ts'
 import { withAdmin } from './cluster-version.ts'
-import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
-import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
+import { join, joiningPackage, planJoining, updateJoinAddresses, watchingMoves } from './joining.ts'
+import {
+  abandon,
+  KEEP_CERTIFICATES_OPTION,
+  leave,
+  lossSteps,
+  lostSuccessors,
+  revokeCertificates,
+} from './leaving.ts'
 import { awaitFullyReplicated } from './moves.ts'
 import { runPreflight, withPreflight } from './preflight.ts'
-import { packageOf, withPackage } from './package-file.ts'
+import { withPackage } from './package-file.ts'
 import { replaceWorking, type ReplaceOptions } from './replace-working.ts'
-import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { withChanges, type DeploySession, type Environment } from './session.ts'
 import { effectStage } from './shard-effects.ts'
 
 type Flags = Omit<ReplaceOptions, 'waitMs'> & { readonly wait: string }
@@ -39,13 +47,13 @@ Specify the host by the address that the cluster knows. Its certificates are rev
 
 A working host: add the new host to the topology file, with the same number of nodes. It gets exactly
 the replicas of the old one, which is then erased. No shard splits. Delete the old host from the file
-afterwards.
+afterwards. If the new host dies meanwhile, put another in its place and repeat the command.
 
 A failed host: if the new machine has a different address, first replace the old address in the
 topology file. The old machine must never come back with its data. Example:
   ringkv-deploy replace 10.0.0.2`)
   replace.action((name: string) =>
-    withSession(replace, environment, async (session) => {
+    withClusterChange(replace, environment, async (session) => {
       const flags = replace.opts<Flags>()
       const options = { ...flags, waitMs: parseDuration(flags.wait) }
       // The only host of a cluster can be replaced too.
@@ -64,7 +72,7 @@ async function run(
   name: string,
   options: ReplaceOptions,
 ): Promise<void> {
-  const members = await servingMembers(session, admin)
+  const members = await membersOf(admin)
   const known = await withRetries(() => admin.list('nodes'))
   if (!known.some(({ address }) => hostOfAddress(address ?? '') === name)) {
     throw new CliError(EXIT_NOT_FOUND, `the cluster has no node on ${quoted(name)}`)
@@ -120,21 +128,25 @@ async function replaceFailed(
 ): Promise<void> {
   const { output } = session
   const { dead, joining: hosts } = planReplacement(session, name, members, state)
-  const gone = dead.map(({ id }) => id)
-  const program = hosts.length === 0 ? undefined : await packageOf(session, flags)
+  const old = members.find(({ successor }) => dead.some(({ id }) => id === successor))
+  // The new nodes would join beside the old ones, and the shards would split for them.
+  if (old !== undefined && hosts.length > 0 && state === undefined) {
+    throw new PlanError(
+      `${name} was replacing ${old.host}; to go on with the new host, run "ringkv-deploy replace ${old.host}"`,
+    )
+  }
+  const successors = lostSuccessors(session, members, name)
+  const gone = [...successors, ...dead].map(({ id }) => id)
+  const program = hosts.length === 0 ? undefined : await joiningPackage(session, members, flags)
   const revokes = flags.keepCertificates !== true && mayRevoke(session, state)
   session.showLayout()
   if (session.isDryRun) {
     const joining = program === undefined ? [] : await planJoining(session, hosts, program)
-    const lost = dead.map(({ id, host }) => ({
-      host: { address: host },
-      title: `declare node ${id} lost`,
-    }))
     const revocation = revokes
       ? [{ host: { address: name }, title: "revoke the old machine's certificates" }]
       : []
     const effect = await effectStage(session, admin, { joining: nodesOf({ hosts }), leaving: gone })
-    session.showPlan([revocation, ...joining, [...lost, ...effect]])
+    session.showPlan([revocation, ...joining, [...lossSteps([...successors, ...dead]), ...effect]])
     return
   }
   await runPreflight(session, hosts, flags)
@@ -147,10 +159,13 @@ async function replaceFailed(
     }
     if (program !== undefined)
       await join(session, admin, hosts, program, { gone, waitMs: flags.waitMs })
+    const revokesOthers = session.isSecure && flags.keepCertificates !== true
+    revoked = [...revoked, ...(await abandon(session, admin, successors, revokesOthers))]
     await leave(session, admin, dead, true)
     session.notify('waiting for all shards to be fully replicated')
-    await awaitFullyReplicated(admin, watchingCrashes(session, hosts))
+    await awaitFullyReplicated(admin, watchingMoves(session, admin, hosts))
     await updateJoinAddresses(session)
+    await confirmUp(admin, hosts, session)
   })
   const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
   const outcome =

@@ -1,12 +1,12 @@
 /** Replaces a working host: each of its nodes gives its replicas to one node of the successor. */
-import { hasCode } from '../../base/errors.ts'
+import { hasCode, ignoring } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { withRetries } from '../../deploy/cluster/admin.ts'
-import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
-import { membersOf } from '../../deploy/cluster/members.ts'
+import { membersOf, type Member } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
-import { until } from '../../deploy/cluster/waiting.ts'
-import { PlanError, type Package } from '../../deploy/plan/deploy-plan.ts'
+import { confirmUp, until } from '../../deploy/cluster/waiting.ts'
+import { type Package } from '../../deploy/plan/deploy-plan.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
@@ -15,10 +15,10 @@ import type { Succession } from '../../deploy/plan/succession.ts'
 import { nodesOf, type Host } from '../../deploy/topology/topology.ts'
 import type { Planned } from '../kvctl/tasks/planned.ts'
 import { assertBackupHostStays, backupErasure, followWithBackup } from './backup-changes.ts'
-import { join, planJoining, updateJoinAddresses } from './joining.ts'
-import { revokeCertificates } from './leaving.ts'
-import { awaitTasks } from './moves.ts'
-import { packageOf, type PackageFlags } from './package-file.ts'
+import { join, joiningPackage, planJoining, updateJoinAddresses, watchingMoves } from './joining.ts'
+import { abandon, lossSteps, lostSuccessors, revokeCertificates } from './leaving.ts'
+import { awaitFullyReplicated, awaitTasks } from './moves.ts'
+import type { PackageFlags } from './package-file.ts'
 import { runPreflight, type PreflightFlags } from './preflight.ts'
 import type { DeploySession } from './session.ts'
 import { effectStep } from './shard-effects.ts'
@@ -39,6 +39,8 @@ interface Replacement {
   readonly pairs: readonly Succession[]
   readonly program: Package
   readonly revokes: boolean
+  /** The successors of an earlier attempt, which have died. */
+  readonly lost: readonly Member[]
 }
 
 export async function replaceWorking(
@@ -61,9 +63,11 @@ export async function replaceWorking(
     session,
     hosts.filter((host) => !old.includes(host)),
   )
-  const program = await packageOf(session, flags)
+  const members = await membersOf(admin)
+  const program = await joiningPackage(session, members, flags)
+  const lost = lostSuccessors(session, members, name)
   const revokes = session.isSecure && keepCertificates !== true
-  const replacement = { session, admin, name, old, joining, pairs, program, revokes }
+  const replacement = { session, admin, name, old, joining, pairs, program, revokes, lost }
   const planned = await requestTasks(replacement, true).catch(explainOlderCluster)
   session.showLayout()
   if (session.isDryRun) {
@@ -72,14 +76,14 @@ export async function replaceWorking(
     return
   }
   await runPreflight(session, joining, flags)
-  const staying = (await membersOf(admin)).filter(({ host }) => host !== name)
-  const members = new Set([...staying.map(({ address }) => address), ...added])
-  const gone = session.endpoints.filter((address) => !members.has(address))
+  const staying = members.filter(({ host }) => host !== name).map(({ address }) => address)
+  const gone = session.endpoints.filter((it) => !staying.includes(it) && !added.includes(it))
   let revoked: readonly string[] = []
   await session.audited(`replace ${name}`, async () => {
-    await moveReplicas(replacement, flags.waitMs)
-    revoked = await cleanUp(replacement)
+    revoked = await moveReplicas(replacement, flags.waitMs)
+    revoked = [...revoked, ...(await cleanUp(replacement))]
     await updateJoinAddresses(session, gone)
+    await confirmUp(admin, joining, session)
   })
   await followWithBackup(session, { gone, keepCertificates })
   const advice =
@@ -87,7 +91,12 @@ export async function replaceWorking(
       ? `delete it from ${file}, or it will be deployed again`
       : `it was not erased, because ${file} does not list it`
   if (output.structured)
-    output.data({ lost: [], replaced: pairs.map(({ node }) => node), added, revoked })
+    output.data({
+      lost: lost.map(({ id }) => id),
+      replaced: pairs.map(({ node }) => node),
+      added,
+      revoked,
+    })
   else output.line(`OK replaced ${name}; ${advice}`)
 }
 
@@ -114,7 +123,7 @@ function explainOlderCluster(error: unknown): never {
 }
 
 async function showPlan(replacement: Replacement, planned: readonly Planned[]): Promise<void> {
-  const { session, admin, name, joining, pairs, program, revokes } = replacement
+  const { session, admin, name, joining, pairs, program, revokes, lost } = replacement
   const host = { address: name }
   const { shards } = await withRetries(() => admin.call('Status'))
   const bytes = planned.reduce((sum, each) => sum + (each.bytes ?? 0), 0)
@@ -123,14 +132,19 @@ async function showPlan(replacement: Replacement, planned: readonly Planned[]): 
     .map(({ node, address }) => ({ host, title: `replace node ${node} with ${address}` }))
   session.showPlan([
     ...(await planJoining(session, joining, program)),
-    [...moves, effectStep({ shardsBefore: shards, shardsAfter: shards, bytes })],
+    [
+      ...lossSteps(lost),
+      ...moves,
+      effectStep({ shardsBefore: shards, shardsAfter: shards, bytes }),
+    ],
     revokes ? [{ host, title: 'revoke its certificates' }] : [],
     ...(await erasure(replacement)),
   ])
 }
 
-async function moveReplicas(replacement: Replacement, waitMs: number): Promise<void> {
-  const { session, admin, joining, program } = replacement
+/** Returns the serial numbers of the certificates of dead successors, which it has revoked. */
+async function moveReplicas(replacement: Replacement, waitMs: number): Promise<readonly string[]> {
+  const { session, admin, name, old, joining, program, revokes } = replacement
   const ids: number[] = []
   // The tasks must precede the join, or the cluster would split for the new nodes. They suspend
   // balancing, so they follow the installation, which may fail.
@@ -142,12 +156,28 @@ async function moveReplicas(replacement: Replacement, waitMs: number): Promise<v
     }
   }
   await join(session, admin, joining, program, { waitMs, beforeStart })
-  await awaitTasks(admin, ids, watchingCrashes(session, joining))
+  const members = await membersOf(admin)
+  const silent = members.filter(({ isUp }) => !isUp)
+  // Otherwise the tasks would wait until a dead host, which the topology omits, counts as down.
+  for (const { id: node } of silent.filter(({ host }) => host === name && old.length === 0)) {
+    const request = { node, remove: true, lost: true, by: session.user }
+    // Release 0.13.0 marks the node as down, and then objects to the running task.
+    await withRetries(() => admin.call('DrainNode', request)).catch(ignoring('ALREADY_EXISTS'))
+  }
+  // A successor that has lost its disk has joined again, under a new id.
+  const wiped = silent.filter(({ address }) =>
+    members.some((it) => it.isUp && it.address === address && it.host === joining[0]?.address),
+  )
+  const lost = [...replacement.lost, ...wiped]
+  const revoked = await abandon(session, admin, lost, revokes)
+  await awaitTasks(admin, ids, watchingMoves(session, admin, joining))
+  if (lost.length > 0) await awaitFullyReplicated(admin, watchingMoves(session, admin, joining))
   // A task can leave the list without having succeeded, and the old data is deleted next.
   await until(session, async () => {
-    const left = (await membersOf(admin)).find(({ host }) => host === replacement.name)
+    const left = (await membersOf(admin)).find(({ host }) => host === name)
     return left === undefined ? '' : `node ${left.id} is still a member`
   })
+  return revoked
 }
 
 /** Returns the serial numbers of the revoked certificates. */

@@ -1,19 +1,23 @@
 /** `ringkv-deploy resume`: continues an interrupted rolling restart or upgrade. */
 import type { CliCommand } from '../common/command.ts'
-import { ProgressFile } from '../../deploy/rolling/progress.ts'
+import { hostsWith } from '../../deploy/plan/replacement.ts'
+import { ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { parseDuration } from '../../syntax/units.ts'
+import { withClusterChange } from './aftermath.ts'
 import { followWithBackup } from './backup-changes.ts'
+import { packageName } from './package-file.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
-import { withChanges, withSession, type Environment } from './session.ts'
+import { withChanges, type DeploySession, type Environment } from './session.ts'
+import { membersAmong, planUpgrade, type Upgrade } from './upgrade-plan.ts'
 
 export function addResumeCommand(program: CliCommand, environment: Environment): void {
   const command = withChanges(program.command('resume'))
     .description('continue an interrupted rolling restart or upgrade')
     .option(...RESTART_WAIT_OPTION)
   command.action(() =>
-    withSession(command, environment, async (session) => {
+    withClusterChange(command, environment, async (session) => {
       const progress = new ProgressFile(session.file).read()
       if (progress === undefined) {
         session.notify('nothing to resume')
@@ -21,13 +25,34 @@ export function addResumeCommand(program: CliCommand, environment: Environment):
         return
       }
       session.notify(`resuming "${progress.command}", started at ${progress.since}`)
-      // The topology may have changed since the interruption.
-      const known = new Set(nodesOf(session.topology).map(({ address }) => address))
-      const left = progress.left.filter((address) => known.has(address))
       const { wait } = command.opts<{ wait: string }>()
-      await runRollingRestart(session, { ...progress, left }, parseDuration(wait))
+      const { now, upgrade } = await replanned(session, progress)
+      await runRollingRestart(session, now, parseDuration(wait), upgrade)
       if (progress.version !== undefined) await followWithBackup(session)
-      printRestarted(session, { left })
+      printRestarted(session, now)
     }),
   )
+}
+
+/** Hosts may have left, joined or been replaced since the interruption. */
+async function replanned(
+  session: DeploySession,
+  progress: Progress,
+): Promise<{ readonly now: Progress; readonly upgrade?: Upgrade }> {
+  const { version, step } = progress
+  const remaining = hostsWith(session.topology.hosts, (it) => progress.left.includes(it))
+  const members = nodesOf(await membersAmong(session, remaining)).map(({ address }) => address)
+  const listed = progress.left.filter((address) => members.includes(address))
+  if (version === undefined) return { now: { ...progress, left: listed } }
+  const hosts = hostsWith(
+    session.topology.hosts,
+    (address) => progress.allHosts === true || listed.includes(address),
+  )
+  const file = progress.package ?? packageName(version)
+  const upgrade = await planUpgrade(session, hosts, version, file)
+  // A node that already runs the version may still have to recover, and to regain its leaders.
+  const begun = listed.filter((address) => step?.nodes.some(({ node }) => node === address))
+  const isRestarted = step?.isRestarted === true && !begun.some((it) => upgrade.left.includes(it))
+  const left = [...new Set([...begun, ...upgrade.left])]
+  return { now: { ...progress, left, step: step && { ...step, isRestarted } }, upgrade }
 }

@@ -3,8 +3,9 @@
  */
 import type { CliCommand } from '../common/command.ts'
 import { parseDuration } from '../../syntax/units.ts'
+import { withClusterChange } from './aftermath.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
-import { withChanges, withSession, type Environment } from './session.ts'
+import { withChanges, type Environment } from './session.ts'
 
 export const RESTART_WAIT_OPTION = [
   '--wait <duration>',
@@ -23,7 +24,7 @@ over their leaders. A host whose absence would cost a quorum takes several steps
 at the first node that does not recover. Run "ringkv-deploy resume" to continue after a failure or
 an interruption.`)
   command.action((names: readonly string[]) =>
-    withSession(command, environment, async (session) => {
+    withClusterChange(command, environment, async (session) => {
       const progress = {
         command: 'rolling-restart',
         since: new Date().toISOString(),

@@ -8,39 +8,53 @@ import { isDown, journalOf, unitsOn, type Units } from '../../deploy/cluster/uni
 import { startModeOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
 import { differences } from '../../deploy/plan/differences.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { isRunning, type HostState, type States } from '../../deploy/plan/host-state.ts'
+import {
+  hasOtherBuild,
+  isRunning,
+  type HostState,
+  type States,
+} from '../../deploy/plan/host-state.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
+import { checkVersions, type Build } from '../../deploy/plan/versions.ts'
 import { clusterBy, type Cluster } from '../../deploy/rolling/cluster.ts'
 import { reasonsAgainst } from '../../deploy/rolling/decide.ts'
-import { installPlan, restartStep } from '../../deploy/rolling/hosts.ts'
+import { restartStep } from '../../deploy/rolling/hosts.ts'
 import { supersede, ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
 import { limitText, stepsOf } from '../../deploy/rolling/steps.ts'
 import { fileWithVersion } from '../../deploy/topology/edit.ts'
 import { nodesOf, type Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
-import { endUpgrade, pinVersion } from './cluster-version.ts'
-import { packageIn, packageName } from './package-file.ts'
+import { endUpgrade, pinVersion, reachedVersion } from './cluster-version.ts'
 import type { DeploySession } from './session.ts'
 import { reportUnlisted } from './unlisted.ts'
+import { membersAmong } from './upgrade-plan.ts'
+
+interface Preparation {
+  /** Steps to run before the first restart. */
+  readonly steps: Plan
+  /** What an upgrade's version stands for. */
+  readonly build?: Build | undefined
+}
 
 /**
  * Restarts the remaining nodes of `progress`, or prints the plan in a dry run. Progress is saved,
  * so that `resume` can continue after a failure.
- * @param preparation steps to run before the first restart
  */
 export async function runRollingRestart(
   session: DeploySession,
   progress: Progress,
   recoveryTimeoutMs: number,
-  preparation: Plan = [],
+  { steps: before, build }: Preparation = { steps: [] },
 ): Promise<void> {
   const { topology, remote, parallel } = session
+  const { version, allHosts = false } = progress
   const hosts = hostsWith(topology.hosts, (address) => progress.left.includes(address))
-  const states = await inspectHosts(remote, hosts, parallel)
+  // This names every host that does not respond.
+  if (version === undefined) await inspectHosts(remote, hosts, parallel)
   const units = await unitsOf(session, hosts)
-  const before = [...preparation, ...(await installation(hosts, states, progress))]
   if (session.isDryRun) {
     const restarts = await restartsInOrder(session, progress, units)
     session.showPlan([...before, ...restarts.map((step) => [step])])
@@ -56,9 +70,9 @@ export async function runRollingRestart(
     const now = isResumed ? progress : supersede(progress, earlier)
     file.write(now)
     await session.execute(before)
-    if (progress.version !== undefined) await pinVersion(session)
-    await rollThrough(session, now, units, recoveryTimeoutMs)
-    if (progress.version !== undefined && (await recordVersion(session, progress.version))) {
+    if (version !== undefined) await pinVersion(session)
+    await rollThrough(session, now, units, recoveryTimeoutMs, build)
+    if (version !== undefined && (await recordVersion(session, version, build, allHosts))) {
       await endUpgrade(session, progress.finalize === true)
     }
     file.remove()
@@ -102,23 +116,12 @@ async function configuring(session: DeploySession, host: Host): Promise<readonly
   })
 }
 
-/** Plans the installation of the new version. Needs no package if all hosts have it. */
-async function installation(
-  hosts: readonly Host[],
-  states: ReadonlyMap<string, HostState>,
-  { version, package: file }: Progress,
-): Promise<Plan> {
-  if (version === undefined) return []
-  const isInstalled = [...states.values()].every(({ versions }) => versions.includes(version))
-  const program = isInstalled ? undefined : await packageIn(file ?? packageName(version))
-  return installPlan(hosts, states, version, program)
-}
-
 async function rollThrough(
   session: DeploySession,
   progress: Progress,
   units: Units,
   recoveryTimeoutMs: number,
+  build: Build | undefined,
 ): Promise<void> {
   const { topology, remote, notify } = session
   const file = new ProgressFile(session.file)
@@ -134,8 +137,12 @@ async function rollThrough(
           if (progress.settings !== true) return
           await session.execute([await configuring(session, hostWith(session, addresses))])
         },
-        restart: (addresses, version) =>
-          session.execute([[restartStep(topology, hostWith(session, addresses), version)]]),
+        restart: async (addresses, label) => {
+          // Another administrator may have finalized the upgrade that this one rolls back.
+          if (label !== undefined)
+            checkVersions({ label, build, reached: [await reachedVersion(session)] })
+          await session.execute([[restartStep(topology, hostWith(session, addresses), label)]])
+        },
         units: (addresses) => unitsOn(remote, hostWith(session, addresses)),
         journal: (address) => {
           const host = hostWith(session, [address])
@@ -150,6 +157,7 @@ async function rollThrough(
     )
   } catch (error) {
     if (!(error instanceof RollError)) throw error
+    if (error.cause instanceof PlanError) throw error.cause
     const advice = 'run "ringkv-deploy resume" to continue'
     const code = error.cause instanceof CliError ? error.cause.exitCode : EXIT_UNHEALTHY
     throw new CliError(code, `${error.message}\n${advice}`)
@@ -200,17 +208,30 @@ async function restartsInOrder(
   return hosts.map((host) => restartStep(topology, host, progress.version))
 }
 
-/** Writes the version to the topology file if all hosts run it. Returns whether they do. */
-async function recordVersion(session: DeploySession, version: string): Promise<boolean> {
+/**
+ * Writes the version to the topology file if all members run it. Returns whether they do.
+ * @throws ExecutionError if a host that the upgrade is for does not respond
+ */
+async function recordVersion(
+  session: DeploySession,
+  version: string,
+  build: Build | undefined,
+  allHosts: boolean,
+): Promise<boolean> {
   const { topology, remote, parallel, file, notify } = session
-  const states = await inspectHosts(remote, topology.hosts, parallel).catch(() => undefined)
-  if (states === undefined || [...states.values()].some(({ current }) => current !== version)) {
+  const { hosts } = await membersAmong(session, topology.hosts)
+  const states = await inspectHosts(remote, hosts, parallel).catch((error: unknown) => {
+    if (allHosts) throw error
+  })
+  const lacksIt = (state: HostState): boolean =>
+    state.current !== version || hasOtherBuild(state, version, build)
+  if (states === undefined || [...states.values()].some(lacksIt)) {
     notify(
       `${file} still specifies ${topology.cluster.version} because not all hosts run ${version}`,
     )
     return false
   }
-  adviseConfig(session, states)
+  adviseConfig(session, hosts, states)
   if (topology.cluster.version === version) return true
   replaceFile(file, fileWithVersion(readFileSync(file), version))
   return true
@@ -219,8 +240,12 @@ async function recordVersion(session: DeploySession, version: string): Promise<b
 /**
  * An upgrade keeps each node's files, although a release may derive other ones from the topology.
  */
-function adviseConfig({ topology, notify }: DeploySession, states: States): void {
-  const differs = nodesOf(topology).some((node) => {
+function adviseConfig(
+  { topology, notify }: DeploySession,
+  hosts: readonly Host[],
+  states: States,
+): void {
+  const differs = nodesOf({ hosts }).some((node) => {
     return differences(topology, node, states.get(node.host)!.nodes.get(node.port)!).length > 0
   })
   if (!differs) return

@@ -3,15 +3,16 @@ import type { CliCommand } from '../common/command.ts'
 import type { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { membersOf } from '../../deploy/cluster/members.ts'
 import { certificatesOn, retireCertificate } from '../../deploy/cluster/revocation.ts'
-import { PlanError } from '../../deploy/plan/deploy-plan.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import type { States } from '../../deploy/plan/host-state.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
+import { withClusterChange } from './aftermath.ts'
 import { assertBackupHostStays, backupErasure, followWithBackup } from './backup-changes.ts'
 import { KEEP_CERTIFICATES_OPTION, leave, revokeCertificates } from './leaving.ts'
-import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { withChanges, type DeploySession, type Environment } from './session.ts'
 import { effectStage } from './shard-effects.ts'
 
 interface Flags {
@@ -33,7 +34,9 @@ them from the topology file. When a host's last node leaves, its certificates ar
   ringkv-deploy scale-in 10.0.0.5
   ringkv-deploy scale-in 10.0.0.4:7401 --dry-run`)
   scaleIn.action((names: readonly string[]) =>
-    withSession(scaleIn, environment, (session) => run(session, names, scaleIn.opts<Flags>())),
+    withClusterChange(scaleIn, environment, (session) =>
+      run(session, names, scaleIn.opts<Flags>()),
+    ),
   )
 }
 

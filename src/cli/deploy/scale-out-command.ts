@@ -1,16 +1,18 @@
 /** `ringkv-deploy scale-out`: joins the nodes that were added to the topology file. */
 import type { CliCommand } from '../common/command.ts'
-import { watchingCrashes } from '../../deploy/cluster/crashes.ts'
 import { balancingOf, type Balancing } from '../../deploy/cluster/balancing.ts'
+import { membersOf } from '../../deploy/cluster/members.ts'
+import { confirmUp } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { parseDuration } from '../../syntax/units.ts'
+import { withClusterChange } from './aftermath.ts'
 import { followWithBackup } from './backup-changes.ts'
-import { join, planJoining, servingMembers, updateJoinAddresses } from './joining.ts'
+import { join, joiningPackage, planJoining, updateJoinAddresses, watchingMoves } from './joining.ts'
 import { awaitBalance } from './moves.ts'
 import { runPreflight, withPreflight, type PreflightFlags } from './preflight.ts'
-import { packageOf, withPackage, type PackageFlags } from './package-file.ts'
-import { withChanges, withSession, type DeploySession, type Environment } from './session.ts'
+import { withPackage, type PackageFlags } from './package-file.ts'
+import { withChanges, type DeploySession, type Environment } from './session.ts'
 import { effectStage, rebalancingStage } from './shard-effects.ts'
 
 interface Flags extends PackageFlags, PreflightFlags {
@@ -28,7 +30,7 @@ stays available. New nodes can split shards, which is permanent, so see --dry-ru
   ringkv-deploy scale-out cluster.yaml --dry-run`)
   scaleOut.action((file: string | undefined) => {
     if (file !== undefined) scaleOut.setOptionValue('file', file)
-    return withSession(scaleOut, environment, async (session) => {
+    return withClusterChange(scaleOut, environment, async (session) => {
       await run(session, scaleOut.opts<Flags>())
       await followWithBackup(session)
     })
@@ -41,10 +43,12 @@ async function run(session: DeploySession, flags: Flags): Promise<void> {
   session.showLayout()
   const admin = session.admin()
   try {
-    const members = new Set((await servingMembers(session, admin)).map(({ address }) => address))
-    const hosts = hostsWith(session.hosts, (address) => !members.has(address))
+    const members = await membersOf(admin)
+    const hosts = hostsWith(session.hosts, (address) =>
+      members.every((it) => it.address !== address),
+    )
     const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
-    const program = added.length === 0 ? undefined : await packageOf(session, flags)
+    const program = added.length === 0 ? undefined : await joiningPackage(session, members, flags)
     if (session.isDryRun) {
       const steps = program === undefined ? recording : await planJoining(session, hosts, program)
       const change = { joining: nodesOf({ hosts }), leaving: [] }
@@ -61,10 +65,11 @@ async function run(session: DeploySession, flags: Flags): Promise<void> {
       let balancing = await balancingOf(admin)
       if (balancing === 'on') {
         session.notify('waiting for replicas to be balanced')
-        balancing = await awaitBalance(admin, session.user, watchingCrashes(session, hosts))
+        balancing = await awaitBalance(admin, session.user, watchingMoves(session, admin, hosts))
       }
       explainBalancing(session, balancing)
       await updateJoinAddresses(session)
+      await confirmUp(admin, hosts, session)
     })
     const { output, endpoints } = session
     if (output.structured) output.data({ added, endpoints })

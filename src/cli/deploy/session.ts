@@ -13,11 +13,11 @@ import { decodeText } from '../../base/text-encoding.ts'
 import { AdminClient } from '../../client/api/admin/admin-client.ts'
 import { CertificateFolder } from '../../deploy/certificates/folder.ts'
 import { ClusterLayout, surveyHosts } from '../../deploy/layout/cluster-layout.ts'
-import { PlanError } from '../../deploy/plan/deploy-plan.ts'
+import { PlanError } from '../../deploy/plan/plan-error.ts'
 import { ExecutionError, execute } from '../../deploy/plan/execute.ts'
 import type { Plan, Step } from '../../deploy/plan/step.ts'
 import { LockError, HostLock } from '../../deploy/remote/lock.ts'
-import { Ssh, type Remote } from '../../deploy/remote/ssh.ts'
+import { Ssh, UnreachableError, type Remote } from '../../deploy/remote/ssh.ts'
 import { readTopology, TopologyError } from '../../deploy/topology/read.ts'
 import { nodesOf, type Host, type Node, type Topology } from '../../deploy/topology/topology.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
@@ -113,8 +113,15 @@ export class DeploySession {
   readonly output: Output
   readonly notify: Environment['notify']
   readonly user: string
+  /** The addresses of the hosts that the last call did not reach. */
+  readonly unreachable = new Set<string>()
   private readonly audit: Audit
   private readonly ssh: Ssh
+  /** Unlike `remote`, it works after an interruption, so that the lock can be released. */
+  private readonly connections: Remote = {
+    run: (host, script) => this.reaching(host, this.ssh.run(host, script)),
+    send: (host, file) => this.reaching(host, this.ssh.send(host, file)),
+  }
   private readonly takeOver: boolean
   private readonly savedToken: SavedLockToken
   private readonly warnings = new Set<string>()
@@ -137,16 +144,15 @@ export class DeploySession {
     this.savedToken = new SavedLockToken(options.file)
     this.certificates = new CertificateFolder(options.file, this.topology.cluster.name)
     this.takeOver = options.takeOver === true
-    const ssh = new Ssh(options.sshConfig)
-    this.ssh = ssh
+    this.ssh = new Ssh(options.sshConfig)
     this.remote = {
       run: async (host, script) => {
         this.throwIfAborted()
-        return await ssh.run(host, script)
+        return await this.connections.run(host, script)
       },
       send: async (host, file) => {
         this.throwIfAborted()
-        return await ssh.send(host, file)
+        return await this.connections.send(host, file)
       },
     }
   }
@@ -234,7 +240,7 @@ export class DeploySession {
       const { host, title } = step
       this.layout.stepDone(step)
       this.audit.record({ host: host.address, done: title })
-      this.notify(`${host.address}: ${title}`)
+      if (step.isRoutine !== true) this.notify(`${host.address}: ${title}`)
     })
   }
 
@@ -252,7 +258,9 @@ export class DeploySession {
     this.lock = await this.takeLock(what)
     const interrupt = (): void => {
       this.interrupted = true
-      this.notify('stopping after this step; press Ctrl-C again to stop immediately')
+      this.notify(
+        'stopping after this step, or at once on a second Ctrl-C; the cluster goes on with its tasks',
+      )
     }
     process.once('SIGINT', interrupt)
     this.ssh.isShielded = true
@@ -288,13 +296,35 @@ export class DeploySession {
     this.lock?.assertHeld()
   }
 
+  /** The error as the user should see it, with its exit code. */
+  explained(error: unknown): unknown {
+    if (error instanceof PlanError || error instanceof LockError)
+      return new CliError(EXIT_CONFLICT, error.message)
+    if (!(error instanceof ExecutionError)) return error
+    // After Ctrl-C, the next step fails on every host.
+    if (this.interrupted) return new CliError(EXIT_INTERRUPTED, 'interrupted')
+    const message = `the command failed on some hosts\n${error.message}\n${RETRY_ADVICE}`
+    return new Error(message, { cause: error })
+  }
+
   close(): Promise<void> {
     return this.ssh.close()
   }
 
+  private async reaching({ address }: Host, call: Promise<string>): Promise<string> {
+    try {
+      const result = await call
+      this.unreachable.delete(address)
+      return result
+    } catch (error) {
+      if (error instanceof UnreachableError) this.unreachable.add(address)
+      throw error
+    }
+  }
+
   private async takeLock(command: string): Promise<HostLock> {
     const { hosts } = this.topology
-    const { ssh: remote, parallel, takeOver } = this
+    const { connections: remote, parallel, takeOver } = this
     const time = { ...systemClock, ...systemScheduler }
     const token = this.savedToken.take()
     try {
@@ -319,19 +349,13 @@ export async function withSession(
   try {
     await session.survey(command.opts<Options>())
     await work(session)
-  } catch (error) {
+  } catch (thrown) {
+    const error = session.explained(thrown)
     if (error instanceof Error) {
       const message = session.output.hints.within(error.message)
       // The message of some errors, such as AbortError, is read-only.
       if (message !== error.message) error.message = message
     }
-    if (error instanceof PlanError) throw new CliError(EXIT_CONFLICT, error.message)
-    if (error instanceof ExecutionError) {
-      throw new Error(`the command failed on some hosts\n${error.message}\n${RETRY_ADVICE}`, {
-        cause: error,
-      })
-    }
-    if (error instanceof LockError) throw new CliError(EXIT_CONFLICT, error.message)
     throw error
   } finally {
     await session.close()

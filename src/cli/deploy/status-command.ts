@@ -6,6 +6,7 @@ import { settleInParallel } from '../../base/parallel.ts'
 import { identityOf } from '../../deploy/cluster/status.ts'
 import { journalOf, lastFailureIn, unitsOn, type Unit } from '../../deploy/cluster/units.ts'
 import { inspectScript, readHostState, type HostState } from '../../deploy/plan/host-state.ts'
+import { isMislabeled, mislabeledText } from '../../deploy/plan/versions.ts'
 import type { Remote } from '../../deploy/remote/ssh.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNHEALTHY } from '../../base/exit.ts'
@@ -54,7 +55,12 @@ async function statusOf(session: DeploySession): Promise<readonly (readonly Node
   const results = await settleInParallel(hosts, parallel, (host) => reportOf(remote, host))
   const listed = hosts.flatMap((host, index) => {
     const result = results[index]!
-    if (result.status === 'fulfilled') return rowsOf(host, result.value, members)
+    if (result.status === 'fulfilled') {
+      const { current = '', builds } = result.value.state
+      const build = builds.get(current)
+      if (isMislabeled(current, build)) session.warn(mislabeledText(current, build))
+      return rowsOf(host, result.value, members)
+    }
     notify(`${host.address}: ${(result.reason as Error).message}`)
     return rowsOf(host, undefined, members)
   })
@@ -96,7 +102,7 @@ function rowsOf(
       unit: state?.unitState ?? 'unreachable',
       cluster: member === undefined ? '' : stateText(member),
       id: member?.id ?? undefined,
-      version: report?.state.current ?? '',
+      version: report === undefined ? '' : installedOn(report.state),
       restarts: unit?.restarts,
       problems: [
         ...(failure === undefined ? [] : [`failed: ${failure}`]),
@@ -105,6 +111,12 @@ function rowsOf(
       ],
     }
   })
+}
+
+/** The release that nodes start with, or the label that the administrator has given it. */
+function installedOn({ current = '', builds }: HostState): string {
+  const build = builds.get(current)
+  return isMislabeled(current, build) ? build.release : current
 }
 
 async function reportOf(remote: Remote, host: Host): Promise<HostReport> {

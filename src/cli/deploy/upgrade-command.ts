@@ -1,18 +1,17 @@
 /** `ringkv-deploy upgrade`: a rolling upgrade or rollback to another release. */
 import { resolve } from 'node:path'
 import type { CliCommand } from '../common/command.ts'
-import { checkTrustedBy } from '../../deploy/certificates/older-releases.ts'
-import { inspectHosts } from '../../deploy/plan/execute.ts'
-import { nodesWithout } from '../../deploy/rolling/hosts.ts'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { isVersion } from '../../deploy/topology/schema.ts'
 import { usageError } from '../../base/exit.ts'
 import { parseDuration } from '../../syntax/units.ts'
+import { withClusterChange } from './aftermath.ts'
 import { followWithBackup } from './backup-changes.ts'
 import { packageName, withPackage, type PackageFlags } from './package-file.ts'
 import { runRollingRestart, printRestarted } from './rolling.ts'
 import { RESTART_WAIT_OPTION } from './rolling-restart-command.ts'
-import { withChanges, withSession, type Environment } from './session.ts'
+import { withChanges, type Environment } from './session.ts'
+import { planUpgrade } from './upgrade-plan.ts'
 
 interface Flags extends PackageFlags {
   readonly finalize?: boolean
@@ -31,28 +30,30 @@ Nodes are restarted as by "rolling-restart". When all hosts run the new release,
 written to the topology file. To roll back, upgrade to the previous version, which stays
 installed. Rollback is possible until you run "kvctl cluster finalize".`)
   command.action((version: string) =>
-    withSession(command, environment, async (session) => {
+    withClusterChange(command, environment, async (session) => {
       if (!isVersion(version))
         throw usageError(`${version} is not a valid version; expected a version such as 0.2.0`)
-      if (session.tls !== undefined) checkTrustedBy(version, session.tls.ca)
       const flags = command.opts<Flags>()
-      const { hosts, remote, parallel } = session
-      const nodes = nodesWithout(version, hosts, await inspectHosts(remote, hosts, parallel))
+      const file = flags.package ?? packageName(version)
+      const upgrade = await planUpgrade(session, session.hosts, version, file)
       const progress = {
         command: `upgrade ${version}`,
         version,
         ...(flags.finalize === true ? { finalize: true } : {}),
-        package: resolve(flags.package ?? packageName(version)),
+        package: resolve(file),
+        allHosts: !session.isLimited,
         since: new Date().toISOString(),
-        left: nodes.map(({ address }) => address),
+        left: [...upgrade.left],
       }
       // Even with no node left to restart, an interrupted upgrade may have final steps to run.
       const isEnded =
         session.topology.cluster.version === version &&
         new ProgressFile(session.file).read() === undefined
-      if (nodes.length === 0 && isEnded && flags.finalize !== true && !session.isDryRun) {
+      if (upgrade.left.length === 0 && isEnded && flags.finalize !== true && !session.isDryRun) {
         session.notify(`nothing to do: all nodes already run ${version}`)
-      } else await runRollingRestart(session, progress, parseDuration(flags.wait))
+        if (flags.package !== undefined)
+          session.warn(`${file} was not installed; another build needs a version of its own`)
+      } else await runRollingRestart(session, progress, parseDuration(flags.wait), upgrade)
       await followWithBackup(session)
       printRestarted(session, progress)
     }),

@@ -14,7 +14,7 @@ import {
 } from '../certificates/folder.ts'
 import { withRetries } from '../cluster/admin.ts'
 import { until, type Waiter } from '../cluster/waiting.ts'
-import { PlanError } from '../plan/deploy-plan.ts'
+import { PlanError } from '../plan/plan-error.ts'
 
 /** The name of the cluster's user, of its role, and of the system user on the host. */
 export const BACKUP_USER = 'ringkv-backup'

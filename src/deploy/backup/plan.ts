@@ -1,7 +1,7 @@
 /** Plans the steps from the installed backup services to the one that the topology describes. */
 import { isDeepStrictEqual } from 'node:util'
 import type { TlsMaterial } from '../../security/tls-options.ts'
-import { PlanError } from '../plan/deploy-plan.ts'
+import { PlanError } from '../plan/plan-error.ts'
 import type { Difference } from '../plan/differences.ts'
 import type { Plan, Step } from '../plan/step.ts'
 import { isOnS3, type BackupSection } from '../topology/backup-schema.ts'

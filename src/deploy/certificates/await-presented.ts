@@ -3,9 +3,9 @@
  */
 import { createHash, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { setTimeout as pause } from 'node:timers/promises'
 import { connect } from 'node:tls'
-import { systemClock } from '../../base/clock.ts'
+import { systemClock, systemScheduler } from '../../base/clock.ts'
+import { sleep } from '../../base/sleep.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
 import type { Node } from '../topology/topology.ts'
 
@@ -34,7 +34,7 @@ export async function awaitPresented(
     } catch (error) {
       found = (error as Error).message
     }
-    await pause(POLL_INTERVAL_MS)
+    await sleep(systemScheduler, POLL_INTERVAL_MS)
   }
   throw new Error(`${node.address} has not loaded its new certificate: ${found}; see its log`)
 }

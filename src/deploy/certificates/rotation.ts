@@ -11,9 +11,12 @@
  * step 3 ends. The certificates of a supplied CA are also in `ca/next.crt` until then. Step 1 also
  * renews the host certificates, although the old ones are still valid: a node that presents its new
  * certificate has provably loaded the CAs that came with it.
+ *
+ * `ca/unfinished` names step 1 or 2 until it has ended. The hosts' files cannot tell that, as after
+ * the loss of the last host that lacked them, and users need their files before the next step.
  */
 import type { KeyObject, X509Certificate } from 'node:crypto'
-import { existsSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { invalid } from '../../base/errors.ts'
@@ -55,6 +58,17 @@ export class Rotation {
     }
     // A supplied CA may come with others, which are no sign of a rotation.
     return this.folder.isGenerated(signer) && this.authorities().length > 1 ? 2 : 0
+  }
+
+  /** The step that was interrupted; undefined if none was, or if it was step 3. */
+  unfinishedStep(): 1 | 2 | undefined {
+    if (!existsSync(this.unfinished)) return undefined
+    return readFileSync(this.unfinished, 'utf8').trim() === '1' ? 1 : 2
+  }
+
+  setUnfinishedStep(step: 1 | 2 | undefined): void {
+    if (step === undefined) rmSync(this.unfinished, { force: true })
+    else replaceFile(this.unfinished, `${step}\n`, PUBLIC_MODE)
   }
 
   /**
@@ -106,6 +120,10 @@ export class Rotation {
     const store = await this.folder.store()
     store.retireOtherAuthorities(this.finalAuthorities())
     rmSync(this.nextCertificates, { force: true })
+  }
+
+  private get unfinished(): string {
+    return join(this.folder.path, 'ca', 'unfinished')
   }
 
   private get nextKey(): string {

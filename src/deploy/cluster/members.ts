@@ -11,6 +11,8 @@ export interface Member {
   /** Whether the cluster considers the node live. */
   readonly isUp: boolean
   readonly version: string
+  /** The node that is replacing it; 0 if none has joined. */
+  readonly successor: number
 }
 
 /** Excludes removed nodes. */
@@ -18,11 +20,12 @@ export async function membersOf(admin: AdminClient): Promise<readonly Member[]> 
   const nodes = await withRetries(() => admin.list('nodes'))
   return nodes
     .filter(({ intent }) => intent !== 'removed')
-    .map(({ id, address, liveness, version }) => ({
+    .map(({ id, address, liveness, version, successor }) => ({
       id: id ?? 0,
       address: address ?? '',
       host: hostOfAddress(address ?? ''),
       isUp: liveness === 'up',
       version: version ?? '',
+      successor: successor ?? 0,
     }))
 }

@@ -2,9 +2,10 @@
  * Polls until the cluster has completed a requested change. The work continues in the cluster
  * regardless, so an interrupted command resumes waiting when it is run again.
  */
-import { setTimeout as pause } from 'node:timers/promises'
-import { systemClock } from '../../base/clock.ts'
+import { systemClock, systemScheduler } from '../../base/clock.ts'
+import { sleep } from '../../base/sleep.ts'
 import { type AdminClient } from '../../client/api/admin/admin-client.ts'
+import { nodesOf, type Host } from '../topology/topology.ts'
 import { membersOf } from './members.ts'
 
 const POLL_INTERVAL_MS = 500
@@ -41,6 +42,23 @@ export async function awaitUp(
   })
 }
 
+/** Throws if a node of these hosts has died, which does not always keep moves from finishing. */
+export async function confirmUp(
+  admin: AdminClient,
+  hosts: readonly Host[],
+  waiter: Waiter,
+): Promise<void> {
+  const giveUpAt = systemClock.monotonicMs() + DETECTION_TIMEOUT_MS
+  await until(waiter, async () => {
+    const live = (await membersOf(admin)).filter(({ isUp }) => isUp).map(({ address }) => address)
+    const silent = nodesOf({ hosts }).filter(({ address }) => !live.includes(address))
+    if (silent.length === 0) return ''
+    const text = `joined, but not responding: ${silent.map(({ address }) => address).join(', ')}`
+    if (systemClock.monotonicMs() < giveUpAt) return text
+    throw new Error(text)
+  })
+}
+
 /** Resolves when none of these nodes is live. Throws if one is still live after the timeout. */
 export async function awaitNotLive(
   admin: AdminClient,
@@ -74,6 +92,6 @@ export async function until(waiter: Waiter, check: () => Promise<string>): Promi
       reportedAt = now
       last = missing
     }
-    await pause(POLL_INTERVAL_MS)
+    await sleep(systemScheduler, POLL_INTERVAL_MS)
   }
 }

@@ -1,6 +1,7 @@
 /** Completes a topology with the facts of its hosts, and keeps the layout record up to date. */
+import { addTo } from '../../base/maps.ts'
 import { settleInParallel } from '../../base/parallel.ts'
-import { PlanError } from '../plan/deploy-plan.ts'
+import { PlanError } from '../plan/plan-error.ts'
 import { ExecutionError } from '../plan/execute.ts'
 import type { Plan, Step } from '../plan/step.ts'
 import type { Remote } from '../remote/ssh.ts'
@@ -71,9 +72,11 @@ export class ClusterLayout {
 
   /** What an administrator may not expect of the layout of these hosts, one line each. */
   notesOn(hosts: readonly Host[]): readonly string[] {
-    return hosts.flatMap(({ address }) =>
-      (this.layouts.get(address)?.notes ?? []).map((note) => `${address}: ${note}`),
-    )
+    const addresses = new Map<string, string[]>()
+    for (const { address } of hosts) {
+      for (const note of this.layouts.get(address)?.notes ?? []) addTo(addresses, note, address)
+    }
+    return [...addresses].map(([note, all]) => `${all.join(', ')}: ${note}`)
   }
 
   /** Why the layout of these hosts cannot be applied, one line each. */
@@ -162,7 +165,9 @@ export class ClusterLayout {
       const own = entry && `: ${counted(entry.slots.length)} on ${hardwareText(entry.hardware)}`
       const title = wanted === '' ? 'delete the layout record' : `record the layout${own ?? ''}`
       const variables = { CLUSTER: cluster.name, EXPECTED: expected, RECORD: wanted }
-      return [{ host, title, script: { name: 'layout', variables } }]
+      // Every host stores the whole record, but only a change of its own entry is news.
+      const isRoutine = wanted === '' || entry?.revision === this.record.get(host.address)?.revision
+      return [{ host, title, script: { name: 'layout', variables }, isRoutine }]
     })
     return steps.length === 0 ? [] : [steps]
   }

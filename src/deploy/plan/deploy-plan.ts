@@ -10,19 +10,24 @@
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
 import { differences } from './differences.ts'
-import { initialMembersIn, isRunning, type NodeState, type States } from './host-state.ts'
+import {
+  hasOtherBuild,
+  initialMembersIn,
+  isRunning,
+  type NodeState,
+  type States,
+} from './host-state.ts'
 import { auditDirectoryOf, configOf, initialMembers, unitOf, type StartMode } from './node-files.ts'
+import { PlanError } from './plan-error.ts'
 import type { Plan, Step } from './step.ts'
-
-/** The state of the hosts conflicts with the topology. The message gives the remedy. */
-export class PlanError extends Error {
-  override readonly name = 'PlanError'
-}
+import type { Build } from './versions.ts'
 
 /** A release tarball and its SHA-256 in hexadecimal. */
 export interface Package {
   readonly file: string
   readonly sha256: string
+  /** Undefined if the archive does not tell. */
+  readonly build?: Build | undefined
 }
 
 /** The desired and the current state of a deployment. */
@@ -57,15 +62,19 @@ export function planDeploy(deployment: Deployment): Plan {
   const use: Step[] = []
   const start: Step[] = []
   for (const host of hosts) {
-    const { versions, current, nodes } = states.get(host.address)!
-    if (!versions.includes(version)) {
+    const state = states.get(host.address)!
+    const { versions, current, nodes } = state
+    // Only an upgrade may replace the programs of running nodes.
+    const isReplaced =
+      hasOtherBuild(state, version, program.build) && ![...nodes.values()].some(isRunning)
+    if (isReplaced || !versions.includes(version)) {
       const script = {
         name: 'install',
         variables: { ...variables, SHA256: program.sha256 },
       } as const
       install.push({ host, title: `install ${version}`, script, file: program.file })
     }
-    if (current !== version) {
+    if (isReplaced || current !== version) {
       use.push({ host, title: `activate ${version}`, script: { name: 'use', variables } })
     }
     const idle = host.nodes.filter(({ port }) => !isRunning(nodes.get(port)!))
@@ -88,7 +97,7 @@ export function planJoinConfiguration(
       const startMode = { how: 'join' } as const
       if (state.config === configOf(topology, node, startMode)) return []
       const needsRestart = isRunning(state) && differences(topology, node, state).length > 0
-      return [configureStep(topology, host, node, startMode, needsRestart)]
+      return [{ ...configureStep(topology, host, node, startMode, needsRestart), isRoutine: true }]
     }),
   )
   return steps.length === 0 ? [] : [steps]

@@ -1,7 +1,7 @@
 /** Determines which nodes are lost and which nodes join when a machine is replaced. */
 import { portOf } from '../../base/address.ts'
 import type { Host, Topology } from '../topology/topology.ts'
-import { PlanError } from './deploy-plan.ts'
+import { PlanError } from './plan-error.ts'
 import { isRunning, type HostState } from './host-state.ts'
 
 /** A node as the cluster knows it. */

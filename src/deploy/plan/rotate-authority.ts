@@ -13,8 +13,7 @@ export type Distribute = (certificateOf: CertificateOf) => Promise<void>
 export type RotationStep = 1 | 2 | 3
 
 /**
- * Determines the next step. An interrupted step, detected by a host that lacks its files, is
- * repeated.
+ * Determines the next step. A step is repeated if it was interrupted, or if a host lacks its files.
  * @param states the states of all hosts
  */
 export function nextStep(
@@ -25,6 +24,7 @@ export function nextStep(
   const rotation = new Rotation(folder)
   const begun = rotation.startedStep()
   if (begun === 0) return 1
+  if (rotation.unfinishedStep() === begun) return begun
   const lacks = (certificateOf: CertificateOf) => planCertificates(topology, states, certificateOf)
   const missing = lacks((host) => folder.of(host)).map(({ host }) => host)
   if (begun === 1) return missing.length > 0 ? 1 : 2
@@ -51,6 +51,7 @@ export async function rotateAuthority(
     checkTrustedBy(topology.cluster.version, supplied.certificate)
     if (rotation.startedStep() > 0) rotation.checkSecond(supplied)
   }
+  if (step !== 3) rotation.setUnfinishedStep(step)
   if (step === 1) {
     if (rotation.startedStep() === 0) await rotation.trustSecond(topology.cluster.name, supplied)
     await distribute(current)
@@ -65,6 +66,7 @@ export async function rotateAuthority(
     await distribute((host) => trustingSigner(folder, rotation, host))
     await rotation.retireFirst()
   }
+  rotation.setUnfinishedStep(undefined)
 }
 
 function trustingSigner(

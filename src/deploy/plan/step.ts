@@ -11,6 +11,8 @@ export interface Step {
   readonly script: Script
   /** A local file that is copied to the host first. The script finds its path in `PACKAGE`. */
   readonly file?: string
+  /** Whether it is bookkeeping, which plans and the audit log list but progress messages omit. */
+  readonly isRoutine?: boolean
 }
 
 /**

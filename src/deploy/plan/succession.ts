@@ -1,11 +1,12 @@
 /**
  * Pairs the nodes of a working host with those of its successor. The cluster records each successor
- * that has joined, so a repeated command finds the same pairs.
+ * that has joined, so a repeated command finds the same pairs. If that host is no longer offered,
+ * the next one takes its place.
  */
 import { hostOfAddress, portOf } from '../../base/address.ts'
 import type { Lists } from '../../client/api/admin/admin-client.ts'
 import type { Host } from '../topology/topology.ts'
-import { PlanError } from './deploy-plan.ts'
+import { PlanError } from './plan-error.ts'
 
 type Member = Lists['nodes'][number]
 
@@ -30,12 +31,19 @@ export function planSuccession(
   isWorking: boolean,
 ): readonly Succession[] | undefined {
   const old = nodesToReplace(name, known)
-  const joined = old.map(({ successor }) => known.find(({ id }) => id === successor)?.address)
+  const successors = old.map(({ successor }) =>
+    known.find(({ id, intent }) => id === successor && intent !== 'removed'),
+  )
+  // Ids grow, so the newest successor is on the host of the latest attempt.
+  const latest = successors.flatMap((it) => it ?? []).sort((a, b) => (b.id ?? 0) - (a.id ?? 0))[0]
   const begun = hosts.find(
-    ({ address, nodes }) => address !== name && nodes.some((node) => joined.includes(node.address)),
+    ({ address, nodes }) => address !== name && nodes.some((it) => it.address === latest?.address),
   )
   const host = begun ?? (isWorking ? chosenHost(hosts, name, known) : undefined)
   if (host === undefined) return undefined
+  const joined = successors.map((it) =>
+    it && hostOf(it) === host.address ? it.address : undefined,
+  )
   const isPaired = joined.every((address) => address != null)
   if (!isPaired && host.nodes.length !== old.length) {
     throw new PlanError(

@@ -20,6 +20,9 @@ export class RemoteError extends Error {
   override readonly name = 'RemoteError'
 }
 
+/** ssh itself failed, so the host may be down. */
+export class UnreachableError extends RemoteError {}
+
 /** The transport that plans use to reach hosts. */
 export interface Remote {
   /** Runs a script as root and returns what it prints. Throws `RemoteError` if it fails. */
@@ -116,7 +119,7 @@ function failure(host: Host, { code, stdout, stderr }: ProcessResult, advice: st
   // ssh ends its own lines with CR LF.
   const text = (stderr.trim() || stdout.trim()).replaceAll('\r\n', '\n')
   const exitCode = code ?? SSH_FAILED
-  const hint =
-    exitCode === SSH_FAILED ? ` (does "ssh ${host.ssh} true" work without a prompt?)` : advice
-  return new RemoteError(`${text || `exit code ${exitCode}`}${hint}`)
+  const problem = text || `exit code ${exitCode}`
+  if (exitCode !== SSH_FAILED) return new RemoteError(`${problem}${advice}`)
+  return new UnreachableError(`${problem} (does "ssh ${host.ssh} true" work without a prompt?)`)
 }

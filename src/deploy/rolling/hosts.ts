@@ -1,13 +1,14 @@
 /** The host-side steps of a rolling restart. */
 import type { Package } from '../plan/deploy-plan.ts'
-import type { HostState } from '../plan/host-state.ts'
+import { hasOtherBuild, type HostState } from '../plan/host-state.ts'
 import type { Plan, Step } from '../plan/step.ts'
+import type { Build } from '../plan/versions.ts'
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import { nodesText } from './steps.ts'
 
 /**
- * Installs a version on the hosts that lack it, and checks that it runs on those that have yet to
- * switch to it. Running nodes are not affected.
+ * Installs a version on the hosts that lack it or have another build under its name, and checks
+ * that it runs on those that have yet to switch to it. Running nodes are not affected.
  * @param program required if a host lacks the version
  */
 export function installPlan(
@@ -17,14 +18,19 @@ export function installPlan(
   program: Package | undefined,
 ): Plan {
   const steps = hosts.flatMap((host): Step[] => {
-    const { versions, current } = states.get(host.address)!
+    const state = states.get(host.address)!
+    const { versions, current } = state
+    const isReplaced = hasOtherBuild(state, version, program?.build)
     const variables = { VERSION: version }
-    if (versions.includes(version)) {
+    if (versions.includes(version) && !isReplaced) {
       const script = { name: 'install', variables } as const
-      return current === version ? [] : [{ host, title: `test ${version}`, script }]
+      return current === version
+        ? []
+        : [{ host, title: `test ${version}`, script, isRoutine: true }]
     }
     const { file, sha256 } = program!
-    const script = { name: 'install', variables: { ...variables, SHA256: sha256 } } as const
+    const all = { ...variables, SHA256: sha256, STAGED: isReplaced ? 'yes' : '' }
+    const script = { name: 'install', variables: all } as const
     return [{ host, title: `install ${version}`, script, file }]
   })
   return steps.length === 0 ? [] : [steps]
@@ -47,16 +53,23 @@ export function restartStep({ cluster }: Topology, host: Host, version: string |
   }
 }
 
-/** Nodes that do not run the version, or would not after a restart. */
+/**
+ * Nodes that do not run the build under this version, or would not after a restart.
+ * @param running the release that each live node reports, by address
+ */
 export function nodesWithout(
-  version: string,
+  { version, build }: { readonly version: string; readonly build?: Build | undefined },
   hosts: readonly Host[],
   states: ReadonlyMap<string, HostState>,
+  running: ReadonlyMap<string, string> = new Map(),
 ): readonly Node[] {
+  const runsOther = ({ address }: Node): boolean =>
+    build !== undefined && running.has(address) && running.get(address) !== build.release
   return hosts.flatMap((host) => {
-    const { current, nodes } = states.get(host.address)!
+    const state = states.get(host.address)!
+    if (state.current !== version || hasOtherBuild(state, version, build)) return host.nodes
     return host.nodes.filter(
-      ({ port }) => current !== version || nodes.get(port)!.version !== version,
+      (node) => state.nodes.get(node.port)!.version !== version || runsOther(node),
     )
   })
 }

@@ -21,6 +21,8 @@ const progressSchema = z.object({
   finalize: z.boolean().optional(),
   /** The package for hosts that lack the version. */
   package: z.string().optional(),
+  /** Whether an upgrade is for all hosts, and so also for those that join before it ends. */
+  allHosts: z.boolean().optional(),
   /** Whether each node's settings are updated from the topology before its restart. */
   settings: z.boolean().optional(),
   /** ISO 8601. */

@@ -106,7 +106,8 @@ export class StepRestart {
       this.led.set(address, [...new Set([...(this.led.get(address) ?? []), ...own])])
     }
     this.save(wasRestarted)
-    notify(`${nodesText(addressesOf(nodes))}: transferring the leadership of ${now.length} shards`)
+    const name = nodesText(addressesOf(nodes))
+    if (now.length > 0) notify(`${name}: transferring the leadership of ${now.length} shards`)
     try {
       await this.until(HEALTHY_TIMEOUT_MS, () => this.evict(nodes, EVICTION_MS))
       await this.until(TRANSFER_TIMEOUT_MS, async () => {

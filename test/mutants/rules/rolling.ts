@@ -39,6 +39,14 @@ export const ROLLING_GROUP: MutantGroup = {
       caughtBy: ROLLING,
     },
     {
+      name: 'rollback-after-finalization',
+      rule: 'no node is restarted with a release that does not support the cluster version',
+      where: 'src/deploy/plan/versions.ts',
+      find: 'newest.number > build.newest',
+      put: 'newest.number > build.newest + 1',
+      caughtBy: { tests: ['test/deploy/versions.test.ts'] },
+    },
+    {
       name: 'host-drain-counts-on-siblings',
       rule: 'the nodes of a drained host do not count as targets for each other',
       where: 'src/cli/kvctl/nodes/drain.ts',

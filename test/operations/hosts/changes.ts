@@ -18,7 +18,7 @@ export function changes(story: Story): void {
     story.settings['logLevel'] = 'debug'
     story.writeTopology(INITIAL)
     const change = ['config', '--limit', address]
-    const ended = await story.killDuring(2, ': transferring the leadership', ...change)
+    const ended = await story.killDuring(2, `: configure ${address}:7400`, ...change)
     assert.match(ended.stdout, /logLevel/)
     assertPrinted(
       ended,
