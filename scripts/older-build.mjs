@@ -3,16 +3,23 @@
  * as `cli/kvd.js`, `cli/kvctl.js` and `client/index.js` under `dist/older/`. The default commit is
  * the last one with an older cluster version than this checkout. Exits with 3 if the history does
  * not contain the commit.
+ *
+ * With `--package`, it creates that commit's host package in DIRECTORY instead, without Node.js.
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 
 const NO_HISTORY = 3
 const ROOT = resolve(import.meta.dirname, '..')
 const VERSIONS = 'src/base/release.ts'
-const [, , directory, commit] = process.argv
+const { values, positionals } = parseArgs({
+  options: { package: { type: 'boolean' } },
+  allowPositionals: true,
+})
+const [directory, commit] = positionals
 
 /** Runs git and returns its output. Exits if git fails or prints nothing. */
 function git(...args) {
@@ -35,10 +42,32 @@ function beforeNewestVersion() {
   return `${raised.toString().trim()}^`
 }
 
+/** Runs the commit's own build and package scripts, with the dependencies of this checkout. */
+function createPackage() {
+  symlinkSync(join(ROOT, 'node_modules'), join(sources, 'node_modules'))
+  // No program needs the type declarations, which take most of the time of a build.
+  writeFileSync(join(sources, 'scripts', 'declarations.mjs'), '')
+  const lockOf = (root) => JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'))
+  const wanted = lockOf(sources).packages
+  const packages = Object.entries(lockOf(ROOT).packages).map(([path, entry]) => {
+    return [path, { ...entry, dev: entry.dev && (wanted[path] === undefined || wanted[path].dev) }]
+  })
+  const lock = JSON.stringify({ packages: Object.fromEntries(packages) })
+  writeFileSync(join(sources, 'package-lock.json'), lock)
+  const run = (...args) => execFileSync(process.execPath, args, { cwd: sources })
+  run('scripts/build.mjs')
+  return run('--import', 'tsx', 'scripts/package.ts', '--no-node', '--out', resolve(directory))
+}
+
 const revision = commit ?? beforeNewestVersion()
 const older = git('rev-parse', '--verify', revision).toString().trim()
 const sources = join(directory, 'sources')
 mkdirSync(sources, { recursive: true })
+if (values.package) {
+  execFileSync('tar', ['-x', '-C', sources], { input: git('archive', older, '--', '.', ':!test') })
+  process.stdout.write(createPackage())
+  process.exit()
+}
 const archive = git('archive', older, 'src', 'proto', 'scripts', 'package.json')
 execFileSync('tar', ['-x', '-C', sources], { input: archive })
 // A package that only older releases import, such as ini, stays a development dependency.

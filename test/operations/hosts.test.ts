@@ -1,5 +1,7 @@
 /**
- * The life of one secure cluster, deployed with the release package to hosts that run real systemd.
+ * The life of one secure cluster on hosts that run real systemd. It is deployed with the package of
+ * the previous release, and then upgraded to this one.
+ *
  * Each chapter continues with the cluster that the previous one leaves. Clients run throughout and
  * none of their requests may fail, and every shard must stay on three hosts. Its backup, on a real
  * S3 server, finally restores it into a successor.
@@ -12,7 +14,7 @@ import { existsSync } from 'node:fs'
 import { EXIT_CONFLICT } from '../../src/base/exit.ts'
 import { hostsAllowed } from '../e2e/harness/hosts.ts'
 import { changes } from './hosts/changes.ts'
-import { deployment } from './hosts/deployment.ts'
+import { deployment, installation } from './hosts/deployment.ts'
 import { Drill } from './hosts/drill.ts'
 import { failures } from './hosts/failures.ts'
 import { scaling } from './hosts/scaling.ts'
@@ -34,10 +36,11 @@ describe('a cluster on hosts with systemd', function () {
   after(() => story.end())
 
   describe('deployment', () => deployment(story))
+  describe('upgrades', () => upgrades(story))
+  describe('the installation', () => installation(story))
   describe('failures', () => failures(story))
   describe('changes', () => changes(story))
   describe('scaling', () => scaling(story))
-  describe('upgrades', () => upgrades(story))
   describe('the backup', () => drill.beforeTheLoss())
   describe('the end', () => {
     it('is destroyed only if its name is confirmed', async () => {

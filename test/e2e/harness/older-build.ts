@@ -8,6 +8,16 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 const SCRIPT = fileURLToPath(new URL('../../../scripts/older-build.mjs', import.meta.url))
 const NO_HISTORY = 3
 
+/** Creates the previous release's host package, and returns its path; undefined without git. */
+export function olderPackage(directory: string): string | undefined {
+  const args = [SCRIPT, directory, '--package']
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  rmSync(join(directory, 'sources'), { recursive: true, force: true })
+  if (status === NO_HISTORY) return undefined
+  if (status !== 0) throw new Error(`the older package cannot be built: ${stderr}`)
+  return stdout.trim()
+}
+
 export interface OlderBuild {
   /** Absolute paths of the programs. */
   readonly kvd: string

@@ -1,4 +1,4 @@
-/** Hosts that are not fit for a deployment, and then the deployment itself. */
+/** Hosts that are not fit for a deployment, the deployment itself, and what it installs. */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
@@ -92,7 +92,9 @@ export function deployment(story: Story): void {
 
   it('can be repeated after a host fails, and prints a working environment for kvctl', async () => {
     const { hosts, administrator } = story
-    const ended = await story.killDuring(2, `: install ${VERSION}`, 'deploy')
+    story.version = story.previous ?? VERSION
+    story.writeTopology(INITIAL)
+    const ended = await story.killDuring(2, `: install ${story.version}`, 'deploy')
     assertPrinted(ended, `${story.addressOf(2)}: `, 'run the command again')
     await hosts.boot(2)
     administrator.exportFrom(await administrator.deploy('deploy'))
@@ -102,7 +104,9 @@ export function deployment(story: Story): void {
     assert.equal(await administrator.deploy('plan', 'deploy', '-o', 'name'), '')
     await story.startLoad()
   })
+}
 
+export function installation(story: Story): void {
   it('runs each node in a sandbox, with its own disk, private keys and an audit log', () => {
     const run = (command: string): string => story.hosts.run(2, command)
     const files = run('cd /etc/ringkv/7400.tls && stat -c "%n %a %U" *')

@@ -8,6 +8,7 @@ import type { Child } from '../../e2e/harness/child.ts'
 import { eventually } from '../../e2e/harness/eventually.ts'
 import { packageName, releasePackage } from '../../e2e/harness/host-package.ts'
 import { Hosts } from '../../e2e/harness/hosts.ts'
+import { olderPackage } from '../../e2e/harness/older-build.ts'
 import { isS3ServerInstalled } from '../../e2e/harness/s3-server.ts'
 import { Administrator } from './administrator.ts'
 import { StoryBackup } from './backup.ts'
@@ -35,6 +36,10 @@ export class Story {
   backup: StoryBackup | undefined
   /** The hosts whose nodes are derived. The file lists those of the others. */
   readonly derivedHosts = new Set<number>(INITIAL)
+  /** The release of the first deployment. Undefined without git history: it is then this one. */
+  previous: string | undefined
+  /** The version in the topology file. */
+  version = VERSION
   private load: HostLoad | undefined
 
   async begin(): Promise<void> {
@@ -44,6 +49,7 @@ export class Story {
     if (isS3ServerInstalled()) this.backup = await StoryBackup.start(this.hosts)
     this.administrator.variables = this.backup?.variables ?? {}
     symlinkSync(archive, this.pathOf(packageName()))
+    this.previous = /ringkv-([\d.]+)-linux/.exec(olderPackage(this.hosts.folder) ?? '')?.[1]
     this.hosts.run(2, `echo '${TALKING}' >/home/admin/.bashrc`)
     this.writeTopology(INITIAL)
   }
@@ -79,7 +85,7 @@ export class Story {
       nodes: (id === 5 ? derived.disks : ['/srv/ringkv']).map((data) => ({ data })),
     })
     this.administrator.write({
-      cluster: { name: NAME, version: VERSION, shards: 4, httpOn: 'address' },
+      cluster: { name: NAME, version: this.version, shards: 4, httpOn: 'address' },
       defaults: { settings: this.settings },
       hosts: ids.map((id) => ({
         address: this.addressOf(id),

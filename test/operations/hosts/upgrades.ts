@@ -1,19 +1,21 @@
-/** A rolling upgrade and a rollback. */
+/** A rolling upgrade from the previous release, a rollback, and the finalization. */
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { VERSION } from '../../../src/base/version.ts'
+import { RELEASE } from '../../../src/base/release.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_OK } from '../../../src/base/exit.ts'
 import {
   packageForNewerGlibc,
   packageName,
   releasePackage,
 } from '../../e2e/harness/host-package.ts'
-import { assertPrinted, FINAL, RECOVERY_MS, type Story } from './story.ts'
-
-/** The version to upgrade to. Its package is this build, without Node.js: it uses the hosts'. */
-const NEWER = '9.9.9'
+import { assertPrinted, INITIAL, RECOVERY_MS, type Story } from './story.ts'
 
 export function upgrades(story: Story): void {
+  before(function () {
+    if (story.previous === undefined) this.skip()
+  })
+
   /** The installation that each node of a host runs from. */
   function runningOn(id: number): readonly (string | undefined)[] {
     return story.pidsOn(id).map((pid) => {
@@ -23,6 +25,21 @@ export function upgrades(story: Story): void {
     })
   }
 
+  /** What the nodes report, and the cluster version. */
+  async function reported(): Promise<{ releases: readonly string[]; version: number }> {
+    const json = async (...args: string[]): Promise<unknown> =>
+      JSON.parse(await story.administrator.kvctl(...args, '-o', 'json'))
+    const nodes = (await json('node', 'list')) as { version: string }[]
+    const { version } = (await json('cluster', 'show')) as { version: number }
+    return { releases: [...new Set(nodes.map((node) => node.version))].sort(), version }
+  }
+
+  it('rejects the package of another release', async () => {
+    const args = ['upgrade', VERSION, '--package', packageName(story.previous)]
+    const ended = await story.administrator.expectExit(EXIT_CONFLICT, ...args)
+    assertPrinted(ended, `contains RingKV ${story.previous}, not ${VERSION}`)
+  })
+
   it('rejects a corrupt package, and one that does not run, before it stops any node', async () => {
     const before = story.pidsOn(1)
     const bytes = readFileSync(releasePackage(false))
@@ -30,45 +47,67 @@ export function upgrades(story: Story): void {
     writeFileSync(story.pathOf('damaged.tar.gz'), bytes)
     for (const [file, reason] of [
       ['damaged.tar.gz', 'damaged'],
-      [packageForNewerGlibc(), `kvd ${NEWER} does not run on this host`],
+      [packageForNewerGlibc(), `kvd ${VERSION} does not run on this host`],
     ] as const) {
       const flags = ['--package', file, '--limit', story.addressOf(1)]
-      const ended = await story.administrator.expectExit(EXIT_FAILED, 'upgrade', NEWER, ...flags)
+      const ended = await story.administrator.expectExit(EXIT_FAILED, 'upgrade', VERSION, ...flags)
       assertPrinted(ended, reason)
       assert.deepEqual(story.pidsOn(1), before)
-      assert.equal(story.hosts.run(1, 'ls -A /opt/ringkv'), `${VERSION}\ncurrent\n`)
+      assert.equal(story.hosts.run(1, 'ls -A /opt/ringkv'), `${story.previous}\ncurrent\n`)
     }
   })
 
   it('takes one step for each host, and resumes after ringkv-deploy is killed', async () => {
     const { administrator } = story
-    symlinkSync(releasePackage(false), story.pathOf(packageName(NEWER)))
-    const first = administrator.start('upgrade', NEWER)
+    const first = administrator.start('upgrade', VERSION)
     await first.waitForOutput('(ports 7400, 7401): restarted and healthy (1 of 3)', RECOVERY_MS)
     first.signal('SIGKILL')
     const { stderr } = await administrator.expectExit(EXIT_CONFLICT, 'resume')
-    assert.match(stderr, new RegExp(`has held the lock on .* since .*: upgrade ${NEWER}`))
+    assert.match(stderr, new RegExp(`has held the lock on .* since .*: upgrade ${VERSION}`))
     const resumed = await administrator.expectExit(EXIT_OK, 'resume', '--take-over')
     assertPrinted(resumed, '(ports 7400, 7401): restarted and healthy (2 of 2)')
-    for (const id of FINAL) {
+    for (const id of INITIAL) {
       const links = story.hosts.run(id, 'readlink /opt/ringkv/current /opt/ringkv/previous')
-      assert.equal(links, `${NEWER}\n${VERSION}\n`)
-      assert.deepEqual(runningOn(id), [NEWER, NEWER])
+      assert.equal(links, `${VERSION}\n${story.previous}\n`)
+      assert.deepEqual(runningOn(id), [VERSION, VERSION])
     }
-    story.assertBackupRuns(NEWER)
+    story.assertBackupRuns(VERSION)
     assert.match(
       readFileSync(administrator.topology, 'utf8'),
-      new RegExp(`version: ${NEWER}$`, 'm'),
+      new RegExp(`version: ${VERSION}$`, 'm'),
     )
+    story.version = VERSION
     assert.equal(existsSync(`${administrator.topology}.rolling`), false)
     await story.assertLoadHealthy()
   })
 
-  it('rolls a host back to the version that is still installed', async () => {
-    const flags = ['--limit', story.addressOf(3), '--package', 'not-needed.tar.gz']
-    await story.administrator.deploy('upgrade', VERSION, ...flags)
-    assert.deepEqual(runningOn(3), [VERSION, VERSION])
+  it('rolls a host back to the release that is still installed', async () => {
+    const previous = story.previous!
+    const flags = ['--limit', story.addressOf(2), '--package', 'not-needed.tar.gz']
+    await story.administrator.deploy('upgrade', previous, ...flags)
+    assert.deepEqual(runningOn(2), [previous, previous])
+    story.assertBackupRuns(previous)
+    await story.awaitHealthy()
+    const version = RELEASE.supported.newest - 1
+    assert.deepEqual(await reported(), { releases: [previous, VERSION].sort(), version })
+  })
+
+  it('replaces an installation that contains another release, and finalizes', async () => {
+    story.hosts.run(2, `cd /opt/ringkv && rm -r ${VERSION} && cp -al ${story.previous} ${VERSION}`)
+    await story.finish('upgrade', VERSION, '--finalize')
+    assert.deepEqual(await reported(), { releases: [VERSION], version: RELEASE.supported.newest })
+    assert.equal(story.hosts.run(2, 'find /opt/ringkv -maxdepth 1 -name "*.staged*"'), '')
     story.assertBackupRuns(VERSION)
+  })
+
+  it('then refuses a rollback before it stops any node', async () => {
+    const before = INITIAL.map((id) => story.pidsOn(id))
+    const ended = await story.administrator.expectExit(EXIT_CONFLICT, 'upgrade', story.previous!)
+    assertPrinted(ended, `cannot be lowered; use ${VERSION} or newer`)
+    assert.deepEqual(
+      INITIAL.map((id) => story.pidsOn(id)),
+      before,
+    )
     await story.awaitHealthy()
   })
 }
