@@ -4,7 +4,7 @@
  * docs/internals/upgrades.md "Adding a gated feature".
  */
 import { RingKvError } from './errors.ts'
-import { RELEASE } from './release.ts'
+import { RELEASE, softwareOf } from './release.ts'
 
 interface FeatureRow {
   /** The first cluster version that has the feature. */
@@ -99,13 +99,15 @@ export const FEATURES = {
   seenExpiries: applied(14, 'conflicts for late puts, and for edits after an assumed expiry'),
   actualRewrites: applied(14, 'counting a patched document once, and not deferring small commands'),
   lastMarks: applied(14, 'dropping the outcomes of clients that are idle or closed'),
+  adoptedMoves: gated(14, 'plans that adopt running moves, and drains that start together'),
 }
 
 export type Feature = keyof typeof FEATURES
 
 /** Anything that knows the cluster version, such as a view of the cluster map. */
 export interface Versioned {
-  readonly clusterVersion: { readonly number: number }
+  readonly clusterVersion: { readonly number: number; readonly held?: boolean }
+  nodes?(): readonly { readonly intent: string; readonly version: string }[]
 }
 
 export function hasFeature({ clusterVersion }: Versioned, feature: Feature): boolean {
@@ -117,15 +119,26 @@ export function hasFeature({ clusterVersion }: Versioned, feature: Feature): boo
  * @param what the subject of the message, such as "a reverse scan"
  */
 export function featureProblem(
-  { clusterVersion: { number } }: Versioned,
+  view: Versioned,
   feature: Feature,
   what = 'this',
 ): string | undefined {
   const { since } = FEATURES[feature]
-  return number >= since
-    ? undefined
-    : `${what} requires cluster version ${since}, but the cluster is at version ${number}: ` +
-        '"kvctl cluster show" lists the nodes that run older software'
+  const { number } = view.clusterVersion
+  if (number >= since) return undefined
+  const advice = upgradeAdvice(view, since)
+  return `${what} requires cluster version ${since}, but the cluster is at version ${number}: ${advice}`
+}
+
+/** What an administrator must do for the cluster to reach this version. */
+function upgradeAdvice(view: Versioned, version: number): string {
+  const needed = softwareOf(RELEASE, version) ?? ''
+  const isUpgraded = view.nodes?.().every(({ intent, version: software }) => {
+    return intent === 'removed' || software.localeCompare(needed, 'en', { numeric: true }) >= 0
+  })
+  return view.clusterVersion.held === true && isUpgraded === true
+    ? 'all nodes support it, so only "kvctl cluster finalize" is missing, which rules out a rollback'
+    : '"kvctl cluster show" lists the nodes that run older software'
 }
 
 /** @throws RingKvError UNIMPLEMENTED */

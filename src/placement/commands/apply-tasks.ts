@@ -6,7 +6,7 @@ import { hasFeature } from '../../base/features.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { Command } from './command.ts'
-import { conditionOf, mayHoldReplicas } from '../state/nodes.ts'
+import { conditionOf, isBeingReplaced, mayHoldReplicas } from '../state/nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from '../state/operator.ts'
 import {
   DONE,
@@ -79,7 +79,14 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   if (address !== undefined)
     return startReplacement(state, { ...(conflicting ?? task), request }, node, address)
   const intent = setNodeIntent(state, { kind: 'set-node-intent', node, to: 'draining' })
-  return intent.reply.kind === 'error' ? intent : storeTask(state, task, intent.changes)
+  if (intent.reply.kind === 'error') return intent
+  const others = state.view.nodes().filter((other) => {
+    const isFree = other.id !== node && other.intent === 'member' && !isBeingReplaced(other)
+    return isFree && command.together?.includes(other.id) === true
+  })
+  if (others.length === 0) return storeTask(state, task, intent.changes)
+  const draining = others.map((other) => ({ ...other, intent: 'draining' }) as const)
+  return storeTask(state, task, { nodes: [...(intent.changes?.nodes ?? []), ...draining] })
 }
 
 function startReplacement(state: PlacementState, task: Task, id: NodeId, address: string): Outcome {
@@ -190,11 +197,14 @@ function problemOf(
     if (descriptor === undefined) return `there is no shard ${request.shard}`
     return requestProblem({ kind: 'split', token: request.token }, descriptor)
   }
+  const adopted = new Set(request.adopted?.map(({ shard }) => shard))
   const problems = request.moves
     .map((move) => {
       const node = view.node(move.to)
       if (node === undefined) return `there is no node ${move.to}`
       if (!mayHoldReplicas(node)) return `node ${node.id} is ${conditionOf(node)}`
+      // The map does not show the replicas that the move starts from yet.
+      if (adopted.has(move.shard)) return undefined
       return moveProblem(move, view.shards.byShard(move.shard))
     })
     .filter((problem) => problem !== undefined)
@@ -218,8 +228,14 @@ function requestOf(request: NodeOrShardRequest): NodeOrShardRequest {
       return { kind: 'split', shard: request.shard, token: request.token }
     case 'move': {
       const moves = request.moves.map(moveOf)
-      const { plan, splits = [] } = request
-      return { kind: 'move', plan, moves, ...(splits.length === 0 ? {} : { splits }) }
+      const { plan, splits = [], adopted = [] } = request
+      return {
+        kind: 'move',
+        plan,
+        moves,
+        ...(splits.length === 0 ? {} : { splits }),
+        ...(adopted.length === 0 ? {} : { adopted: adopted.map(moveOf) }),
+      }
     }
   }
 }

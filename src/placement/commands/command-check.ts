@@ -113,9 +113,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         textProblem('reason', command.reason)
       )
     case 'task-add':
-      return (
-        timeProblem(command.at) ?? textProblem('name', command.by) ?? taskProblem(command.request)
-      )
+      return newTaskProblem(command)
     case 'store-plan':
       return storedPlanProblem(command.plan)
     case 'set-replicas':
@@ -242,6 +240,17 @@ function requestShapeProblem(request: unknown): string | undefined {
   }
 }
 
+function newTaskProblem({ at, by, request, together }: Command<'task-add'>): string | undefined {
+  return (
+    timeProblem(at) ?? textProblem('name', by) ?? taskProblem(request) ?? togetherProblem(together)
+  )
+}
+
+function togetherProblem(nodes: unknown = []): string | undefined {
+  if (!Array.isArray(nodes)) return 'the nodes that drain together are not a list'
+  return nodes.map((node) => idProblem('node', node, 1)).find((problem) => problem !== undefined)
+}
+
 function taskProblem(request: unknown): string | undefined {
   if (!isRecord(request)) return 'the task is not an object'
   switch (request['kind']) {
@@ -253,11 +262,13 @@ function taskProblem(request: unknown): string | undefined {
     case 'split':
       return idProblem('shard', request['shard'], 1) ?? requestShapeProblem(request)
     case 'move': {
-      const { plan, moves, splits = [] } = request
+      const { plan, moves, splits = [], adopted = [] } = request
       if (!Array.isArray(splits) || !splits.every(isToken)) return 'the splits are not tokens'
-      if (!Array.isArray(moves) || moves.length === 0) return 'there is nothing to move'
+      if (!Array.isArray(adopted)) return 'the adopted moves are not a list'
+      if (!Array.isArray(moves) || moves.length + adopted.length === 0)
+        return 'there is nothing to move'
       if (moves.length > TASK_MOVES_MAX) return `a task can have at most ${TASK_MOVES_MAX} moves`
-      const problems = (moves as readonly unknown[]).map((move) => {
+      const problems = [...(moves as unknown[]), ...(adopted as unknown[])].map((move) => {
         if (!isRecord(move)) return 'a move is not an object'
         const { shard, from, to, token = 0 } = move
         if (!isToken(token)) return 'the part of a move is not a token'

@@ -188,6 +188,8 @@ export type PlacementCommand =
       readonly at: Timestamp
       readonly by: string
       readonly request: NodeOrShardRequest
+      /** Nodes that start to drain in the same entry. Their own tasks follow. */
+      readonly together?: readonly NodeId[]
     }
   | {
       /** Stores the plan of automatic balancing or, without `plan`, forgets it. */

@@ -117,6 +117,7 @@ export class PlacementScheduler {
       limiter,
       targets,
       backoff: this.backoff,
+      isSilent: (node) => !hosts.isLive(node),
       isPaused,
       bytesOf,
     })
@@ -132,7 +133,7 @@ export class PlacementScheduler {
       else if (isPaused && isStoppedByPause(operator)) round.cancel(operator, PAUSE_NOTE)
     }
     const context = { round, hosts, nodes, replicas, observations }
-    const requested = requestedWork(input.tasks, shards)
+    const requested = requestedWork(input.tasks, shards, running)
     const asked = new Set([...requested.moves, ...requested.splits].map(({ shard }) => shard))
     const isPartial = this.scheduleFixes(irregular, loads, asked, context)
     const isIdle = round.commands.length === 0 && running.every(({ reason }) => !isUrgent(reason))

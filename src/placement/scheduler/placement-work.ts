@@ -13,6 +13,7 @@ import { shardsToResize } from './replica-count.ts'
 import { isSplit, progressOf } from './task-progress.ts'
 import type { Waiting } from './waiting.ts'
 import type { ShardMap } from '../map/shard-map.ts'
+import { adoptedLeft } from '../state/adopted-moves.ts'
 import { currentStep, type Operator } from '../state/operator.ts'
 import { currentMoves, partsLeft } from '../state/planned-splits.ts'
 import { moveState, type Task } from '../state/task.ts'
@@ -35,6 +36,8 @@ export interface TaskReport {
   readonly lately: Amount
   /** The length of that period. A leader of an earlier release omits it. */
   readonly latelyMs?: number
+  /** The ids of the running operators that do its work. Older leaders omit them. */
+  readonly operators?: readonly number[]
   /** The first blocked shards, with the reasons. */
   readonly waiting: readonly Waiting[]
 }
@@ -100,7 +103,8 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   const bytes = copiesData(request) ? bytesLeft(task, left, own, input) : 0
   const waiting = input.waiting.filter(({ shard }) => isOfTask.has(shard)).slice(0, WAITING_SHOWN)
   // The wait for the first move, as for a successor, says nothing about the rate of the copies.
-  const first = own.find(({ createdAt }) => createdAt >= task.createdAt) ?? task
+  const first =
+    own.find(({ createdAt, state }) => state === 'running' || createdAt >= task.createdAt) ?? task
   const since = Math.max(first.createdAt, input.earlier?.at ?? input.now - RECENT_US)
   const lately = recentlyDone(own, since, input)
   const latelyMs = Math.max(1, Math.round((input.now - since) / 1000))
@@ -111,6 +115,7 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
     dropped,
     lately,
     latelyMs,
+    operators: own.filter(({ state }) => state === 'running').map(({ id }) => id),
     waiting,
   }
 }
@@ -133,10 +138,13 @@ function shardsLeft(
         .filter((descriptor) => replicaOn(descriptor, request.node) !== undefined)
         .map(({ shard }) => shard)
     }
-    case 'move':
-      return currentMoves(request, shards)
-        .filter((move) => moveState(move, shards) === 'left')
-        .map(({ shard }) => shard)
+    case 'move': {
+      const adopted = adoptedLeft(request, shards).map(({ shard }) => shard)
+      const own = currentMoves(request, shards).filter((move) => {
+        return adopted.includes(move.shard) || moveState(move, shards) === 'left'
+      })
+      return [...adopted, ...own.map(({ shard }) => shard)]
+    }
     case 'replicas':
       return shardsToResize(shards, request.to)
     case 'split':
@@ -146,7 +154,10 @@ function shardsLeft(
 
 /** The operators, running or ended, that move replicas as the task requires. */
 function operatorsOf({ request }: Task, input: WorkInput): Operator[] {
-  const moves = request.kind === 'move' ? currentMoves(request, input.shards) : []
+  const moves =
+    request.kind === 'move'
+      ? [...(request.adopted ?? []), ...currentMoves(request, input.shards)]
+      : []
   return input.operators.filter(({ action, shard }) => {
     if (action.kind !== 'replace') return false
     if (request.kind === 'replicas') return action.add === 0 || action.remove === 0
@@ -161,6 +172,12 @@ function hasMoved(operator: Operator): boolean {
   return operator.state === 'done' || currentStep(operator) === 'settle'
 }
 
+function isBeforeSwap({ state, shard, action }: Operator, shards: ShardMap): boolean {
+  const descriptor = shards.byShard(shard)
+  if (state !== 'running' || action.kind !== 'replace' || action.add === 0) return false
+  return descriptor !== undefined && replicaOn(descriptor, action.add)?.role !== 'voter'
+}
+
 function bytesLeft(
   { request }: Task,
   left: readonly ShardId[],
@@ -169,10 +186,14 @@ function bytesLeft(
 ): number {
   const parts = request.kind === 'move' ? partsLeft(request, shards) : undefined
   const sizeOf = (shard: ShardId): number => (bytes.get(shard) ?? 0) / (parts?.get(shard) ?? 1)
+  const whole = (shard: ShardId): number => bytes.get(shard) ?? 0
+  // An adopted move copies its shard before the splits.
+  const adopted = request.kind === 'move' ? adoptedLeft(request, shards) : []
+  const unsplit = adopted.reduce((sum, { shard }) => sum + whole(shard) - sizeOf(shard), 0)
   const copied = own
-    .filter((operator) => !hasMoved(operator) && left.includes(operator.shard))
-    .reduce((sum, operator) => sum + sizeOf(operator.shard) * copiedFraction(operator), 0)
-  return Math.round(left.reduce((sum, shard) => sum + sizeOf(shard), 0) - copied)
+    .filter((operator) => isBeforeSwap(operator, shards) && left.includes(operator.shard))
+    .reduce((sum, operator) => sum + whole(operator.shard) * copiedFraction(operator), 0)
+  return Math.max(0, Math.round(left.reduce((sum, shard) => sum + sizeOf(shard), unsplit) - copied))
 }
 
 function recentlyDone(own: readonly Operator[], since: number, input: WorkInput): Amount {

@@ -31,10 +31,12 @@ export class PlanProgress {
   ): boolean {
     const plans = tasks.filter(isRunningPlan)
     if (plans.length === 0) return false
-    const { moves, splits } = requestedWork(plans, shards)
+    const { moves, splits } = requestedWork(plans, shards, [])
     const left = new Set(moves.map(({ shard }) => shard))
     const copied = running
-      .filter(({ shard, reason }) => reason === 'asked' && left.has(shard))
+      .filter(
+        ({ shard, reason }) => (reason === 'asked' || reason === 'balance') && left.has(shard),
+      )
       .reduce((sum, { progress }) => sum + progress.done, 0)
     const fingerprint = [
       moves.length,

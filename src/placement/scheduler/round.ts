@@ -37,6 +37,8 @@ export interface RoundContext {
   readonly limiter: OperatorLimiter
   readonly targets: TargetSelector
   readonly backoff: Backoff
+  /** Whether the node does not respond. */
+  readonly isSilent: (node: NodeId) => boolean
   /** See pause.ts. */
   readonly isPaused: boolean
   /** The space that a new replica of the shard needs, in bytes; 0 if unknown. */
@@ -90,7 +92,7 @@ export class Round {
       running !== undefined &&
       !isPreemptedBy(running, reason, this.context.shards.byShard(shard))
     ) {
-      const own = waitingFor(running)
+      const own = waitingFor(running, this.context.isSilent)
       if (running.reason === reason) this.wait(reason, shard, own.code, own.detail)
       else this.wait(reason, shard, 'SHARD_BUSY', `${running.id}`)
       return false
@@ -131,6 +133,16 @@ export class Round {
   move(reason: 'asked' | 'balance', descriptor: Descriptor, from: NodeId | 0, to: NodeId): boolean {
     const { shard, replicas } = descriptor
     const leaving = replicas.find(({ node }) => node === from)
+    const running = this.context.running.get(shard)
+    const { action } = running ?? {}
+    const isUnderWay =
+      action?.kind === 'replace' && action.add === to && action.remove === (leaving?.replica ?? 0)
+    if (reason === 'asked' && running !== undefined && isUnderWay) {
+      const { code, detail } = waitingFor(running, this.context.isSilent)
+      if (!this.claimed.has(shard)) this.wait(reason, shard, code, detail)
+      this.claimed.add(shard)
+      return true
+    }
     if (from !== 0 && leaving?.role !== 'voter') return false
     if (replicaOn(descriptor, to) !== undefined) return false
     const { limiter, targets, bytesOf } = this.context

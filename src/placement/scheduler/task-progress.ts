@@ -5,6 +5,7 @@
 import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { Command } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
+import { adoptedLeft, sequelsOf } from '../state/adopted-moves.ts'
 import type { Operator } from '../state/operator.ts'
 import { nextSplits, readyMoves, splitsLeft, type ShardSplit } from '../state/planned-splits.ts'
 import { moveState, type MoveState, type Task, type TaskMove } from '../state/task.ts'
@@ -24,19 +25,32 @@ interface TaskEnd {
   readonly note: string
 }
 
-/** The remaining moves and splits that administrators requested, in request order. */
+/**
+ * The remaining moves and splits that administrators requested, in request order.
+ * @param running a plan counts on the moves of automatic balancing, so it does not preempt them
+ */
 export function requestedWork(
   tasks: readonly Task[],
   shards: ShardMap,
+  running: readonly Operator[],
 ): { readonly moves: readonly TaskMove[]; readonly splits: readonly ShardSplit[] } {
   const moves: TaskMove[] = []
   const splits: ShardSplit[] = []
+  const balancing = running.filter(({ reason, action }) => {
+    return reason === 'balance' && action.kind === 'replace'
+  })
   for (const { state, request } of tasks) {
     if (state !== 'running') continue
     if (request.kind === 'move') {
-      splits.push(...nextSplits(request, shards))
+      const adopted = adoptedLeft(request, shards)
+      const first = request.plan === '' ? [] : [...adopted, ...balancing]
+      const held = new Set(first.map(({ shard }) => shard))
+      splits.push(...nextSplits(request, shards).filter(({ shard }) => !held.has(shard)))
       moves.push(
-        ...readyMoves(request, shards).filter((move) => moveState(move, shards) === 'left'),
+        ...adopted,
+        ...readyMoves(request, shards).filter((move) => {
+          return !held.has(move.shard) && moveState(move, shards) === 'left'
+        }),
       )
     } else if (request.kind === 'split' && !isSplit(request, shards)) splits.push(request)
   }
@@ -63,7 +77,12 @@ export function progressOf({ request }: Task, shards: ShardMap): TaskProgress {
     case 'move': {
       const states = readyMoves(request, shards).map((move) => moveState(move, shards))
       const count = (of: string): number => states.filter((state) => state === of).length
-      return { done: count('done'), total: request.moves.length, dropped: count('void') }
+      const adopted = request.adopted?.length ?? 0
+      return {
+        done: count('done') + adopted - adoptedLeft(request, shards).length,
+        total: request.moves.length + adopted,
+        dropped: count('void'),
+      }
     }
   }
 }
@@ -141,16 +160,25 @@ function endOf(
     const { done, total } = progressOf(task, view.shards)
     return done < total ? undefined : { state: 'done', note: '' }
   }
+  const { adopted = [] } = request
+  const waiting = adoptedLeft(request, view.shards)
+  const lost = waiting.find(({ to }) => view.node(to)?.intent === 'removed')
+  if (lost !== undefined)
+    return { state: 'failed', note: `the plan counted on node ${lost.to}, which was removed` }
   if (splitsLeft(request, view.shards).length > 0) return undefined
+  // The outcome of an adopted move that has sequels shows in theirs.
+  const judged = adopted.filter((move) => {
+    return waiting.includes(move) || sequelsOf(move, request, view.shards).length === 0
+  })
   const dropped: TaskMove[] = []
-  for (const move of readyMoves(request, view.shards)) {
+  for (const move of [...judged, ...readyMoves(request, view.shards)]) {
     const outcome = outcomeOf(move, task, view, operators)
     if (outcome === 'left') return undefined
     if (outcome === 'void') dropped.push(move)
   }
   const [first] = dropped
   if (first === undefined) return { state: 'done', note: '' }
-  const count = `${dropped.length} of ${request.moves.length} moves were no longer applicable`
+  const count = `${dropped.length} of ${request.moves.length + adopted.length} moves were no longer applicable`
   const why =
     view.node(first.to)?.intent === 'removed'
       ? `node ${first.to} was removed`
@@ -161,15 +189,16 @@ function endOf(
 /** `moveState`, refined with the node registry and the operator history. */
 function outcomeOf(
   move: TaskMove,
-  { createdAt }: Task,
+  { createdAt, request }: Task,
   view: Pick<ClusterView, 'node' | 'shards'>,
   operators: readonly Operator[],
 ): MoveState {
   const state = moveState(move, view.shards)
   if (state === 'done') return state
   if (state === 'left') return view.node(move.to)?.intent === 'removed' ? 'void' : state
+  const isAdopted = request.kind === 'move' && request.adopted?.includes(move) === true
   const own = operators.filter(({ shard, action, reason }) => {
-    const isRequested = reason === 'asked' && action.kind === 'replace'
+    const isRequested = (isAdopted || reason === 'asked') && action.kind === 'replace'
     return isRequested && shard === move.shard && action.add === move.to
   })
   // During a swap both nodes may have a voter.
@@ -177,7 +206,11 @@ function outcomeOf(
   // The move completed, but the replica moved again while the task's other moves were running.
   const hasArrived =
     (move.from === 0 || !isOn(view.shards, move.shard, move.from)) &&
-    own.some((operator) => operator.state === 'done' && operator.createdAt >= createdAt)
+    own.some(
+      (operator) =>
+        operator.state === 'done' &&
+        (isAdopted ? operator.changedAt : operator.createdAt) >= createdAt,
+    )
   return hasArrived ? 'done' : 'void'
 }
 

@@ -27,12 +27,14 @@ export type NodeOrShardRequest =
   /**
    * Executes exactly these moves. `plan` is the id of the plan shown to the administrator
    * (plan-id.ts), or empty. Shards are first split at the tokens `splits` (planned-splits.ts).
+   * The plan starts from the result of the `adopted` moves, which were running when it was made.
    */
   | {
       readonly kind: 'move'
       readonly plan: string
       readonly splits?: readonly number[]
       readonly moves: readonly TaskMove[]
+      readonly adopted?: readonly TaskMove[]
     }
   | { readonly kind: 'split'; readonly shard: ShardId; readonly token: number }
 

@@ -48,6 +48,26 @@ function raise(machine: PlacementMachine, to: number, reports: readonly VersionR
   return send(machine, versionCommand(machine.view, FIVE, { to, held: false }, reports))
 }
 
+describe('the error for a feature that the cluster version lacks', () => {
+  const problem = (held: boolean, version: string, intent = 'member') => {
+    const nodes = () => [
+      { intent: 'member', version: '0.13.0' },
+      { intent, version },
+    ]
+    return featureProblem({ clusterVersion: { number: 8, held }, nodes }, 'successors')!
+  }
+
+  it('says so if only finalizing is missing', () => {
+    for (const text of [problem(true, '0.14.2'), problem(true, '0.9.1', 'removed')])
+      assert.match(text, /only "kvctl cluster finalize" is missing/)
+  })
+
+  it('points to the older nodes otherwise', () => {
+    for (const text of [problem(true, '0.9.1'), problem(true, ''), problem(false, '0.13.0')])
+      assert.match(text, /"kvctl cluster show" lists the nodes/)
+  })
+})
+
 describe('the cluster version', () => {
   it('is raised when every node has reported support in its current process run', () => {
     const machine = withNodes()

@@ -70,6 +70,7 @@ describe('the placement work report', () => {
       shard: 1,
       state: 'running',
       reason: 'vacate',
+      createdAt: AT,
       changedAt: AT,
       progress: { done: 0, total: 0 },
     }

@@ -9,6 +9,7 @@ import { dialAlarms } from '../../common/peers/dial-alarms.ts'
 import { furthestLogAhead, clockOf, skewedClocks } from './clocks.ts'
 import { clusterProblems, isNotice } from './cluster-problems.ts'
 import { domainStatus } from './failure-domains.ts'
+import { currentData } from './node-data.ts'
 import type { Node } from '../../node/node.ts'
 
 export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Properties> {
@@ -54,6 +55,7 @@ export async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Pr
     notices: problems.filter((each) => isNotice(each) && each.node !== 0 && isUp.has(each.node)),
     domains,
     rebalancePaused: view.settings.rebalancePaused === 1,
+    balanceOff: view.settings.balance === 0,
     underReplicated,
     placementLeader: node.membership.placement.leader ?? 0,
     placementNodes: [...view.placementNodes],
@@ -96,6 +98,7 @@ export async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]
     const leadership = node.stats.leadership(descriptor)
     if (leadership.kind === 'led') count(leaders, leadership.by)
   }
+  const data = currentData(view, reports)
   return view.nodes().map((each) => {
     const { id, addresses, labels, version, intent, restsUntil = 0 } = each
     const report = reported.get(id)
@@ -112,6 +115,9 @@ export async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]
       version,
       replicas: replicas.get(id) ?? 0,
       leaders: leaders.get(id) ?? 0,
+      bytesKnown: data.size > 0,
+      bytes: data.get(id)?.bytes ?? 0,
+      shareBytes: data.get(id)?.share ?? 0,
       diskFreeBytes: report?.diskFreeBytes ?? 0,
       diskTotalBytes: report?.diskTotalBytes ?? 0,
       memoryBytes: report?.memoryBytes ?? 0,

@@ -12,6 +12,7 @@ import { enforcedRule } from '../../../placement/state/enforced-rule.ts'
 import { moveProblem, moveState, type Task, type TaskMove } from '../../../placement/state/task.ts'
 import { replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
+import { projectedData } from './node-data.ts'
 import {
   requireNode,
   estimateMoves,
@@ -49,7 +50,7 @@ export async function moveReplica(
     }
   }
   const input = await loadPlanningInput(node)
-  const estimate = estimateMoves([move], input)
+  const estimate = { ...estimateMoves([move], input), nodes: projectedData([move], input) }
   const obstacle = destinationProblem(move, descriptor, input)
   if (obstacle !== undefined) {
     const running = plan ? undefined : await runningTaskOf(node, move)

@@ -11,7 +11,8 @@ import { shardsText } from '../../../placement/state/shard-name.ts'
 import { nodeAt, successionProblem } from '../../../placement/state/successors.ts'
 import { replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
-import { declareDown, withoutMajority } from './node-tasks.ts'
+import { dataWithNewNode, projectedData } from './node-data.ts'
+import { declareDown, taskInTheWay, withoutMajority } from './node-tasks.ts'
 import {
   estimateMoves,
   loadPlanningInput,
@@ -61,7 +62,9 @@ export async function replaceNode(
     warnings.push(ONE_HOST)
   const dead = successor && successor !== to && !input.hosts.isLive(successor) ? successor : 0
   if (dead !== 0 && !input.hosts.isRemoved(dead)) warnings.push(deadSuccessorText(dead))
-  const planned = estimateMoves(moves, input, warnings, to === 0)
+  const nodes =
+    to === 0 ? dataWithNewNode(from, input) : projectedData(moves, input, { leaving: [from] })
+  const planned = { ...estimateMoves(moves, input, warnings, to === 0), nodes }
   const running = tasks.find(({ state, request: other }) => {
     return state === 'running' && other.kind === 'remove' && other.node === from
   })
@@ -71,10 +74,7 @@ export async function replaceNode(
     successionProblem(view, tasks, from, address) ?? fitProblem(shards, from, to, input)
   if (problem !== undefined)
     throw new RingKvError('CONFLICT', `node ${from} cannot be replaced: ${problem}`)
-  if (running !== undefined && successor && dead === 0) {
-    const message = `task ${running.id} is already running on node ${from}: wait for it, or run "kvctl task cancel ${running.id}"`
-    throw new RingKvError('ALREADY_EXISTS', message)
-  }
+  if (running !== undefined && successor && dead === 0) throw taskInTheWay(running, from)
   if (plan) return planned
   if (running !== undefined && dead !== 0) {
     // The replicas that have reached the dead successor are then repaired at once.

@@ -3,6 +3,7 @@
  * eviction.
  */
 import { hasCode, invalid, RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
@@ -25,6 +26,7 @@ import { isVoting, replicaOn, type Descriptor } from '../../../shard/descriptor.
 import { allowsSharing } from '../../../placement/state/enforced-rule.ts'
 import type { Node } from '../../node/node.ts'
 import { ALLOW_SHARING, sharingTexts } from './failure-domains.ts'
+import { projectedData } from './node-data.ts'
 import { requireNode, estimateMoves, problemsText, loadPlanningInput } from './preflight.ts'
 import { expectReply, PROPAGATION_TIMEOUT_MS, proposeTask, proposeWithRetry } from './propose.ts'
 import { taskInfo } from './tasks.ts'
@@ -70,6 +72,11 @@ export async function drainNode(
   const own = taskOn(target)
   // A replacement ends with the removal of the node, and has a target for its replicas.
   const replacement = lost && own && successorAddress(own.request) !== undefined ? own : undefined
+  const request = { kind: remove ? 'remove' : 'drain', node: target } as const
+  const isSame = own?.request.kind === request.kind && successorAddress(own.request) === undefined
+  // The dry run of a group must find this, or the other nodes would start without this one.
+  if (own && !isSame && !replacement && !(lost && remove) && (!plan || together.length > 0))
+    throw taskInTheWay(own, target)
   const replaced = input.view.nodes().filter(isBeingReplaced)
   const returning = replaced
     .filter(({ successor }) => (remove || lost) && successor && leaving.includes(successor))
@@ -85,7 +92,12 @@ export async function drainNode(
     from: target,
     to: 0 as const,
   }))
-  const planned = estimateMoves(moves, input, warnings)
+  const all = [...input.view.shards.descriptors()].flatMap(({ shard, replicas }) => {
+    const places = replicas.filter((each) => each.role === 'voter' && leaving.includes(each.node))
+    return places.map((place) => ({ shard, from: place.node, to: 0 as const }))
+  })
+  const nodes = projectedData(all, input, { leaving })
+  const planned = { ...estimateMoves(moves, input, warnings), nodes }
   if (plan) return planned
   if (lost) await declareDown(node, target)
   if (replacement) return { ...planned, task: taskInfo(replacement), existed: true }
@@ -100,10 +112,17 @@ export async function drainNode(
       await end(own, 'cancelled', 'the node is lost, and is being removed')
   }
   const at = node.clock.now()
-  const request = { kind: remove ? 'remove' : 'drain', node: target } as const
-  const task = await proposeTask(node, { kind: 'task-add', at, by, request })
+  // Otherwise a replica could start for a node whose own request arrives a moment later.
+  const isJoint = together.length > 0 && hasFeature(input.view, 'adoptedMoves')
+  const others = isJoint ? { together: leaving.slice(1) } : {}
+  const task = await proposeTask(node, { kind: 'task-add', at, by, request, ...others })
   await waitForIntent(node, target, (current) => current !== 'member')
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
+}
+
+export function taskInTheWay({ id }: Task, node: NodeId): RingKvError {
+  const message = `task ${id} is already running on node ${node}: wait for it, or cancel it first with "kvctl task cancel ${id}"`
+  return new RingKvError('ALREADY_EXISTS', message)
 }
 
 /** Spares a node that does not respond the wait of `nodeDownAfter`. Its next report undoes this. */

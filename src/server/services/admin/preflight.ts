@@ -95,7 +95,12 @@ export function requireShard({ view }: Node['cluster'], id: ShardId): Descriptor
 }
 
 /** `to` is 0 if the scheduler chooses the destination later. */
-type Move = Omit<TaskMove, 'to'> & { readonly to: NodeId | 0; readonly fraction?: number }
+export type Move = Omit<TaskMove, 'to'> & {
+  readonly to: NodeId | 0
+  readonly fraction?: number
+  /** The move has started already. */
+  readonly running?: boolean
+}
 
 /**
  * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
@@ -110,9 +115,16 @@ export function estimateMoves(
   isForNewNode = false,
 ): wire.PlannedTask.$Properties {
   const { view, observations, paceOf, hosts } = input
-  const planned = moves.map(({ shard, from, to, token, fraction = 1 }) => {
+  const planned = moves.map(({ shard, from, to, token, fraction = 1, running }) => {
     const bytes = Math.round(copyBytesOf(observations.shards.get(shard)) * fraction)
-    return { shard, from, to, bytes, ...(token === undefined ? {} : { token }) }
+    return {
+      shard,
+      from,
+      to,
+      bytes,
+      ...(token === undefined ? {} : { token }),
+      ...(running && { running }),
+    }
   })
   const changes = moves.flatMap(({ shard, from }) => {
     const descriptor = view.descriptorOf(shard)

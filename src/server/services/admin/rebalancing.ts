@@ -5,6 +5,7 @@
  * depends on every shard's size, so the node that showed it accepts it while only sizes differ.
  */
 import { RingKvError } from '../../../base/errors.ts'
+import { hasFeature } from '../../../base/features.ts'
 import { sleep } from '../../../base/sleep.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
@@ -14,6 +15,7 @@ import {
   scatterWidths,
 } from '../../../placement/scheduler/balance-scheduler.ts'
 import type { BalancePlan } from '../../../placement/balance/plan-splits.ts'
+import { movesToAdopt } from '../../../placement/state/adopted-moves.ts'
 import { isBeingReplaced } from '../../../placement/state/nodes.ts'
 import { splitsLeft } from '../../../placement/state/planned-splits.ts'
 import { scatterBound } from '../../../placement/state/scatter-width.ts'
@@ -22,6 +24,7 @@ import { TASK_MOVES_MAX } from '../../../placement/state/task.ts'
 import type { PlacementWork } from '../../../placement/scheduler/placement-work.ts'
 import type { Node } from '../../node/node.ts'
 import { estimateMoves, loadPlanningInput, silentText, type PlanningInput } from './preflight.ts'
+import { projectedData } from './node-data.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 import { replicasOn } from '../../../placement/scheduler/task-progress.ts'
@@ -65,11 +68,20 @@ export class Rebalancing {
     const isCurrent = shown?.peers !== undefined && shown.layout === layoutOf(input, work)
     const current = isCurrent ? shown : await this.plan(input, work)
     const { moves, splits, peers, warnings } = current
-    const plan = moves.length === 0 ? '' : planId(moves, splits)
+    const running = work.operators.filter(({ state }) => state === 'running')
+    const underWay = movesToAdopt(running, moves, input.view.shards).filter(({ to }) => {
+      return input.hosts.acceptsReplicas(to)
+    })
+    const adopted = hasFeature(input.view, 'adoptedMoves') ? underWay : []
+    // A plan stays the same when a move that it counts on finishes.
+    const named = moves.length > 0 ? moves : adopted
+    const plan = named.length === 0 ? '' : planId(named, splits)
+    const listed = [...adopted.map((move) => ({ ...move, running: true })), ...moves]
     const outages = outageWarnings(input)
     const cuts = splitsLeft(current, input.view.shards)
     const planned = {
-      ...estimateMoves(moves, input, [...outages, ...warnings, ...runningPlanWarnings(work)]),
+      ...estimateMoves(listed, input, [...outages, ...warnings, ...runningPlanWarnings(work)]),
+      nodes: projectedData([...underWay, ...moves], input),
       ...peers,
       plan,
       splits: cuts,
@@ -91,7 +103,13 @@ export class Rebalancing {
       return { planned, changed: true, gone: [...gone], added: [...added] }
     }
     const at = node.clock.now()
-    const request = { kind: 'move', plan, moves, splits } as const
+    const request = {
+      kind: 'move',
+      plan,
+      moves,
+      splits,
+      ...(adopted.length > 0 && { adopted }),
+    } as const
     const task = await proposeTask(node, { kind: 'task-add', at, by, request })
     return { planned: { ...planned, task: taskInfo(task), existed: task.createdAt !== at } }
   }

@@ -13,6 +13,7 @@ import { shardsText } from '../../../placement/state/shard-name.ts'
 import type { Descriptor } from '../../../shard/descriptor.ts'
 import type { Node } from '../../node/node.ts'
 import { ALLOW_SHARING } from './failure-domains.ts'
+import { projectedData } from './node-data.ts'
 import { estimateMoves, loadPlanningInput, type PlanningInput } from './preflight.ts'
 import { proposeWithRetry } from './propose.ts'
 import { taskInfo } from './tasks.ts'
@@ -86,6 +87,7 @@ function planOf(
   return {
     ...added,
     moves: moves.slice(0, LISTED_MAX),
+    nodes: projectedData(steps, input, { replicas: to }),
     failuresBefore: failures.before,
     failuresDuring: failures.during,
     failuresAfter: failures.after,

@@ -8,12 +8,33 @@ import { successorAddress, type Task, type TaskRequest } from '../../../placemen
 import { copiedFraction } from '../../../placement/scheduler/copy-progress.ts'
 import type { TaskReport } from '../../../placement/scheduler/placement-work.ts'
 import type { Node } from '../../node/node.ts'
+import { slowCopyCause } from './copy-speed.ts'
 import { proposeTask } from './propose.ts'
 
 /** @throws RingKvError NO_QUORUM */
 export async function listTasks(node: Node): Promise<wire.TaskInfo.$Properties[]> {
-  const { tasks } = await node.membership.placement.work()
-  return tasks.map((report) => reportInfo({ ...report, waiting: waitsOf(report, node) }))
+  const { placement } = node.membership
+  const { tasks, operators, operatorBytes } = await placement.work()
+  const running = operators.filter(({ state }) => state === 'running')
+  const isMoving = tasks.some((report) => report.operators?.length)
+  const reports = isMoving ? (await placement.reports()).nodes : []
+  return tasks.map((report) => {
+    const copies = running
+      .filter(({ id, action }) => report.operators?.includes(id) && 'add' in action && action.add)
+      .map((operator) => {
+        const sender = node.requests.router.leaderOf(operator.shard)?.node
+        return { operator, sender, bytes: operatorBytes?.[operator.id] ?? 0 }
+      })
+    const { snapshotRate } = node.pacer
+    const speed = { bytes: report.lately.bytes, ms: report.latelyMs ?? 0, snapshotRate }
+    const waiting = waitsOf(report, node).map(({ shard, code, detail }) => {
+      const other = code === 'SHARD_BUSY' && running.find(({ id }) => `${id}` === detail)
+      const isForeign = other && report.operators?.includes(other.id) !== true
+      return { shard, code, detail, operator: isForeign ? operatorText(other, node.cluster) : '' }
+    })
+    const slowCause = slowCopyCause({ ...speed, copies, reports })
+    return { ...reportInfo(report), waiting, slowCause }
+  })
 }
 
 /** @throws RingKvError NOT_FOUND, NO_QUORUM */
@@ -93,7 +114,7 @@ function waitsOf({ task, waiting }: TaskReport, { cluster }: Node): TaskReport['
 }
 
 function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
-  const { task, left, done, dropped, lately, latelyMs = 0, waiting } = report
+  const { task, left, done, dropped, lately, latelyMs = 0 } = report
   return {
     ...taskInfo(task),
     left: left.count,
@@ -104,7 +125,6 @@ function reportInfo(report: TaskReport): wire.TaskInfo.$Properties {
     bytesLately: lately.bytes,
     latelyMs,
     secondsLeft: lately.bytes && Math.ceil(((left.bytes / lately.bytes) * latelyMs) / 1000),
-    waiting: waiting.map(({ shard, code, detail }) => ({ shard, code, detail })),
   }
 }
 

@@ -72,7 +72,7 @@ const WRITES_SLOWED = rejected(
 
 const NEEDS_NEWER_VERSION = rejected(
   'UNIMPLEMENTED',
-  'this request needs a newer cluster version: "kvctl cluster show" lists the nodes that must be upgraded',
+  'this request needs a newer cluster version: upgrade the nodes that "kvctl cluster show" lists, if any, and run "kvctl cluster finalize"',
 )
 
 /** One entry that this leader proposed. */
