@@ -31,6 +31,9 @@ function node(id: number, more: Node = {}): Node {
     diskFreeBytes: 60 * GIB,
     diskTotalBytes: 100 * GIB,
     clockKnown: true,
+    bytesKnown: true,
+    bytes: (8 + id) * 2 ** 20,
+    shareBytes: 10 * 2 ** 20,
     ...more,
   }
 }
@@ -172,6 +175,16 @@ const PLANNED: wire.PlannedTask.$Properties = {
   ],
   bytes: 3 * 2 ** 20,
   seconds: 90,
+  nodes: [
+    { node: 3, bytesBefore: 3 * 2 ** 20, shareBefore: 2 ** 21 },
+    {
+      node: 4,
+      bytesBefore: 2 ** 20,
+      shareBefore: 2 ** 21,
+      bytesAfter: 2 ** 22,
+      shareAfter: 2 ** 22,
+    },
+  ],
   shardsBefore: 3,
   shardsAfter: 3,
   failuresBefore: 1,

@@ -191,7 +191,7 @@ describe('commands that are printed for copying', () => {
     const text = [
       printedBy((output) => printFindings(output, findings)),
       printedBy((output) => printPlanned(output, { plan: '5ad8' }, true, false)),
-      printedBy((output) => printPlanned(output, { task: { id: 3 } }, false, false)),
+      printedBy((output) => printPlanned(output, { task: { id: 3 } }, false)),
       describeError(new RingKvError('UNIMPLEMENTED', 'see "kvctl cluster show" for more'), HINTS),
       describeError(new CliError(1, 'see "kvctl shard list" for more'), HINTS),
     ].join('\n')

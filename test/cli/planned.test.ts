@@ -5,7 +5,7 @@ function printed(planned, structured = false) {
   const lines: unknown[] = []
   const add = (line) => lines.push(line)
   const output = { structured, line: add, data: add, paint: (_, text) => text }
-  printPlanned(output as never, planned, false, false)
+  printPlanned(output as never, planned, false)
   return lines
 }
 

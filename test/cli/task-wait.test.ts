@@ -3,13 +3,13 @@ import sinon from 'sinon'
 import { EXIT_FAILED, exitCodeOf } from '../../src/base/exit.ts'
 import { timeLeftText, type Task } from '../../src/cli/kvctl/layouts/task.ts'
 import type { CliSession } from '../../src/cli/kvctl/common/session.ts'
-import { waitForTask } from '../../src/cli/kvctl/tasks/task-wait.ts'
+import { waitForTasks } from '../../src/cli/kvctl/tasks/task-wait.ts'
 import { fakeAdmin } from '../client/fake-admin.ts'
 
-function waitFor(task: Task): Promise<Task> {
+async function waitFor(task: Task): Promise<Task> {
   const admin = fakeAdmin({ ListTasks: () => ({ tasks: [{ id: 1, ...task }] }) })
   const session = { admin: () => admin, output: { isTerminal: false } }
-  return waitForTask(session as unknown as CliSession, 1)
+  return (await waitForTasks(session as unknown as CliSession, [1]))[0]!
 }
 
 describe('waiting for a task', () => {
@@ -26,10 +26,10 @@ describe('waiting for a task', () => {
         ListTasks: () => ({ tasks: [{ id: 1, state: states.shift()!, left: 3, waiting }] }),
       })
       const session = { admin: () => admin, output: { isTerminal: false, structured } }
-      return waitForTask(session as unknown as CliSession, 1)
+      return waitForTasks(session as unknown as CliSession, [1])
     })
     await Promise.all(waits).finally(() => write.restore())
-    assert.deepEqual(write.args, [['task 1: 3 left; shard 2: node 4 unavailable\n']])
+    assert.deepEqual(write.args, [['task 1: 3 replicas left; shard 2: node 4 unavailable\n']])
   })
 
   for (const [what, task] of Object.entries({

@@ -74,7 +74,7 @@ describe('shards that move to a newly joined node', function () {
     assert.equal((await waiting.exit()).code, 130)
     assert.match(
       waiting.stderr,
-      new RegExp(`task ${task} is still running; to wait for it, run "kvctl ${args.join(' ')}"`),
+      new RegExp(`the cluster goes on with task ${task}.*; to wait, run "kvctl ${args.join(' ')}"`),
     )
     joinedNode.signal('SIGCONT')
 

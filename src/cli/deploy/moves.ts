@@ -5,7 +5,7 @@ import { withRetries } from '../../deploy/cluster/admin.ts'
 import { balancingOf, type Balancing } from '../../deploy/cluster/balancing.ts'
 import { until, type Waiter } from '../../deploy/cluster/waiting.ts'
 import { formatBytes } from '../../syntax/units.ts'
-import { timeLeftText, waitsText, type Task } from '../kvctl/layouts/task.ts'
+import { progressText } from '../kvctl/layouts/task.ts'
 
 /** Resolves when the tasks are done. Throws if one failed, or was cancelled. */
 export async function awaitTasks(
@@ -18,15 +18,8 @@ export async function awaitTasks(
     const open = tasks.filter(({ id, state }) => ids.includes(id ?? 0) && state !== 'done')
     const ended = open.find(({ state }) => state !== 'running')
     if (ended !== undefined) throw new Error(`task ${ended.id} ${ended.state}: ${ended.note}`)
-    return open.map(progressText).join('\n')
+    return open.length === 0 ? '' : progressText(open)
   })
-}
-
-function progressText(task: Task): string {
-  const { text, left, bytesLeft } = task
-  const [time, waits] = [timeLeftText(task), waitsText(task)]
-  const amount = `${left} ${left === 1 ? 'replica' : 'replicas'} and ${formatBytes(bytesLeft ?? 0)}`
-  return `${text}: ${amount} left${time && `, about ${time}`}${waits && `; ${waits}`}`
 }
 
 /** Resolves when every shard is fully replicated and has a leader, and no copy is running. */

@@ -186,6 +186,12 @@ export interface ShardDetail {
   readonly lockHolders: number | null
 }
 
+export interface HeldData {
+  readonly bytes: number
+  /** For example `+4%`: the distance from the node's share. Empty if it should hold nothing. */
+  readonly deviation: string
+}
+
 export interface NodeRow extends RingNode {
   readonly address: string
   readonly zone: string
@@ -197,6 +203,8 @@ export interface NodeRow extends RingNode {
   readonly version: string
   /** This and the following figures are null if unknown. */
   readonly uptimeSeconds: number | null
+  /** The size of its replicas. */
+  readonly data: HeldData | null
   readonly diskFreeBytes: number | null
   readonly diskTotalBytes: number | null
   readonly memoryBytes: number | null
@@ -248,6 +256,12 @@ export interface RebalancePlan {
   readonly moveCount: number
   /** The first moves. */
   readonly moves: readonly PlannedMove[]
+  /** The first nodes; none while sizes are unknown. */
+  readonly nodes: readonly {
+    readonly id: number
+    readonly before: HeldData
+    readonly after: HeldData
+  }[]
   readonly bytes: number
   readonly seconds: number
   readonly warnings: readonly string[]

@@ -26,11 +26,16 @@ export class MovingCluster {
     return new MovingCluster(rig)
   }
 
-  /** Calls a node that stays in the cluster. */
-  readonly call: RigAdmin['call'] = (...call) => {
-    const via = this.rig.running.find(({ id }) => this.placement.view.node(id)?.intent === 'member')
-    return this.rig.waitFor(new RigAdmin(this.rig, via).call(...call))
+  /** A node that stays in the cluster. */
+  get member(): RigNode {
+    return this.rig.running.find(({ id }) => this.placement.view.node(id)?.intent === 'member')!
   }
+
+  get admin(): RigAdmin {
+    return new RigAdmin(this.rig, this.member)
+  }
+
+  readonly call: RigAdmin['call'] = (...call) => this.rig.waitFor(this.admin.call(...call))
 
   /** The newest state of placement on a running node. */
   get placement(): PlacementMachine {

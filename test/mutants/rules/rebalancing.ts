@@ -1,6 +1,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const SUCCESSORS = { tests: ['test/cluster/membership/successors.test.ts'] }
+const ADOPTION = { tests: ['test/cluster/placement/adopted-moves.test.ts'] }
 const BRAKE = { tests: ['test/cluster/placement/brake.test.ts'] }
 
 export const REBALANCING: MutantGroup = {
@@ -45,6 +46,30 @@ export const REBALANCING: MutantGroup = {
       find: '!mayGrow && voters <= THREE',
       put: '!mayGrow && voters < 0',
       caughtBy: SUCCESSORS,
+    },
+    {
+      name: 'plan-preempts-balancing',
+      rule: 'a plan does not cancel a move that it counts on',
+      where: 'src/placement/scheduler/task-progress.ts',
+      find: '[...adopted, ...balancing]',
+      put: '[...adopted, ...balancing.slice(0, 0)]',
+      caughtBy: ADOPTION,
+    },
+    {
+      name: 'adopted-move-not-restarted',
+      rule: 'a task restarts an adopted move that was interrupted',
+      where: 'src/placement/scheduler/task-progress.ts',
+      find: 'moves.push(\n        ...adopted,',
+      put: 'moves.push(',
+      caughtBy: ADOPTION,
+    },
+    {
+      name: 'drains-start-apart',
+      rule: 'no replica is copied to a node that is drained together with its source',
+      where: 'src/placement/commands/apply-tasks.ts',
+      find: 'if (others.length === 0) return',
+      put: 'if (others.length >= 0) return',
+      caughtBy: { tests: ['test/cluster/admin/data-spread.test.ts'] },
     },
     {
       name: 'pause-stops-repairs',

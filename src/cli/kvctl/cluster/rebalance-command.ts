@@ -1,17 +1,21 @@
 /** `kvctl rebalance`: shows a rebalancing plan, applies the plan that was shown, or pauses. */
-import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
 import type { CliSession } from '../common/session.ts'
-import { settingValues } from '../common/setting-values.ts'
+import { balancingForHint } from '../common/balancing.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { CliError, EXIT_CONFLICT, usageError } from '../../../base/exit.ts'
+import { CliError, EXIT_CONFLICT, EXIT_FAILED, usageError } from '../../../base/exit.ts'
+import { parseCount } from '../../../syntax/units.ts'
 import { MOVES } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
-import { finishPlanned, type Planned } from '../tasks/planned.ts'
+import { operatorTexts } from '../layouts/operator.ts'
+import { isPlan } from '../layouts/task.ts'
+import { finishPlanned, printOutcome, printPlan, type Planned } from '../tasks/planned.ts'
+import { pollUntilDone, waitForTasks } from '../tasks/task-wait.ts'
 
-/** `--now` applies at most this many plans, if each has changed by the time it arrives. */
+/** `--now` makes at most this many plans, if the cluster keeps changing. */
 const ATTEMPTS_MAX = 10
-const POLL_MS = 500
+/** The waiting codes that end only when an administrator acts, or a node returns. */
+const STUCK = ['NODE_DOWN', 'NO_TARGET', 'NO_SPACE', 'SHARED_DOMAIN']
 
 interface RebalanceFlags {
   readonly plan?: boolean
@@ -20,6 +24,7 @@ interface RebalanceFlags {
   readonly pause?: boolean
   readonly resume?: boolean
   readonly wait?: boolean
+  readonly nodes?: string
 }
 
 export function addRebalanceCommand(program: KvctlCommand): void {
@@ -28,12 +33,13 @@ export function addRebalanceCommand(program: KvctlCommand): void {
     .description('distribute replicas evenly over the nodes')
     .option('--plan', 'show the planned splits and moves, and the id of the plan')
     .option('--apply <plan>', 'apply the plan with this id')
-    .option('--now', 'make a plan and apply it at once')
+    .option('--now', 'make a plan and apply it at once; with --wait, until nothing is left to move')
     .option(
       '--pause',
       'stop all moves and automatic splits, running copies included; repairs go on',
     )
     .option('--resume', 'end the pause; interrupted copies start over')
+    .option('--nodes <count>', 'before planning, wait until this many nodes are up')
     .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .epilog(
       `
@@ -41,37 +47,83 @@ The cluster also rebalances gradually on its own, unless the setting "balance" i
 also moves replicas to meet the setting "scatterWidth". If the plan has changed since it was shown,
 nothing moves: the command prints the difference and exits with code ${EXIT_CONFLICT}. Examples:
   kvctl rebalance --now --wait
+  kvctl rebalance --now --wait --nodes 6    while nodes are still joining
   kvctl rebalance --plan
   kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait
   kvctl rebalance --pause`,
     )
     .run(async (session, flags: RebalanceFlags) => {
-      const { plan = false, now = false } = flags
-      let { apply = '' } = flags
+      const { plan = false, now = false, apply = '', wait = false } = flags
       if ([plan, now, apply, flags.pause, flags.resume].filter(Boolean).length !== 1)
         throw usageError('specify one of --now, --plan and --apply PLAN, or --pause or --resume')
-      if (flags.pause === true || flags.resume === true) {
-        await setPaused(session, flags)
-        return
+      if (flags.nodes !== undefined) {
+        if (!plan && !now) throw usageError('--nodes needs --now or --plan')
+        await waitForNodes(session, parseCount(flags.nodes, '--nodes'))
       }
-      const call = () => session.admin().call('Rebalance', { apply, by: session.caller })
-      let response = await call()
-      for (let attempt = 0; now && attempt < ATTEMPTS_MAX; attempt++) {
-        if (response.planned?.task || !(response.changed || response.planned?.plan)) break
-        apply = response.planned?.plan ?? ''
-        response = await call()
-      }
-      const planned = response.planned ?? {}
-      if (response.changed) {
-        printDifference(session.output, response)
-        const current = planned.plan
-          ? `the current plan is ${planned.plan}`
-          : 'no replicas need to move now'
-        throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${current}`)
-      }
-      if (now && flags.wait === true) await waitForOtherMoves(session, planned)
-      await finishPlanned(session, planned, flags)
+      if (flags.pause === true || flags.resume === true) await setPaused(session, flags)
+      else if (now && wait) await rebalanceFully(session)
+      else
+        await finishPlanned(
+          session,
+          await (now ? startNow(session) : request(session, apply)),
+          flags,
+        )
     })
+}
+
+async function waitForNodes(session: CliSession, count: number): Promise<void> {
+  const goesOn = (): string => 'no plan was made; automatic balancing is not affected'
+  await pollUntilDone(session, goesOn, async (showProgress) => {
+    const nodes = await session.admin().list('nodes')
+    const up = nodes.filter(({ liveness, intent }) => liveness === 'up' && intent === 'member')
+    if (up.length >= count) return true
+    showProgress(`${up.length} of ${count} nodes are up`)
+    return undefined
+  })
+}
+
+/** Only plans if `apply` is empty. An outdated plan is replaced, at most `retries` times. */
+async function request(session: CliSession, apply: string, retries = 0): Promise<Planned> {
+  const response = await session.admin().call('Rebalance', { apply, by: session.caller })
+  const planned = response.planned ?? {}
+  if (!planned.task && retries > 0 && (response.changed || planned.plan))
+    return request(session, planned.plan ?? '', retries - 1)
+  if (!response.changed) return planned
+  printDifference(session.output, response)
+  const current = planned.plan
+    ? `the current plan is ${planned.plan}`
+    : 'no replicas need to move now'
+  throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${current}`)
+}
+
+/** Joins a running plan unless it is stuck, since a second one would compete with it. */
+async function startNow(session: CliSession): Promise<Planned> {
+  const task = (await session.admin().list('tasks')).find((each) => {
+    const isStuck = each.waiting?.some(({ code }) => STUCK.includes(code ?? ''))
+    return each.state === 'running' && isPlan(each) && isStuck !== true
+  })
+  return task === undefined ? request(session, '', ATTEMPTS_MAX) : { task, existed: true }
+}
+
+/** Plans again until nothing is left to move, since a node may join or a repair end meanwhile. */
+async function rebalanceFully(session: CliSession): Promise<void> {
+  const { output } = session
+  let first: Planned | undefined
+  for (let round = 0; round < ATTEMPTS_MAX; round++) {
+    const planned = await startNow(session)
+    const id = planned.task?.id
+    if (id != null) {
+      first ??= planned
+      printPlan(output, planned, false)
+      await waitForTasks(session, [id])
+    } else if (!(await waitForOtherMoves(session))) {
+      printPlan(output, first ? { warnings: planned.warnings ?? [] } : planned, false)
+      printOutcome(output, first ?? planned, false, first !== undefined)
+      return
+    }
+  }
+  const message = `replicas are still moving after ${ATTEMPTS_MAX} plans; see "kvctl status", and run this command again`
+  throw new CliError(EXIT_FAILED, message)
 }
 
 async function setPaused(session: CliSession, flags: RebalanceFlags): Promise<void> {
@@ -90,20 +142,28 @@ async function setPaused(session: CliSession, flags: RebalanceFlags): Promise<vo
 }
 
 async function resumedText(session: CliSession): Promise<string> {
-  return (await settingValues(session)).get('balance') === 0
+  return (await balancingForHint(session)) === 'off'
     ? 'rebalancing is resumed, but only on request until "kvctl config set balance=1"'
     : 'rebalancing is resumed'
 }
 
-/** A plan counts the moves that are under way as done, so its task does not wait for them. */
-async function waitForOtherMoves(session: CliSession, { moves }: Planned): Promise<void> {
-  const own = new Set(moves?.map(({ shard }) => shard))
-  const running = async (): Promise<number[]> => {
-    const operators = await session.admin().list('operators')
-    return operators.flatMap(({ id, shard, to }) => (to && !own.has(shard) ? id! : []))
-  }
-  const others = await running()
-  while ((await running()).some((id) => others.includes(id))) await pause(POLL_MS)
+/**
+ * Waits for the moves that a plan counts as done without adopting them, such as repairs. Returns
+ * whether there were any.
+ */
+async function waitForOtherMoves(session: CliSession): Promise<boolean> {
+  let hasWaited = false
+  const goesOn = (): string => 'the cluster goes on with its moves; "kvctl status" shows them'
+  return pollUntilDone(session, goesOn, async (showProgress) => {
+    const admin = session.admin()
+    const [operators, nodes] = await Promise.all([admin.list('operators'), admin.list('nodes')])
+    const isUp = (to: unknown) => nodes.some(({ id, liveness }) => id === to && liveness === 'up')
+    const moves = operators.filter(({ to }) => isUp(to))
+    if (moves.length === 0) return hasWaited
+    hasWaited = true
+    showProgress(operatorTexts(moves).join('; '))
+    return undefined
+  })
 }
 
 /** Exported for tests. */

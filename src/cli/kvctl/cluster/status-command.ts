@@ -79,7 +79,12 @@ export function printStatus(
   const unknown = status.shardsLeaderUnknown ? `, ${status.shardsLeaderUnknown} unknown` : ''
   const replicas = status.replicasWanted ? ` (${status.replicasWanted} replicas each)` : ''
   const pause = output.hints.within('paused until "kvctl rebalance --resume"')
-  const moves = [...(status.rebalancePaused ? [pause] : []), ...operatorTexts(operators)]
+  const off = output.hints.within('only on request (balance=0) until "kvctl config set balance=1"')
+  const moves = [
+    ...(status.rebalancePaused ? [pause] : []),
+    ...(status.balanceOff ? [off] : []),
+    ...operatorTexts(operators),
+  ]
   const rows: [string, string][] = [
     ['cluster', `${status.clusterId ?? ''}  ${health}`],
     ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up${hostsText(nodes)}`],
@@ -152,6 +157,7 @@ function statusData(status: Status): object {
     causes: (status.problems ?? []).map(({ kind, node, text }) => ({ kind, node, text })),
     notices: noticesOf(status),
     rebalancePaused: status.rebalancePaused,
+    balanceOff: status.balanceOff,
     nodesUp: status.nodesUp,
     nodesTotal: status.nodes,
     shards: status.shards,

@@ -1,6 +1,6 @@
 /** Output layout for hosts, which are the nodes with the same `host` label. */
 import type { Layout } from '../output/output.ts'
-import { stateText, type Node } from './node.ts'
+import { dataFields, dataText, deviationText, stateText, type Node } from './node.ts'
 
 interface Host {
   /** Empty for the nodes without the label. */
@@ -15,6 +15,8 @@ export const HOSTS: Layout<Host> = {
     { title: 'state', text: ({ nodes }) => countsText(nodes.map(stateText)) },
     { title: 'leaders', text: (host) => String(total(host, 'leaders')), right: true },
     { title: 'replicas', text: (host) => String(total(host, 'replicas')), right: true },
+    { title: 'data', text: ({ nodes }) => dataText(nodes), right: true },
+    { title: 'deviation', text: ({ nodes }) => deviationText(nodes), right: true },
     { title: 'versions', text: (host) => versionsOf(host).join(' '), wide: true },
     { title: 'node ids', text: ({ nodes }) => nodes.map(({ id }) => id).join(' '), wide: true },
   ],
@@ -25,6 +27,7 @@ export const HOSTS: Layout<Host> = {
     draining: host.nodes.filter(({ intent }) => intent === 'draining').length,
     leaders: total(host, 'leaders'),
     replicas: total(host, 'replicas'),
+    ...dataFields(host.nodes),
     versions: versionsOf(host),
   }),
   name: ({ host }) => host,

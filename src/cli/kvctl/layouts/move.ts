@@ -1,6 +1,7 @@
 /** Output layouts for planned replica moves and for problems that block a node's removal. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
+import { formatDeviation } from '../../../syntax/deviation.ts'
 import { formatBytes } from '../../../syntax/units.ts'
 
 /** `address` names a target that has yet to join, and so has no id. */
@@ -23,18 +24,42 @@ export const MOVES: Layout<Move> = {
       text: ({ to, removes, address = 'any' }) => (to ? String(to) : removes ? 'removed' : address),
       right: true,
     },
-    { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
+    {
+      title: 'size',
+      text: ({ bytes, running }) => `${running ? 'running, ' : ''}${formatBytes(bytes ?? 0)}`,
+      right: true,
+    },
   ],
-  data: ({ shard, from, to, bytes, removes, token }) => ({
+  data: ({ shard, from, to, bytes, removes, token, running }) => ({
     shard,
     from,
     to,
     bytes,
     ...(removes ? { removes } : {}),
     ...(token ? { token } : {}),
+    ...(running ? { running } : {}),
   }),
   name: ({ shard }) => String(shard),
   empty: 'no replicas need to move',
+}
+
+export const PLANNED_NODES: Layout<wire.PlannedNode.$Properties> = {
+  columns: [
+    { title: 'node', text: ({ node }) => (node ? String(node) : 'new'), right: true },
+    { title: 'data before', text: (it) => heldText(it.bytesBefore, it.shareBefore), right: true },
+    { title: 'data after', text: (it) => heldText(it.bytesAfter, it.shareAfter), right: true },
+  ],
+  data: ({ node, bytesBefore, shareBefore, bytesAfter, shareAfter }) => {
+    return { node, bytesBefore, shareBefore, bytesAfter, shareAfter }
+  },
+  name: ({ node }) => String(node),
+  empty: '',
+}
+
+/** For example `12 MiB (+4%)`. */
+function heldText(bytes?: number | null, share?: number | null): string {
+  const deviation = formatDeviation(bytes ?? 0, share ?? 0)
+  return `${formatBytes(bytes ?? 0)}${deviation && ` (${deviation})`}`
 }
 
 export const REMOVAL_PROBLEMS: Layout<wire.RemovalProblem.$Properties> = {

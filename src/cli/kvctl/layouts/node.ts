@@ -2,6 +2,7 @@
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
 import { clockOffsetText } from '../../../doctor/status-problems.ts'
+import { formatDeviation } from '../../../syntax/deviation.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
@@ -14,6 +15,8 @@ export const NODES: Layout<Node> = {
     { title: 'state', text: stateText },
     { title: 'leaders', text: (node) => leadersText(node, node.leaders ?? 0), right: true },
     { title: 'replicas', text: (node) => String(node.replicas ?? 0), right: true },
+    { title: 'data', text: (node) => dataText([node]), right: true },
+    { title: 'deviation', text: (node) => deviationText([node]), right: true },
     { title: 'clock', text: clockText },
     { title: 'cpu', text: cpuText, right: true },
     { title: 'memory', text: (node) => known(node.memoryBytes, formatBytes), right: true },
@@ -26,6 +29,26 @@ export const NODES: Layout<Node> = {
   data: nodeData,
   name: (node) => String(node.id),
   empty: 'no nodes',
+}
+
+/** The size of all replicas of these nodes. */
+export function dataText(nodes: readonly Node[]): string {
+  return nodes.every(({ bytesKnown }) => bytesKnown) ? formatBytes(sumOf(nodes, 'bytes')) : '?'
+}
+
+export function deviationText(nodes: readonly Node[]): string {
+  return formatDeviation(sumOf(nodes, 'bytes'), sumOf(nodes, 'shareBytes'))
+}
+
+function sumOf(nodes: readonly Node[], field: 'bytes' | 'shareBytes'): number {
+  return nodes.reduce((sum, node) => sum + (node[field] ?? 0), 0)
+}
+
+/** The keys of structured output; none while sizes are unknown. */
+export function dataFields(nodes: readonly Node[]): object {
+  if (!nodes.every(({ bytesKnown }) => bytesKnown)) return {}
+  const [bytes, shareBytes] = [sumOf(nodes, 'bytes'), sumOf(nodes, 'shareBytes')]
+  return { bytes, shareBytes, ...(shareBytes > 0 && { deviation: bytes / shareBytes - 1 }) }
 }
 
 /** A node that is down reports no values. */
@@ -92,6 +115,7 @@ function nodeData(node: Node): object {
     labels: { ...node.labels },
     leaders: node.leaders,
     replicas: node.replicas,
+    ...dataFields([node]),
     cpuBusy: hasCpuLoad(node) ? node.cpuBusy : undefined,
     cpuSpare: hasCpuLoad(node) ? node.cpuSpare : undefined,
     cpuShort: node.cpuShort,

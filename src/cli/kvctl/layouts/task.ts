@@ -1,6 +1,7 @@
 /** Output layouts for tasks, the shards that they wait for, and events. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Layout } from '../output/output.ts'
+import { counted } from '../../../syntax/counted.ts'
 import { formatTimestamp } from '../../../syntax/times.ts'
 import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
@@ -20,15 +21,16 @@ export const REQUESTERS = new Map<string, string>(
 )
 
 /** Table text for a waiting code and its detail. Structured output keeps the code. */
-const WAITS = new Map<string, (detail: string) => string>(
-  Object.entries<(detail: string) => string>({
-    CATCHING_UP: (progress) => withDetail('catching up', progress === '0/0' ? '' : progress),
+const WAITS = new Map<string, (detail: string, operator: string) => string>(
+  Object.entries<(detail: string, operator: string) => string>({
+    CATCHING_UP: (progress) => withDetail('catching up', percentText(progress)),
     THROTTLED: () => 'throttled',
     NO_TARGET: (domain) => withDetail('no target node', domain),
     NO_SUCCESSOR: (address) => `no node has joined at ${address}`,
     NO_SPACE: (node) => `no space on node ${node}`,
     SHARED_DOMAIN: (label) => `no target node in another ${label}`,
-    SHARD_BUSY: (id) => (id === '' ? 'busy' : `busy with operator ${id}`),
+    SHARD_BUSY: (_, operator) =>
+      operator === '' ? 'being changed' : `another change goes first (${operator})`,
     NO_QUORUM: () => 'no quorum',
     NODE_DOWN: (node) => `node ${node} unavailable`,
     LOCKS_HELD: (count) => withDetail('locks held', count),
@@ -89,7 +91,12 @@ export const EVENTS: Layout<wire.EventInfo.$Properties> = {
   empty: 'no recent events',
 }
 
-/** Estimated remaining time at the recent rate; empty if there was too little progress. */
+/** Whether the task applies a rebalancing plan. */
+export function isPlan({ text }: Task): boolean {
+  return text?.startsWith('rebalance') === true
+}
+
+/** Time left at the recent rate; empty after too little progress. Exported for tests. */
 export function timeLeftText(task: Task): string {
   const { left, lately, bytesLeft, bytesLately, latelyMs, secondsLeft } = task
   if (secondsLeft) return formatSeconds(secondsLeft)
@@ -101,7 +108,7 @@ export function timeLeftText(task: Task): string {
 }
 
 /** The first waiting shard and the number of others. */
-export function waitsText({ waiting }: Task): string {
+function waitsText({ waiting }: Task): string {
   const [first, ...more] = waiting ?? []
   if (first === undefined) return ''
   if (first.code === 'NO_SUCCESSOR') return waitingText(first)
@@ -110,9 +117,53 @@ export function waitsText({ waiting }: Task): string {
   return `${whose}: ${waitingText(first)}${others}`
 }
 
-function waitingText({ code, detail }: WaitingShard): string {
+/**
+ * One line for tasks that are awaited together, such as
+ * `remove node 4: 3 replicas and 12 MiB left, 2 MiB/s, about 6s`.
+ */
+export function progressText(tasks: readonly Task[]): string {
+  const sum = (of: (task: Task) => number | null | undefined): number =>
+    tasks.reduce((total, task) => total + (of(task) ?? 0), 0)
+  const [left, bytes] = [sum((task) => task.left), sum((task) => task.bytesLeft)]
+  const rate = sum(
+    ({ bytesLately, latelyMs }) => ((bytesLately ?? 0) * 1000) / (latelyMs || 60_000),
+  )
+  const unit = tasks.every(({ kind }) => kind === 'split') ? 'split' : 'replica'
+  // The tasks share the senders, so one speeds up when another ends.
+  const time =
+    tasks.length === 1
+      ? timeLeftText(tasks[0]!)
+      : rate > 0 && formatSeconds(Math.ceil(bytes / rate))
+  const figures = [
+    // The size is 0 while it is unknown, as during the splits of a plan.
+    `${counted(left, unit)}${bytes > 0 ? ` and ${formatBytes(bytes)}` : ''} left`,
+    rate > 0 && `${formatBytes(Math.round(rate))}/s`,
+    time && `about ${time}`,
+  ]
+  const waiting = tasks.flatMap((task) => task.waiting ?? []).filter(isObstacle)
+  const cause = tasks.find(({ slowCause }) => slowCause)?.slowCause
+  const why = waitsText({ waiting }) || (cause && `below snapshotRate: ${cause}`)
+  const names = tasks.map(({ id, text }) => text || `task ${id ?? 0}`).join(', ')
+  return `${names}: ${figures.filter(Boolean).join(', ')}${why ? `; ${why}` : ''}`
+}
+
+/** Copying, its own changes and the wait for a free slot are the normal course of a task. */
+function isObstacle({ code, operator }: WaitingShard): boolean {
+  if (code === 'SHARD_BUSY') return Boolean(operator)
+  return code !== 'CATCHING_UP' && code !== 'THROTTLED'
+}
+
+/** @param progress `done/total` */
+function percentText(progress: string): string {
+  const [done = 0, total = 0] = progress.split('/').map(Number)
+  return total > 0 ? `${Math.min(100, Math.floor((100 * done) / total))}%` : ''
+}
+
+function waitingText({ code, detail, operator }: WaitingShard): string {
   // A newer server may send a code that this version does not know.
-  return WAITS.get(code ?? '')?.(detail ?? '') ?? withDetail(code ?? '', detail ?? '')
+  return (
+    WAITS.get(code ?? '')?.(detail ?? '', operator ?? '') ?? withDetail(code ?? '', detail ?? '')
+  )
 }
 
 function withDetail(text: string, detail: string): string {
@@ -147,6 +198,7 @@ function taskData(task: Task): object {
     lately,
     bytesLately,
     secondsLeft: task.secondsLeft,
+    slowCause: task.slowCause || undefined,
     waiting: (task.waiting ?? []).map(WAITING.data),
   }
 }

@@ -4,11 +4,11 @@ import { systemClock } from '../../../base/clock.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from '../../../base/exit.ts'
 import type { CliSession } from '../common/session.ts'
-import { MOVES } from '../layouts/move.ts'
+import { MOVES, PLANNED_NODES } from '../layouts/move.ts'
 import type { Node } from '../layouts/node.ts'
 import type { Output } from '../output/output.ts'
-import { printPlanned, type Planned, type PlannedFlags } from '../tasks/planned.ts'
-import { waitForTask } from '../tasks/task-wait.ts'
+import { printOutcome, printPlan, type Planned, type PlannedFlags } from '../tasks/planned.ts'
+import { waitForTasks } from '../tasks/task-wait.ts'
 import { idsText, selectNodes, type HostFlag } from './selection.ts'
 
 const POLL_INTERVAL_MS = 100
@@ -37,8 +37,10 @@ export async function drainTogether(
         return drainNode({ ...request, node, together, plan })
       }),
     )
-  if (request.plan !== true && nodes.length > 1) await each(true)
-  return each(request.plan === true)
+  if (request.plan === true || nodes.length === 1) return each(request.plan === true)
+  const plans = await each(true)
+  // Once the first drain has started, the others no longer see the cluster as it was before.
+  return (await each(false)).map((started, at) => ({ ...started, nodes: plans[at]!.nodes ?? [] }))
 }
 
 /** Runs `kvctl node drain` or `kvctl node remove`. */
@@ -53,13 +55,17 @@ export async function drain(
   const request = { remove, lost, plan, by: session.caller }
   const all = await drainTogether((each) => session.admin().call('DrainNode', each), nodes, request)
   const tasks = all.flatMap(({ task }) => task?.id ?? [])
+  const { output } = session
+  const isGroup = host !== undefined || nodes.length > 1
+  const planned = isGroup ? mergedPlan(all) : all[0]!
   const waits = wait && tasks.length > 0
+  printPlan(output, planned, plan)
   if (waits) {
-    for (const task of tasks) await waitForTask(session, task)
+    await waitForTasks(session, tasks)
     await awaitListed(session, nodes, remove)
   }
-  if (host === undefined) printPlanned(session.output, all[0]!, plan, waits)
-  else printHostDrain(session.output, { host, nodes, tasks, all }, plan, waits)
+  if (isGroup) printGroupOutcome(output, { host, nodes, tasks, planned }, plan, waits)
+  else printOutcome(output, planned, plan, waits)
 }
 
 /**
@@ -88,27 +94,26 @@ export async function awaitListed(
   )
 }
 
-interface HostDrain {
-  readonly host: string
+interface GroupDrain {
+  readonly host: string | undefined
   readonly nodes: readonly number[]
   readonly tasks: readonly number[]
-  /** The response for each node. */
-  readonly all: readonly Planned[]
+  readonly planned: Planned
 }
 
-function printHostDrain(
+function printGroupOutcome(
   output: Output,
-  { host, nodes, tasks, all }: HostDrain,
+  { host, nodes, tasks, planned }: GroupDrain,
   plan: boolean,
   isDone: boolean,
 ): void {
-  const merged = mergedPlan(all)
   if (output.structured) {
-    const moves = (merged.moves ?? []).map(MOVES.data)
-    output.data({ host, nodes, tasks, done: isDone, ...merged, moves })
+    const moves = (planned.moves ?? []).map(MOVES.data)
+    const data = planned.nodes?.length ? { data: planned.nodes.map(PLANNED_NODES.data) } : {}
+    output.data({ host, tasks, done: isDone, ...planned, nodes, moves, ...data })
     return
   }
-  printPlanned(output, merged, plan, isDone)
+  printOutcome(output, planned, plan, isDone)
   if (output.format === 'name') for (const task of tasks) output.line(String(task))
   else if (tasks.length > 0) {
     const state = isDone ? 'done' : 'started; to wait, run this command again with --wait'
@@ -129,6 +134,11 @@ function mergedPlan(all: readonly Planned[]): Planned {
     failuresDuring: least('failuresDuring'),
     failuresAfter: least('failuresAfter'),
     ...(shards ? { shardsBefore: shards, shardsAfter: shards } : {}),
+    // Each response projects the departure of all nodes.
+    nodes: moving[0]?.nodes ?? [],
+    ...(moving.every(({ seconds }) => seconds) && {
+      seconds: moving.reduce((sum, { seconds }) => sum + (seconds ?? 0), 0),
+    }),
     moves: moving.flatMap(({ moves }) => moves ?? []),
     warnings: [...new Set(all.flatMap(({ warnings }) => warnings ?? []))],
   }

@@ -27,6 +27,7 @@ function addNodeList(node: KvctlCommand): void {
     .option(...HOST_OPTION)
     .option('--by-host', 'show one row for each host label')
   list.epilog(`
+"data" is the size of a node's replicas, and "deviation" how far that is from its share of all data.
 Examples:
   kvctl node list
   kvctl node list --watch

@@ -24,7 +24,7 @@ export function addNodeTaskCommands(node: KvctlCommand): void {
 
 function addDrain(node: KvctlCommand): void {
   node
-    .command('drain [node]')
+    .command('drain [node...]')
     .description('move all replicas off a node or host, which stays a member of the cluster')
     .option(...HOST_OPTION)
     .option('--for <duration>', 'only evict leaders from the node for this long; replicas stay')
@@ -41,10 +41,10 @@ that another node can lead. With --host, replicas and leaders move to other host
   kvctl node drain 4 --for 30m
   kvctl node drain --host 10.0.0.4 --wait`,
     )
-    .run((session, id: string | undefined, flags: DrainFlags & { for?: string }) =>
+    .run((session, ids: readonly string[], flags: DrainFlags & { for?: string }) =>
       flags.for === undefined
-        ? drain(session, listOf(id), flags, false)
-        : evictLeaders(session, listOf(id), flags.for, flags),
+        ? drain(session, ids, flags, false)
+        : evictLeaders(session, ids, flags.for, flags),
     )
 }
 
@@ -70,7 +70,7 @@ async function evictLeaders(
   const leaders = responses.reduce((sum, response) => sum + response.leaders, 0)
   const shards = leaders === 1 ? '1 shard' : `${leaders} shards`
   const what = `leaders from ${idsText(nodes)} for ${duration}`
-  const selected = host === undefined ? { node: nodes[0] } : { host, nodes }
+  const selected = host === undefined && nodes.length === 1 ? { node: nodes[0] } : { host, nodes }
   if (output.structured) output.data({ ...selected, forMs, leaders, applied: !plan })
   else if (output.format === 'name') for (const node of nodes) output.line(String(node))
   else if (!plan) output.line(`${output.paint('green', 'OK')} evicting ${what}`)
@@ -123,7 +123,7 @@ async function undrain(
 
 function addRemove(node: KvctlCommand): void {
   node
-    .command('remove [node]')
+    .command('remove [node...]')
     .description('drain a node or host and then permanently remove it from the cluster')
     .option(...HOST_OPTION)
     .option(
@@ -135,15 +135,14 @@ function addRemove(node: KvctlCommand): void {
     .epilog(
       `
 When the node is empty, its process exits. Its id is never reused. The command succeeds if the node
-was already removed. Examples:
+was already removed. Name all nodes in one command, so that no replica is copied to a node that is
+leaving. Examples:
   kvctl node remove 4 --plan
-  kvctl node remove 4 --wait
+  kvctl node remove 4 5 6 --wait
   kvctl node remove 4 --lost
   kvctl node remove --host 10.0.0.4 --wait`,
     )
-    .run((session, id: string | undefined, flags: DrainFlags) =>
-      drain(session, listOf(id), flags, true),
-    )
+    .run((session, ids: readonly string[], flags: DrainFlags) => drain(session, ids, flags, true))
 }
 
 function addReplace(node: KvctlCommand): void {
@@ -156,7 +155,8 @@ function addReplace(node: KvctlCommand): void {
     .epilog(
       `
 Run this command before the successor joins the cluster. No shard is then split, and no other
-replica moves. Repeat the command to wait for its task, or to correct the address. Examples:
+replica moves. Repeat the command to wait for its task, to correct the address, or to name another
+successor if the first has died. Examples:
   kvctl node replace 3 --with 10.0.0.4:7401 --plan
   kvctl node replace 3 --with 10.0.0.4:7401 --wait`,
     )
@@ -170,8 +170,7 @@ replica moves. Repeat the command to wait for its task, or to correct the addres
       const request = { node: old, ...successor, plan, by: session.caller }
       const planned = await session.admin().call('ReplaceNode', request)
       for (const move of planned.moves) Object.assign(move, { address: name })
-      await finishPlanned(session, planned, flags)
-      if (flags.wait === true && planned.task != null) await awaitListed(session, [old], true)
+      await finishPlanned(session, planned, flags, () => awaitListed(session, [old], true))
     })
 }
 

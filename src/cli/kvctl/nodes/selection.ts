@@ -21,7 +21,7 @@ export async function selectNodes(
   if ((host === undefined) === (ids.length === 0)) {
     throw usageError('specify either a node id or --host')
   }
-  if (host === undefined) return ids.map((id) => parseCount(id, 'the node id'))
+  if (host === undefined) return [...new Set(ids.map((id) => parseCount(id, 'the node id')))]
   const nodes = nodesOn(host, await session.admin().list('nodes'))
   const present = nodes.filter(({ intent }) => intent !== 'removed')
   // A host whose nodes were all removed behaves like a removed node.

@@ -1,10 +1,10 @@
 /** Prints the plan or the state of a task, and waits for the task if `--wait` is given. */
 import { addTo } from '../../../base/maps.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { MOVES, shardCountText } from '../layouts/move.ts'
+import { MOVES, PLANNED_NODES, shardCountText } from '../layouts/move.ts'
 import type { Output } from '../output/output.ts'
 import type { CliSession } from '../common/session.ts'
-import { waitForTask } from './task-wait.ts'
+import { waitForTasks } from './task-wait.ts'
 import { formatBytes, formatSeconds } from '../../../syntax/units.ts'
 
 export type Planned = wire.PlannedTask.$Properties
@@ -14,57 +14,64 @@ export interface PlannedFlags {
   readonly wait?: boolean
 }
 
+/** @param settle runs after the task is done, and before that is reported */
 export async function finishPlanned(
   session: CliSession,
   planned: Planned,
   { plan = false, wait = false }: PlannedFlags,
+  settle?: () => Promise<void>,
 ): Promise<void> {
   const { output } = session
   const id = planned.task?.id
-  const waits = wait && id != null
-  if (waits) {
-    // A warning may explain why the wait is long.
-    if (!output.structured && output.format !== 'name') printWarnings(output, planned)
-    await waitForTask(session, id)
+  if (!wait || id == null) {
+    printPlanned(output, planned, plan)
+    return
   }
-  printPlanned(output, planned, plan, waits)
+  printPlan(output, planned, false)
+  await waitForTasks(session, [id])
+  await settle?.()
+  printOutcome(output, planned, false, true)
 }
 
-/** Exported for tests. */
-export function printPlanned(
+/** Prints a plan, and the task that has started for it. */
+export function printPlanned(output: Output, planned: Planned, plan: boolean): void {
+  printPlan(output, planned, plan)
+  printOutcome(output, planned, plan, false)
+}
+
+/** Prints what will change, for people. The formats for programs have only the outcome. */
+export function printPlan(output: Output, planned: Planned, listsMoves: boolean): void {
+  const { nothing, moves, nodes, bytes, shardsBefore, shardsAfter } = planned
+  if (output.structured || output.format === 'name') return
+  if (nothing) output.line(`${output.paint('green', 'OK')} ${nothing}`)
+  else {
+    printSplits(output, planned)
+    if (listsMoves) output.list({ ...MOVES, rows: moves ?? [] })
+    if (nodes?.length) output.list({ ...PLANNED_NODES, rows: nodes })
+    if (moves?.length) {
+      const count = moves.length === 1 ? '1 replica' : `${moves.length} replicas`
+      const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
+      output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
+    }
+    if (shardsBefore && shardsAfter) output.line(shardCountText(shardsBefore, shardsAfter))
+  }
+  printPeers(output, planned)
+  printWarnings(output, planned)
+}
+
+export function printOutcome(
   output: Output,
   planned: Planned,
   plan: boolean,
   isDone: boolean,
 ): void {
-  const { task, nothing, moves, bytes, shardsBefore, shardsAfter } = planned
-  if (output.structured) {
-    output.data(plannedData(planned, isDone))
-    return
-  }
-  if (output.format === 'name') {
+  const { task, nothing, moves } = planned
+  if (output.structured) output.data(plannedData(planned, isDone))
+  else if (output.format === 'name') {
     if (task != null) output.line(String(task.id))
     else if (planned.plan) output.line(planned.plan)
     else if (plan) output.list({ ...MOVES, rows: moves ?? [] })
-    return
-  }
-  if (nothing) {
-    output.line(`${output.paint('green', 'OK')} ${nothing}`)
-    printPeers(output, planned)
-    printWarnings(output, planned)
-    return
-  }
-  printSplits(output, planned)
-  if (plan) output.list({ ...MOVES, rows: moves ?? [] })
-  if (moves?.length) {
-    const count = moves.length === 1 ? '1 replica' : `${moves.length} replicas`
-    const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
-    output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
-  }
-  if (shardsBefore && shardsAfter) output.line(shardCountText(shardsBefore, shardsAfter))
-  printPeers(output, planned)
-  if (!isDone) printWarnings(output, planned)
-  if (plan) output.line(nextText(planned, output))
+  } else if (plan && !nothing) output.line(nextText(planned, output))
   else if (task != null)
     output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
 }
@@ -130,6 +137,7 @@ function plannedData(planned: Planned, isDone: boolean): object {
     ...(peersBefore ? { peersBefore, peersAfter } : {}),
     ...(splits?.length ? { splits: splits.map(({ shard, token }) => ({ shard, token })) } : {}),
     moves: (moves ?? []).map(MOVES.data),
+    ...(planned.nodes?.length ? { data: planned.nodes.map(PLANNED_NODES.data) } : {}),
     warnings: planned.warnings ?? [],
   }
 }

@@ -1,9 +1,9 @@
 /** `kvctl task` and `kvctl events`: long-running administrative tasks and the event history. */
 import type { KvctlCommand } from '../common/command.ts'
 import type { CliSession } from '../common/session.ts'
-import { settingValues } from '../common/setting-values.ts'
-import { EVENTS, TASKS, WAITING, type Task } from '../layouts/task.ts'
-import { taskNamed, waitForTask } from './task-wait.ts'
+import { balancingForHint } from '../common/balancing.ts'
+import { EVENTS, isPlan, TASKS, WAITING, type Task } from '../layouts/task.ts'
+import { taskNamed, waitForTasks } from './task-wait.ts'
 import { parseCount } from '../../../syntax/units.ts'
 import { addView } from '../output/view.ts'
 
@@ -68,7 +68,7 @@ Ctrl-C stops waiting but does not cancel the task. Example:
   kvctl task wait 3`,
     )
     .run(async (session, id: string) => {
-      const ended = await waitForTask(session, parseCount(id, 'the task id'))
+      const ended = (await waitForTasks(session, [parseCount(id, 'the task id')]))[0]!
       const { output } = session
       if (output.structured) output.data(TASKS.data(ended))
       else if (output.format === 'name') output.line(TASKS.name(ended))
@@ -103,11 +103,7 @@ task has added are removed again.`,
 }
 
 /** Whether the task has kept automatic balancing from a cluster that is now uneven. */
-async function isLeftToBalancing(
-  session: CliSession,
-  { kind, text, state }: Task,
-): Promise<boolean> {
-  if (state !== 'cancelled' || (kind !== 'replace' && !text?.startsWith('rebalance'))) return false
-  const values = await settingValues(session)
-  return values.get('balance') !== 0 && values.get('rebalancePaused') !== 1
+async function isLeftToBalancing(session: CliSession, task: Task): Promise<boolean> {
+  if (task.state !== 'cancelled' || (task.kind !== 'replace' && !isPlan(task))) return false
+  return (await balancingForHint(session)) === 'on'
 }

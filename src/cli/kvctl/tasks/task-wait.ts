@@ -12,9 +12,8 @@ import {
   exitCodeOf,
 } from '../../../base/exit.ts'
 import { printable } from '../../../base/printable.ts'
-import { timeLeftText, waitsText, type Task } from '../layouts/task.ts'
+import { isPlan, progressText, type Task } from '../layouts/task.ts'
 import type { CliSession } from '../common/session.ts'
-import { formatBytes } from '../../../syntax/units.ts'
 
 const POLL_INTERVAL_MS = 500
 const CLEAR_LINE = '\r\x1b[K'
@@ -23,19 +22,57 @@ const LOG_INTERVAL_MS = 5_000
 const LOG_REPEAT_MS = 60_000
 
 /**
- * Resolves when the task is done. Throws if it failed or was cancelled, and on Ctrl-C. Keeps
+ * Resolves when the tasks are done. Throws if one failed or was cancelled, and on Ctrl-C. Keeps
  * waiting while the cluster is temporarily unavailable.
  */
-export async function waitForTask(session: CliSession, id: number): Promise<Task> {
+export function waitForTasks(session: CliSession, ids: readonly number[]): Promise<Task[]> {
+  let open: readonly Task[] = ids.map((id) => ({ id }))
+  const goesOn = (): string => {
+    const names = open.map(({ id, text }) => `task ${id ?? 0}${text ? ` (${text})` : ''}`)
+    const commands = (verb: string): string =>
+      open.map(({ id }) => `"kvctl task ${verb} ${id ?? 0}"`).join(', ')
+    return `the cluster goes on with ${names.join(', ')}; to wait, run ${commands('wait')}; to stop, run ${commands('cancel')}`
+  }
+  return pollUntilDone(session, goesOn, async (showProgress) => {
+    const listed = await session.admin().list('tasks')
+    const tasks = ids.map((id) => taskAmong(listed, id))
+    for (const task of tasks) throwIfFailed(task)
+    open = tasks.filter(({ state }) => state === 'running')
+    if (open.length === 0) return tasks
+    showProgress(progressText(open))
+    return undefined
+  })
+}
+
+/**
+ * Repeats `check` until it has a result.
+ * @param goesOn says what the cluster goes on doing, after Ctrl-C
+ */
+export async function pollUntilDone<Result>(
+  session: CliSession,
+  goesOn: () => string,
+  check: (showProgress: (text: string) => void) => Promise<Result | undefined>,
+): Promise<Result> {
   let interrupt = (): void => undefined
   const polling = new AbortController()
   const interrupted = new Promise<never>((_, reject) => {
-    const again = `task ${id} is still running; to wait for it, run "kvctl task wait ${id}"`
-    interrupt = () => reject(new CliError(EXIT_INTERRUPTED, again))
+    interrupt = () => reject(new CliError(EXIT_INTERRUPTED, goesOn()))
   })
+  const print = progressPrinter(session)
+  const poll = async (): Promise<Result> => {
+    for (;;) {
+      try {
+        const result = await check((text) => print(printable(text)))
+        if (result !== undefined) return result
+      } catch (error) {
+        if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
+      }
+      await pause(POLL_INTERVAL_MS, undefined, { signal: polling.signal })
+    }
+  }
   process.once('SIGINT', interrupt)
   try {
-    return await Promise.race([pollUntilDone(session, id, polling.signal), interrupted])
+    return await Promise.race([poll(), interrupted])
   } finally {
     // Stop polling, so that the process can exit.
     polling.abort()
@@ -46,46 +83,29 @@ export async function waitForTask(session: CliSession, id: number): Promise<Task
 
 /** Throws a `CliError` with `EXIT_NOT_FOUND` if the task does not exist. */
 export async function taskNamed(session: CliSession, id: number): Promise<Task> {
-  const found = (await session.admin().list('tasks')).find((task) => task.id === id)
+  return taskAmong(await session.admin().list('tasks'), id)
+}
+
+function taskAmong(tasks: readonly Task[], id: number): Task {
+  const found = tasks.find((task) => task.id === id)
   if (found !== undefined) return found
   throw new CliError(EXIT_NOT_FOUND, `task ${id} not found; it may have finished long ago`)
 }
 
-async function pollUntilDone(session: CliSession, id: number, signal: AbortSignal): Promise<Task> {
-  const showProgress = progressPrinter(session)
-  for (;;) {
-    try {
-      const task = await taskNamed(session, id)
-      const state = stateOf(task)
-      if (state === 'done') return task
-      if (state !== 'running') {
-        const why = task.note ? `: ${task.note}` : ''
-        throw new CliError(
-          EXIT_FAILED,
-          `task ${id} ${state === 'cancelled' ? 'was cancelled' : state}${why}`,
-        )
-      }
-      showProgress(printable(progressText(task)))
-    } catch (error) {
-      if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
-    }
-    await pause(POLL_INTERVAL_MS, undefined, { signal })
-  }
+function throwIfFailed(task: Task): void {
+  const state = stateOf(task)
+  if (state === 'done' || state === 'running') return
+  const why = task.note ? `: ${task.note}` : ''
+  const advice =
+    state === 'failed' && isPlan(task) ? '; to plan again, run "kvctl rebalance --now --wait"' : ''
+  const what = state === 'cancelled' ? 'was cancelled' : state
+  throw new CliError(EXIT_FAILED, `task ${task.id ?? 0} ${what}${why}${advice}`)
 }
 
 /** Earlier releases record a task whose moves were dropped as `done`, with this note. */
 function stateOf({ state, note }: Task): string {
   const hasDropped = state === 'done' && (note ?? '').endsWith('moves did not fit any more')
   return hasDropped ? 'failed' : (state ?? 'ended')
-}
-
-function progressText(task: Task): string {
-  const timeLeft = timeLeftText(task)
-  const waits = waitsText(task)
-  // The size is 0 while it is unknown, as during the splits of a plan.
-  const size = task.bytesLeft ? `, ${formatBytes(task.bytesLeft)}` : ''
-  const left = `task ${task.id ?? 0}: ${task.left ?? 0} left${size}`
-  return `${left}${timeLeft === '' ? '' : `, about ${timeLeft}`}${waits === '' ? '' : `; ${waits}`}`
 }
 
 function isInteractive({ output }: CliSession): boolean {
@@ -98,7 +118,13 @@ function isInteractive({ output }: CliSession): boolean {
  * a program may read both streams as one.
  */
 function progressPrinter(session: CliSession): (text: string) => void {
-  if (isInteractive(session)) return (text) => void process.stderr.write(`${CLEAR_LINE}${text}`)
+  // A line that wraps could not be redrawn.
+  if (isInteractive(session))
+    return (text) => {
+      const room = (process.stderr.columns || Infinity) - 1
+      const shown = text.length > room ? text.slice(text.indexOf(': ') + 1).trim() : text
+      process.stderr.write(`${CLEAR_LINE}${shown.slice(0, room)}`)
+    }
   if (session.output.structured || session.output.format === 'name') return () => undefined
   let last = { text: '', atMs: -Infinity }
   return (text) => {

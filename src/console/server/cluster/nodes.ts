@@ -1,12 +1,14 @@
 /** The Nodes page: the figures of each node, and the preview of the rebalance plan. */
 import { hasCode, RingKvError } from '../../../base/errors.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import type { NodeRow, PlannedMove, RebalancePlan } from '../../api/cluster.ts'
+import { formatDeviation } from '../../../syntax/deviation.ts'
+import type { HeldData, NodeRow, PlannedMove, RebalancePlan } from '../../api/cluster.ts'
 import { shortened } from '../replies.ts'
 import type { Source } from '../source.ts'
 import type { Snapshot } from './snapshot.ts'
 
 const MOVES_SHOWN = 50
+const NODES_SHOWN = 50
 
 export function nodeRowsOf(
   { map, nodes }: Snapshot,
@@ -37,6 +39,7 @@ export function nodeRowsOf(
       isPlacementLeader: id === map.status.placementLeader,
       version: shortened(info.version ?? ''),
       uptimeSeconds: hasReport ? (info.uptimeSeconds ?? 0) : null,
+      data: info.bytesKnown === true ? heldData(info.bytes, info.shareBytes) : null,
       diskFreeBytes: hasReport ? (info.diskFreeBytes ?? 0) : null,
       diskTotalBytes: hasReport ? (info.diskTotalBytes ?? 0) : null,
       memoryBytes: hasReport ? (info.memoryBytes ?? 0) : null,
@@ -47,6 +50,10 @@ export function nodeRowsOf(
       isClockWrong: info.clockWrong === true,
     }
   })
+}
+
+function heldData(bytes?: number | null, share?: number | null): HeldData {
+  return { bytes: bytes ?? 0, deviation: formatDeviation(bytes ?? 0, share ?? 0) }
 }
 
 /** The client treats every `Rebalance` as a change, but a preview changes nothing. */
@@ -69,6 +76,11 @@ export async function previewRebalance({
     shardsBefore: planned.shardsBefore || (await admin.call('Status')).shards,
     moveCount: moves.length,
     moves: moves.slice(0, MOVES_SHOWN).map((move) => plannedMoveOf(move, planned)),
+    nodes: (planned.nodes ?? []).slice(0, NODES_SHOWN).map((each) => ({
+      id: each.node ?? 0,
+      before: heldData(each.bytesBefore, each.shareBefore),
+      after: heldData(each.bytesAfter, each.shareAfter),
+    })),
     bytes: planned.bytes ?? 0,
     seconds: planned.seconds ?? 0,
     warnings: (planned.warnings ?? []).map((warning) => shortened(warning, 500)),

@@ -1,4 +1,5 @@
 /** Formats figures for display. Times are microseconds since 1970, shown in local time. */
+import type { HeldData } from '../../api/cluster.ts'
 
 /** Stands for an unknown figure. */
 export const UNKNOWN = '–'
@@ -24,6 +25,11 @@ export function bytes(value: number | null | undefined): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10))
   return `${ROUNDED.format(value / 1024 ** power)} ${units[power]!}`
+}
+
+/** For example `12 MiB (+4%)`. */
+export function heldData(data: HeldData): string {
+  return `${bytes(data.bytes)}${data.deviation && ` (${data.deviation})`}`
 }
 
 export function latency(ms: number | null | undefined): string {

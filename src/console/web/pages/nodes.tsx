@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { NodeRow } from '../../api/cluster.ts'
 import { useApi } from '../lib/api.ts'
-import { bytes, count, counted, duration, latency, rate, UNKNOWN } from '../lib/format.ts'
+import { bytes, count, counted, duration, heldData, latency, rate, UNKNOWN } from '../lib/format.ts'
 import { LIVE, type PageProps } from '../lib/page.ts'
 import { nodeColor } from '../lib/theme.ts'
 import { Badge, Card, Empty, Loaded, Meter, Table } from '../parts/basics.tsx'
@@ -19,6 +19,7 @@ const HEADINGS = [
   'State',
   'Leaders',
   'Replicas',
+  'Data (deviation)',
   'Disk',
   'Memory',
   'CPU',
@@ -48,6 +49,7 @@ function Zones({ nodes }: { readonly nodes: readonly NodeRow[] }): VNode {
   const most = {
     leaders: Math.max(...nodes.map(({ leaders }) => leaders)),
     replicas: Math.max(...nodes.map(({ replicas }) => replicas)),
+    bytes: Math.max(1, ...nodes.map(({ data }) => data?.bytes ?? 0)),
   }
   return (
     <>
@@ -92,7 +94,7 @@ function summaryOf(nodes: readonly NodeRow[]): string {
   return `${up} · ${counted(total('leaders'), 'leader')} · ${counted(total('replicas'), 'replica')}`
 }
 
-type Most = Pick<NodeRow, 'leaders' | 'replicas'>
+type Most = Readonly<Record<'leaders' | 'replicas' | 'bytes', number>>
 
 function Zone(props: {
   readonly zone: string
@@ -163,6 +165,11 @@ function Row({ node, most }: { readonly node: NodeRow; readonly most: Most }): V
         color={color}
       />
       <Gauge text={count(replicas)} share={replicas / most.replicas} color={color} />
+      <Gauge
+        text={node.data !== null && heldData(node.data)}
+        share={(node.data?.bytes ?? 0) / most.bytes}
+        color={color}
+      />
       <Gauge
         text={diskFreeBytes !== null && `${bytes(diskFreeBytes)} free`}
         share={diskTotalBytes ? 1 - (diskFreeBytes ?? 0) / diskTotalBytes : 0}

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { RebalancePlan } from '../../api/cluster.ts'
 import { useApi } from '../lib/api.ts'
-import { bytes, capitalized, count, duration } from '../lib/format.ts'
+import { bytes, capitalized, count, duration, heldData } from '../lib/format.ts'
 import { linkTo } from '../lib/location.ts'
 import { Card, Command, Empty, Facts, Loaded, NodeName, Table } from '../parts/basics.tsx'
 
@@ -59,6 +59,19 @@ function Plan({ nothing, moves, moveCount, warnings, command, ...plan }: Rebalan
       {warnings.map((warning) => (
         <p class="note alarming">{capitalized(warning)}</p>
       ))}
+      {plan.nodes.length > 0 && (
+        <Table label="Data of each node" headings={['Node', '>Before', '>After']} class="short">
+          {plan.nodes.map(({ id, before, after }) => (
+            <tr>
+              <td>
+                <NodeName id={id} />
+              </td>
+              <td class="number">{heldData(before)}</td>
+              <td class="number">{heldData(after)}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
       <Table label="Planned moves" headings={['Shard', 'From', 'To', '>Size']} class="short">
         {moves.map(({ shard, part, from, to, bytes: size }) => (
           <tr>

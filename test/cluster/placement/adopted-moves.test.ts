@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict'
+import { FEATURES } from '../../../src/base/features.ts'
+import { MovingCluster } from '../rig/moving-cluster.ts'
+import { releaseAt } from '../rig/releases.ts'
+import type { RigOptions } from '../rig/rig-cluster.ts'
+import { rigKvctl } from '../rig/rig-kvctl.ts'
+
+describe('a plan that is applied while automatic balancing copies a replica', () => {
+  let cluster: MovingCluster
+
+  const copy = () =>
+    cluster.running.find(
+      ({ reason, step, action }) => reason === 'balance' && step === 1 && action.kind === 'replace',
+    )
+  const cancelled = () => cluster.placement.operators().filter(({ state }) => state === 'cancelled')
+  const states = () => cluster.placement.tasks().map(({ state }) => state)
+
+  /** Turns balancing off in the end, so that it cannot make up for the task. */
+  async function applyDuringCopy(early: number[], late: number[], options?: Partial<RigOptions>) {
+    cluster = await MovingCluster.started({ nodes: 3, ...options }, 8)
+    for (const id of early) await cluster.join(id)
+    await cluster.until('a copy', () => copy() !== undefined)
+    const running = copy()!
+    await cluster.set('balance', 0)
+    for (const id of late) await cluster.join(id)
+    const planned = JSON.parse(await rigKvctl(cluster, 'rebalance --now', 'json'))
+    assert.equal(copy()?.id, running.id)
+    return { running, planned }
+  }
+
+  function assertEven(): void {
+    assert.deepEqual(states(), ['done'])
+    const shards = cluster.layout.slice(1)
+    const counts = cluster.rig.running.map(
+      ({ id }) => shards.filter((on) => on.includes(id)).length,
+    )
+    assert(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join())
+  }
+
+  for (const [early, late] of [
+    [[4], []],
+    [[4, 5, 6], []],
+    [[4], [5]],
+    [[4, 5, 6], [7]],
+  ]) {
+    it(`adopts the copy, if nodes ${String(early)} joined before it and [${String(late)}] during it`, async () => {
+      const { running, planned } = await applyDuringCopy(early!, late!)
+      assert(planned.moves.some((move) => move.running && move.shard === running.shard))
+      await cluster.tasksEnded()
+      assert.deepEqual(cancelled(), [])
+      assertEven()
+    })
+  }
+
+  it('restarts the adopted copy after a pause and a change of the placement leader', async () => {
+    const { running } = await applyDuringCopy([4, 5, 6], [7])
+    await cluster.set('rebalancePaused', 1)
+    await cluster.until('the pause', () => cancelled().some(({ id }) => id === running.id))
+    await cluster.restartPlacementLeader(3_000)
+    await cluster.set('rebalancePaused', 0)
+    await cluster.tasksEnded()
+    assertEven()
+  })
+
+  it('fails if the target of the adopted copy is removed', async () => {
+    const { running } = await applyDuringCopy([4, 5, 6], [])
+    const { action } = running
+    assert(action.kind === 'replace')
+    cluster.rig.crash(action.add)
+    await cluster.rig.time.pass(7_000)
+    await rigKvctl(cluster, `node remove ${action.add} --lost`)
+    await cluster.tasksEnded()
+    assert.deepEqual(states(), ['failed', 'done'])
+  })
+
+  it('yields its shard to the repair of another replica', async () => {
+    const { running } = await applyDuringCopy([4, 5, 6], [])
+    const { action, shard } = running
+    assert(action.kind === 'replace')
+    const { node } = cluster.placement.view.shards.byShard(shard)!.replicas.find((place) => {
+      const leads = place.node === cluster.rig.leader(shard).node.id
+      return place.role === 'voter' && !leads
+    })!
+    await cluster.set('rebalancePaused', 1)
+    cluster.rig.crash(node)
+    await cluster.rig.time.pass(7_000)
+    await cluster.call('DrainNode', { node, remove: true, lost: true })
+    await cluster.until('the repair', () => states()[1] === 'done')
+    await cluster.set('rebalancePaused', 0)
+    await cluster.tasksEnded()
+    for (const nodes of cluster.layout.slice(1)) assert(nodes.length === 3 && !nodes.includes(node))
+  })
+
+  it('does not cancel the copy before the cluster version lets it adopt', async () => {
+    await applyDuringCopy([4, 5, 6], [], { release: releaseAt(FEATURES.adoptedMoves.since - 1) })
+    await cluster.tasksEnded()
+    assert.deepEqual(cancelled(), [])
+    assertEven()
+  })
+})
