@@ -6,15 +6,13 @@
  * Exits with 1 if, at the end, the engine uses more than a quarter of its peak size, or the
  * keyspace still reports history.
  */
-import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../test/e2e/harness/eventually.ts'
-import { kvctl, startCluster } from './lib/cluster.ts'
+import { diskMib, kvctl, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { runLoad } from './lib/load.ts'
 import { shown } from './lib/report.ts'
-import { sum } from './lib/statistics.ts'
 import { checkTargets } from './lib/targets.ts'
 
 const { write, retention, watch, keys, valueBytes } = parseFlags('retention', {
@@ -28,13 +26,6 @@ const EVERY_SECONDS = 5
 const KEYSPACE = 'overwritten'
 const MIB = 2 ** 20
 
-/** The disk space of the files in a directory. Files deleted meanwhile count as 0. */
-function mibOf(directory: string): number {
-  const blocksOf = (name: string): number =>
-    statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0
-  return (sum(readdirSync(directory).map(blocksOf)) * 512) / MIB
-}
-
 const cluster = await startCluster()
 const { admin } = cluster.node(1)
 
@@ -44,7 +35,9 @@ async function observe(): Promise<void> {
   console.log('disk usage per node in MiB (engine+log); usage from `kvctl keyspace show`')
   while (sizes.length * EVERY_SECONDS < write + watch) {
     await pause(EVERY_SECONDS * 1000)
-    const disks = cluster.nodes.map(({ data }) => ['kv', 'raft'].map((it) => mibOf(join(data, it))))
+    const disks = cluster.nodes.map(({ data }) =>
+      ['kv', 'raft'].map((it) => diskMib(join(data, it))),
+    )
     sizes.push(Math.max(...disks.map(([engine]) => engine!)))
     const { keyspace } = await eventually('usage is known', () =>
       admin.call('ShowKeyspace', { name: KEYSPACE }),

@@ -1,8 +1,11 @@
 /** Clusters of real nodes for benchmarks, and what benchmarks commonly ask of them. */
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import type { RingKvClient } from '../../src/client/index.ts'
 import { severalShardsEach } from '../../src/config/initial-shards.ts'
 import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
 import { startLoad } from './load.ts'
+import { sum } from './statistics.ts'
 
 const VALUE = 'x'.repeat(256)
 const FILL_IN_FLIGHT = 256
@@ -16,6 +19,13 @@ export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
 /** The process ids of the running nodes. */
 export function pidsOf({ nodes }: Cluster): number[] {
   return nodes.filter(({ running }) => running).map((node) => node.process!.pid)
+}
+
+/** The disk space of the files in a directory. Files deleted meanwhile count as 0. */
+export function diskMib(directory: string): number {
+  const blocksOf = (name: string): number =>
+    statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0
+  return (sum(readdirSync(directory).map(blocksOf)) * 512) / 2 ** 20
 }
 
 export async function kvctl(cluster: Cluster, line: string): Promise<void> {
@@ -55,7 +65,7 @@ export async function totalOf(
   )
   const sample = new RegExp(`^${name}(?:\\{${labels}\\})? (\\S+)$`, 'gm')
   const samples = [...(await Promise.all(pages)).join('\n').matchAll(sample)]
-  return samples.reduce((sum, [, value]) => sum + Number(value), 0)
+  return sum(samples.map(([, value]) => Number(value)))
 }
 
 /** Elections won so far, without the transfers of leadership that balance the load. */

@@ -38,7 +38,7 @@ export const BENCHMARKS = {
   scans: 'engine rows and time of scans by prefix, and the cost of the key index',
   scrape: 'how long a scrape of the metrics blocks the event loop',
   shards: 'idle cost, restart time and election time with thousands of shards',
-  soak: 'whether memory levels off under a long, steady load',
+  soak: 'whether memory and disk level off under a long, mixed load',
   stall: 'time until each workload of kvbench has recovered from a pause of all nodes',
   transfers: 'rate and CPU time of transfers beside etcd: across shards, in a tag, on one shard',
 }

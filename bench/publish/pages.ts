@@ -17,6 +17,7 @@ const PAGE_OF_BLOCK = {
   failover: 'docs/performance.md',
   scale: 'docs/performance.md',
   'scale-model': 'docs/performance.md',
+  soak: 'docs/performance.md',
 }
 type Block = keyof typeof PAGE_OF_BLOCK
 
@@ -66,11 +67,11 @@ export class Pages {
     await this.write('headline', table(HEADLINE_TITLES, all))
   }
 
-  /** Writes a plot beside the performance page, and returns the Markdown that shows it there. */
-  plot(name: string, chart: Chart): string {
+  /** Writes an image beside the performance page, and returns the Markdown that shows it there. */
+  plot(name: string, ...charts: readonly Chart[]): string {
     const file = `performance-${name}.svg`
-    this.save(`docs/${file}`, `${drawChart(chart)}\n`)
-    return `![${chart.title}](${file})`
+    this.save(`docs/${file}`, `${stacked(charts.map(drawChart))}\n`)
+    return `![${charts.map(({ title }) => title).join('; ')}](${file})`
   }
 
   private cut(block: Block): Record<'before' | 'content' | 'after', string> {
@@ -88,4 +89,15 @@ export class Pages {
     mkdirSync(dirname(join(this.target, path)), { recursive: true })
     writeFileSync(join(this.target, path), text)
   }
+}
+
+/** Joins SVG images of one size into one, from top to bottom. */
+function stacked(images: readonly string[]): string {
+  if (images.length === 1) return images[0]!
+  const [, width, height] = /viewBox="0 0 (\d+) (\d+)"/.exec(images[0]!)!.map(Number)
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width!} ${height! * images.length}">`,
+    ...images.map((svg, at) => svg.replace('<svg', `<svg y="${at * height!}" height="${height!}"`)),
+    '</svg>',
+  ].join('\n')
 }
