@@ -1,5 +1,5 @@
 /**
- * Generates the reference pages in docs/reference/ and the table of cluster versions from the code.
+ * Generates the reference pages in docs/reference/ and the tables of docs/tables.ts from the code.
  * With `--check`, writes nothing and fails if a page is out of date. A missing description fails in
  * both modes.
  */
@@ -14,7 +14,7 @@ import { errorsPage } from './docs/errors.ts'
 import { PageBuilder } from './docs/markdown.ts'
 import { metricsPage } from './docs/metrics.ts'
 import { sdkPage } from './docs/sdk.ts'
-import { withVersionTable } from './docs/versions.ts'
+import { TABLES, withTable } from './docs/tables.ts'
 
 const isCheck = process.argv.includes('--check')
 const declarations = new Declarations()
@@ -36,8 +36,7 @@ for (const [name, build] of Object.entries(PAGES)) {
   else write(path, page.text())
 }
 write('docs/reference/openapi.json', `${JSON.stringify(openApiDocument(ROUTES), null, 2)}\n`)
-const UPGRADE = 'docs/operations/upgrade.md'
-write(UPGRADE, await withVersionTable(UPGRADE, readFileSync(UPGRADE, 'utf8')))
+for (const path of Object.keys(TABLES)) write(path, await withTable(path, readFileSync(path, 'utf8')))
 
 function write(path: string, text: string): void {
   if (!isCheck) writeFileSync(path, text)

@@ -6,7 +6,8 @@ import { code, sentence, table, type PageBuilder } from './markdown.ts'
 const LABELS: Readonly<Record<string, string>> = {
   kind: 'The kind of request: `get`, `batch_get`, `scan`, `query`, `count`, `history`, `conflicts`, `put`, `delete`, `increment`, `patch`, `list_edit`, `list_pop`, `list_read`, `list_wait`, `delete_range`, `batch_put`, `transact`, `begin`, `commit`, `resolve`, `reserve`, `watch`, or `unknown` if it could not be decoded. The SDK also sends `begin` as a latency probe.',
   pool: 'One of the [pools](../internals/overload.md#pools).',
-  code: '`OK` or an [error code](errors.md). A `batch_put` is `OK` even if some of its puts fail. After 150 different pairs of kind and error code, further ones count as `OTHER`.',
+  limit: 'A row of the [table of limits](../internals/overload.md#limits).',
+  code: '`OK` or an [error code](errors.md). A `batch_put` is `OK` even if some of its puts fail. After 95 different pairs of kind and error code, further ones count as `OTHER`.',
   status: 'The class of an HTTP status: `2xx`, `3xx`, `4xx` or `5xx`.',
   class:
     'A [class of work](../internals/overload.md#scheduling): `write`, `read`, `page`, `large` or `background`.',

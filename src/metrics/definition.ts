@@ -24,7 +24,7 @@ export type Definition =
     })
 
 /** Reads the single value of a metric without labels, or all series of one with labels. */
-type Reader<Value> =
+export type Reader<Value> =
   | ((measurement: Measurement) => Value)
   | {
       readonly labels: readonly string[]

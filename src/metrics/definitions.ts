@@ -3,7 +3,16 @@
  * generates the reference page. No label holds a shard, peer, key or client, and every label has a
  * bounded number of values, so the number of series does not grow with the cluster.
  */
-import { by, counter, gauge, histogram, type Definition, type Series } from './definition.ts'
+import type { LimitRow } from '../base/limits.ts'
+import {
+  by,
+  counter,
+  gauge,
+  histogram,
+  type Definition,
+  type Series,
+  type Reader,
+} from './definition.ts'
 import type { KeyspaceMeasures, Measurement } from './measures.ts'
 
 /** Maximum number of keyspaces with series of their own. */
@@ -49,6 +58,16 @@ const REQUESTS = [
     'ringkv_overload_rejections_total',
     'Client requests that were rejected with OVERLOADED.',
     ({ meters }) => meters.requests.overloaded,
+  ),
+  counter(
+    'ringkv_limit_waits_total',
+    'Requests and other work that have waited at each limit of this node.',
+    byLimit('order', 'waits'),
+  ),
+  counter(
+    'ringkv_limit_refusals_total',
+    'Requests that each limit of this node has refused, including those that were then retried.',
+    byLimit('refusal', 'refusals'),
   ),
   counter(
     'ringkv_client_bytes_total',
@@ -438,4 +457,12 @@ function usageOf(
   if (others.length > 0)
     usage.push([OTHER_KEYSPACES, others.reduce((sum, each) => sum + each[what], 0)])
   return Object.fromEntries(usage)
+}
+
+/** One count of each limit whose row has this property. */
+function byLimit(property: keyof LimitRow, count: 'waits' | 'refusals'): Reader<number> {
+  return by('limit', ({ meters }) => {
+    const limits = Object.entries(meters.limits).filter(([, { row }]) => property in row)
+    return Object.fromEntries(limits.map(([name, limit]) => [name, limit[count]]))
+  })
 }

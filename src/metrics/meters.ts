@@ -5,6 +5,7 @@
  */
 import { ApplyMeters } from './apply-meters.ts'
 import { ELECTION_CAUSES } from '../base/election-cause.ts'
+import { createLimits } from '../base/limits.ts'
 import { WRITE_STAGES } from '../base/request-timing.ts'
 import { COUNT_SCALE, Histogram } from './histogram.ts'
 import { RequestMeters } from './request-meters.ts'
@@ -43,6 +44,7 @@ export function totalOf(counts: Readonly<Record<string, number>>): number {
 
 export class Meters {
   readonly requests = new RequestMeters()
+  readonly limits = createLimits()
   readonly clientBytes = counters(DIRECTIONS)
   readonly httpResponses = counters(STATUS_CLASSES)
   httpConnections = 0

@@ -44,7 +44,7 @@ const FAILURES: ReadonlySet<string> = new Set([
 ])
 
 /** Maximum number of distinct pairs of kind and error code. Further pairs count as `OTHER`. */
-const ERROR_SERIES_MAX = 150
+const ERROR_SERIES_MAX = 95
 
 export interface KindMeters {
   readonly kind: RequestKind

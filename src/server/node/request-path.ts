@@ -67,6 +67,7 @@ export class RequestPath {
       ...context,
       clusterId: config.clusterId,
       nowMs: () => clock.wallMicros() / 1000,
+      logins: meters.limits.logins,
       changed: (users) => this.gateway.permissionsChanged(users),
     })
     this.access.denials.listen(({ action }) => {

@@ -5,6 +5,7 @@
  */
 import type { ErrorCode } from '../../../base/errors.ts'
 import type { NodeId, Timestamp } from '../../../base/ids.ts'
+import type { Limit } from '../../../base/limits.ts'
 import type { StageMark } from '../../../base/request-timing.ts'
 import { encodeCommand } from '../../../shard/entries/command-codec.ts'
 import type { Command } from '../../../shard/messages/command.ts'
@@ -111,6 +112,13 @@ export function rejected(
     retryAfterMs: 0,
     ...extra,
   }
+}
+
+/** Counts a refusal of the limit, and returns its outcome. */
+export function refusedBy(limit: Limit): CallRejection {
+  const { code, message, retryAfterMs } = limit.row.refusal!
+  limit.refusals++
+  return rejected(code, message, { retryAfterMs })
 }
 
 /**

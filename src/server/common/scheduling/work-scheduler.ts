@@ -14,7 +14,7 @@ import { FairQueue } from './fair-queue.ts'
 export interface WorkSchedulerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Pick<Scheduler, 'afterTurn'>
-  readonly meters: Pick<Meters, 'schedulerWaits' | 'schedulerWaitSeconds' | 'apply'>
+  readonly meters: Pick<Meters, 'schedulerWaits' | 'schedulerWaitSeconds' | 'apply' | 'limits'>
 }
 
 /**
@@ -96,6 +96,7 @@ export class WorkScheduler {
     const sinceMs = this.options.clock.monotonicMs()
     this.lanes[workClass].waiting.add(connection, { sinceMs, run })
     this.waiters++
+    this.options.meters.limits.scheduler.waits++
     this.schedule()
   }
 

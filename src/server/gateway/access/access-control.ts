@@ -5,6 +5,7 @@
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
+import type { Limit } from '../../../base/limits.ts'
 import type { Identify, Identity, CallerCredentials } from '../../../net/grpc/caller.ts'
 import { REVOKED } from '../../../net/grpc/revocations.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -33,6 +34,7 @@ export interface AccessControlOptions {
   readonly clusterId: string
   /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly nowMs: () => number
+  readonly logins: Limit
   /** Undefined = the cluster is insecure. */
   readonly secrets?: Secrets | undefined
   /**
@@ -70,7 +72,9 @@ export class AccessControl {
     this.options = options
     this.isSecure = secrets !== undefined
     this.passwords =
-      secrets === undefined ? undefined : new Passwords(secrets, new LoginLimiter(options.nowMs))
+      secrets === undefined
+        ? undefined
+        : new Passwords(secrets, new LoginLimiter(options.nowMs, options.logins))
     if (this.isSecure) cluster.onChange(() => this.updateRules(rulesOf(cluster)))
   }
 

@@ -6,7 +6,7 @@
  * that the limit does not reveal which names exist.
  */
 import { isIPv6 } from 'node:net'
-import { RingKvError } from '../../../base/errors.ts'
+import type { Limit } from '../../../base/limits.ts'
 import { userNameProblem } from '../../../base/user-name.ts'
 
 interface Rate {
@@ -35,6 +35,7 @@ export interface LoginAttempt {
 }
 
 export class LoginLimiter {
+  readonly limit: Limit
   private readonly nowMs: () => number
   private readonly pairs = new TokenBuckets(PAIR_RATE)
   private readonly users = new TokenBuckets(USER_RATE)
@@ -43,7 +44,8 @@ export class LoginLimiter {
   private readonly trusted = new Map<string, true>()
 
   /** @param nowMs any clock; it may step backwards */
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, limit: Limit) {
+    this.limit = limit
     this.nowMs = nowMs
   }
 
@@ -65,7 +67,7 @@ export class LoginLimiter {
     const retryAfterMs = Math.ceil(Math.max(this.pairs.waitMs(pair, nowMs), sharedMs))
     if (retryAfterMs <= 0) return
     const message = `too many failed logins from this address or for this user: retry in ${Math.ceil(retryAfterMs / 1000)} s`
-    throw new RingKvError('OVERLOADED', message, { retryAfterMs })
+    throw this.limit.refuse(message, retryAfterMs)
   }
 
   failed(attempt: LoginAttempt): void {

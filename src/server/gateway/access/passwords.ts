@@ -11,7 +11,6 @@ import type { Secrets } from '../../../security/secrets.ts'
 import type { LoginAttempt, LoginLimiter } from './login-limiter.ts'
 
 const WAITING_MAX = 32
-const RETRY_AFTER_MS = 1_000
 const SALT_BYTES = 16
 const PASSWORD_CHARS_MIN = 8
 const PASSWORD_CHARS_MAX = 1024
@@ -83,6 +82,7 @@ export class Passwords {
   private enqueue(from: string): Promise<void> {
     return new Promise((begin, reject) => {
       this.waiting = [...this.waiting, { from, begin, reject }]
+      if (this.isBusy) this.limiter.limit.waits++
       this.next()
       if (this.waiting.length > WAITING_MAX) this.shedOne()
     })
@@ -103,13 +103,6 @@ export class Passwords {
     const count = (address: string) => this.waiting.filter(({ from }) => from === address).length
     const greediest = this.waiting.reduce((a, b) => (count(b.from) >= count(a.from) ? b : a))
     this.waiting = this.waiting.filter((each) => each !== greediest)
-    const error = new RingKvError(
-      'OVERLOADED',
-      'too many concurrent logins on this node: try again soon',
-      {
-        retryAfterMs: RETRY_AFTER_MS,
-      },
-    )
-    greediest.reject(error)
+    greediest.reject(this.limiter.limit.refuse())
   }
 }

@@ -19,7 +19,6 @@ import { shuttingDownError } from '../watch/watches.ts'
 
 /** Maximum duration of one wait, in milliseconds. It bounds the state kept for a silent client. */
 const WAIT_MS_MAX = 30_000
-const RETRY_AFTER_MS = 1_000
 
 export class ListWaits {
   private readonly context: GatewayContext
@@ -137,10 +136,8 @@ export class ListWaits {
   }
 
   private overloaded(): RingKvError {
-    return rejectionError(
-      'OVERLOADED',
+    return this.context.options.meters.limits.listWaits.refuse(
       `this node has reached its limit of clients that wait for lists (${this.senders.size}): use another node, or raise its --memory`,
-      { retryAfterMs: RETRY_AFTER_MS },
     )
   }
 }

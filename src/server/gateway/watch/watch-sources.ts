@@ -13,8 +13,9 @@
  * every leader for its resolved timestamp. All watches that arrive during one probe share the next
  * one.
  */
-import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import type { RingKvError } from '../../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
+import type { Limit } from '../../../base/limits.ts'
 import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
 import { NOTHING_WRITTEN, ShardPollerSet, type PollerPool } from './shard-poller-set.ts'
@@ -67,6 +68,7 @@ interface KeyspaceWatches {
 
 export class WatchSources {
   private readonly pool: PollerPool
+  private readonly limit: Limit
   private readonly groups = new Map<KeyspaceId, KeyspaceWatches>()
   /**
    * Range watches that have dedicated pollers, and those that are queued for them, oldest first.
@@ -79,6 +81,7 @@ export class WatchSources {
 
   constructor(pool: PollerPool) {
     this.pool = pool
+    this.limit = pool.context.options.meters.limits.catchUps
   }
 
   add(watch: ClientWatch): void {
@@ -209,6 +212,7 @@ export class WatchSources {
     this.replace(watch, waitingSource(watch.source.position))
     this.queue.add(watch)
     this.advanceQueue()
+    if (this.queue.has(watch)) this.limit.waits++
   }
 
   private advanceQueue(): void {
@@ -216,8 +220,7 @@ export class WatchSources {
       if (this.hasCapacity(SOURCE_LIMITS.dedicatedPollers)) this.grantPollers(watch)
       else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
         this.queue.delete(watch)
-        const message = 'this node has reached its limit of watches that are catching up on history'
-        watch.failed(rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
+        watch.failed(this.limit.refuse())
       } else return
     }
   }

@@ -40,7 +40,6 @@ const IDLE_TIMEOUT_MS = 30_000
 const FAILOVER_MS = 15_000
 /** Bytes of one range in a resume token. */
 const TOKEN_RANGE_BYTES = 13
-const RETRY_AFTER_MS = 1_000
 /** How far ahead of this node's clock a watch may always start, in microseconds. */
 const FROM_AHEAD_MICROS = 60_000_000
 
@@ -169,10 +168,8 @@ export class GatewayWatches implements WatchHost {
     this.remove(from, watchId)
     const bytes = this.bytesOf(watch, body)
     if (!budget.take(bytes)) {
-      throw rejectionError(
-        'OVERLOADED',
+      throw context.options.meters.limits.watches.refuse(
         `this node has reached its limit of watches (${this.size}): close some, use another node, or raise its --memory`,
-        { retryAfterMs: RETRY_AFTER_MS },
       )
     }
     const clientWatch = new ClientWatch(this, watch, (body.token ?? NO_TOKEN).length > 0)

@@ -15,8 +15,8 @@ import {
 } from '../../../net/grpc/grpc-internals.ts'
 import { INTERNAL_SERVICE, KV_SERVICE, RAFT_SERVICE } from '../../../net/grpc/services.ts'
 import { encodeError, statusOfError } from '../../../net/wire/error-codec.ts'
-import { overloaded, type WaitingCall } from '../intake/call-queue.ts'
-import { noSlot, type Connection, type Connections } from '../intake/connections.ts'
+import type { WaitingCall } from '../intake/call-queue.ts'
+import { type Connection, type Connections } from '../intake/connections.ts'
 import type { Intake } from '../intake/intake.ts'
 import { METHODS, type RequestBody } from './kv-service.ts'
 import type { Evictable } from '../../common/memory/pool.ts'
@@ -80,7 +80,7 @@ export class GrpcStreams {
     this.options = options
     this.intake = intake
     this.windows = new ReceiveWindows(() => intake.pools.uploads.limit / 2, background)
-    this.refusal = this.headersOf(overloaded())
+    this.refusal = this.headersOf(intake.limits.calls.error())
     this.stallCheck = background.every(STALL_MS, () => this.cutOffStalled())
     for (const listener of http2ServersOf(server)) connections.watch(listener)
     interceptStreams(server, (stream, headers, serve) => this.arrived(stream, headers, serve))
@@ -107,7 +107,7 @@ export class GrpcStreams {
     const call = new IncomingStream(this, connection, stream, headers, serve, method?.body)
     call.timeoutMs = call.givenMs ?? this.options.timeoutMs
     if (method !== undefined && !connections.admitClient(connection))
-      call.refuse(this.headersOf(noSlot()))
+      call.refuse(this.headersOf(intake.limits.connections.refuse()))
     else if (method?.isQueued !== true) call.start(0)
     else {
       this.limitArrivals(connection.session!)
@@ -255,8 +255,10 @@ class IncomingStream implements WaitingCall, Evictable {
   /** `OVERLOADED` promises that the request had no effect, so no handler may have seen it. */
   evict(): void {
     const isUnhandled = this.state === 'waiting' || !this.hasMessage
-    if (isUnhandled && this.body !== undefined && !this.stream.headersSent) this.refuse()
-    else {
+    if (isUnhandled && this.body !== undefined && !this.stream.headersSent) {
+      if (this.state !== 'refused') this.streams.intake.limits.uploads.refusals++
+      this.refuse()
+    } else {
       cutOff(this.stream)
       // A closed stream would keep its unread data until it is read.
       this.stream.destroy()

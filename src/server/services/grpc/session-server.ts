@@ -30,8 +30,8 @@ import { UNCOUNTED_REQUEST_BYTES } from '../../../net/wire/request-bounds.ts'
 import { summaryOf, undecodable, unknownEnumInBody } from '../../../net/wire/request-check.ts'
 import { requestReader } from '../../../net/wire/scalar-run.ts'
 import { actorOf } from '../../../net/wire/request-context.ts'
-import { noSlot, type Connections } from '../intake/connections.ts'
-import { tooManyOpen, type Intake } from '../intake/intake.ts'
+import type { Connections } from '../intake/connections.ts'
+import type { Intake } from '../intake/intake.ts'
 import type { Evictable } from '../../common/memory/pool.ts'
 import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
@@ -236,7 +236,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     const { connections } = this.options
     const connection = connections.ofSession(streamOf(this.call)?.session)
     if (connection === undefined || connections.admitClient(connection)) return true
-    this.end(statusOfError(encodeError(noSlot())))
+    this.end(statusOfError(encodeError(this.options.intake.limits.connections.refuse())))
     return false
   }
 
@@ -480,7 +480,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     const { openBytes, limits } = this
     const count = this.open.size + this.waiting
     if (count < limits.openRequests && openBytes + size <= limits.openBytes) return undefined
-    return tooManyOpen(
+    return this.options.intake.limits.session.refuse(
       `this session has ${count} requests with ${openBytes} bytes open; wait for responses before sending more`,
     )
   }

@@ -1,7 +1,6 @@
 /** Reads the body of a request, within limits on its size, its memory and its pauses. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { RingKvError } from '../../../base/errors.ts'
-import { tooManyOpen } from '../intake/intake.ts'
 import type { ApiOptions } from './options.ts'
 import { badRequest, httpError } from './replies.ts'
 
@@ -30,7 +29,7 @@ export async function readBody(
   const { requests, uploads } = intake.pools
   // A body that would not be admitted now is refused before the client sends it.
   if (declared > UNRESERVED_BYTES && requests.usedBytes > 0 && !requests.fits(declared))
-    throw tooManyOpen()
+    throw intake.limits.requests.refuse()
   // An HTTP/1.0 client would take an interim response for the final one.
   if (request.headers.expect !== undefined && request.httpVersion === '1.1')
     response.writeContinue()
@@ -49,7 +48,7 @@ export async function readBody(
         detach()
         reject(error)
       }
-      upload.evict = () => refuse(tooManyOpen())
+      upload.evict = () => refuse(intake.limits.uploads.refuse())
       const received = (chunk: Buffer): void => {
         const needed = size + chunk.length
         if (needed > bytesMax) {

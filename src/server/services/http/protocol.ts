@@ -2,6 +2,7 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { RingKvError } from '../../../base/errors.ts'
+import type { Limit } from '../../../base/limits.ts'
 import type { Connection } from '../intake/connections.ts'
 import type { ApiOptions } from './options.ts'
 import { badRequest, COMMON_HEADERS, httpError, problemOf, problemReply } from './replies.ts'
@@ -17,17 +18,18 @@ const PIPELINED_MAX = 64
  * @throws RingKvError OVERLOADED
  */
 export async function awaitTurn(
-  { connections }: ApiOptions,
+  { connections, intake }: ApiOptions,
   connection: Connection,
   response: ServerResponse,
 ): Promise<void> {
   if (!connections.admitClient(connection))
     throw tooMany(
+      intake.limits.connections,
       'this node has as many connections from clients or from this address as it allows',
     )
   if (response.socket === null) {
     if (connection.pipelined >= PIPELINED_MAX)
-      throw tooMany(`more than ${PIPELINED_MAX} requests are pipelined`)
+      throw tooMany(intake.limits.session, `more than ${PIPELINED_MAX} requests are pipelined`)
     connection.pipelined++
     await new Promise((assigned) => response.once('socket', assigned))
     connection.pipelined--
@@ -91,6 +93,7 @@ function errorOfParser({
   return badRequest(400, `the request is not valid HTTP/1.1${cause ? `: ${cause}` : ''}`)
 }
 
-function tooMany(message: string): RingKvError {
+function tooMany(limit: Limit, message: string): RingKvError {
+  limit.refusals++
   return httpError('OVERLOADED', message, { headers: { connection: 'close' } })
 }

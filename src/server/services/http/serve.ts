@@ -6,7 +6,6 @@ import type { IncomingMessage } from 'node:http'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { FatalError, invalid, rejectionError, RingKvError } from '../../../base/errors.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
-import { overloaded } from '../intake/call-queue.ts'
 import type { Connection } from '../intake/connections.ts'
 import { UNCOUNTED_BYTES } from '../../common/memory/pools.ts'
 import { asRingKvError } from '../../../net/wire/error-codec.ts'
@@ -84,7 +83,7 @@ export class Call {
     const query = validated(route.query, queryOf(originalUrl), 'the query')
     const timeoutMs = query.timeoutMs ?? options.timeouts.requestMs
     const waitedMs = await this.awaitStart(raw, timeoutMs)
-    if (waitedMs === undefined) throw overloaded()
+    if (waitedMs === undefined) throw options.intake.limits.calls.error()
     if (!exchange.connected) return undefined
     this.checkCaller()
     checkHeaders(headers, route.headers)
@@ -114,7 +113,7 @@ export class Call {
 
   /** Resolves with the milliseconds that the request has waited, or undefined if it is refused. */
   private async awaitStart(raw: IncomingMessage, timeoutMs: number): Promise<number | undefined> {
-    const { queue, pools } = this.serving.options.intake
+    const { queue, pools, limits } = this.serving.options.intake
     let start!: (waitedMs?: number) => void
     const started = new Promise<number | undefined>((resolve) => (start = resolve))
     queue.submit({
@@ -125,7 +124,11 @@ export class Call {
     })
     if (queue.waiting === 0 || !hasBody(raw)) return started
     // Up to 64 KiB of the body arrive meanwhile, without an event.
-    const upload = { evict: start }
+    const evict = (): void => {
+      limits.uploads.refusals++
+      start()
+    }
+    const upload = { evict }
     const push = raw.push.bind(raw)
     const count = (): void => {
       if (raw.readableLength > UNCOUNTED_BYTES) pools.uploads.hold(upload, raw.readableLength)

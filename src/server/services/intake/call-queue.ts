@@ -8,7 +8,7 @@
  * which is refused before any work is done for it. The faster calls arrive, the shorter the wait.
  */
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
-import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import { LIMITS, type Limit } from '../../../base/limits.ts'
 import type { Pool } from '../../common/memory/pool.ts'
 import { REQUEST_COST } from '../../common/scheduling/work-costs.ts'
 import type { WorkScheduler } from '../../common/scheduling/work-scheduler.ts'
@@ -20,7 +20,7 @@ export interface WaitingCall {
   readonly timeoutMs: number
   /** Reads the call's message, and then executes it under `CallQueue.run`. Must not throw. */
   start(waitedMs: number): void
-  /** Responds with `overloaded()`. Must not throw. */
+  /** Responds with the error of the limit `calls`. Must not throw. */
   refuse(): void
 }
 
@@ -56,18 +56,10 @@ const BUSY_GENERATION_MS = 1000
 const IDLE_GENERATION_MS = 50
 /** A long queue stops growing once its oldest call has waited this many milliseconds. */
 const DELAY_MS_MAX = 250
-/** The share of its timeout for which a call may wait. The rest is for its execution. */
-const TIMEOUT_SHARE = 0.5
 /** Estimated memory of a call's stream and library objects, in bytes. */
 const CALL_BYTES = 8192
 /** How often a queue is checked while no call finishes, in milliseconds. */
 const RECHECK_MS = 20
-const RETRY_AFTER_MS = 250
-
-export function overloaded(): RingKvError {
-  const message = 'this node receives more requests than it can serve in time: retry with backoff'
-  return rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
-}
 
 interface Queued {
   readonly call: WaitingCall
@@ -91,6 +83,7 @@ interface Generation {
 export class CallQueue {
   private readonly options: CallQueueOptions
   private readonly pool: Pool
+  private readonly limit: Limit
   /** The limit on running calls. */
   private readonly callsMax: number
   private readonly writes: Lane = { admissionClass: 'write', queue: [], isWaiting: false }
@@ -103,7 +96,8 @@ export class CallQueue {
   private isTurnScheduled = false
   private recheck: Timer | undefined
 
-  constructor(options: CallQueueOptions, pool: Pool) {
+  constructor(options: CallQueueOptions, pool: Pool, limit: Limit) {
+    this.limit = limit
     this.pool = pool
     this.options = options
     this.callsMax = Math.max(CONCURRENCY_MAX, Math.floor(pool.bytesMax / CALL_BYTES))
@@ -131,6 +125,7 @@ export class CallQueue {
     if (queue.length >= LONG_QUEUE && delayMs >= DELAY_MS_MAX) this.excess.push(queue.shift()!.call)
     if (this.excess.length > EXCESS_MAX) this.refuse(this.dequeued(this.excess.shift()!))
     queue.push({ call, sinceMs: nowMs })
+    this.limit.waits++
     this.scheduleTurn()
   }
 
@@ -171,6 +166,7 @@ export class CallQueue {
 
   private refuse(call: WaitingCall): void {
     this.options.load.recordRefusal()
+    this.limit.refusals++
     call.refuse()
   }
 
@@ -231,5 +227,5 @@ export class CallQueue {
 }
 
 function isTooLate({ timeoutMs }: WaitingCall, waitedMs: number): boolean {
-  return waitedMs > timeoutMs * TIMEOUT_SHARE
+  return waitedMs > timeoutMs * LIMITS.calls.waitShare!
 }

@@ -8,7 +8,6 @@ import type { ServerHttp2Session } from 'node:http2'
 import type { Server, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Scheduler } from '../../../base/clock.ts'
-import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { Revocations } from '../../../net/grpc/revocations.ts'
 import { verifiedPeerOn, type VerifiedPeer } from '../../../net/grpc/verified-peer.ts'
@@ -59,12 +58,6 @@ export class Connection {
     this.address = socket.remoteAddress ?? ''
     this.peer = `${this.address}:${socket.remotePort ?? 0}`
   }
-}
-
-export function noSlot(): RingKvError {
-  const message =
-    'this node has as many client connections as its limit on open files allows; use another node, or try again later'
-  return rejectionError('OVERLOADED', message, { retryAfterMs: 1_000 })
 }
 
 export class Connections {

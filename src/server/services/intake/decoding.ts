@@ -8,7 +8,6 @@ import type { MemoryQueue } from '../../../base/request-scope.ts'
 import { acquire } from '../../common/memory/acquire.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import { ELEMENT_BYTES } from '../../common/memory/pools.ts'
-import { overloaded } from './call-queue.ts'
 
 /** A request with up to this many elements is not charged for them, and never waits. */
 const FREE_ELEMENTS = 32
@@ -26,7 +25,7 @@ interface EncodedRequest {
 }
 
 export class Decoding {
-  private readonly context: Pick<NodeContext, 'clock' | 'scheduler' | 'pools'>
+  private readonly context: Pick<NodeContext, 'clock' | 'scheduler' | 'pools' | 'meters'>
 
   constructor(context: Decoding['context']) {
     this.context = context
@@ -44,9 +43,9 @@ export class Decoding {
    * with `OVERLOADED`.
    */
   wait({ elements, size, timeoutMs }: EncodedRequest, done: (refusal?: RingKvError) => void): void {
-    const { clock, scheduler, pools } = this.context
+    const { clock, scheduler, pools, meters } = this.context
     if (size > 0 && !pools.requests.admit(size, size)) {
-      done(overloaded())
+      done(meters.limits.elements.refuse())
       return
     }
     const queue: MemoryQueue = (start) =>
@@ -62,7 +61,7 @@ export class Decoding {
     const deadlineMs = clock.monotonicMs() + (hasTimeout ? timeoutMs : DEFAULT_TIMEOUT_MS)
     acquire(queue, this.context, { deadlineMs }, (refusal) => {
       pools.requests.finish(size, size)
-      done(refusal && overloaded())
+      done(refusal && meters.limits.elements.refuse())
     })
   }
 

@@ -2,7 +2,8 @@
  * Admission control. Every client request passes `admit`, whether it came in a session, in a gRPC
  * call or over HTTP, and holds a ticket until its response.
  */
-import { rejectionError, type RingKvError } from '../../../base/errors.ts'
+import type { RingKvError } from '../../../base/errors.ts'
+import type { Limits } from '../../../base/limits.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { type NodeContext } from '../../common/context/node-context.ts'
@@ -20,18 +21,10 @@ export interface IntakeOptions extends Pick<
   readonly log: NetLog
 }
 
-/** The retry delay suggested when memory is short, in milliseconds. */
-const RETRY_AFTER_MS = 50
-
-export function tooManyOpen(
-  message = 'this node has reached its limit of in-flight requests across all clients',
-): RingKvError {
-  return rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
-}
-
 export class Intake {
   readonly options: IntakeOptions
   readonly pools: Pools
+  readonly limits: Limits
   /** Where unary calls and HTTP requests wait before their messages are read. */
   readonly queue: CallQueue
   readonly decoding: Decoding
@@ -43,7 +36,8 @@ export class Intake {
   constructor(options: IntakeOptions) {
     this.options = options
     this.pools = options.pools
-    this.queue = new CallQueue(options, options.pools.calls)
+    this.limits = options.meters.limits
+    this.queue = new CallQueue(options, options.pools.calls, this.limits.calls)
     this.decoding = new Decoding(options)
     this.bytes = options.meters.clientBytes
   }
@@ -58,7 +52,7 @@ export class Intake {
    * @param size of the encoded request, in bytes
    */
   admit(owner: TicketOwner, size: number): Ticket | RingKvError {
-    if (!this.pools.requests.admit(size, REQUEST_BYTES + size)) return tooManyOpen()
+    if (!this.pools.requests.admit(size, REQUEST_BYTES + size)) return this.limits.requests.refuse()
     this.tickets++
     return new Ticket(this, owner, size)
   }

@@ -156,7 +156,12 @@ export class Store extends Replicas implements ReplicaOwner {
       receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: this.commitBacklog,
       headLoads: new HeadLoads(),
-      intents: new IntentMemory(context.pools.intents, context.scheduler, monotonic),
+      intents: new IntentMemory(
+        context.pools.intents,
+        context.meters.limits.intents,
+        context.scheduler,
+        monotonic,
+      ),
       hotKeys: this.hotKeys,
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,

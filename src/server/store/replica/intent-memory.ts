@@ -11,16 +11,14 @@
 import { partitionPoint } from '../../../base/binary-search.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
 import { operationKey, type OperationId, type Timestamp } from '../../../base/ids.ts'
+import type { Limit } from '../../../base/limits.ts'
 import { TRANSACTION_TIMING } from '../../../txn/round.ts'
-import { rejected, type CallRejection } from '../../common/calls/calls.ts'
+import { refusedBy, type CallRejection } from '../../common/calls/calls.ts'
 import type { Pool } from '../../common/memory/pool.ts'
 
 /** How long a prepare waits behind an older transaction while nothing is freed, in milliseconds. */
 const STALLED_MS = 1_000
 const CHECK_EVERY_MS = 100
-
-/** The coordinator copies this message into abort commands; see txn/stored-messages.ts. */
-const NO_ROOM = rejected('RETRY', 'other transactions hold the memory for large values; try again')
 
 /** A prepare command, or its record. */
 export interface Prepare {
@@ -49,6 +47,7 @@ interface Waiting extends Claim {
 
 export class IntentMemory {
   private readonly pool: Pool
+  private readonly limit: Limit
   private readonly scheduler: Scheduler
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly held = new Map<Prepare, number>()
@@ -62,8 +61,9 @@ export class IntentMemory {
   private timer: Timer | undefined
   private isWoken = false
 
-  constructor(pool: Pool, scheduler: Scheduler, clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(pool: Pool, limit: Limit, scheduler: Scheduler, clock: Pick<Clock, 'monotonicMs'>) {
     this.pool = pool
+    this.limit = limit
     this.scheduler = scheduler
     this.clock = clock
   }
@@ -96,13 +96,17 @@ export class IntentMemory {
     const { waiting } = this
     const position = partitionPoint(waiting.length, (at) => !isOlder(claim, waiting[at]!))
     waiting.splice(position, 0, { ...claim, waiter, sinceMs: this.clock.monotonicMs() })
+    this.limit.waits++
     this.startTimer()
     return false
   }
 
   /** Rejects the waiters of one leader. */
   rejectAll(owner: object, rejection: CallRejection): void {
-    this.rejectIf(({ waiter }) => waiter.owner === owner, rejection)
+    this.rejectIf(
+      ({ waiter }) => waiter.owner === owner,
+      () => rejection,
+    )
   }
 
   private change({ id: operation, age }: Prepare, bytes: number): void {
@@ -161,7 +165,10 @@ export class IntentMemory {
     this.timer ??= this.scheduler.after(CHECK_EVERY_MS, () => {
       this.timer = undefined
       const nowMs = this.clock.monotonicMs()
-      this.rejectIf((each) => this.hasWaitedEnough(each, nowMs), NO_ROOM)
+      this.rejectIf(
+        (each) => this.hasWaitedEnough(each, nowMs),
+        () => refusedBy(this.limit),
+      )
       // The limit of the pool changes too.
       this.resume()
       this.startTimer()
@@ -175,10 +182,10 @@ export class IntentMemory {
     return this.transactions.size > 0 && isOlder(this.holders().oldest, each)
   }
 
-  private rejectIf(test: (each: Waiting) => boolean, rejection: CallRejection): void {
+  private rejectIf(test: (each: Waiting) => boolean, rejection: () => CallRejection): void {
     const ended: Waiting[] = []
     for (const each of this.waiting.splice(0)) (test(each) ? ended : this.waiting).push(each)
-    for (const { waiter } of ended) waiter.reject(rejection)
+    for (const { waiter } of ended) waiter.reject(rejection())
   }
 }
 

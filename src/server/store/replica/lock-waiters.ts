@@ -11,9 +11,15 @@ import {
   type OperationId,
   type Timestamp,
 } from '../../../base/ids.ts'
+import type { Limit } from '../../../base/limits.ts'
 import { Waiter, WaitQueues, type WaitHolder } from '../../../txn/wait-queues.ts'
 import type { Command, WriteOperation } from '../../../shard/messages/command.ts'
-import { rejected, type CommandCall, type CallRejection } from '../../common/calls/calls.ts'
+import {
+  refusedBy,
+  rejected,
+  type CommandCall,
+  type CallRejection,
+} from '../../common/calls/calls.ts'
 
 const LIMITS = { waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 
@@ -27,6 +33,7 @@ export class LockWaiters {
   private readonly queues = new WaitQueues<CommandCall>(LIMITS)
   /** A call keeps its waiter, and thus its queue position, across all of its waits. */
   private readonly waiters = new WeakMap<CommandCall, Waiter<CommandCall>>()
+  private readonly limit: Limit
   private readonly retry: (call: CommandCall) => void
   private readonly hasCopyOf: (command: Command) => boolean
   private readonly onWait: (call: CommandCall, locked: KeyRef) => void
@@ -37,10 +44,12 @@ export class LockWaiters {
    * @param onWait called when a command has entered a queue
    */
   constructor(
+    limit: Limit,
     retry: (call: CommandCall) => void,
     hasCopyOf: (command: Command) => boolean,
     onWait: (call: CommandCall, locked: KeyRef) => void,
   ) {
+    this.limit = limit
     this.onWait = onWait
     this.retry = retry
     this.hasCopyOf = hasCopyOf
@@ -62,13 +71,11 @@ export class LockWaiters {
     this.queues.cancel(waiter)
     const verdict = this.queues.wait(waiter, keyspace, key, holder)
     if (verdict === 'dies') this.die(call)
-    else if (verdict === 'overloaded') {
-      call.onOutcome(
-        rejected('OVERLOADED', 'too many commands are waiting for locks on this shard', {
-          retryAfterMs: 100,
-        }),
-      )
-    } else this.onWait(call, { keyspace, key })
+    else if (verdict === 'overloaded') call.onOutcome(refusedBy(this.limit))
+    else {
+      this.limit.waits++
+      this.onWait(call, { keyspace, key })
+    }
     this.drainQueues()
   }
 

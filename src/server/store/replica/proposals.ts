@@ -26,6 +26,7 @@ import type { Read } from '../../../shard/messages/request.ts'
 import { FEW_RECORDS } from '../../../shard/state/outcomes.ts'
 import {
   internalCall,
+  refusedBy,
   rejected,
   type CommandCall,
   type CallRejection,
@@ -55,20 +56,6 @@ const READ_BOUND_AHEAD_MICROS_MIN = 1_000
 const READ_BOUND_LINK_MICROS_MAX = 100_000
 /** Maximum number of commands per entry, which keeps each apply step short. */
 const BATCH_COMMANDS_MAX = 1024
-
-const UNCOMMITTED_LIMIT_REACHED = rejected(
-  'OVERLOADED',
-  'the shard cannot commit fast enough; try again',
-  {
-    retryAfterMs: 100,
-  },
-)
-
-const WRITES_SLOWED = rejected(
-  'OVERLOADED',
-  'writes are slowed until a replica has caught up by snapshot; try again',
-  { retryAfterMs: 100 },
-)
 
 const NEEDS_NEWER_VERSION = rejected(
   'UNIMPLEMENTED',
@@ -361,9 +348,7 @@ export class Proposals {
     if (!conditions.outcomes.hasRoom(machine) && !this.fitsFullTable(command)) {
       // Entries expire only if shard time advances.
       this.raiseReadBound(clock.peek())
-      return rejected('OVERLOADED', "the shard's deduplication table is full; try again", {
-        retryAfterMs: 50,
-      })
+      return refusedBy(environment.meters.limits.outcomes)
     }
     if (onlyRemoves(command)) return undefined
     const rejection = diskRejection(this.replica)
@@ -394,7 +379,8 @@ export class Proposals {
    */
   private slowdownOf({ command, bytes }: CommandCall): CallRejection | undefined {
     if (command.kind !== 'import' && !isRecorded(command)) return undefined
-    return this.replica.environment.transferLog.admits(bytes.length) ? undefined : WRITES_SLOWED
+    const { transferLog, meters } = this.replica.environment
+    return transferLog.admits(bytes.length) ? undefined : refusedBy(meters.limits.snapshotLog)
   }
 
   private completed(command: Command): void {
@@ -523,9 +509,9 @@ export class Proposals {
       if (endsWithSplit(calls)) this.splitProposed = true
       return
     }
-    const outcome =
-      result === 'uncommitted-limit' ? UNCOMMITTED_LIMIT_REACHED : leadershipLost(this.replica)
-    for (const call of calls) this.dropQueued(call, outcome)
+    const { uncommitted } = this.replica.environment.meters.limits
+    const lost = result === 'uncommitted-limit' ? undefined : leadershipLost(this.replica)
+    for (const call of calls) this.dropQueued(call, lost ?? refusedBy(uncommitted))
   }
 
   /**

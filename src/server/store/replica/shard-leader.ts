@@ -57,6 +57,7 @@ export class ShardLeader {
     })
     this.forgets = new DeferredForgets(this.proposals)
     this.lockWaiters = new LockWaiters(
+      replica.environment.meters.limits.locks,
       retry,
       (command) => this.proposals.hasCopyOf(command),
       (call, locked) => this.waitsForLock(call, locked),

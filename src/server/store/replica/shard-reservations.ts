@@ -21,6 +21,7 @@ import {
   type ReservationResult,
 } from '../../../txn/reservations.ts'
 import {
+  refusedBy,
   rejected,
   type CallRejection,
   type CommandCall,
@@ -43,13 +44,8 @@ const CLAIM_BYTES = 100
 const WRITE_MARGIN_SHARE = 0.25
 const WRITE_MARGIN_MS = 100
 
-const QUEUES_FULL = rejected('OVERLOADED', 'too many keys of this shard are reserved or awaited', {
-  retryAfterMs: 100,
-})
 /** Thousands of requests are ahead, and frequent retries would slow them down. */
-const LONG_QUEUE = rejected('OVERLOADED', 'too many transactions wait for this key', {
-  retryAfterMs: 3000,
-})
+const LONG_QUEUE = { message: 'too many transactions wait for this key', retryAfterMs: 3000 }
 const DIED = rejected('RETRY', 'another transaction has reserved a key; try again')
 const ENDED = rejected('RETRY', 'the transaction with this operation id has ended')
 
@@ -172,14 +168,14 @@ export class ShardReservations {
     const { age, isOrdered, isLast } = read
     const claims = this.claimsOfRequest(owner, read)
     if (claims === undefined) {
-      call.onReadOutcome(QUEUES_FULL)
+      call.onReadOutcome(refusedBy(environment.meters.limits.reservations))
       return
     }
     const untilMs = environment.monotonic.monotonicMs() + read.waitMs
     const deadlineMs = Math.max(untilMs, call.deadlineMs - RESERVATION_MARGIN_MS)
     const terms = { owner, age, claims, isOrdered, isLast, untilMs, bytes: bytesOf(claims) }
     if (!this.submit(call, { ...terms, deadlineMs, call, read, scope: currentScope() })) {
-      call.onReadOutcome(QUEUES_FULL)
+      call.onReadOutcome(refusedBy(environment.meters.limits.reservations))
     }
   }
 
@@ -240,7 +236,10 @@ export class ShardReservations {
   private submit(call: CommandCall | ReadCall, request: Request): boolean {
     const state = this.table.request(request)
     if (state === 'full') return false
-    if (state.waitsFor !== undefined) this.onWait(call, keyOfClaim(state.waitsFor))
+    if (state.waitsFor !== undefined) {
+      this.replica.environment.meters.limits.reservations.waits++
+      this.onWait(call, keyOfClaim(state.waitsFor))
+    }
     this.deliver()
     return true
   }
@@ -271,12 +270,14 @@ export class ShardReservations {
   }
 
   private finish({ request, verdict, wasParked }: ReservationResult<Request>): void {
+    const limit = this.replica.environment.meters.limits.reservations
     if ('write' in request) {
       this.admitted.add(request.write)
       this.retry(request.write)
       this.table.release(request.owner)
     } else if (verdict === 'granted') this.grants.add(wasParked ? this.restarted(request) : request)
-    else if (verdict === 'queue-full') request.call.onReadOutcome(LONG_QUEUE)
+    else if (verdict === 'queue-full')
+      request.call.onReadOutcome({ ...refusedBy(limit), ...LONG_QUEUE })
     else if (verdict === 'timed-out') request.call.onReadOutcome(reservedReply(false))
     else request.call.onReadOutcome(verdict === 'died' ? DIED : ENDED)
   }

@@ -21,7 +21,7 @@ import { bytesOfChange, type Change, type ChangesFilter } from '../../../shard/r
 import { rangeContains } from '../../../shard/descriptor.ts'
 import { readRowOf } from '../../../shard/reads/read-rows.ts'
 import type { Read } from '../../../shard/messages/request.ts'
-import { rejected, type ReadCall, type CallRejection } from '../../common/calls/calls.ts'
+import { refusedBy, rejected, type ReadCall, type CallRejection } from '../../common/calls/calls.ts'
 import {
   ACKNOWLEDGE_MS,
   CANCEL_BYTES,
@@ -51,7 +51,6 @@ const EXPIRY_MS = 30_000
  * In milliseconds.
  */
 const IDLE_EXPIRY_MS = 5_000
-const RETRY_AFTER_MS = 1_000
 /**
  * A search that has found nothing for this long sends an empty response to show progress. In
  * milliseconds.
@@ -226,11 +225,7 @@ export class ShardWatches {
       return undefined
     }
     if (!watched.admitWatcher(bytesOfWatcher(read))) {
-      call.onReadOutcome(
-        rejected('OVERLOADED', "a shard's leader has reached its limit of watchers", {
-          retryAfterMs: RETRY_AFTER_MS,
-        }),
-      )
+      call.onReadOutcome(refusedBy(this.replica.environment.meters.limits.watchers))
       return undefined
     }
     const { keyspace, start, end, at } = read

@@ -1,6 +1,7 @@
 /** The rate limit on failed password checks. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../../src/base/errors.ts'
+import { createLimits } from '../../../../src/base/limits.ts'
 import { retryAfterMsOf } from '../../../../src/net/wire/error-codec.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { LoginLimiter, TRACKED_MAX } from '../../../../src/server/gateway/access/login-limiter.ts'
@@ -21,7 +22,10 @@ describe('failed logins', () => {
       hashes++
       return Promise.resolve(password.repeat(32))
     }
-    passwords = new Passwords({ random: () => '', hash }, new LoginLimiter(() => nowMs))
+    passwords = new Passwords(
+      { random: () => '', hash },
+      new LoginLimiter(() => nowMs, createLimits().logins),
+    )
   })
 
   /** Whether the password is correct, or the retry delay in milliseconds. */
@@ -107,7 +111,7 @@ describe('failed logins', () => {
   })
 
   it('are tracked in bounded memory', () => {
-    const limiter = new LoginLimiter(() => nowMs)
+    const limiter = new LoginLimiter(() => nowMs, createLimits().logins)
     for (let i = 0; i < TRACKED_MAX + 100; i++) {
       const each = { user: `user-${i}`, from: `10.0.${i >> 8}.${i & 255}` }
       limiter.failed(each)

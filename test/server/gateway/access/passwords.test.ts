@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { LoginLimiter } from '../../../../src/server/gateway/access/login-limiter.ts'
 import { Passwords } from '../../../../src/server/gateway/access/passwords.ts'
 import type { RingKvError } from '../../../../src/base/errors.ts'
+import { createLimits } from '../../../../src/base/limits.ts'
 import type { Secrets } from '../../../../src/security/secrets.ts'
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))
@@ -19,7 +20,7 @@ describe('a login', () => {
       random: (bytes) => 'ab'.repeat(bytes),
       hash: () => new Promise((resolve) => open.push(() => resolve('00'.repeat(32)))),
     }
-    passwords = new Passwords(secrets, new LoginLimiter(() => 0))
+    passwords = new Passwords(secrets, new LoginLimiter(() => 0, createLimits().logins))
   })
 
   function guess(from: string): void {
@@ -62,7 +63,7 @@ describe('a login', () => {
       hash: () =>
         fails ? Promise.reject(new Error('no memory')) : Promise.resolve('11'.repeat(32)),
     }
-    const other = new Passwords(secrets, new LoginLimiter(() => 0))
+    const other = new Passwords(secrets, new LoginLimiter(() => 0, createLimits().logins))
     await assert.rejects(other.isCorrect('one', undefined, { user: 'ada', from: 'a' }), /no memory/)
     fails = false
     assert.equal(await other.isCorrect('two', undefined, { user: 'ada', from: 'a' }), false)

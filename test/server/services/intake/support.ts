@@ -74,6 +74,7 @@ export function serviceOptions(
     cluster,
     clusterId: 'test',
     nowMs: Date.now,
+    logins: intake.limits.logins,
     changed: () => undefined,
   })
   const checks = new RequestChecks(access, cluster, intake)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../../../src/base/ids.ts'
+import { createLimits } from '../../../../src/base/limits.ts'
 import { Pool } from '../../../../src/server/common/memory/pool.ts'
 import { IntentMemory, type Prepare } from '../../../../src/server/store/replica/intent-memory.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
@@ -16,7 +17,7 @@ describe('the memory of intents', () => {
   beforeEach(() => {
     time = new FakeTime()
     pool = new Pool(100)
-    memory = new IntentMemory(pool, time, time)
+    memory = new IntentMemory(pool, createLimits().intents, time, time)
     admitted = []
     rejected = []
   })

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../../../src/base/ids.ts'
+import { createLimits } from '../../../../src/base/limits.ts'
 import type { CommandCall, CommandOutcome } from '../../../../src/server/common/calls/calls.ts'
 import { LockWaiters } from '../../../../src/server/store/replica/lock-waiters.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
@@ -21,6 +22,7 @@ describe('commands that wait for a lock', () => {
     outcomes = []
     isKnown = false
     waiting = new LockWaiters(
+      createLimits().locks,
       (command) => resumed.push(command),
       () => isKnown,
       () => undefined,

@@ -14,6 +14,7 @@ import {
   type ShardId,
   replicaId,
 } from '../../../../src/base/ids.ts'
+import { createLimits } from '../../../../src/base/limits.ts'
 import { Meters } from '../../../../src/metrics/meters.ts'
 import { NONE, type ConfChange, type ProgressView } from '../../../../src/raft/index.ts'
 import type {
@@ -204,7 +205,7 @@ export class TestReplicaContext implements ReplicaContext {
       receivedHeads: new ReceivedHeadsBudget(),
       commitBacklog: new CommitBacklog(),
       headLoads: new HeadLoads(),
-      intents: new IntentMemory(pools.intents, this.time, this.time),
+      intents: new IntentMemory(pools.intents, createLimits().intents, this.time, this.time),
       hotKeys: new HotKeys(),
       meters: new Meters(),
       wake: this.wake,
