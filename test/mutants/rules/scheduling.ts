@@ -18,7 +18,7 @@ export const SCHEDULING: MutantGroup = {
     {
       name: 'connections-starve-callers',
       rule: 'a connection with many callers is not starved by many connections',
-      where: 'src/server/common/scheduling/fair-queue.ts',
+      where: 'src/base/fair-queue.ts',
       find: 'this.long.add(backlog)',
       put: 'this.long.clear()',
       caughtBy: SCHEDULER,

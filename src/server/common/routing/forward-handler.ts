@@ -21,7 +21,7 @@ import {
   type ReadOutcome,
   type CallRejection,
 } from '../calls/calls.ts'
-import { Deadlines, type Expiring } from '../calls/deadlines.ts'
+import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
 import { mayDropReply, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'

@@ -4,7 +4,7 @@
  */
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import type { NodeId, ShardId } from '../../../base/ids.ts'
-import { Deadlines, type Expiring } from '../calls/deadlines.ts'
+import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
 
 export interface WaitingRequest extends Expiring {
   /** The shard that owns the request's token according to the shard map. */

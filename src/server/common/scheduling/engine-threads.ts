@@ -10,7 +10,7 @@ import {
   type EngineReader,
   type Row,
 } from '../../../storage/engine.ts'
-import { FairQueue } from './fair-queue.ts'
+import { FairQueue } from '../../../base/fair-queue.ts'
 import { BYTE_COST, REQUEST_COST, ROW_COST } from './work-costs.ts'
 import type { WorkScheduler } from './work-scheduler.ts'
 

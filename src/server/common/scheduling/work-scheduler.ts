@@ -9,7 +9,7 @@
 import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { WORK_CLASSES, type WorkClass } from '../../../base/work-class.ts'
 import type { Meters } from '../../../metrics/meters.ts'
-import { FairQueue } from './fair-queue.ts'
+import { FairQueue } from '../../../base/fair-queue.ts'
 
 export interface WorkSchedulerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>

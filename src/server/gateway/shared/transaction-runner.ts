@@ -31,7 +31,7 @@ import type {
   RejectedWrite,
   WriteResult,
 } from '../../../txn/types.ts'
-import { Deadlines, type Expiring } from '../../common/calls/deadlines.ts'
+import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 
 /** Timeout of a prepare or a `forget`, in milliseconds. The state machine then sees a failure. */

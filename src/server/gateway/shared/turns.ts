@@ -5,7 +5,7 @@
 import type { Timer } from '../../../base/clock.ts'
 import { bindToScope } from '../../../base/request-scope.ts'
 import { acquire, type Refusal } from '../../common/memory/acquire.ts'
-import { FairQueue } from '../../common/scheduling/fair-queue.ts'
+import { FairQueue } from '../../../base/fair-queue.ts'
 
 type Time = Parameters<typeof acquire>[1]
 

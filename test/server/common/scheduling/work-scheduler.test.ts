@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { WORK_CLASSES, type WorkClass } from '../../../../src/base/work-class.ts'
-import { FairQueue } from '../../../../src/server/common/scheduling/fair-queue.ts'
+import { FairQueue } from '../../../../src/base/fair-queue.ts'
 import { REQUEST_COST } from '../../../../src/server/common/scheduling/work-costs.ts'
 import { ManualLoop } from './support.ts'
 

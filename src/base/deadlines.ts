@@ -4,8 +4,8 @@
  * An item that completes before its deadline is removed. A deadline fires up to one bucket late,
  * which the safety margin of response deadlines allows for. No timer runs while the queue is empty.
  */
-import { partitionPoint } from '../../../base/binary-search.ts'
-import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
+import { partitionPoint } from './binary-search.ts'
+import type { Clock, Scheduler, Timer } from './clock.ts'
 
 const BUCKET_MS = 4
 /**
@@ -21,7 +21,7 @@ export interface Expiring {
 }
 
 export class Deadlines<Item extends Expiring> {
-  private readonly clock: Clock
+  private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly scheduler: Scheduler
   private readonly buckets = new Map<number, Set<Item>>()
   /** Bucket numbers in ascending order. */
@@ -34,7 +34,7 @@ export class Deadlines<Item extends Expiring> {
   private nextBucket = 0
   private closed = false
 
-  constructor(clock: Clock, scheduler: Scheduler) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, scheduler: Scheduler) {
     this.clock = clock
     this.scheduler = scheduler
   }

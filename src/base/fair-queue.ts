@@ -50,12 +50,22 @@ export class FairQueue<Item> {
     else if (backlog.items.size === 0) this.connections.delete(backlog.connection)
   }
 
-  /** Removes and returns the next item. */
-  shift(): Item | undefined {
-    let [next] = this.connections.values()
+  /** Whether the first item of any connection is ready. */
+  some(isReady: (item: Item) => boolean): boolean {
+    return this.nextReady(isReady) !== undefined
+  }
+
+  /**
+   * Removes and returns the next item.
+   * @param isReady a connection whose first item is not ready is passed over, and keeps its place
+   */
+  shift(isReady?: (item: Item) => boolean): Item | undefined {
+    let [next] = isReady === undefined ? this.connections.values() : [this.nextReady(isReady)]
     if (next === undefined) return undefined
-    if (++this.shifts % 2 === 1)
-      for (const each of this.long) if (this.waitOf(each) > this.waitOf(next)) next = each
+    if (++this.shifts % 2 === 1) {
+      for (const each of this.long)
+        if (this.waitOf(each) > this.waitOf(next) && (isReady?.(firstOf(each)) ?? true)) next = each
+    }
     next.since = this.shifts
     this.connections.delete(next.connection)
     this.connections.set(next.connection, next)
@@ -64,7 +74,17 @@ export class FairQueue<Item> {
     return item
   }
 
+  private nextReady(isReady: (item: Item) => boolean): Backlog<Item> | undefined {
+    for (const backlog of this.connections.values()) if (isReady(firstOf(backlog))) return backlog
+    return undefined
+  }
+
   private waitOf({ items, since }: Backlog<Item>): number {
     return items.size * (this.shifts - since)
   }
+}
+
+function firstOf<Item>({ items }: Backlog<Item>): Item {
+  const [first] = items
+  return first!
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { systemClock, systemScheduler } from '../../../../src/base/clock.ts'
-import { Deadlines, type Expiring } from '../../../../src/server/common/calls/deadlines.ts'
+import { systemClock, systemScheduler } from '../../src/base/clock.ts'
+import { Deadlines, type Expiring } from '../../src/base/deadlines.ts'
 
 /** The width of one bucket, in milliseconds. */
 const LATE_MS = 4
