@@ -85,8 +85,8 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'walks-run-together',
       rule: 'pages that read a whole keyspace take turns',
       where: 'src/server/gateway/shared/context.ts',
-      find: 'new Turns(options.router.options, 1)',
-      put: 'new Turns(options.router.options, Infinity)',
+      find: "new Turns(this.waitOptions('keyWalks'), 1)",
+      put: "new Turns(this.waitOptions('keyWalks'), Infinity)",
       caughtBy: SCANS,
     },
     {

@@ -2,7 +2,7 @@
  * The reads for one page of a scan or query, or for a count. They stop once the request has its
  * response or its caller is gone.
  */
-import { rejectionError, RingKvError } from '../../../base/errors.ts'
+import { RingKvError } from '../../../base/errors.ts'
 import type { Timestamp } from '../../../base/ids.ts'
 import { currentScope } from '../../../base/request-scope.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
@@ -21,7 +21,6 @@ const OVERLOAD_MARGIN_MS = 2_000
 const NO_INDEX =
   'a node is still building its key index, so a scan in key order reads all keys: ' +
   '"kvctl status" shows the progress'
-const NO_TURN = `other scans are ahead of this one: retry with backoff; ${NO_INDEX}`
 
 export class PageReads {
   readonly context: GatewayContext
@@ -98,7 +97,7 @@ export class PageReads {
     this.memory.dropEstimate()
     currentScope()?.onFailure?.(() => this.finish())
     this.walk.wait(this.peer, call, (refusal) => {
-      if (refusal) this.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
+      if (refusal) this.fail(refusal)
       else start()
     })
   }

@@ -6,7 +6,6 @@
  * and would then grow at a rate that the cluster normally serves. Queries therefore wait here,
  * before they have a timestamp, and only as many run as finish promptly.
  */
-import { rejectionError } from '../../../base/errors.ts'
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { Turns, type Turn } from '../shared/turns.ts'
@@ -19,9 +18,6 @@ const RUNNING_MIN = 16
 const PROMPT_MS = 50
 /** A turn ends after this many milliseconds, since its page may wait for a lock or a leader. */
 const TURN_MS_MAX = 1_000
-const NO_TURN =
-  'too many queries of this collection are ahead of this one: retry with backoff; ' +
-  '"kvctl status" shows whether they wait for a shard'
 
 /** What the runs of one kind of request share. */
 export class QueryRuns {
@@ -34,7 +30,7 @@ export class QueryRuns {
     this.context = context
     this.timestamps = new QueryTimestamps(context)
     const nextLimit = this.nextLimit.bind(this)
-    this.turns = new Turns(context.router.options, RUNNING_MIN, {
+    this.turns = new Turns(context.waitOptions('queries'), RUNNING_MIN, {
       turnMsMax: TURN_MS_MAX,
       nextLimit,
     })
@@ -56,7 +52,7 @@ export class QueryRuns {
 export function whenDue(reads: PageReads, start: () => void): void {
   if (reads.turn === undefined) start()
   reads.turn?.wait(reads.peer, reads, (refusal) => {
-    if (refusal) reads.fail(rejectionError(refusal.code, NO_TURN, refusal.details))
+    if (refusal) reads.fail(refusal)
     else start()
   })
 }

@@ -36,6 +36,8 @@ import { requestHashOf, type RequestContent } from './request-hash.ts'
 import { Turns } from './turns.ts'
 import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
+import type { LimitName } from '../../../base/limits.ts'
+import type { WaitQueueOptions } from '../../../base/wait-queue.ts'
 import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
 
 /** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
@@ -112,10 +114,16 @@ export class GatewayContext {
 
   constructor(options: GatewayOptions) {
     this.options = options
-    this.walks = new Turns(options.router.options, 1)
+    this.walks = new Turns(this.waitOptions('keyWalks'), 1)
     this.formerKeyspaces = new FormerKeyspaces(options.cluster.view)
     const { clientId, monotonic, clock } = options
     this.ids = new OperationIds(Buffer.from(clientId, 'hex'), monotonic, () => clock.peek())
+  }
+
+  /** For a queue of this limit. */
+  waitOptions(name: LimitName): WaitQueueOptions {
+    const { clock, scheduler } = this.router.options
+    return { limit: this.options.meters.limits[name], clock, scheduler }
   }
 
   get cluster(): ClusterState {

@@ -18,7 +18,7 @@ export class OneShotTurns {
 
   constructor(context: GatewayContext) {
     this.context = context
-    this.turns = new Turns(context.router.options, RUNNING_MAX, { turnMsMax: TURN_MS_MAX })
+    this.turns = new Turns(context.waitOptions('oneShots'), RUNNING_MAX, { turnMsMax: TURN_MS_MAX })
   }
 
   /** Calls `start` in the transaction's turn, or fails it with `OVERLOADED`. */

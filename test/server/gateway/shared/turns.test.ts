@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { Turns } from '../../../../src/server/gateway/shared/turns.ts'
+import { waitOptions } from '../../../base/waiting.ts'
 
 describe('the turns of pages', () => {
   /** Returns the connections whose pages start at once. No time passes. */
   function started(limit: number, peers: string): string {
     const time = { clock: { monotonicMs: () => 0 }, scheduler: { after: () => ({ cancel() {} }) } }
-    const turns = new Turns<string>(time as never, limit)
+    const turns = new Turns<string>(waitOptions(time as never), limit)
     let result = ''
     for (const peer of peers) {
       turns.turnOf('docs').wait(peer, { deadlineMs: 10_000 }, () => (result += peer))
