@@ -2,8 +2,9 @@
 import type { Measurement } from '../../src/metrics/measures.ts'
 import { Meters } from '../../src/metrics/meters.ts'
 import { createPools } from '../../src/server/common/memory/pools.ts'
+import { poolOptions } from '../base/waiting.ts'
 
-const POOLS = Object.keys(createPools({ memory: 2 ** 29, requestsMax: 2 ** 20 }))
+const POOLS = Object.keys(createPools({ memory: 2 ** 29, requestsMax: 2 ** 20 }, poolOptions()))
 
 export function sampleMeasurement(): Measurement {
   return {

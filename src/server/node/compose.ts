@@ -85,7 +85,7 @@ export class ComposedNode implements Subsystems {
     const holdMs = OVERLOAD_ELECTIONS * config.raftElection
     this.signals = new NodeSignals({ ...environment, meters })
     this.load = new NodeLoad({ clock, meters, loop: this.signals.loop, holdMs })
-    this.pools = createPools(config)
+    this.pools = createPools(config, { ...environment, limits: meters.limits })
     this.pacer = new Pacer(environment, this.load, config.snapshotRate)
     this.work = new WorkScheduler({ ...environment, meters })
     this.ticker = new Ticker({

@@ -3,13 +3,15 @@
  * is refused, it waits, or a holder is evicted. All sizes are estimates, in bytes.
  */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
-import type { MemoryQueue } from '../../../base/request-scope.ts'
+import { WaitQueue, type Waiter, type WaitQueueOptions } from '../../../base/wait-queue.ts'
 
 /** Memory that several pools borrow from, beyond their own. */
 export interface Common {
   readonly bytes: number
   readonly pools: BasePool[]
 }
+
+export type Size = ConstructorParameters<typeof BasePool>
 
 export abstract class BasePool {
   readonly bytesMax: number
@@ -84,23 +86,37 @@ export class FixedPool extends Pool {
 /** Makes work wait, in order of arrival, until earlier work has released its memory. */
 export class WaitingPool extends BasePool {
   private readonly held = new HighChurnMap<object, { bytes: number; untilMs: number }>()
-  private readonly waiting = new Map<object, () => void>()
-  private isResuming = false
+  private readonly waiting: WaitQueue
+  /** The waiter of each long poll that has had to wait. */
+  private readonly polls = new WeakMap<object, Waiter>()
+
+  constructor(options: WaitQueueOptions, ...size: Size) {
+    super(...size)
+    this.waiting = new WaitQueue(options, () => this.isHalfFree)
+  }
 
   get holders(): number {
     return this.held.size
   }
 
-  /** For `acquire`, while there is no room. What starts must hold its bytes at once. */
-  readonly queue: MemoryQueue = (start) => {
-    this.waiting.set(start, start)
-    return () => this.waiting.delete(start)
+  /** Whether new work may start now. */
+  get hasRoom(): boolean {
+    return this.isHalfFree && !this.waiting.isClaimed()
   }
 
-  /** Whether a long poll may start now. If not, `resume` is called when it is its turn. */
+  /** For work that has found no room. When it starts, it must hold its bytes at once. */
+  wait(waiter: Waiter): void {
+    this.waiting.add(waiter)
+  }
+
+  /**
+   * Whether a long poll may start now. If not, `resume` is called when it is its turn. It must do
+   * the same in each call for one holder.
+   */
   admits(holder: object, resume: () => void): boolean {
     if (this.hasRoom) return true
-    this.waiting.set(holder, resume)
+    if (!this.polls.has(holder)) this.polls.set(holder, { done: resume })
+    this.waiting.add(this.polls.get(holder)!)
     return false
   }
 
@@ -109,7 +125,7 @@ export class WaitingPool extends BasePool {
     this.used += bytes - (this.held.get(holder)?.bytes ?? 0)
     if (bytes === 0) this.held.delete(holder)
     else this.held.set(holder, { bytes, untilMs })
-    this.resumeWaiting()
+    this.waiting.wake()
   }
 
   release(holder: object): void {
@@ -118,7 +134,8 @@ export class WaitingPool extends BasePool {
 
   /** Removes a holder that has ended: its bytes, and its position in the queue. */
   forget(holder: object): void {
-    this.waiting.delete(holder)
+    const waiter = this.polls.get(holder)
+    if (waiter !== undefined) this.waiting.delete(waiter)
     this.release(holder)
   }
 
@@ -127,22 +144,8 @@ export class WaitingPool extends BasePool {
   }
 
   /** Work starts while half of the pool is free. The rest is for what exceeds its estimate. */
-  get hasRoom(): boolean {
+  private get isHalfFree(): boolean {
     return this.fits(this.used)
-  }
-
-  private resumeWaiting(): void {
-    if (this.isResuming || this.waiting.size === 0) return
-    this.isResuming = true
-    try {
-      for (const [holder, resume] of this.waiting) {
-        if (!this.hasRoom) return
-        this.waiting.delete(holder)
-        resume()
-      }
-    } finally {
-      this.isResuming = false
-    }
   }
 }
 

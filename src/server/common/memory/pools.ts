@@ -3,6 +3,8 @@
  * common bytes up to its maximum. So a burst of one kind has room, no kind starves another, and
  * the total is fixed: docs/internals/overload.md "Pools".
  */
+import type { LimitName, Limits } from '../../../base/limits.ts'
+import type { WaitQueueOptions } from '../../../base/wait-queue.ts'
 import type { Config } from '../../../config/config.ts'
 import { partsOf } from '../../../config/memory.ts'
 import { REQUEST_BYTES_MAX } from '../../../net/grpc/channel.ts'
@@ -24,15 +26,19 @@ const COMMON_BYTES_MIN = 64 << 20
 
 export type Pools = ReturnType<typeof createPools>
 
-export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 'requestsMax'>) {
+export function createPools(
+  { memory, requestsMax }: Pick<Config, 'memory' | 'requestsMax'>,
+  { clock, scheduler, limits }: Omit<WaitQueueOptions, 'limit'> & { readonly limits: Limits },
+) {
   const unit = Math.max(requestsMax, partsOf(memory).requestsMax, 2 * REQUEST_BYTES_MAX)
   const common: Common = { bytes: Math.max(COMMON_BYTES_MIN, unit), pools: [] }
   const size = (own: number, max: number) => [max * unit, own * unit, common] as const
+  const waits = (name: LimitName): WaitQueueOptions => ({ limit: limits[name], clock, scheduler })
   return {
     /** Admitted requests, until their responses. */
     requests: new RequestPool(requestsMax),
     /** The decoded elements of those that have many. */
-    elements: new WaitingPool(...size(1 / 8, 1)),
+    elements: new WaitingPool(waits('elements'), ...size(1 / 8, 1)),
     /** The parts of `requests` that long polls may take, so that reads and writes have room. */
     watches: new FixedPool(requestsMax * 0.6),
     listWaits: new FixedPool(requestsMax * 0.2),
@@ -43,7 +49,7 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     /** Rows that a gateway has gathered for a response, and responses that are not sent yet. */
     responses: new ResponsePool(...size(1 / 2, 3 / 2)),
     /** Rows that a replica is reading from the engine, for any gateway. */
-    reads: new WaitingPool(...size(1 / 8, 5 / 8)),
+    reads: new WaitingPool(waits('reads'), ...size(1 / 8, 5 / 8)),
     /** Values that replicas hold for log entries that are not applied yet. */
     apply: new Pool(...size(1 / 4, 1 / 2)),
     /** Values of prepared transactions, until their commit or abort. */
@@ -53,14 +59,14 @@ export function createPools({ memory, requestsMax }: Pick<Config, 'memory' | 're
     /** The changes that those have buffered, and the keys that their searches have listed. */
     changes: new Pool(...size(1 / 16, 1 / 2)),
     /** Their pages of history, until the gateway acknowledges them. */
-    searches: new WaitingPool(...size(1 / 16, 1 / 2)),
+    searches: new WaitingPool(waits('searches'), ...size(1 / 16, 1 / 2)),
     /** Events that a gateway has buffered for single watches, and in shared feeds. */
     events: new Pool(...size(1 / 16, 1 / 2)),
     feeds: new Pool(...size(1 / 32, 1 / 4)),
     /** Responses to watches, until the client acknowledges them. */
-    deliveries: new WaitingPool(...size(1 / 32, 1 / 2)),
+    deliveries: new WaitingPool(waits('deliveries'), ...size(1 / 32, 1 / 2)),
     /** Pages that a gateway reads for backups. Clients neither share nor lower this pool. */
-    exports: new WaitingPool(2 * EXPORT_PAGE_BYTES_MAX),
+    exports: new WaitingPool(waits('exports'), 2 * EXPORT_PAGE_BYTES_MAX),
   } satisfies Record<string, BasePool>
 }
 

@@ -4,8 +4,6 @@
  * request with many waits, still encoded, until the `elements` pool has room.
  */
 import type { RingKvError } from '../../../base/errors.ts'
-import type { MemoryQueue } from '../../../base/request-scope.ts'
-import { acquire } from '../../common/memory/acquire.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import { ELEMENT_BYTES } from '../../common/memory/pools.ts'
 
@@ -25,7 +23,7 @@ interface EncodedRequest {
 }
 
 export class Decoding {
-  private readonly context: Pick<NodeContext, 'clock' | 'scheduler' | 'pools' | 'meters'>
+  private readonly context: Pick<NodeContext, 'clock' | 'pools' | 'meters'>
 
   constructor(context: Decoding['context']) {
     this.context = context
@@ -43,26 +41,18 @@ export class Decoding {
    * with `OVERLOADED`.
    */
   wait({ elements, size, timeoutMs }: EncodedRequest, done: (refusal?: RingKvError) => void): void {
-    const { clock, scheduler, pools, meters } = this.context
+    const { clock, pools, meters } = this.context
     if (size > 0 && !pools.requests.admit(size, size)) {
       done(meters.limits.elements.refuse())
       return
     }
-    const queue: MemoryQueue = (start) =>
-      pools.elements.queue(() => {
-        this.hold(start, elements)
-        // Not within the response of another request.
-        scheduler.endOfTurn(() => {
-          start()
-          this.release(start)
-        })
-      })
     const hasTimeout = timeoutMs !== 0 && timeoutMs !== Infinity
     const deadlineMs = clock.monotonicMs() + (hasTimeout ? timeoutMs : DEFAULT_TIMEOUT_MS)
-    acquire(queue, this.context, { deadlineMs }, (refusal) => {
+    const waited = (refusal?: RingKvError): void => {
       pools.requests.finish(size, size)
-      done(refusal && meters.limits.elements.refuse())
-    })
+      done(refusal)
+    }
+    pools.elements.wait({ call: { deadlineMs }, done: waited })
   }
 
   /** Replaces the holder's charge. */

@@ -1,9 +1,9 @@
 /** Reads one page of a scan (shard/reads/page-rows.ts) from an engine snapshot. */
+import type { Refusal } from '../../../base/limits.ts'
 import type { EngineReads, EngineRequest } from '../../../shard/reads/page-rows.ts'
 import type { EngineReader, Row, ScanRange } from '../../../storage/engine.ts'
 import { rejected, type ReadCall } from '../../common/calls/calls.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
-import { acquire } from '../../common/memory/acquire.ts'
 import type { ReplicaEnvironment } from './environment.ts'
 
 /** The least charge for an engine read, in bytes, because its rows may be larger than the mean. */
@@ -22,15 +22,16 @@ export function readBytes(
 /** Whether the `reads` pool has room now. If not, the call is resumed in its turn, or refused. */
 export function admitRead(
   call: ReadCall,
-  { pools, monotonic: clock, scheduler }: ReplicaEnvironment,
+  { pools }: ReplicaEnvironment,
   isolated: (run: () => void) => void,
   resume: () => void,
 ): boolean {
   if (pools.reads.hasRoom) return true
-  acquire(pools.reads.queue, { clock, scheduler }, { deadlineMs: call.deadlineMs }, (error) => {
+  const done = (error?: Refusal): void => {
     if (error === undefined) isolated(resume)
     else isolated(() => call.onReadOutcome(rejected(error.code, error.message, error.details)))
-  })
+  }
+  pools.reads.wait({ call: { deadlineMs: call.deadlineMs }, done })
   return false
 }
 

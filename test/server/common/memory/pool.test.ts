@@ -6,6 +6,7 @@ import {
   createPools,
   limitPools,
 } from '../../../../src/server/common/memory/pools.ts'
+import { manualTime, poolOptions, waitOptions } from '../../../base/waiting.ts'
 import { testPools } from '../../services/intake/support.ts'
 
 describe('a pool', () => {
@@ -43,7 +44,7 @@ describe('the pools of a node', () => {
 
   it('have room for 65,536 watchers at any memory and load', () => {
     for (const memory of [256 << 20, 512 << 20]) {
-      const pools = createPools({ memory, ...partsOf(memory) })
+      const pools = createPools({ memory, ...partsOf(memory) }, poolOptions())
       pools.reads.hold(pools, pools.reads.limit)
       limitPools(pools, 1 / 8)
       let count = 0
@@ -87,7 +88,8 @@ describe('the pools of a node', () => {
 
 describe('a waiting pool', () => {
   it('starts work in order while half of it is free, and skips work that has ended', () => {
-    const pool = new WaitingPool(100)
+    const time = manualTime()
+    const pool = new WaitingPool(waitOptions(time), 100)
     const started: number[] = []
     const holders = [0, 1, 2, 3, 4].map((id) => ({ id }))
     for (const holder of holders) {
@@ -100,8 +102,10 @@ describe('a waiting pool', () => {
     assert.deepEqual(started, [0, 1])
     pool.forget(holders[2]!)
     pool.release(holders[0]!)
+    time.pass(0)
     assert.deepEqual(started, [0, 1, 3])
     pool.tick(1000)
+    time.pass(0)
     assert.deepEqual([started, pool.usedBytes], [[0, 1, 3, 4], 60])
   })
 })

@@ -6,6 +6,7 @@ import { WaitingPool } from '../../../../src/server/common/memory/pool.ts'
 import { ELEMENT_BYTES } from '../../../../src/server/common/memory/pools.ts'
 import { kvService } from '../../../../src/server/services/grpc/kv-service.ts'
 import type { Intake } from '../../../../src/server/services/intake/intake.ts'
+import { waitOptions } from '../../../base/waiting.ts'
 import { errorOf, RawClient, type RawSession } from '../../../e2e/harness/raw-client.ts'
 import { listen, newServer, until } from '../../../net/support.ts'
 import { serviceOptions, testIntake, testPools } from './support.ts'
@@ -25,7 +26,7 @@ describe('the charge for the elements of a request', () => {
 
   beforeEach(async () => {
     held = []
-    elements = new WaitingPool(CHARGE)
+    elements = new WaitingPool(waitOptions(), CHARGE)
     intake = testIntake({ pools: testPools({ elements }) })
     const options = serviceOptions(intake)
     const { checks } = options

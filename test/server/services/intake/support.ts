@@ -18,6 +18,7 @@ import type {
   KvServiceOptions,
   SessionLimits,
 } from '../../../../src/server/services/grpc/session-server.ts'
+import { poolOptions } from '../../../base/waiting.ts'
 import { testWork } from '../../common/scheduling/support.ts'
 
 const MEMORY = 512 << 20
@@ -29,9 +30,9 @@ export const SESSION_LIMITS: SessionLimits = {
   slowReaderMs: 30_000,
 }
 
-export function testPools(overrides: Partial<Pools> = {}): Pools {
+export function testPools(overrides: Partial<Pools> = {}, time = {}): Pools {
   const { requestsMax } = partsOf(MEMORY)
-  return { ...createPools({ memory: MEMORY, requestsMax }), ...overrides }
+  return { ...createPools({ memory: MEMORY, requestsMax }, poolOptions(time)), ...overrides }
 }
 
 export function testIntake(overrides: Partial<IntakeOptions> = {}): Intake {

@@ -179,7 +179,7 @@ export class TestReplicaContext implements ReplicaContext {
       mayLead: () => false,
       ...conditions,
     }
-    const pools = testPools()
+    const pools = testPools({}, { clock: this.time, scheduler: this.time })
     this.environment = {
       self: nodeId(1),
       engine: this.engine,
