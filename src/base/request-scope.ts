@@ -11,6 +11,7 @@ import type { Scheduler } from './clock.ts'
 import { FatalError } from './errors.ts'
 import type { OperationId } from './ids.ts'
 import type { RequestTiming } from './request-timing.ts'
+import type { Waiter } from './waiter.ts'
 
 /** Calls `start` later, when there is room. Returns a function that leaves the queue. */
 export type MemoryQueue = (start: () => void) => () => void
@@ -21,8 +22,8 @@ export interface ReadAccount {
   readonly isAbandoned: boolean
   /** Returns false, and charges nothing, if the rows do not fit and `mayWait` is set. */
   takeRows(bytes: number, mayWait: boolean): boolean
-  /** For rows that did not fit. The queue charges them in their turn. */
-  queueForRows(bytes: number): MemoryQueue
+  /** For rows that did not fit. They are charged when the waiter starts. */
+  waitForRows(bytes: number, waiter: Waiter): void
   /** The request now has `bytes` of rows, and is charged at least `expected`. */
   keepRows(bytes: number, expected: number): void
 }

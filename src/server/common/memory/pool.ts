@@ -3,7 +3,8 @@
  * is refused, it waits, or a holder is evicted. All sizes are estimates, in bytes.
  */
 import { HighChurnMap } from '../../../base/high-churn-map.ts'
-import { WaitQueue, type Waiter, type WaitQueueOptions } from '../../../base/wait-queue.ts'
+import { WaitQueue, type WaitQueueOptions } from '../../../base/wait-queue.ts'
+import type { Waiter } from '../../../base/waiter.ts'
 
 /** Memory that several pools borrow from, beyond their own. */
 export interface Common {
@@ -206,7 +207,7 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
       holding.idleChecks = progress === holding.progress ? holding.idleChecks + 1 : 0
       holding.progress = progress
       const isStalled = ++holding.checks > CHECKS_MAX || holding.idleChecks >= checks
-      if (!isStalled || !this.isShort) continue
+      if (!isStalled || !this.isShort()) continue
       this.set(holder, 0, 0)
       holder.evict()
     }
@@ -221,7 +222,7 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
     return this.used
   }
 
-  protected get isShort(): boolean {
+  protected isShort(): boolean {
     return !this.fits(0)
   }
 

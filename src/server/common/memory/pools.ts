@@ -47,7 +47,7 @@ export function createPools(
     /** Requests that are still arriving, or are unread. */
     uploads: new EvictingPool(...size(1 / 2, 1)),
     /** Rows that a gateway has gathered for a response, and responses that are not sent yet. */
-    responses: new ResponsePool(...size(1 / 2, 3 / 2)),
+    responses: new ResponsePool(waits('responses'), ...size(1 / 2, 3 / 2)),
     /** Rows that a replica is reading from the engine, for any gateway. */
     reads: new WaitingPool(waits('reads'), ...size(1 / 8, 5 / 8)),
     /** Values that replicas hold for log entries that are not applied yet. */

@@ -2,7 +2,9 @@
  * The memory of responses, from the arrival of their rows until they are sent. Reads wait for room
  * well below the limit, so a client that reads its responses is delayed but not evicted.
  */
-import { EvictingPool, type Evictable } from './pool.ts'
+import { WaitQueue, type WaitQueueOptions } from '../../../base/wait-queue.ts'
+import type { Waiter } from '../../../base/waiter.ts'
+import { EvictingPool, type Evictable, type Size } from './pool.ts'
 
 /** A request never waits for this many bytes of rows. */
 export const SMALL_BYTES = 16 << 10
@@ -20,28 +22,27 @@ export interface Reader {
   readonly body?: string | undefined
 }
 
-/** Each kind of request on a connection has a queue, so that gets do not wait behind scans. */
-const queueOf = ({ peer, body = '' }: Reader): string => peer + body
+interface WaitingRead extends Waiter {
+  readonly reader: Reader
+}
 
 export class ResponsePool extends EvictingPool<Evictable & Reader> {
   /** The bytes of the requests that are gathering rows, oldest first. */
   private readonly rows = new Map<Reader, number>()
   private rowBytes = 0
   private readonly byPeer = new Map<string, number>()
-  /** The queues of `queueOf`, and one for each request that holds rows and needs more. */
-  private readonly waiting = new Map<unknown, Set<Reader>>()
-  /** The waiting reads of each request in those queues. */
-  private readonly waiters = new Map<Reader, Set<() => void>>()
+  private readonly waiting: WaitQueue<WaitingRead>
+  /** The waiting reads of each request. */
+  private readonly reads = new Map<Reader, Set<WaitingRead>>()
 
-  /**
-   * The size of a read does not matter, or small ones would starve large ones. The oldest request
-   * ignores the rows of others, or all might wait for each other.
-   */
+  constructor(options: WaitQueueOptions, ...size: Size) {
+    super(...size)
+    this.waiting = new WaitQueue(options, ({ reader }) => this.fitsRead(reader))
+  }
+
+  /** Whether a new read may start now. A request that holds rows must finish to free them. */
   hasRoom(reader: Reader): boolean {
-    const [oldest = reader] = this.rows.keys()
-    const used = oldest === reader ? this.evictableBytes : this.used
-    const holdsMuch = (this.byPeer.get(reader.peer) ?? 0) > this.used * LITTLE_SHARE
-    return used < this.limit * (holdsMuch ? READS_SHARE : FIRST_READS_SHARE)
+    return this.fitsRead(reader) && (this.rows.has(reader) || !this.waiting.isClaimed())
   }
 
   holdRows(reader: Reader, bytes: number): void {
@@ -50,30 +51,38 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     else this.rows.set(reader, bytes)
     this.rowBytes += change
     // Its other reads must not stay behind a request that waits for these rows to be released.
-    if (bytes > 0 && this.waiting.get(queueOf(reader))?.delete(reader) === true)
-      this.enqueue(reader)
+    const reads = bytes > 0 ? this.reads.get(reader) : undefined
+    if (reads !== undefined) for (const read of reads) this.waiting.add(read, reader)
     this.changed(reader, change)
   }
 
-  /** `start` must hold its bytes. Returns a function that ends the wait. */
-  wait(reader: Reader, start: () => void): () => void {
-    this.waiters.set(reader, (this.waiters.get(reader) ?? new Set<() => void>()).add(start))
-    this.enqueue(reader)
-    return () => this.remove(reader, start)
-  }
-
-  override evictStalled(checks: number): void {
-    // The limit may have risen.
-    this.startWaiting()
-    super.evictStalled(checks)
+  /** For a read that has found no room. When it starts, it must hold its bytes at once. */
+  wait(reader: Reader, waiter: Waiter): void {
+    const reads = this.reads.get(reader) ?? new Set()
+    const done: Waiter['done'] = (refusal) => {
+      reads.delete(read)
+      if (reads.size === 0) this.reads.delete(reader)
+      waiter.done(refusal)
+    }
+    const read = { ...waiter, reader, done }
+    this.reads.set(reader, reads.add(read))
+    this.waiting.add(read, this.queueOf(reader))
   }
 
   protected override get evictableBytes(): number {
     return this.used - this.rowBytes
   }
 
-  protected override get isShort(): boolean {
-    return this.waiting.size > 0 || super.isShort
+  override evictStalled(checks: number): void {
+    // The limit may have risen.
+    this.waiting.serve()
+    super.evictStalled(checks)
+  }
+
+  protected override isShort(): boolean {
+    // An eviction may have made room.
+    this.waiting.serve()
+    return this.waiting.size > 0 || super.isShort()
   }
 
   protected override changed(holder: Reader, change: number): void {
@@ -82,32 +91,25 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     if (bytes === 0) this.byPeer.delete(holder.peer)
     else this.byPeer.set(holder.peer, bytes)
     // The next check covers small changes, which are too frequent for a pass over all queues.
-    if (change < -SMALL_BYTES) this.startWaiting()
+    if (change < -SMALL_BYTES) this.waiting.wake()
   }
 
-  private enqueue(reader: Reader): void {
-    const key = this.rows.has(reader) ? reader : queueOf(reader)
-    this.waiting.set(key, (this.waiting.get(key) ?? new Set<Reader>()).add(reader))
+  /**
+   * The size of a read does not matter, or small ones would starve large ones. The oldest request
+   * ignores the rows of others, or all might wait for each other.
+   */
+  private fitsRead(reader: Reader): boolean {
+    const [oldest = reader] = this.rows.keys()
+    const used = oldest === reader ? this.evictableBytes : this.used
+    const holdsMuch = (this.byPeer.get(reader.peer) ?? 0) > this.used * LITTLE_SHARE
+    return used < this.limit * (holdsMuch ? READS_SHARE : FIRST_READS_SHARE)
   }
 
-  private remove(reader: Reader, start: () => void): void {
-    const waiters = this.waiters.get(reader)
-    if (waiters?.delete(start) !== true || waiters.size > 0) return
-    this.waiters.delete(reader)
-    for (const key of [reader, queueOf(reader)]) this.waiting.get(key)?.delete(reader)
-  }
-
-  /** The queues take turns: one that was served moves to the end, and is visited again. */
-  private startWaiting(): void {
-    for (const [key, queue] of this.waiting) {
-      const [reader] = queue
-      if (reader !== undefined && !this.hasRoom(reader)) continue
-      this.waiting.delete(key)
-      if (reader === undefined) continue
-      const [first] = this.waiters.get(reader)!
-      this.waiting.set(key, queue)
-      this.remove(reader, first!)
-      first!()
-    }
+  /**
+   * Each kind of request on a connection takes its own turns, so that gets do not wait behind
+   * scans. So does each request that holds rows and needs more.
+   */
+  private queueOf(reader: Reader): unknown {
+    return this.rows.has(reader) ? reader : reader.peer + (reader.body ?? '')
   }
 }

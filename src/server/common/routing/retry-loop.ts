@@ -24,6 +24,7 @@ import {
   type ErrorCode,
 } from '../../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../../base/ids.ts'
+import type { Refusal } from '../../../base/limits.ts'
 import type { Random } from '../../../base/random.ts'
 import { currentScope, runInScope, type ReadAccount } from '../../../base/request-scope.ts'
 import {
@@ -56,7 +57,6 @@ import { isRepeatable, mayDropReply, replyBytes } from '../calls/read-replies.ts
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { withCurrentRules } from '../cluster/stored-rules.ts'
-import { acquire } from '../memory/acquire.ts'
 import {
   backoffAfter,
   GUESS_TIMEOUT_MS,
@@ -469,10 +469,11 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     this.timer?.cancel()
     this.leaveSearch()
     const call = { startMs: this.route.startMs, deadlineMs: this.isAbandoned ? 0 : this.deadlineMs }
-    acquire(account.queueForRows(bytes), this.routing.options, call, (refusal) => {
+    const done = (refusal?: Refusal): void => {
       if (refusal === undefined || this.isAbandoned) this.resume(true)
       else this.finish(refusal)
-    })
+    }
+    account.waitForRows(bytes, { call, done })
   }
 
   private onReply(reply: CommandReply): void {

@@ -4,11 +4,11 @@
  * its time.
  */
 import type { Timer } from '../../../base/clock.ts'
+import type { Refusal } from '../../../base/limits.ts'
 import { currentScope } from '../../../base/request-scope.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowsMemory } from '../../common/calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'
-import { acquire, type Refusal } from '../../common/memory/acquire.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import { PAGE_BYTES } from './scan-cursors.ts'
 
@@ -55,7 +55,7 @@ export class PageMemory {
     if (account === undefined || account.takeRows(bytes, true)) begin()
     else {
       const waited = (refusal?: Refusal): void => (refusal ? done(refusal) : begin())
-      acquire(account.queueForRows(bytes), router.options, call, waited)
+      account.waitForRows(bytes, { call, done: waited })
     }
   }
 

@@ -4,12 +4,8 @@
  */
 import type { Timer } from '../../../base/clock.ts'
 import type { Refusal } from '../../../base/limits.ts'
-import {
-  WaitQueue,
-  type TimedCall,
-  type Waiter,
-  type WaitQueueOptions,
-} from '../../../base/wait-queue.ts'
+import { WaitQueue, type WaitQueueOptions } from '../../../base/wait-queue.ts'
+import type { TimedCall, Waiter } from '../../../base/waiter.ts'
 
 /** Optional rules for the turns of all queues. */
 interface TurnRules {

@@ -3,15 +3,10 @@
  * until `release`. It is also its scope, which turns an exception into a log entry and an error
  * response.
  */
-import type { Scheduler } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { OperationId } from '../../../base/ids.ts'
-import {
-  runInScope,
-  type MemoryQueue,
-  type ReadAccount,
-  type RequestScope,
-} from '../../../base/request-scope.ts'
+import { runInScope, type ReadAccount, type RequestScope } from '../../../base/request-scope.ts'
+import type { Waiter } from '../../../base/waiter.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { Requester, RequestHandler } from '../../../net/session/request-handler.ts'
 import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
@@ -32,7 +27,6 @@ interface Issuer {
   readonly pools: Pools
   readonly options: {
     readonly log: NetLog
-    readonly scheduler: Scheduler
     readonly work: Pick<WorkScheduler, 'run'>
   }
   readonly queue: { run(): () => void }
@@ -127,14 +121,13 @@ export class Ticket implements RequestScope, ReadAccount {
     return true
   }
 
-  queueForRows(bytes: number): MemoryQueue {
+  waitForRows(bytes: number, waiter: Waiter): void {
     this.hasWaited = true
-    return (start) =>
-      this.intake.pools.responses.wait(this, () => {
-        if (!this.isAbandoned) this.takeRows(bytes, false)
-        // Not within the response of another request.
-        this.intake.options.scheduler.endOfTurn(start)
-      })
+    const done: Waiter['done'] = (refusal) => {
+      if (refusal === undefined && !this.isAbandoned) this.takeRows(bytes, false)
+      waiter.done(refusal)
+    }
+    this.intake.pools.responses.wait(this, { ...waiter, done })
   }
 
   keepRows(bytes: number, expected: number): void {

@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict'
 import { ResponsePool } from '../../../../src/server/common/memory/response-pool.ts'
+import { manualTime, waitOptions } from '../../../base/waiting.ts'
 
 const MIB = 2 ** 20
 
 describe('the pool of responses', () => {
   let pool: ResponsePool
+  let time: ReturnType<typeof manualTime>
   let events: string[]
 
   beforeEach(() => {
-    pool = new ResponsePool(120 * MIB)
+    time = manualTime()
+    pool = new ResponsePool(waitOptions(time), 120 * MIB)
     events = []
   })
 
@@ -18,13 +21,14 @@ describe('the pool of responses', () => {
     return holder
   }
 
-  function wait(reader: { readonly peer: string }, size: number): () => void {
+  function wait(reader: { readonly peer: string }, size: number, deadlineMs = Infinity): void {
     assert(!pool.hasRoom(reader))
-    const start = (): void => {
+    const done = (refusal?: Error): void => {
+      if (refusal !== undefined) return
       events.push(reader.peer)
       pool.holdRows(reader, size * MIB)
     }
-    return pool.wait(reader, start)
+    pool.wait(reader, { call: { deadlineMs }, done })
   }
 
   it('keeps room for other connections beside one that hoards', () => {
@@ -40,22 +44,26 @@ describe('the pool of responses', () => {
     const [sent] = ['a', 'b', 'c', 'd', 'e'].map((peer) => unsent(peer, 20))
     for (const peer of ['many callers', 'f', 'g']) wait({ peer }, 20)
     pool.hold(sent!, 0)
+    time.pass(0)
     assert.deepEqual(events, ['many callers'])
   })
 
   it('starts the waiting reads of the connections in turns, and skips those that have ended', () => {
     const full = unsent('full', 100)
     for (const peer of ['a', 'a', 'a', 'b', 'b']) wait({ peer }, 20)
-    wait({ peer: 'c' }, 20)()
+    wait({ peer: 'c' }, 20, 8)
+    time.pass(4)
     pool.hold(full, 0)
+    time.pass(0)
     assert.deepEqual([events, pool.usedBytes], [['a', 'b', 'a', 'b'], 80 * MIB])
   })
 
   it('does not keep the gets of a connection behind its scans', () => {
     const full = unsent('full', 100)
     for (const body of ['scan', 'scan', 'scan', 'get'])
-      pool.wait({ peer: 'a', body }, () => events.push(body))
+      pool.wait({ peer: 'a', body }, { done: () => events.push(body) })
     pool.hold(full, 0)
+    time.pass(0)
     assert.deepEqual(events, ['scan', 'get', 'scan', 'scan'])
   })
 
@@ -65,6 +73,7 @@ describe('the pool of responses', () => {
     wait(later, 10)
     assert(pool.hasRoom(oldest))
     pool.holdRows(oldest, 0)
+    time.pass(0)
     assert.deepEqual(events, ['later'])
   })
 
@@ -75,8 +84,10 @@ describe('the pool of responses', () => {
     wait(second, 20)
     wait(first, 100)
     pool.hold(full, 0)
+    time.pass(0)
     assert.equal(pool.usedBytes, 100 * MIB)
     pool.holdRows(first, 0)
+    time.pass(0)
     assert.equal(pool.usedBytes, 20 * MIB)
   })
 
@@ -90,11 +101,13 @@ describe('the pool of responses', () => {
 
   it('evicts a stalled response only for a read that waits', () => {
     unsent('stalled', 100)
-    wait({ peer: 'gone' }, 10)()
+    wait({ peer: 'gone' }, 10, 8)
+    time.pass(4)
     for (let i = 0; i < 5; i++) pool.evictStalled(2)
     assert.deepEqual(events, [])
     wait({ peer: 'reader' }, 10)
     pool.evictStalled(2)
-    assert.deepEqual(events, ['reader', 'evicted stalled'])
+    time.pass(0)
+    assert.deepEqual(events, ['evicted stalled', 'reader'])
   })
 })

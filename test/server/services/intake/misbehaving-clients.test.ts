@@ -25,6 +25,7 @@ import { CertificateSandbox, DAY_MS } from '../../../security/support.ts'
 import { listen, RecordingLog, until } from '../../../net/support.ts'
 import { GrpcStreams } from '../../../../src/server/services/grpc/grpc-streams.ts'
 import type { Intake } from '../../../../src/server/services/intake/intake.ts'
+import { waitOptions } from '../../../base/waiting.ts'
 import {
   serviceOptions,
   SESSION_LIMITS,
@@ -98,7 +99,7 @@ describe('a server with misbehaving clients', () => {
     log = new RecordingLog()
     budget = new RequestPool(MIB)
     untaken = new EvictingPool(UNTAKEN_MAX)
-    unsent = new ResponsePool(UNTAKEN_MAX)
+    unsent = new ResponsePool(waitOptions(), UNTAKEN_MAX)
     const shared = { scheduler: timeouts.scheduler, log: log.log }
     intake = testIntake({
       ...shared,
