@@ -13,9 +13,6 @@ import type { OperationId } from './ids.ts'
 import type { RequestTiming } from './request-timing.ts'
 import type { Waiter } from './waiter.ts'
 
-/** Calls `start` later, when there is room. Returns a function that leaves the queue. */
-export type MemoryQueue = (start: () => void) => () => void
-
 /** Charges the rows that a client request reads to its ticket. All sizes are in bytes. */
 export interface ReadAccount {
   /** Whether nobody waits for the response, and nothing has been written. */
@@ -34,8 +31,8 @@ export interface RequestScope {
   /** Identifies the client's connection, if the request came from one. */
   readonly peer?: string
   readonly account?: ReadAccount | undefined
-  /** For a forwarded request whose stream has no room for a reply of this many bytes. */
-  queueForReply?(bytes: number): MemoryQueue | undefined
+  /** For a forwarded request: whether its stream has room for the reply. If not, it waits. */
+  admitsReply?(bytes: number, waiter: Waiter): boolean
   /** Where the router records the request's routes; set on its gateway. */
   readonly timing?: RequestTiming
   /**

@@ -7,6 +7,8 @@ import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../base/clock.ts'
 import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
+import { WaitQueue } from '../../base/wait-queue.ts'
+import type { Waiter } from '../../base/waiter.ts'
 import { RESPONSE_BYTES_MAX, responseTooLarge } from '../wire/response-size.ts'
 import { decodeForwardRequest, encodeForwardResponse, localRejection } from './forward-codec.ts'
 import { useDirectServerFrames } from '../grpc/direct-frames.ts'
@@ -45,8 +47,8 @@ export class ForwardServer {
   private readonly options: ForwardServerOptions
   private readonly handlers: NodeHandlers
   private readonly responses: FrameQueue
-  /** The requests that wait for room, in order, and the bytes promised to earlier ones. */
-  private readonly waiting = new Set<() => void>()
+  /** The requests that wait for room, and the bytes promised to earlier ones. */
+  private readonly waiting: WaitQueue
   private reservedBytes = 0
   private from: NodeId | undefined
   private ended = false
@@ -55,6 +57,10 @@ export class ForwardServer {
     this.call = call
     this.options = options
     this.handlers = handlers
+    this.waiting = new WaitQueue(
+      handlers.replyWaits(),
+      () => this.responses.unsentBytes + this.reservedBytes < BACKLOG_BYTES_MAX,
+    )
     useDirectServerFrames(call, BACKLOG_BYTES_MAX)
     this.responses = new FrameQueue(call, {
       scheduler: options.scheduler,
@@ -104,19 +110,17 @@ export class ForwardServer {
     }
     const scope: RequestScope = {
       commandSent: () => undefined,
-      queueForReply: (bytes) => {
+      admitsReply: (bytes, waiter) => {
         // If reservations counted here, each dropped reply would cause the next to be dropped.
         const isBacklogged = this.responses.unsentBytes >= BACKLOG_BYTES_MAX
-        if (bytes <= SMALL_BYTES || reserved > 0 || !isBacklogged) return undefined
-        return (start) => {
-          const reserve = (): void => {
-            if (hasResponded) return
-            this.reservedBytes += reserved = bytes
-            start()
-          }
-          this.waiting.add(reserve)
-          return () => this.waiting.delete(reserve)
+        if (bytes <= SMALL_BYTES || reserved > 0 || !isBacklogged) return true
+        const done: Waiter['done'] = (refusal) => {
+          if (hasResponded) return
+          if (refusal === undefined) this.reservedBytes += reserved = bytes
+          waiter.done(refusal)
         }
+        this.waiting.add({ ...waiter, done })
+        return false
       },
       failed: (error) => {
         this.options.log({ kind: 'handler-failed', where: 'forwarded request', error })
@@ -141,11 +145,7 @@ export class ForwardServer {
   }
 
   private throttle(): void {
-    for (const start of this.waiting) {
-      if (this.responses.unsentBytes + this.reservedBytes >= BACKLOG_BYTES_MAX) break
-      this.waiting.delete(start)
-      start()
-    }
+    this.waiting.wake()
     const stuck = this.responses.unsentBytes >= UNSENT_BYTES_MAX
     if (stuck === this.call.isPaused()) return
     if (stuck) this.call.pause()

@@ -12,6 +12,7 @@ import type { ErrorCode } from '../../base/errors.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId, Timestamp } from '../../base/ids.ts'
 import type { VersionRange } from '../../base/release.ts'
 import type { ReplicaTimes } from '../../base/request-timing.ts'
+import type { WaitQueueOptions } from '../../base/wait-queue.ts'
 import type { CpuLoad } from '../../placement/scheduler/cpu-load.ts'
 import type { NodeBoot, NodeProfile } from '../../placement/state/nodes.ts'
 import type { ConfState, Message } from '../../raft/messages.ts'
@@ -513,6 +514,8 @@ export interface NodeHandlers extends PeerCalls {
   dialFailed(peer: NodeId): void
   /** Calls `respond` exactly once, synchronously or later. */
   forward(from: NodeId, request: ForwardRequest, respond: (response: ForwardResponse) => void): void
+  /** For the queue of the replies to forwarded requests that their stream has no room for. */
+  replyWaits(): WaitQueueOptions
   snapshot(request: SnapshotRequest): Promise<SnapshotSource>
   /** Calls `push` for every change until `cancelled` is aborted. */
   watchMap(since: number, push: (update: MapUpdate) => void, cancelled: AbortSignal): void

@@ -10,8 +10,11 @@ import type { Store } from '../store/lifecycle/store.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 import type { RequestPath } from './request-path.ts'
 import { maxSkewMicros } from '../../base/clock-skew.ts'
+import type { NodeEnvironment } from '../common/context/environment.ts'
+import type { NodeStats } from './node-stats.ts'
 
 export interface Subsystems {
+  readonly environment: NodeEnvironment
   readonly cluster: ClusterState
   readonly peers: Peers
   readonly driver: RaftDriver
@@ -20,6 +23,7 @@ export interface Subsystems {
   readonly requests: RequestPath
   readonly maintenance: Maintenance
   readonly membership: ClusterMembership
+  readonly stats: NodeStats
   readonly diagnostics: Diagnostics
 }
 
@@ -40,6 +44,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     peerLost: (peer) => node.requests.router.peerLost(peer),
     dialFailed: (peer) => node.peers.dials.dialFailed(peer),
     forward: (_from, request, respond) => node.requests.forwarded.handle(request, respond),
+    replyWaits: () => ({ ...node.environment, limit: node.stats.meters.limits.replies }),
     snapshot: (request) => node.store.snapshots.send(request),
     statusReport: (report) => node.membership.placementService.handleStatusReport(report),
     watchMap: (since, push, cancelled) => {

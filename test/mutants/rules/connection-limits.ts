@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const POOLS = { tests: ['test/server/common/memory/pool.test.ts'] }
-const ACQUIRE = { tests: ['test/server/common/memory/acquire.test.ts'] }
+const WAIT_QUEUE = { tests: ['test/base/wait-queue.test.ts'] }
 const EXPORTS = { tests: ['test/server/services/backup/export-rows.test.ts'] }
 const SCANS = { tests: ['test/cluster/requests/scan-memory.test.ts'] }
 
@@ -132,18 +132,26 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'read-waits-until-its-deadline',
       rule: 'a read waits for memory for at most half of its time',
-      where: 'src/server/common/memory/acquire.ts',
-      find: '((call.startMs ?? nowMs) + call.deadlineMs) / 2',
-      put: 'call.deadlineMs',
-      caughtBy: ACQUIRE,
+      where: 'src/base/wait-queue.ts',
+      find: '(call.deadlineMs - startMs) * waitShare',
+      put: 'call.deadlineMs - startMs',
+      caughtBy: WAIT_QUEUE,
     },
     {
       name: 'refused-read-starts',
       rule: 'a read that was refused does not start',
-      where: 'src/server/common/memory/acquire.ts',
-      find: 'if (!isWaiting) return',
-      put: '',
-      caughtBy: ACQUIRE,
+      where: 'src/base/wait-queue.ts',
+      find: 'this.end(waiter, limit.refuse())',
+      put: 'waiter.done(limit.refuse())',
+      caughtBy: WAIT_QUEUE,
+    },
+    {
+      name: 'newcomer-takes-claimed-room',
+      rule: 'room that has become free goes to the requests that have waited for it',
+      where: 'src/base/wait-queue.ts',
+      find: '!this.order.some(this.hasRoom)',
+      put: 'true',
+      caughtBy: WAIT_QUEUE,
     },
     {
       name: 'sent-responses-stay-charged',

@@ -66,6 +66,7 @@ import type {
 import type { DigestRequest } from '../../../src/shard/range-digest.ts'
 import type { Survivor } from '../../../src/net/peer/survivor-codec.ts'
 import { message } from '../../../src/raft/messages.ts'
+import { waitOptions } from '../../base/waiting.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 
 type Respond = (response: ForwardResponse) => void
@@ -249,6 +250,8 @@ class ScriptedNode implements NodeHandlers {
   readonly met: Contacts[] = []
   readonly digests: DigestRequest[] = []
   watchers: { since: number; push: (update: MapUpdate) => void; cancelled: AbortSignal }[] = []
+
+  readonly replyWaits = waitOptions
 
   clockReading(reading: number): void {
     this.clocks.push(reading)
@@ -933,9 +936,7 @@ describe('grpc transport', () => {
       two.handlers.onForward = ({ read }, respond) => {
         const reply = Buffer.alloc(read!.length === 1 ? 1 << 20 : 1)
         const send = (): void => respond({ kind: 'read-reply', reply, leaderTerm: 3 })
-        const queue = currentScope()!.queueForReply!(reply.length)
-        if (queue === undefined) send()
-        else queue(() => turns.push(send))
+        if (currentScope()!.admitsReply!(reply.length, { done: () => turns.push(send) })) send()
       }
       const read = (text: string) => ask(one, two, { command: undefined, read: Buffer.from(text) })
       const large = Array.from({ length: 12 }, () => read('l'))

@@ -22,10 +22,10 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
+import type { Refusal } from '../../../base/limits.ts'
 import { mayDropReply, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
-import { acquire, type Refusal } from '../memory/acquire.ts'
 import type { LocalShards } from './local-shards.ts'
 import { type RoutingOptions } from './retry-loop.ts'
 import { ELEMENT_COST, REQUEST_COST } from '../scheduling/work-costs.ts'
@@ -225,9 +225,8 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
   /** A reply that the stream has no room for is dropped, and read again in its turn. */
   private hasRoomFor(reply: ReadReply): boolean {
     if (!mayDropReply(this.read)) return true
-    const queue = this.scope?.queueForReply?.(replyBytes(reply))
-    if (queue !== undefined) acquire(queue, this.options, this, this.readAgain.bind(this))
-    return queue === undefined
+    const waiter = { call: this, done: (refusal?: Refusal) => this.readAgain(refusal) }
+    return this.scope?.admitsReply?.(replyBytes(reply), waiter) ?? true
   }
 
   private readAgain(refusal?: Refusal): void {

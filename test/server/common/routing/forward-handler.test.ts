@@ -4,12 +4,15 @@ import { systemClock, systemScheduler } from '../../../../src/base/clock.ts'
 import { errorCodeOfWire } from '../../../../src/base/errors.ts'
 import { keyOfText, keyspaceId, nodeId, shardId, timestamp } from '../../../../src/base/ids.ts'
 import { runInScope } from '../../../../src/base/request-scope.ts'
+import { WaitQueue } from '../../../../src/base/wait-queue.ts'
+import type { Waiter } from '../../../../src/base/waiter.ts'
 import type { ForwardResponse, ForwardRequest } from '../../../../src/net/peer/transport.ts'
 import type { CommandCall, ReadCall } from '../../../../src/server/common/calls/calls.ts'
 import type { KnownLeader } from '../../../../src/server/common/cluster/leader-table.ts'
 import { ForwardHandler } from '../../../../src/server/common/routing/forward-handler.ts'
 import { encodeCommand } from '../../../../src/shard/entries/command-codec.ts'
 import { encodeRead } from '../../../../src/shard/messages/request-codec.ts'
+import { waitOptions } from '../../../base/waiting.ts'
 import { ManualLoop } from '../scheduling/support.ts'
 
 const TIMEOUT_MS = 2_000
@@ -87,22 +90,19 @@ describe('the handler for forwarded requests', () => {
   })
 
   it('repeats a read whose reply had no room, unless half of its time has passed', () => {
-    const turns: (() => void)[] = []
+    const queue = new WaitQueue(waitOptions(), () => calls.length === 0)
     const scope = {
       commandSent: () => undefined,
       failed: assert.ifError,
-      queueForReply: () => (start: () => void) => {
-        turns.push(start)
-        return () => undefined
-      },
+      admitsReply: (_bytes: number, waiter: Waiter) => (queue.add(waiter), false),
     }
     for (let i = 0; i < 2; i++) runInScope(scope, () => ask({ command: undefined, read }))
     const reply = { kind: 'rows', rows: [], readAt: timestamp(1) } as const
     for (const call of calls.splice(0) as ReadCall[]) call.onReadOutcome({ kind: 'read', reply })
-    turns[0]!()
+    queue.serve()
     assert.deepEqual([calls.length, responses.length], [1, 0])
     clock.tick(TIMEOUT_MS / 2)
-    turns[1]!()
+    queue.serve()
     const codes = responses.map((it) => it.kind === 'error' && errorCodeOfWire(it.code))
     assert.deepEqual([calls.length, codes], [1, ['OVERLOADED']])
   })
