@@ -92,7 +92,7 @@ export class Gateway implements SessionHandler {
     this.listWaits = new ListWaits(this.context)
     this.reservations = new GatewayReservations(this.context)
     this.oneShots = new OneShotReservations(this.context)
-    this.documents = new DocumentQueue(this.context.cluster, options.router.options.scheduler)
+    this.documents = new DocumentQueue(this.context.cluster, this.context.waitOptions('documents'))
     const { watches, listWaits, reservations, oneShots } = this
     this.handlers = handlersOf(this.context, { watches, listWaits, reservations, oneShots })
     this.routes = routes

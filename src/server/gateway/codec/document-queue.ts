@@ -5,6 +5,7 @@
  */
 import type { Scheduler } from '../../../base/clock.ts'
 import { bindToScope } from '../../../base/request-scope.ts'
+import { WaitQueue, type WaitQueueOptions } from '../../../base/wait-queue.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { parseAhead, textLengthOf, type DocumentSource } from './document-codec.ts'
 import type { VersionedContext } from './list-codec.ts'
@@ -14,23 +15,17 @@ const SLICE_LENGTH = 128 << 10
 
 const LARGE_REQUEST_BYTES = 2 << 20
 
-interface Waiting {
-  /** The last one is parsed first. */
-  readonly sources: DocumentSource[]
-  readonly done: () => void
-  /** The turn in which it was added has ended. */
-  isDue: boolean
-}
-
 export class DocumentQueue {
   private readonly context: VersionedContext
   private readonly scheduler: Pick<Scheduler, 'endOfTurn'>
-  private readonly waiting: Waiting[] = []
+  private readonly waiting: WaitQueue
+  private isParsing = false
   private readonly queued = new WeakSet<wire.Request>()
 
-  constructor(context: VersionedContext, scheduler: Pick<Scheduler, 'endOfTurn'>) {
+  constructor(context: VersionedContext, options: WaitQueueOptions) {
     this.context = context
-    this.scheduler = scheduler
+    this.scheduler = options.scheduler
+    this.waiting = new WaitQueue(options, () => !this.isParsing)
   }
 
   /**
@@ -48,23 +43,27 @@ export class DocumentQueue {
 
   add(request: wire.Request, done: () => void): void {
     this.queued.add(request)
-    const waiting = { sources: sourcesOf(request), done: bindToScope(done), isDue: false }
-    if (this.waiting.push(waiting) === 1) this.scheduler.endOfTurn(this.step)
+    this.waiting.add({ done: () => this.parse(sourcesOf(request), bindToScope(done)) })
+    this.waiting.wake()
   }
 
-  private readonly step = (): void => {
-    const first = this.waiting[0]!
-    const { sources, done, isDue } = first
-    const isParsed = isDue && sources.length === 0
-    first.isDue = true
-    for (let length = 0; isDue && length < SLICE_LENGTH && sources.length > 0;) {
-      const source = sources.pop()!
-      parseAhead(this.context, source)
-      length += textLengthOf(source)
+  private parse(sources: DocumentSource[], done: () => void): void {
+    const step = (): void => {
+      if (sources.length === 0) {
+        this.isParsing = false
+        this.waiting.wake()
+        done()
+        return
+      }
+      for (let length = 0; length < SLICE_LENGTH && sources.length > 0;) {
+        const source = sources.pop()!
+        parseAhead(this.context, source)
+        length += textLengthOf(source)
+      }
+      this.scheduler.endOfTurn(step)
     }
-    if (isParsed) this.waiting.shift()
-    if (this.waiting.length > 0) this.scheduler.endOfTurn(this.step)
-    if (isParsed) done()
+    this.isParsing = true
+    this.scheduler.endOfTurn(step)
   }
 }
 

@@ -3,6 +3,7 @@ import { FEATURES } from '../../../../src/base/features.ts'
 import { encodeMessage, wire } from '../../../../src/net/wire/protobuf.ts'
 import { DocumentQueue } from '../../../../src/server/gateway/codec/document-queue.ts'
 import { decodeTransact } from '../../../../src/server/gateway/codec/transaction-codec.ts'
+import { waitOptions } from '../../../base/waiting.ts'
 import { TEST_CONTEXT } from '../../../net/support.ts'
 
 const key = Buffer.from('k')
@@ -22,7 +23,10 @@ describe('the documents of a large request', () => {
 
   beforeEach(() => {
     work = []
-    queue = new DocumentQueue(context, { endOfTurn: (run) => work.push(run) })
+    queue = new DocumentQueue(
+      context,
+      waitOptions({ scheduler: { endOfTurn: (run) => work.push(run) } }),
+    )
   })
 
   /** The turn in which each of the requests is dispatched. */
