@@ -6,6 +6,7 @@ import { ignoring } from '../base/errors.ts'
 import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import { backupFindings } from './backup-findings.ts'
 import { SEVERITIES, type Cluster, type Finding } from './finding.ts'
+import { limitFindings } from './limit-findings.ts'
 import { livenessFindings } from './liveness-findings.ts'
 import { nodeFindings } from './node-findings.ts'
 import { placementFindings } from './placement-findings.ts'
@@ -74,6 +75,7 @@ export function findingsOf(seen: Cluster): Finding[] {
     ...nodeFindings(cluster),
     ...slowFindings(cluster),
     ...symptomFindings(cluster),
+    ...limitFindings(cluster),
     ...taskFindings(cluster),
     ...versionFindings(cluster),
     ...backupFindings(cluster),

@@ -3,6 +3,7 @@
  * certificate needs real TLS, and is in test/e2e/diagnostics.test.ts.
  */
 import assert from 'node:assert/strict'
+import { LIMITS } from '../../../src/base/limits.ts'
 import type { Finding } from '../../../src/doctor/finding.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { replaceSmallFile } from '../../../src/storage/file-system.ts'
@@ -104,6 +105,27 @@ describe('kvctl doctor in a simulated cluster', () => {
     const { nodes, shards, problem } = await diagnosed(['hot-key'], 10)
     assert.deepEqual([nodes, shards], [[cluster.leader(shard).node.id], [shard]])
     assert.match(problem, /the key "celebrity" in shard \d is hot: [23]\d\d requests a second/)
+  })
+
+  it('names the limit that refuses the most, and nothing a minute later', async () => {
+    await start()
+    const pools = cluster.running.map(({ node }) => node.pools.reads)
+    for (const pool of pools) pool.hold(pool, pool.bytesMax)
+    await assert.rejects(cluster.waitFor(kv.scan({ timeoutMs: 2_000 })))
+    for (const pool of pools) pool.release(pool)
+    const limits = cluster.running.map(({ node }) => node.stats.meters.limits)
+    const refusals = limits.reduce((sum, { reads }) => sum + reads.refusals, 0)
+    assert(refusals > 0)
+    const findings = async () => {
+      const all = await new RigOperator(cluster).doctor(cluster.running[0]!)
+      return all.filter(({ kind }) => kind === 'limit-refusing')
+    }
+    const [{ problem, advice }, ...others] = await findings()
+    assert.match(problem, /^the limit "reads" of nodes? .* in the last 60 s; it protects /)
+    assert.equal(Number(/refused ([\d,]+)/.exec(problem)![1]!.replaceAll(',', '')), refusals)
+    assert.deepEqual([advice, others], [LIMITS.reads.refusal!.advice, []])
+    await cluster.time.pass(61_000)
+    assert.deepEqual(await findings(), [])
   })
 
   it('names a watcher that stopped reading, but not one that reads or was closed', async () => {

@@ -11,6 +11,7 @@ import { diskFilling, logLatency } from './disk-trends.ts'
 import type { LoadWindows } from './load-windows.ts'
 import { observedKey } from './observed-key.ts'
 import { FLAPPING_PERIOD_MS, Outages } from './outages.ts'
+import { RecentRefusals } from './recent-refusals.ts'
 
 type Symptom = wire.Symptom.$Properties
 
@@ -33,6 +34,7 @@ export class Symptoms {
   private readonly context: NodeContext
   private readonly sources: SymptomSources
   private readonly outages = new Outages()
+  private readonly refusals: RecentRefusals
   /** The monotonic time at which each current condition of this node was first seen. */
   private onsets = new Map<string, number>()
   /** The monotonic time since which the lag of garbage collection has been high. */
@@ -41,6 +43,7 @@ export class Symptoms {
   constructor(context: NodeContext, sources: SymptomSources) {
     this.context = context
     this.sources = sources
+    this.refusals = new RecentRefusals(context.meters.limits)
   }
 
   everySecond(): void {
@@ -50,6 +53,7 @@ export class Symptoms {
       return { node, isLive: peers.isLive(node), bootCounter: view.node(node)?.boot.counter ?? 0 }
     })
     this.outages.poll(states, this.nowMs)
+    this.refusals.everySecond()
     const gcLags = this.sources.gcLag().ms >= GC_LAG.minMs
     this.gcLagsSinceMs = gcLags ? Math.min(this.gcLagsSinceMs, this.nowMs) : Infinity
     this.updateOnsets()
@@ -66,6 +70,7 @@ export class Symptoms {
       ...ofLoad,
       ...this.ofOutcomes(),
       ...this.ofWatches(),
+      ...this.ofLimits(),
       ...this.ofGarbage(),
     ]
     return all.map((symptom) => ({ ...symptom, node: this.context.self }))
@@ -134,6 +139,13 @@ export class Symptoms {
     if (largest === undefined) return []
     const { shard, machine } = largest
     return [{ kind: 'outcomes-full', shard, value: machine.outcomeBytes, reference: others.length }]
+  }
+
+  private ofLimits(): Symptom[] {
+    const most = this.refusals.most()
+    if (most === undefined) return []
+    const { limit, refusals, periodSeconds } = most
+    return [{ kind: 'limit-refusing', limit, value: refusals, reference: periodSeconds }]
   }
 
   private ofWatches(): Symptom[] {
