@@ -201,7 +201,7 @@ const ROWS = {
   searches: { protects: 'the memory of pages of history for watches', order: BY_ARRIVAL },
   largeCommands: {
     protects: 'small writes from a log that is full of large ones',
-    order: 'in each shard, by arrival',
+    order: 'shards take turns; an operation keeps the place of its first command',
     waitShare: 1,
     refusal: overloaded(
       100,

@@ -111,7 +111,7 @@ describe('kvctl doctor in a simulated cluster', () => {
     await start()
     const pools = cluster.running.map(({ node }) => node.pools.reads)
     for (const pool of pools) pool.hold(pool, pool.bytesMax)
-    await assert.rejects(cluster.waitFor(kv.scan({ timeoutMs: 2_000 })))
+    await assert.rejects(cluster.waitFor(kv.scanPage({ timeoutMs: 2_000 })))
     for (const pool of pools) pool.release(pool)
     const limits = cluster.running.map(({ node }) => node.stats.meters.limits)
     const refusals = limits.reduce((sum, { reads }) => sum + reads.refusals, 0)

@@ -43,7 +43,7 @@ export const SCHEDULING: MutantGroup = {
       name: 'resolve-overtakes-large-command',
       rule: 'a command overtakes no large one of its operation',
       where: 'src/server/store/replica/large-commands.ts',
-      find: ' && !queue.operations.has(operation)',
+      find: ' && !waiting.operations.has(name)',
       put: '',
       caughtBy: LARGE,
     },

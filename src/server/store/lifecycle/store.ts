@@ -109,6 +109,7 @@ export class Store extends Replicas implements ReplicaOwner {
     this.keyIndex = context.keyIndex
     this.largeCommands = new LargeCommands({
       ...context,
+      limit: context.meters.limits.largeCommands,
       backlog: this.commitBacklog,
       entriesInFlight: () => conditions.pipelining.entriesInFlightMax,
       isDiskShort: () => conditions.isAnyDiskShort,

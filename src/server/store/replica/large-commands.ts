@@ -6,17 +6,16 @@
  * A command overtakes them unless it comes from the same connection, writes one of their keys or
  * has one of their operation ids. The commands of an operation share the place of its first one.
  */
-import type { Clock, Scheduler } from '../../../base/clock.ts'
 import { currentScope, runInScope, type RequestScope } from '../../../base/request-scope.ts'
-import { rejected, type CommandCall } from '../../common/calls/calls.ts'
+import { WaitQueue, type WaitQueueOptions } from '../../../base/wait-queue.ts'
+import type { Waiter } from '../../../base/waiter.ts'
+import { refusedBy, rejected, type CommandCall } from '../../common/calls/calls.ts'
 import { isLarge, type CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import { nameOf, writtenKeys } from './command-keys.ts'
 import { operationKey, type ShardId } from '../../../base/ids.ts'
 import { TRANSACTION_TIMING } from '../../../txn/round.ts'
 
-export interface LargeCommandsOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly scheduler: Pick<Scheduler, 'endOfTurn'>
+export interface LargeCommandsOptions extends WaitQueueOptions {
   readonly backlog: Pick<CommitBacklog, 'largeBytes' | 'hasLarge' | 'onLargeRemoved'>
   /** More than one on a slow link. */
   readonly entriesInFlight: () => number
@@ -31,13 +30,6 @@ const UNCOMMITTED_BYTES = 512 << 10
 /** A slow link needs more bytes in flight. */
 const PIPELINED_BYTES = 8 << 20
 
-const TOO_MANY = rejected(
-  'OVERLOADED',
-  'the node cannot commit large writes fast enough; try again',
-  {
-    retryAfterMs: 100,
-  },
-)
 const TOO_LATE = rejected('DEADLINE', 'the write has waited behind large writes until its deadline')
 
 /** The name of a range deletion, which may write any key of its shard. */
@@ -52,12 +44,17 @@ interface Waiting {
 }
 
 /** The key of an operation id, or a call without one. */
-type Operation = string | CommandCall
+type OperationName = string | CommandCall
+
+/** The waiting commands of one operation, in order of arrival. They are submitted together. */
+interface Operation extends Waiter {
+  readonly shard: ShardId
+  readonly commands: Waiting[]
+}
 
 /** The waiting commands of one shard. */
-class Queue {
-  /** Both the operations and their commands are in order of arrival. */
-  readonly operations = new Map<Operation, Waiting[]>()
+class ShardCommands {
+  readonly operations = new Map<OperationName, Operation>()
   bytes = 0
   /** How many of them have each name. */
   private readonly names = new Map<string, number>()
@@ -66,20 +63,7 @@ class Queue {
     return names.some((name) => this.names.has(name))
   }
 
-  add(operation: Operation, waiting: Waiting): void {
-    const commands = this.operations.get(operation) ?? []
-    commands.push(waiting)
-    this.operations.set(operation, commands)
-    this.count(waiting, 1)
-  }
-
-  deleteFirst(operation: Operation): void {
-    const commands = this.operations.get(operation)!
-    this.count(commands.shift()!, -1)
-    if (commands.length === 0) this.operations.delete(operation)
-  }
-
-  private count({ call, names }: Waiting, change: 1 | -1): void {
+  count({ call, names }: Waiting, change: 1 | -1): void {
     this.bytes += change * call.bytes.length
     for (const name of names) {
       const count = (this.names.get(name) ?? 0) + change
@@ -92,36 +76,52 @@ class Queue {
 export class LargeCommands {
   private readonly options: LargeCommandsOptions
   /** None is empty. */
-  private readonly queues = new Map<ShardId, Queue>()
-  private isScheduled = false
+  private readonly shards = new Map<ShardId, ShardCommands>()
+  /** The shards take turns. */
+  private readonly queue: WaitQueue<Operation>
 
   constructor(options: LargeCommandsOptions) {
     this.options = options
+    this.queue = new WaitQueue(options, (operation) => this.isReady(operation))
     options.backlog.onLargeRemoved(() => this.recheck())
   }
 
   /** Cheap, and false for most calls. */
   mayDelay(shard: ShardId, call: CommandCall): boolean {
-    return this.queues.has(shard) || (isLarge(call) && !this.hasRoom(shard))
+    return this.shards.has(shard) || (isLarge(call) && !this.hasRoom(shard))
   }
 
   /** Calls `submit` now or later, or rejects the call. Requires `mayDelay`. */
   admit(shard: ShardId, call: CommandCall, submit: () => void): void {
     const scope = currentScope()
-    const queue = this.queues.get(shard) ?? new Queue()
+    const waiting = this.shards.get(shard) ?? new ShardCommands()
     const { command } = call
-    const operation = 'id' in command ? operationKey(command.id) : call
+    const name = 'id' in command ? operationKey(command.id) : call
     const names = writtenKeys(command).map(nameOf)
     const isRange = command.kind === 'delete-range'
     // Commands that end a transaction name no keys, and must not keep its locks waiting.
     if ((isRange || names.length > 0) && scope?.peer !== undefined) names.push(scope.peer)
-    const isBehind = isRange || (names.length > 0 && queue.hasAny([...names, ANY_KEY]))
+    const isBehind = isRange || (names.length > 0 && waiting.hasAny([...names, ANY_KEY]))
     const needsPlace = isLarge(call) || isBehind
-    if (!needsPlace && !queue.operations.has(operation)) submit()
-    else if (needsPlace && queue.bytes >= this.options.waitingBytesMax) call.onOutcome(TOO_MANY)
+    if (!needsPlace && !waiting.operations.has(name)) submit()
+    else if (needsPlace && waiting.bytes >= this.options.waitingBytesMax)
+      call.onOutcome(refusedBy(this.options.limit))
     else {
-      queue.add(operation, { call, submit, scope, names: isRange ? [...names, ANY_KEY] : names })
-      this.queues.set(shard, queue)
+      this.shards.set(shard, waiting)
+      this.add(shard, name, { call, submit, scope, names: isRange ? [...names, ANY_KEY] : names })
+    }
+  }
+
+  private add(shard: ShardId, name: OperationName, command: Waiting): void {
+    const waiting = this.shards.get(shard)!
+    const done = (): void => this.submitOperation(shard, name)
+    const known = waiting.operations.get(name)
+    waiting.count(command, 1)
+    if (known !== undefined) known.commands.push(command)
+    else {
+      const operation = { shard, commands: [command], done }
+      waiting.operations.set(name, operation)
+      this.queue.add(operation, shard)
     }
   }
 
@@ -134,28 +134,34 @@ export class LargeCommands {
 
   /** Submits what no longer has to wait, but not within apply. Also call it once a second. */
   recheck(): void {
-    if (this.isScheduled || this.queues.size === 0) return
-    this.isScheduled = true
-    this.options.scheduler.endOfTurn(() => {
-      this.isScheduled = false
-      for (const [shard, queue] of this.queues) this.submitWaiting(shard, queue)
-    })
+    this.queue.wake()
   }
 
-  private submitWaiting(shard: ShardId, queue: Queue): void {
-    const nowMs = this.options.clock.monotonicMs()
-    for (const [operation, commands] of queue.operations) {
-      for (let first = commands[0]; first !== undefined; first = commands[0]) {
-        const { call, scope, submit } = first
-        const isLate = nowMs >= deadlineOf(call, commands)
-        if (!isLate && isLarge(call) && !this.hasRoom(shard)) return
-        queue.deleteFirst(operation)
-        // What follows may be a copy, which can still take effect.
-        const maybeLogged = commands.length > 0
-        runInScope(scope, isLate ? () => call.onOutcome({ ...TOO_LATE, maybeLogged }) : submit)
-      }
+  /** A deadline can move (`deadlineOf`), so a late command waits until it is first in the queue. */
+  private isReady({ shard, commands }: Operation): boolean {
+    if (this.hasRoom(shard)) return true
+    return commands.every(({ call }) => !isLarge(call) || this.isLate(call, commands))
+  }
+
+  private isLate(call: CommandCall, commands: readonly Waiting[]): boolean {
+    return this.options.clock.monotonicMs() >= deadlineOf(call, commands)
+  }
+
+  private submitOperation(shard: ShardId, name: OperationName): void {
+    const waiting = this.shards.get(shard)!
+    const { commands } = waiting.operations.get(name)!
+    for (let first = commands[0]; first !== undefined; first = commands[0]) {
+      const { call, scope, submit } = first
+      const isLate = this.isLate(call, commands)
+      commands.shift()
+      waiting.count(first, -1)
+      if (isLate) this.options.limit.refusals++
+      // What follows may be a copy, which can still take effect.
+      const maybeLogged = commands.length > 0
+      runInScope(scope, isLate ? () => call.onOutcome({ ...TOO_LATE, maybeLogged }) : submit)
     }
-    this.queues.delete(shard)
+    waiting.operations.delete(name)
+    if (waiting.operations.size === 0) this.shards.delete(shard)
   }
 }
 
