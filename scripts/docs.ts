@@ -36,7 +36,8 @@ for (const [name, build] of Object.entries(PAGES)) {
   else write(path, page.text())
 }
 write('docs/reference/openapi.json', `${JSON.stringify(openApiDocument(ROUTES), null, 2)}\n`)
-for (const path of Object.keys(TABLES)) write(path, await withTable(path, readFileSync(path, 'utf8')))
+for (const path of Object.keys(TABLES))
+  write(path, await withTable(path, readFileSync(path, 'utf8')))
 
 function write(path: string, text: string): void {
   if (!isCheck) writeFileSync(path, text)

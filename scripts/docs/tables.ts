@@ -15,7 +15,12 @@ export const TABLES: Readonly<Record<string, readonly [name: string, rows: Rows]
 function versionRows(): Rows {
   const rows = RELEASE.versions.map(({ software, evaluation }, index) => {
     const features = Object.values(FEATURES).filter(({ since }) => since === index + 1)
-    return [`${index + 1}`, software, `${evaluation}`, features.map(({ title }) => title).join('; ')]
+    return [
+      `${index + 1}`,
+      software,
+      `${evaluation}`,
+      features.map(({ title }) => title).join('; '),
+    ]
   })
   return [['Cluster version', 'First release', 'Evaluation version', 'Enables'], ...rows]
 }
