@@ -96,24 +96,32 @@ describe('a wait queue under any sequence of events', () => {
     { weight: 2, arbitrary: fc.record({ kind: fc.constant('pass'), ms: fc.nat(60) }) },
   )
 
+  interface Request extends Waiter {
+    readonly connection: number
+    readonly size: number
+    readonly dueMs: number
+    readonly ends: string[]
+    seenMs?: number
+  }
+
   /** A limit of three units, and requests that record what happens to them. */
   function rig() {
     const time = manualTime()
     const options = waitOptions(time)
-    const all: any[] = []
-    const running: any[] = []
-    const fits = ({ size }: any) => running.reduce((sum, each) => sum + each.size, size) <= 3
-    const queue = new WaitQueue<any>(options, fits)
+    const all: Request[] = []
+    const running: Request[] = []
+    const fits = ({ size }: Request) => running.reduce((sum, each) => sum + each.size, size) <= 3
+    const queue = new WaitQueue<Request>(options, fits)
     const waiting = () => all.filter(({ ends }) => ends.length === 0)
     const firstOf = (connection: number) => waiting().find((it) => it.connection === connection)
     const arrive = (connection: number, size: number, timeoutMs: number) => {
       const startMs = time.clock.monotonicMs()
-      const request = {
+      const request: Request = {
         connection,
         size,
         dueMs: startMs + timeoutMs / 2,
         call: { deadlineMs: startMs + timeoutMs },
-        ends: [] as string[],
+        ends: [],
         done(refusal?: Error) {
           if (refusal === undefined) {
             assert.equal(firstOf(connection), request, 'it overtook an earlier one')
@@ -136,54 +144,58 @@ describe('a wait queue under any sequence of events', () => {
   }
 
   it('ends each waiter once and in order, and leaves none waiting while it has room', () => {
-    const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
-      const { time, options, all, queue, fits, waiting, firstOf, arrive, finish } = rig()
-      const pass = (ms: number) => {
-        time.pass(ms)
-        for (const each of waiting()) {
-          assert(firstOf(each.connection) !== each || !fits(each), 'it waits beside room')
-          // Deadlines are rounded up to 4 ms.
-          assert(time.clock.monotonicMs() < Math.max(each.dueMs, each.seenMs ?? Infinity) + 8)
-          each.seenMs ??= time.clock.monotonicMs()
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
+        const { time, options, all, queue, fits, waiting, firstOf, arrive, finish } = rig()
+        const pass = (ms: number) => {
+          time.pass(ms)
+          for (const each of waiting()) {
+            assert(firstOf(each.connection) !== each || !fits(each), 'it waits beside room')
+            // Deadlines are rounded up to 4 ms.
+            assert(time.clock.monotonicMs() < Math.max(each.dueMs, each.seenMs ?? Infinity) + 8)
+            each.seenMs ??= time.clock.monotonicMs()
+          }
+          assert.equal(queue.size, waiting().length)
         }
-        assert.equal(queue.size, waiting().length)
-      }
-      for (const next of steps as any[]) {
-        if (next.kind === 'arrive') arrive(next.connection, next.size, next.timeoutMs)
-        else if (next.kind === 'finish') finish(next.pick)
-        else if (next.kind === 'pass') pass(next.ms)
-        else if (all.length > 0) {
-          const request = all[next.pick % all.length]
-          if (request.ends.length === 0) request.ends.push('deleted')
-          queue.delete(request)
+        for (const next of steps) {
+          if (next.kind === 'arrive') arrive(next.connection, next.size, next.timeoutMs)
+          else if (next.kind === 'finish') finish(next.pick)
+          else if (next.kind === 'pass') pass(next.ms)
+          else if (all.length > 0) {
+            const request = all[next.pick % all.length]!
+            if (request.ends.length === 0) request.ends.push('deleted')
+            queue.delete(request)
+          }
         }
-      }
-      for (let left = all.length; left >= 0; left--) {
-        finish(0)
-        pass(0)
-      }
-      assert.deepEqual([queue.size, time.tasks.size], [0, 0])
-      assert(all.every(({ ends }) => ends.length === 1))
-      assert.equal(options.limit.refusals, all.filter(({ ends }) => ends[0] === 'refused').length)
-    })
-    fc.assert(property, { numRuns: runs(300) })
+        for (let left = all.length; left >= 0; left--) {
+          finish(0)
+          pass(0)
+        }
+        assert.deepEqual([queue.size, time.tasks.size], [0, 0])
+        assert(all.every(({ ends }) => ends.length === 1))
+        assert.equal(options.limit.refusals, all.filter(({ ends }) => ends[0] === 'refused').length)
+      }),
+      { numRuns: runs(300) },
+    )
   })
 
   it('starves no waiter, however many requests arrive later', () => {
     const connections = fc.array(fc.nat(CONNECTIONS - 1), { minLength: 1, maxLength: 20 })
-    const property = fc.property(connections, connections, (earlier, flood) => {
-      const { time, arrive, finish, waiting } = rig()
-      const early = earlier.map((connection) => arrive(connection, 3, Infinity))
-      for (const request of early) {
-        // Every second start is that of the next connection in a round robin.
-        for (let starts = 0; request.ends.length === 0; starts++) {
-          assert(starts < 2 * CONNECTIONS, `${waiting().length} wait`)
-          finish(0)
-          for (const connection of flood) arrive(connection, 3, Infinity)
-          time.pass(0)
+    fc.assert(
+      fc.property(connections, connections, (earlier, flood) => {
+        const { time, arrive, finish, waiting } = rig()
+        const early = earlier.map((connection) => arrive(connection, 3, Infinity))
+        for (const request of early) {
+          // Every second start is that of the next connection in a round robin.
+          for (let starts = 0; request.ends.length === 0; starts++) {
+            assert(starts < 2 * CONNECTIONS, `${waiting().length} wait`)
+            finish(0)
+            for (const connection of flood) arrive(connection, 3, Infinity)
+            time.pass(0)
+          }
         }
-      }
-    })
-    fc.assert(property, { numRuns: runs(100) })
+      }),
+      { numRuns: runs(100) },
+    )
   })
 })

@@ -117,7 +117,7 @@ describe('kvctl doctor in a simulated cluster', () => {
     const refusals = limits.reduce((sum, { reads }) => sum + reads.refusals, 0)
     assert(refusals > 0)
     const findings = async () => {
-      const all = await new RigOperator(cluster).doctor(cluster.running[0]!)
+      const all = await new RigOperator(cluster).doctor(cluster.running[0])
       return all.filter(({ kind }) => kind === 'limit-refusing')
     }
     const [{ problem, advice }, ...others] = await findings()

@@ -106,7 +106,7 @@ export class RequestChecks {
       return
     }
     const timeoutMs = Number(call.getDeadline()) - options.clock.wallMicros() / 1000
-    decoding.wait({ elements, size: call.request!.length, timeoutMs }, (refusal) => {
+    decoding.wait({ size: call.request!.length, timeoutMs }, (refusal) => {
       if (!call.cancelled) done(refusal)
     })
   }

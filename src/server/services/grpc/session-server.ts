@@ -417,7 +417,7 @@ class ServerSession implements SessionRequester, Evictable, TicketOwner {
     const sinceMs = options.clock.monotonicMs()
     this.waiting++
     this.openBytes += size
-    decoding.wait({ elements, size, timeoutMs }, (refusal) => {
+    decoding.wait({ size, timeoutMs }, (refusal) => {
       this.waiting--
       this.openBytes -= size
       if (!this.connected) return

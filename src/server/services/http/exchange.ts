@@ -80,7 +80,7 @@ export class Exchange implements TicketOwner {
     // Calls that wait must not keep others from starting.
     ticket.detach()
     await new Promise<void>((resolve, reject) => {
-      decoding.wait({ elements, size: 0, timeoutMs: this.leftMs }, (refusal) => {
+      decoding.wait({ size: 0, timeoutMs: this.leftMs }, (refusal) => {
         if (refusal !== undefined) {
           reject(refusal)
           return

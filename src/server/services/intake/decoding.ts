@@ -15,7 +15,6 @@ const MODERATE_ELEMENTS = 2048
 const DEFAULT_TIMEOUT_MS = 10_000
 
 interface EncodedRequest {
-  readonly elements: number
   /** The bytes that it keeps while it waits, unless a ticket holds them. */
   readonly size: number
   /** 0 or infinite = none. */
@@ -40,7 +39,7 @@ export class Decoding {
    * Calls `done` once: when the request may be decoded, which must `hold` its elements at once, or
    * with `OVERLOADED`.
    */
-  wait({ elements, size, timeoutMs }: EncodedRequest, done: (refusal?: RingKvError) => void): void {
+  wait({ size, timeoutMs }: EncodedRequest, done: (refusal?: RingKvError) => void): void {
     const { clock, pools, meters } = this.context
     if (size > 0 && !pools.requests.admit(size, size)) {
       done(meters.limits.elements.refuse())
