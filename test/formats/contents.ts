@@ -182,6 +182,12 @@ export async function assertDeletions(kv: Sdk.RingKvClient): Promise<void> {
   await assert.rejects(form, { code: 'CONFLICT' })
 }
 
+/** From format 14 on: the last low-water marks of a client, as commands in the log. */
+export async function writeAndClose(kv: Sdk.RingKvClient): Promise<void> {
+  await Promise.all(Array.from({ length: 40 }, (_, at) => kv.put(`visit:${at % 2}`, 'seen')))
+  await kv.close()
+}
+
 /** From format 10 on: a collection, with index rows from its build and from later writes. */
 export async function writeCollection(kv: Sdk.RingKvClient): Promise<void> {
   await kv.put('task:1', { owner: 'ada', rank: 2, votes: 0, tags: ['a', 'b'] })

@@ -14,6 +14,7 @@ import { Child } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import {
   readContents,
+  writeAndClose,
   writeCollection,
   writeContents,
   writeDeletions,
@@ -82,6 +83,7 @@ async function makeEnding(ending: Ending): Promise<void> {
   if (format >= 10) await writeCollection(kv)
   if (format >= 12) await writeLateEdits(kv, kvctl)
   if (format >= 13) await writeDeletions(kv)
+  if (format >= 14) await writeAndClose(await sdk.RingKv.connect(ADDRESSES))
   if (format >= 6) await writeRestoredKeyspace(kvctl, join(work, `repository-${ending}`))
   if (format >= 10) {
     await writePlaces(kv)
