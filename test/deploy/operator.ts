@@ -51,6 +51,8 @@ export class Operator {
     const [, lost, remedy] = /(\S+) does not respond; if it is lost for good, (.*)/.exec(text) ?? []
     if (lost !== undefined) await this.repair(idOf(lost), remedy!)
     if (text.includes('run "ringkv-deploy resume"')) return this.finish('resume')
+    const [, removal] = /without a successor, run "ringkv-deploy (.*)"/.exec(text) ?? []
+    if (removal !== undefined) return this.finish(removal)
     const [, left] = base.split(' ')
     // A host that was removed and deleted from the file needs no second removal.
     const isMoot = base.startsWith('scale-in') && !site.listed.ids.includes(idOf(left!))

@@ -86,10 +86,14 @@ async function run(
   const pairs = planSuccession(session.hosts, name, known, isWorking)
   if (pairs !== undefined) return replaceWorking(session, admin, name, pairs, options)
   // Not an error, since this is also the state after a replacement at the same address.
-  if (isWorking)
+  if (isWorking) {
+    const { hosts, cluster } = session.topology
+    const removal = `; to remove it without a successor, run "ringkv-deploy scale-in ${name}"`
     session.warn(
-      `${name} works, and keeps its replicas: ${session.file} has no new host to take them`,
+      `${name} works, and keeps its replicas: ${session.file} has no new host to take them` +
+        (state !== undefined && hosts.length > cluster.replicas ? removal : ''),
     )
+  }
   await replaceFailed(session, admin, { name, members, state }, options)
   await followWithBackup(session, { keepCertificates: options.keepCertificates })
 }
