@@ -2,15 +2,16 @@
  * The law that whatever fills up also drains: once the clients are gone and the retention has
  * passed, a node holds no request, lock or outcome, and its engine only what its live keys need.
  */
+import { Deadlines } from '../../src/base/deadlines.ts'
+import { FairQueue } from '../../src/base/fair-queue.ts'
 import { NEVER, type Timestamp } from '../../src/base/ids.ts'
 import { LazyMap, LazySet } from '../../src/base/lazy-map.ts'
 import { OperationMap } from '../../src/base/operation-map.ts'
-import { Deadlines } from '../../src/server/common/calls/deadlines.ts'
+import { WaitQueue } from '../../src/base/wait-queue.ts'
 import { BasePool } from '../../src/server/common/memory/pool.ts'
 import { ForwardHandler } from '../../src/server/common/routing/forward-handler.ts'
 import { LeaderSearches } from '../../src/server/common/routing/leader-search.ts'
 import { WaitingRequests } from '../../src/server/common/routing/waiting-requests.ts'
-import { FairQueue } from '../../src/server/common/scheduling/fair-queue.ts'
 import { DocumentQueue } from '../../src/server/gateway/codec/document-queue.ts'
 import { ListWaits } from '../../src/server/gateway/lists/list-waits.ts'
 import { TransactionRunner } from '../../src/server/gateway/shared/transaction-runner.ts'
@@ -65,6 +66,7 @@ const WAIT_LISTS = [
   ReservedRanges,
   ShardWatches,
   TransactionRunner,
+  WaitQueue,
   WaitQueues,
   WaitingRequests,
   WatchSources,
