@@ -16,8 +16,8 @@ describe('an overloaded hot key', () => {
   /** The transactions that have committed, in that order, each with its simulated time. */
   let commits: { readonly number: number; readonly atMs: number }[]
 
-  async function start(clientCount: number): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards: 1 } })
+  async function start(clientCount: number, initialShards = 1): Promise<void> {
+    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards } })
     const sdk = new RigSdk(cluster)
     clients = []
     while (clients.length < clientCount) clients.push(await sdk.connect(`c${clients.length}`))
@@ -87,6 +87,27 @@ describe('an overloaded hot key', () => {
     await start(1)
     const share = await sustain(500)
     assert(share >= 0.8, `${share} of the capacity`)
+  })
+
+  it('keeps the keys on other shards reserved for a transaction far back in its queue', async () => {
+    await start(1, 4)
+    const node = cluster.node(1)
+    const keys = Array.from({ length: 40 }, (_, at) => `stock:${at}`)
+    // The keys of the last shard in ring order are reserved last.
+    const hot = keys.reduce((one, other) => (node.shardOf(one) > node.shardOf(other) ? one : other))
+    let runs = 0
+    const order = (number: number) =>
+      clients[0]!.transact(
+        async (tx) => {
+          runs++
+          await new Promise<void>((resolve) => node.time.after(20, resolve))
+          for (const key of [`order:${number}`, hot]) tx.put(key, 'placed')
+        },
+        { lock: [`order:${number}`, hot], timeoutMs: TIMEOUT_MS },
+      )
+    const orders = Array.from({ length: 200 }, (_, number) => order(number))
+    await cluster.waitFor(Promise.all(orders), TIMEOUT_MS)
+    assert.deepEqual([runs, node.node.stats.meters.expiredReservations], [200, 0])
   })
 
   it('commits a long queue below its capacity, oldest first', async () => {

@@ -6,14 +6,21 @@
  * leases. A row is valid from its last change to its shard's read timestamp, and shards are asked
  * until these intervals overlap.
  */
+import type { Timer } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
-import { RESERVATION_MARGIN_MS, RESERVATION_WAIT_MS } from '../../../base/reservation-limits.ts'
+import { currentScope } from '../../../base/request-scope.ts'
+import {
+  RESERVATION_LEASE_MS,
+  RESERVATION_MARGIN_MS,
+  RESERVATION_WAIT_MS,
+} from '../../../base/reservation-limits.ts'
 import type { ReadRow, ReservedKey, ReserveRead } from '../../../shard/messages/request.ts'
 import { lastChangeOf } from '../../../versions/expiry.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
 import { isSingleShard, qualifiedKey } from '../shared/shard-fragments.ts'
+import { sendToHolders } from './reservation-steps.ts'
 
 /** Rows that keep changing are not reserved any more, so the request starts over. */
 const REREADS_MAX = 3
@@ -91,6 +98,10 @@ export class KeyAcquisition {
   private readonly reading: Set<ShardKeys>
   private floor: number
   private rereads = 0
+  private readonly account = currentScope()?.account
+  /** How many of the shards have granted their keys. */
+  private acquired = 0
+  private renewal: Timer | undefined
 
   constructor(
     context: GatewayContext,
@@ -109,11 +120,25 @@ export class KeyAcquisition {
 
   start(): void {
     this.acquire(0)
+    if (this.done !== undefined && this.request.shards.length > 1) this.scheduleRenewal()
+  }
+
+  /** A parked request is not repeated, so nothing else renews the shards that it has acquired. */
+  private scheduleRenewal(): void {
+    const { context, account } = this
+    const { id, shards, deadlineMs } = this.request
+    this.renewal = context.router.options.scheduler.after(RESERVATION_LEASE_MS / 2, () => {
+      if (account?.isAbandoned === true) return
+      const tokens = shards.slice(0, this.acquired).flatMap((shard) => shard.tokens)
+      sendToHolders(context, { kind: 'renew', id }, tokens, deadlineMs, () => undefined)
+      this.scheduleRenewal()
+    })
   }
 
   private acquire(index: number): void {
     const { shards, isOrdered, floor } = this.request
     const shard = shards[index]
+    this.acquired = index
     if (shard === undefined) {
       this.makeConsistent()
       return
@@ -209,6 +234,7 @@ export class KeyAcquisition {
   private finish(result: AcquisitionResult): void {
     const { done } = this
     this.done = undefined
+    this.renewal?.cancel()
     done?.(result)
   }
 }
