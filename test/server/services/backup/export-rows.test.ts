@@ -24,7 +24,7 @@ function gateway(level: LoadLevel) {
   const rig = new RigTime()
   const time = new NodeTime(rig)
   const options = { clock: time, scheduler: time }
-  const node = { pools: testPools(), pacer: new Pacer(options, { level }, 0) }
+  const node = { pools: testPools({}, options), pacer: new Pacer(options, { level }, 0) }
   const startMs = rig.nowMs
   const pages: [bytes: number, atMs: number][] = []
   const run = <Value>(promise: Promise<Value>) => rig.waitFor(promise, 'the exports')
