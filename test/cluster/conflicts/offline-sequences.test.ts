@@ -27,4 +27,14 @@ describe('every sequence of offline edits, writes of another client and expiries
       }).timeout(0)
     }
   }
+
+  for (const type of ['int', 'list', 'json']) {
+    it(`keeps the guarantees after a pending put of the type ${type} has expired`, async () => {
+      const first = ['put with TTL', 'TTL passes']
+      const violations: string[] = []
+      for await (const run of enumerate({ RigCluster, RigSdk }, type, 'auto', 3, first))
+        violations.push(...run.violations.map((each) => `${each} (${nameOf(run.sequence)})`))
+      assert.deepEqual(violations.slice(0, 20), [])
+    }).timeout(0)
+  }
 })

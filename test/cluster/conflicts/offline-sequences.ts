@@ -76,6 +76,12 @@ function noEdits() {
     hasExpired: false,
     /** That happened before a redo showed it another's write. */
     hasExpiredBlindly: false,
+    /** The tags of that put and of the edits since. */
+    added: new Set<number>(),
+    /** It has created the key again after it saw that put expire. */
+    hasRecreated: false,
+    /** The tags that expired then, unless a put has named them again. */
+    expired: new Set<number>(),
   }
 }
 
@@ -190,8 +196,15 @@ export class Run {
     const { session, key, type, edits, shown } = this
     const visible = this.tagsOf(session.get(key))
     let removed: number[] = []
-    if (step === 'edit') type.add(session, key, ++this.tag)
-    else if (step === 'remove') session.listRemove(key, type.of((removed = shown.slice(0, 1))))
+    // A commit revokes an expiry that only a clock that is ahead has shown.
+    const isPutOver = edits.hasExpired && session.get(key) === undefined && this.aheadMicros === 0
+    edits.hasRecreated = step !== 'delete' && (edits.hasRecreated || isPutOver)
+    if (OVERWRITES.includes(step)) edits.expired.clear()
+    else if (isPutOver) edits.expired = new Set(edits.added)
+    if (step === 'edit') {
+      type.add(session, key, ++this.tag)
+      edits.added.add(this.tag)
+    } else if (step === 'remove') session.listRemove(key, type.of((removed = shown.slice(0, 1))))
     else if (step === 'delete') {
       session.delete(key)
       removed = [...visible, ...this.tagsOf(this.fetched?.value)]
@@ -199,6 +212,7 @@ export class Run {
       const tags = [...(step === 'put of another value' ? [] : shown), ++this.tag]
       session.put(key, type.of(tags), step === 'put with TTL' ? { ttlMs: TTL_MS } : {})
       removed = visible.filter((tag) => !tags.includes(tag))
+      edits.added = new Set(tags)
     }
     for (const tag of removed) edits.removed.add(tag)
     edits.steps.add(step)
@@ -213,6 +227,11 @@ export class Run {
       return false
     }
     edits.hasExpiredBlindly = edits.hasExpired && (edits.hasExpiredBlindly || this.missed.size > 0)
+    if (stored !== undefined && this.missed.size > 0) {
+      // Only the edits since the expiry are redone on another writer's value.
+      if (edits.expired.size > 0) edits.overwrite = ''
+      edits.hasRecreated = false
+    }
     // A put or delete that is redone replaces the stored value.
     if (edits.overwrite !== '') for (const tag of this.tagsOf(stored?.value)) edits.removed.add(tag)
     edits.hasWaited.clear()
@@ -250,7 +269,8 @@ export class Run {
     const isGone = before !== undefined && after === undefined
     const losesTag = had.some((tag) => !has.includes(tag) && !edits.removed.has(tag))
     const isChanged = String(had) !== String(has) || before?.expiry !== after?.expiry
-    const isOfNextOwner = fetched !== undefined && missed.has('other creates') && before
+    const hadValue = fetched !== undefined || edits.hasRecreated
+    const isOfNextOwner = hadValue && missed.has('other creates') && before
     const hasPut = [...edits.steps].some((step) => step.startsWith('put'))
     const isExcused =
       edits.hasWaited.has('retention passes') ||
@@ -265,6 +285,7 @@ export class Run {
       '3: an edit changes the TTL':
         before && after && edits.overwrite === '' && before.expiry !== after.expiry,
       '4: the only writer gets a conflict': isConflict && missed.size === 0 && !isExcused,
+      '5: an expired tag returns': has.some((tag) => edits.expired.has(tag) && !had.includes(tag)),
       'a rejected commit changes the key': isConflict && isChanged,
     }
     this.violations.push(...Object.keys(violations).filter((name) => violations[name]))
@@ -354,9 +375,16 @@ async function runTogether(cluster, runs: readonly Run[]): Promise<void> {
  * Yields the run of every sequence of up to `depth` steps, counting the last commit but not the
  * first fetch. The shorter ones come first.
  * @param rig `RigCluster`, `RigSdk` and, optionally, a `release`
+ * @param steps the first steps of every sequence, which do not count either
  */
-export async function* enumerate(rig, type: string, policy: string, depth: number) {
-  let sequences: Sequence[] = STARTS.map((start) => ({ type, policy, start, steps: [] }))
+export async function* enumerate(
+  rig,
+  type: string,
+  policy: string,
+  depth: number,
+  steps: string[] = [],
+) {
+  let sequences: Sequence[] = STARTS.map((start) => ({ type, policy, start, steps }))
   for (let length = 1; length <= depth; length++) {
     const longer: Sequence[] = []
     for await (const run of runAll(rig, sequences)) {

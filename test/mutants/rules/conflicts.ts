@@ -114,8 +114,16 @@ export const CONFLICTS: MutantGroup = {
       name: 'assumed-expiry-merges-as-creation',
       rule: 'an offline edit after an assumed expiry never merges as a second creation',
       where: 'src/client/api/offline/offline-key.ts',
-      find: 'const mayBeStored = state.read.value',
-      put: 'const mayBeStored = baseOf(state).value',
+      find: 'mayBeStored || followsExpiry(edit)',
+      put: 'mayBeStored',
+      caughtBy: { tests: [SEQUENCES] },
+    },
+    {
+      name: 'redo-revives-expired-put',
+      rule: 'redo does not replay a put that had expired when a later edit was made',
+      where: 'src/client/api/offline/offline-expiry.ts',
+      find: '.slice(expiredAt + 1)',
+      put: '.slice(Math.min(expiredAt + 1, 0))',
       caughtBy: { tests: [SEQUENCES] },
     },
     {

@@ -86,6 +86,7 @@ async function mayBeUnexpired(
 /**
  * The operations to redo on `read`, whose newest dot of the actor is `known`. No expiry that has
  * passed removes another writer's value: a put whose TTL is over takes the expiry of that value.
+ * If an edit followed the expiry, the program has gone on without the put, which is then dropped.
  */
 export function operationsToRedo(
   state: OfflineKeyState,
@@ -96,7 +97,10 @@ export function operationsToRedo(
   const missing = missingAfter(known, state)
   const seen = Math.max(known, greatestCounter(clockOf(state.read)))
   if (read.value === undefined || greatestCounter(clockOf(read)) <= seen) return missing
+  // Only a delete precedes a final expiry. It keeps the next put from merging with the old value.
+  const expiredAt = missing.findLastIndex((each) => each.op === 'expire' && each.isFinal !== true)
   return missing
+    .slice(expiredAt + 1)
     .filter(({ op }) => op !== 'expire')
     .map((each) =>
       each.op === 'put' && hasPassed(each.expiry, now) ? { ...each, expiry: read.expiry } : each,

@@ -187,11 +187,12 @@ export function baseOf({ read, edit }: OfflineKeyState): OfflineVersion {
 
 /**
  * If a value that the store may have was deleted or has expired, and the edit has created another:
- * when. The store then never merges the two.
+ * when. The store then never merges the two. An expired pending put counts as such a value.
  */
 export function deletedAtOf(state: OfflineKeyState): number | undefined {
   const mayBeStored = state.read.value !== undefined || state.sent.length > 1
-  return mayBeStored ? state.edit!.operations.findLast(endsValue)?.date : undefined
+  const edit = state.edit!
+  return mayBeStored || followsExpiry(edit) ? edit.operations.findLast(endsValue)?.date : undefined
 }
 
 /** The first match applies, so the later rules come first. They replace those that they hide. */

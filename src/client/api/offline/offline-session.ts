@@ -250,7 +250,8 @@ export abstract class OfflineSessionBase<Client extends { readonly core: ClientC
    * Rebases the pending edits of these keys onto their stored versions: increments, list edits and
    * patches apply to the new value, and a put or delete replaces it. An edit that the store already
    * has is not applied twice. A put whose TTL has passed does not delete another writer's value,
-   * but takes its expiry. Review the result before committing.
+   * but takes its expiry, or is dropped if an edit followed the expiry. Review the result before
+   * committing.
    * @throws `TYPE_MISMATCH`, `OVERFLOW` or `PATCH_FAILED` if an edit no longer applies; that key is
    *   left unchanged.
    * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit,
