@@ -57,7 +57,8 @@ export function adviceOf(explanation: ConflictExplanation, words: ConflictWords)
   }
   // The policy would discard the other side's changes of all fields, on every later conflict too.
   const hasDocument = mine.value?.type === 'json' || theirs?.value?.type === 'json'
-  const lastWins = hasDocument ? [] : [words.lastWins]
+  // A put whose expiry has passed looks like a delete, and conflicts under that policy too.
+  const lastWins = hasDocument || mine.value === undefined ? [] : [words.lastWins]
   switch (reason) {
     case 'EXISTS':
       return ['Read the key to see its value, who wrote it, and when.', words.overwriteExisting]

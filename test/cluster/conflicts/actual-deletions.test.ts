@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { OfflineSession, type Client } from '../../../src/client/api/client.ts'
 import { EDIT_TIMES } from '../../../src/client/api/options/document-options.ts'
+import { describeConflict } from '../../../src/client/wire/conflicts.ts'
 import { isConflict } from '../../../src/client/wire/errors.ts'
 import { markedAbsent } from '../../../src/versions/context.ts'
 import { releaseAt } from '../rig/releases.ts'
@@ -72,6 +73,31 @@ for (const version of [12, 13, 14]) {
         assert.deepEqual(await stored(), since14(['bread'], undefined))
       }
     })
+
+    if (version >= 14) {
+      it('a put that is redone after a delete and an expiry merges with no change', async () => {
+        const session = await fetched({ owner: 'ada' })
+        session.delete(key)
+        session.put(key, { owner: 'bob' }, { ttlMs })
+        await cluster.time.pass(2 * ttlMs)
+        session.put(key, { owner: 'eve' })
+        await run(home.mergePatch(key, { seen: true }))
+        await run(session.redo(phone, [key]))
+        await run(home.mergePatch(key, { admin: true }))
+        assert.equal(await outcomeOf(session.commit(phone)), 'INCOMPATIBLE')
+      })
+
+      it('the advice for a put whose expiry has passed does not name lww', async () => {
+        const { context } = await run(home.put(key, ['bread']))
+        await run(home.put(key, ['bread'], LONG))
+        const late = phone.put(key, ['milk', 'bread'], { context, expiry: 1 })
+        const error = await run(late.catch((failure: unknown) => failure))
+        assert.ok(isConflict(error))
+        const text = describeConflict(error.details.conflicts[0]!)
+        assert.match(text, /Read the key again/)
+        assert.doesNotMatch(text, /lww/)
+      })
+    }
 
     it('a put after an expiry, as the SDK of release 0.13 sends it, merges only before 0.14', async () => {
       const { context } = await run(home.put(key, ['bread'], { ttlMs }))
