@@ -88,7 +88,11 @@ async function* batches(
     return batch
   }
   // The first rows show whether an extra cell is a usual last delimiter, or a fault.
-  const isWide = ({ record }: CsvRow): boolean => fields.length > 2 && record.length > header.length
+  const isWide = (row: CsvRow): boolean =>
+    fields.length > 2 &&
+    row.record.length > header.length &&
+    hasContent(row) &&
+    !row.record.slice(fields.length).some((cell) => CONTENT.test(cell))
   try {
     for await (const row of rows) {
       if (row === PAUSE) {
@@ -100,7 +104,7 @@ async function* batches(
           )
         } else if (wide !== undefined) {
           warn?.(
-            `rows wait from line ${wide.line}, which has more cells than the header, until ${FEW_ROWS + 1} have arrived`,
+            `rows wait from line ${wide.line} until ${FEW_ROWS + 1} show whether its last delimiter is spare, or one of its cells lacks quotes; to avoid that, end the header with as many delimiters as the rows`,
           )
         }
         yield release(false, Math.min(open?.line ?? Infinity, wide?.line ?? Infinity))

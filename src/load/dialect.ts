@@ -270,12 +270,11 @@ export class Dialect {
 
   /**
    * Only two rows of its own column make a meaning certain, since they outrank other columns and
-   * the defaults. A `json` cell has no second meaning: evidence for a decimal comma refuses it.
+   * the defaults. That holds for a `json` cell too, which evidence for a decimal comma refuses.
    */
   private isCertain(sample: Sample): boolean {
     const { column, readings } = sample
     if (this.meaningOf(sample) === undefined || this.decisiveFor(sample) !== undefined) return false
-    if (this.kinds[column] === 'json' && !this.mayHaveComma) return true
     const own = [...this.samples.values()].filter(
       (it) => it.column === column && it.readings.form === readings.form,
     )

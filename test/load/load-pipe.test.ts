@@ -34,7 +34,7 @@ describe('kvctl load: a pipe', () => {
       ['Readings\n\nkey,value\n', { document: true }],
       ['', { json: true, header: false }],
     ] as const) {
-      const parts = [`${top}a,21.375\n`, 'b,21.376\nc,21', '.377\n']
+      const parts = [`${top}a,21.37\n`, 'b,21.38\nc,21', '.377\n']
       const { pairs, counts } = await piped(parts, options)
       assert.deepEqual(pairs, (await read(parts.join(''), options)).pairs)
       assert.deepEqual(counts, [1, 2, 3])
@@ -77,6 +77,19 @@ describe('kvctl load: a pipe', () => {
     assert.deepEqual(untyped.counts, [0, 3])
   })
 
+  it('holds back an untyped number that later rows may make ambiguous', async () => {
+    for (const delimiter of [',', ';', '\t']) {
+      const top = `key${delimiter}value\na${delimiter}1.250\n`
+      const rest = `b${delimiter}"1.300,50"\nc${delimiter}"2.400,75"\n`
+      assert.match((await read(top + rest, { json: true })).errors, /^line 2: .*ambiguous/)
+      await assert.rejects(piped([top, rest], { json: true }), /ambiguous/)
+      const { counts, pairs, warnings } = await piped([top], { json: true })
+      assert.deepEqual([counts, pairs], [[0], (await read(top, { json: true })).pairs])
+      assert.match(warnings, /^rows wait from line 2 .* --decimal point/)
+      assert.deepEqual((await piped([top], { json: true, decimal: 'point' })).counts, [1])
+    }
+  })
+
   it('stores the values of a file wherever its producer stalls', async () => {
     const options = { target: (await load('')).target, wholeRow: true }
     // Each column keeps to one convention, which few of its cells show.
@@ -111,6 +124,18 @@ describe('kvctl load: a pipe', () => {
     await assert.rejects(piped([`${top}a,1,250,\n`, ...usual('')], { wholeRow: true }), /found 4/)
     const { pairs } = await piped([`${top}a,1,x\n`, ...usual('x,')], { wholeRow: true })
     assert.equal(pairs.length, 12)
+  })
+
+  it('holds back a row with an extra cell only if it has two readings, and names them', async () => {
+    const top = 'key,value,ttl\n'
+    const others = Array.from({ length: 11 }, (_, at) => `${at},1,\n`).join('')
+    assert.match((await read(`${top}a,1,,\n${others}`)).errors, /^line 2: .*found 4/)
+    const rows = ['a,1,,\n', 'b,2,,\n']
+    const { counts, pairs, warnings } = await piped([top + rows[0]!, rows[1]!], {})
+    assert.deepEqual([counts, pairs.length], [[0, 0], 2])
+    assert.match(warnings, /^rows wait from line 2 .* is spare, or .* lacks quotes; .* the header/)
+    assert.deepEqual((await piped([`key,value,ttl,\n${rows[0]}`, rows[1]!], {})).counts, [1, 2])
+    assert.deepEqual((await piped([`${top},,,\na,1,\n`], {})).counts, [1])
   })
 
   it('stops if a row contradicts those that were passed on', async () => {
