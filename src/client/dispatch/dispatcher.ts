@@ -33,7 +33,8 @@ import {
   retryAfterMs,
   type RetryAfterDetails,
 } from '../wire/errors.ts'
-import { CallQueues } from './call-queues.ts'
+import { CallQueues, lateMsOf } from './call-queues.ts'
+import { ContendedKeys } from './contended-keys.ts'
 import { FollowerGateways } from './follower-gateways.ts'
 import { LastMarks } from './last-marks.ts'
 import { OpenCalls } from './open-calls.ts'
@@ -103,7 +104,14 @@ export class Dispatcher implements CallOwner {
   private parked: Call[] = []
   /** Runs while a backlog waits for its leaders' sessions. */
   private backlogTimer: Timer | undefined
+  private readonly contended = new ContendedKeys({
+    nowMs: () => this.nowMs(),
+    resume: (call) => this.send(call, undefined),
+    reject: (call) =>
+      this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy('the contended key'))),
+  })
   private readonly queues = new CallQueues({
+    setsAside: (call, lateMs) => this.contended.setsAside(call, lateMs),
     send: (call, slot, remainingMs) => this.transmit(call, slot, remainingMs),
     reject: (call, { address }) => {
       this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy(`node ${address}`)))
@@ -317,8 +325,10 @@ export class Dispatcher implements CallOwner {
     const { slot } = attempt
     attempt.slot = undefined
     if (slot === undefined) return
-    if (call.request.reserve) slot.window.countReservations(-1)
     this.pool.released(slot, call.isLongPoll)
+    if (!call.request.reserve) return
+    slot.window.countReservations(-1)
+    this.contended.ended(call, attempt)
   }
 
   private onRejected(call: Call, error: RingKvError, by: string | undefined): void {
@@ -356,6 +366,8 @@ export class Dispatcher implements CallOwner {
       this.scheduler.endOfTurn(() => this.giveUp(call, error))
       return
     }
+    const isFirstReserve = call.sends === 0 && call.request.reserve != null
+    if (isFirstReserve && this.contended.delays(call, lateMsOf(call, nowMs))) return
     const slot =
       call.isPinned === true ? this.pool.connected(call.node!) : this.pick(call, avoid, nowMs)
     if (slot?.session === undefined) {
@@ -389,7 +401,10 @@ export class Dispatcher implements CallOwner {
     call.sends++
     call.attempt.slot = slot
     this.pool.requestSent(slot, call.isLongPoll)
-    if (request.reserve) slot.window.countReservations(1)
+    if (request.reserve) {
+      slot.window.countReservations(1)
+      this.contended.sent(call)
+    }
     if (header !== undefined && this.routes.clusterVersion >= FEATURES.lastMarks.since)
       this.lastMarks.sent(slot.address, header)
     call.onSent?.(slot.address)
@@ -512,6 +527,7 @@ export class Dispatcher implements CallOwner {
     }
     if (this.parked.length > 0) this.parked = this.parked.filter((call) => !call.finished)
     for (const slot of this.queues.slots()) this.drainQueue(slot)
+    this.contended.tick()
     this.pool.tick(nowMs)
     if (this.openCalls.isEmpty && !this.pool.hasOutstanding) {
       this.sweeper?.cancel()

@@ -6,6 +6,8 @@ import type { Call } from './call.ts'
 
 export class OpenCalls {
   private first: Call | undefined = undefined
+  /** No call has an earlier deadline. Thousands may wait, and most sweeps find none expired. */
+  private earliestMs = Infinity
 
   get isEmpty(): boolean {
     return this.first === undefined
@@ -19,6 +21,7 @@ export class OpenCalls {
   }
 
   add(call: Call): void {
+    if (call.deadlineMs < this.earliestMs) this.earliestMs = call.deadlineMs
     call.next = this.first
     if (this.first !== undefined) this.first.previous = call
     this.first = call
@@ -35,8 +38,11 @@ export class OpenCalls {
   /** Returns the calls whose deadline is at or before `nowMs`. */
   expired(nowMs: number): Call[] {
     const calls: Call[] = []
+    if (nowMs < this.earliestMs) return calls
+    this.earliestMs = Infinity
     for (let call = this.first; call !== undefined; call = call.next) {
       if (call.deadlineMs <= nowMs) calls.push(call)
+      this.earliestMs = Math.min(this.earliestMs, call.deadlineMs)
     }
     return calls
   }

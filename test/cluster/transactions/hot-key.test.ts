@@ -26,13 +26,15 @@ describe('an overloaded hot key', () => {
   }
 
   /** Holds the key for `bodyMs`, which sets its capacity. */
-  async function add(bodyMs: number): Promise<void> {
+  async function add(bodyMs: number, firstBodyMs = bodyMs): Promise<void> {
     const number = started++
+    let runs = 0
     try {
       await clients[number % clients.length]!.transact(
         async (tx) => {
           const value = (await tx.getInt('stock')) ?? 0n
-          await new Promise<void>((resolve) => cluster.node(1).time.after(bodyMs, resolve))
+          const ms = runs++ === 0 ? firstBodyMs : bodyMs
+          await new Promise<void>((resolve) => cluster.node(1).time.after(ms, resolve))
           tx.put('stock', value + 1n)
         },
         { timeoutMs: TIMEOUT_MS },
@@ -82,6 +84,18 @@ describe('an overloaded hot key', () => {
       assert(requests > 1 && requests < 7, `${requests} requests`)
     })
   }
+
+  it('keeps the excess of a large burst in the client, and lets other calls pass', async () => {
+    await start(1)
+    const calls = Promise.all(Array.from({ length: 5000 }, () => add(20, 0)))
+    const readOnly = (key: string) => clients[0]!.transact((tx) => tx.getInt(key))
+    await cluster.waitFor(Promise.all([clients[0]!.get('stock'), readOnly('other')]), 1000)
+    await cluster.waitFor(readOnly('stock'), 1000)
+    await cluster.waitFor(calls, 2 * TIMEOUT_MS)
+    assert(commits.length >= (0.8 * TIMEOUT_MS) / 20, `${commits.length} commits`)
+    const { succeeded } = cluster.node(1).node.stats.meters.requests.kinds.batch_get
+    assert(succeeded > 1024 && succeeded < started * 0.8, `${succeeded} first reads`)
+  })
 
   it('does not go to transactions that have too little time left for their function', async () => {
     await start(1)
