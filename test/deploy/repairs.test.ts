@@ -72,6 +72,20 @@ describe('a replacement that is interrupted', () => {
     await operator.assertWell()
   })
 
+  it('fails if the dead successor is deleted from the file, and no host takes its place', async () => {
+    await lose(4)
+    const refusal = {
+      exitCode: EXIT_CONFLICT,
+      message: /0\.1 has not been replaced.*list a new host.*"ringkv-deploy replace 127.0.0.4"/,
+    }
+    site.list([1, 2, 3])
+    for (const flags of [['--dry-run'], []]) await assert.rejects(replace(1, ...flags), refusal)
+    site.list([1, 2, 3, 5])
+    await replace(1)
+    site.list([2, 3, 5])
+    await operator.assertWell()
+  })
+
   it('ends without waiting for an old host that dies', async () => {
     await lose(1)
     const startMs = site.rig.time.nowMs

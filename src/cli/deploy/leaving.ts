@@ -74,11 +74,20 @@ export function lostSuccessors(
   members: readonly Member[],
   name: string,
 ): readonly Member[] {
+  const hosts = unlistedSuccessors(topology, members, name)
+  return members.filter(({ host, isUp }) => !isUp && hosts.includes(host))
+}
+
+/** The hosts that have begun to replace this one, and were taken out of the topology. */
+export function unlistedSuccessors(
+  topology: DeploySession['topology'],
+  members: readonly Member[],
+  name: string,
+): readonly string[] {
   const ids = members.filter(({ host }) => host === name).map(({ successor }) => successor)
-  const hosts = members
+  return members
     .filter(({ id, host }) => ids.includes(id) && topology.hosts.every((it) => it.address !== host))
     .map(({ host }) => host)
-  return members.filter(({ host, isUp }) => !isUp && hosts.includes(host))
 }
 
 /** Declares nodes lost. If `revokes`, hosts that the topology omits lose their certificates. */

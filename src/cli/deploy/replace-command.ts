@@ -9,7 +9,7 @@ import { awaitNotLive, confirmUp } from '../../deploy/cluster/waiting.ts'
 import { inspectHosts } from '../../deploy/plan/execute.ts'
 import { isRunning, type HostState } from '../../deploy/plan/host-state.ts'
 import { PlanError } from '../../deploy/plan/plan-error.ts'
-import { planReplacement } from '../../deploy/plan/replacement.ts'
+import { planReplacement, type Replacement } from '../../deploy/plan/replacement.ts'
 import { planSuccession } from '../../deploy/plan/succession.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
 import { hostOfAddress } from '../../base/address.ts'
@@ -26,6 +26,7 @@ import {
   lossSteps,
   lostSuccessors,
   revokeCertificates,
+  unlistedSuccessors,
 } from './leaving.ts'
 import { awaitFullyReplicated } from './moves.ts'
 import { runPreflight, withPreflight } from './preflight.ts'
@@ -85,6 +86,8 @@ async function run(
   )
   const pairs = planSuccession(session.hosts, name, known, isWorking)
   if (pairs !== undefined) return replaceWorking(session, admin, name, pairs, options)
+  const replacement = planReplacement(session, name, members, state)
+  if (isWorking || replacement.dead.length === 0) assertSuccessorIsListed(session, members, name)
   // Not an error, since this is also the state after a replacement at the same address.
   if (isWorking) {
     const { hosts, cluster } = session.topology
@@ -94,8 +97,22 @@ async function run(
         (state !== undefined && hosts.length > cluster.replicas ? removal : ''),
     )
   }
-  await replaceFailed(session, admin, { name, members, state }, options)
+  await replaceFailed(session, admin, { name, members, state, ...replacement }, options)
   await followWithBackup(session, { keepCertificates: options.keepCertificates })
+}
+
+/** A host that keeps its data is not replaced by declaring its successor lost. */
+function assertSuccessorIsListed(
+  { topology, file }: DeploySession,
+  members: readonly Member[],
+  name: string,
+): void {
+  const [unlisted] = unlistedSuccessors(topology, members, name)
+  if (unlisted === undefined || unlisted === name) return
+  throw new PlanError(
+    `${name} has not been replaced, and ${file} no longer lists its successor, ${unlisted}; ` +
+      `to go on, list a new host and repeat this command; to keep ${name}, run "ringkv-deploy replace ${unlisted}"`,
+  )
 }
 
 /** Asks the host or else the nodes, because the cluster takes a while to notice a failure. */
@@ -117,7 +134,7 @@ async function allWork(
   return (await Promise.all(members.map(responds))).every(Boolean)
 }
 
-interface FailedHost {
+interface FailedHost extends Replacement<Member> {
   readonly name: string
   /** All members of the cluster. */
   readonly members: readonly Member[]
@@ -127,11 +144,10 @@ interface FailedHost {
 async function replaceFailed(
   session: DeploySession,
   admin: AdminClient,
-  { name, members, state }: FailedHost,
+  { name, members, state, dead, joining: hosts }: FailedHost,
   flags: ReplaceOptions,
 ): Promise<void> {
   const { output } = session
-  const { dead, joining: hosts } = planReplacement(session, name, members, state)
   const old = members.find(({ successor }) => dead.some(({ id }) => id === successor))
   // The new nodes would join beside the old ones, and the shards would split for them.
   if (old !== undefined && hosts.length > 0 && state === undefined) {
