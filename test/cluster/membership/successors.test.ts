@@ -5,6 +5,7 @@ import { nodeId } from '../../../src/base/ids.ts'
 import { isVoting } from '../../../src/shard/descriptor.ts'
 import { addressOf, COPY_RATE, MovingCluster } from '../rig/moving-cluster.ts'
 import { releaseAt } from '../rig/releases.ts'
+import { rigKvctl } from '../rig/rig-kvctl.ts'
 
 const labels = (id: number): string => `host=h${id}`
 
@@ -195,6 +196,38 @@ describe('replacing a node with a successor', () => {
     await cluster.tasksEnded()
     assert.deepEqual(cluster.layout.map(String), ['1,2,3', '1,2,3'])
   })
+
+  for (const order of ['at once', 'old node first', 'successor first']) {
+    it(`removes a lost node together with its lost successor, ${order}`, async () => {
+      cluster = await MovingCluster.started({ nodes: 4, settings: { initialShards: 1 } }, 6)
+      const old = cluster.layout[1]![0]!
+      await replace(old, 5)
+      await cluster.join(5)
+      await cluster.copying()
+      for (const id of [old, 5]) cluster.rig.crash(id)
+      await cluster.rig.time.pass(7_000)
+      const line = `node remove ${old} 5 --lost`
+      assert.doesNotMatch(await rigKvctl(cluster, `${line} --plan`), /takes replicas again/)
+      const ids = order === 'successor first' ? [5, old] : [old, 5]
+      if (order === 'at once') await rigKvctl(cluster, line)
+      else {
+        for (const node of ids) {
+          const together = ids.filter((id) => id !== node)
+          await cluster.call('DrainNode', { node, together, remove: true, lost: true })
+        }
+      }
+      await cluster.tasksEnded()
+      assert.deepEqual(
+        cluster.placement.tasks().map(({ state }) => state),
+        ['failed', 'done', 'done'],
+      )
+      for (const id of ids) assert.equal(cluster.placement.view.node(nodeId(id))!.intent, 'removed')
+      assert.deepEqual(
+        cluster.layout[1],
+        [1, 2, 3, 4].filter((id) => id !== old),
+      )
+    })
+  }
 
   it('warns that the nodes of a single host cannot all move to one other host', async () => {
     cluster = await MovingCluster.started({ nodes: 3, labels: () => labels(1) })

@@ -65,22 +65,28 @@ export async function drainNode(
   }
   const leaving = [target, ...together.map((other) => requireNode(node.cluster, nodeId(other)).id)]
   const { tasks } = await node.membership.placement.work()
-  const taskOn = (of: NodeId | undefined): Task | undefined =>
+  const taskOn = (of: NodeId): Task | undefined =>
     tasks.find(({ task: { state, request } }) => {
       return state === 'running' && 'node' in request && request.node === of
     })?.task
   const own = taskOn(target)
+  const replacementOf = (of: NodeId): Task | undefined => {
+    const task = taskOn(of)
+    return task && successorAddress(task.request) !== undefined ? task : undefined
+  }
+  const orphaned = input.view
+    .nodes()
+    .filter(isBeingReplaced)
+    .filter(({ successor }) => (remove || lost) && successor && leaving.includes(successor))
+  const losesSuccessor = remove && orphaned.some((old) => old.id === target)
   // A replacement ends with the removal of the node, and has a target for its replicas.
-  const replacement = lost && own && successorAddress(own.request) !== undefined ? own : undefined
+  const replacement = lost && !losesSuccessor ? replacementOf(target) : undefined
   const request = { kind: remove ? 'remove' : 'drain', node: target } as const
   const isSame = own?.request.kind === request.kind && successorAddress(own.request) === undefined
   // The dry run of a group must find this, or the other nodes would start without this one.
   if (own && !isSame && !replacement && !(lost && remove) && (!plan || together.length > 0))
     throw taskInTheWay(own, target)
-  const replaced = input.view.nodes().filter(isBeingReplaced)
-  const returning = replaced
-    .filter(({ successor }) => (remove || lost) && successor && leaving.includes(successor))
-    .map((old) => old.id)
+  const returning = orphaned.map((old) => old.id).filter((old) => !leaving.includes(old))
   const warnings = [
     ...(replacement ? [] : checkDrainable(target, leaving, descriptors, { ...input, returning })),
     ...returning.map((old) => `node ${old} loses its successor, and takes replicas again`),
@@ -106,8 +112,11 @@ export async function drainNode(
     await proposeTask(node, { kind: 'task-end', at: node.clock.now(), task: task.id, state, note })
   }
   if (remove) {
-    const old = replaced.find(({ successor }) => successor === target)
-    await end(taskOn(old?.id), 'failed', `its successor, node ${target}, is being removed`)
+    // If both nodes leave, their requests arrive in any order, and the first ends the replacement.
+    for (const { id: old, successor } of orphaned) {
+      if (old !== target && successor !== target) continue
+      await end(replacementOf(old), 'failed', `its successor, node ${successor}, is being removed`)
+    }
     if (lost && own?.request.kind === 'drain')
       await end(own, 'cancelled', 'the node is lost, and is being removed')
   }
