@@ -32,6 +32,40 @@ describe('waiting for a task', () => {
     assert.deepEqual(write.args, [['task 1: 3 replicas left; shard 2: node 4 unavailable\n']])
   })
 
+  for (const [why, shown] of [
+    [{}, '12 replicas and 300.0 MiB left, 2.0 MiB/s, about 2m 30s'],
+    [
+      { slowCause: 'node 4 has a slow disk' },
+      '300.0 MiB left, 2.0 MiB/s, about 2m 30s; slow: node 4 has a slow disk',
+    ],
+    [
+      { slowCause: 'the new replicas are starting, or catching up on the log' },
+      '300.0 MiB left; slow: the new replicas are starting, or catching up on the log',
+    ],
+    [
+      { waiting: [7, 8].map((shard) => ({ shard, code: 'SHARED_DOMAIN', detail: 'zone' })) },
+      '300.0 MiB left; shard 7: no target node in another zone, and 1 more',
+    ],
+    [
+      { waiting: [{ shard: 7, code: 'FAILED', detail: 'e'.repeat(45) }] },
+      `shard 7: last attempt failed (${'e'.repeat(45)})`,
+    ],
+  ] as const) {
+    it(`fits "${shown}" into a terminal of 80 columns`, async () => {
+      const text = 'replace node 3 with 10.0.0.4:7401'
+      const figures = { left: 12, bytesLeft: 300 * 2 ** 20, bytesLately: 120 * 2 ** 20 }
+      const states = ['running', 'done']
+      const admin = fakeAdmin({
+        ListTasks: () => ({ tasks: [{ id: 1, state: states.shift()!, text, ...figures, ...why }] }),
+      })
+      const session = { admin: () => admin, output: { isTerminal: true } }
+      const write = sinon.spy()
+      const stderr = sinon.stub(process, 'stderr').value({ isTTY: true, columns: 80, write })
+      await waitForTasks(session as unknown as CliSession, [1]).finally(() => stderr.restore())
+      assert.deepEqual(write.args[0], [`\r\x1b[K${shown}`])
+    })
+  }
+
   for (const [what, task] of Object.entries({
     failed: { state: 'failed', note: '1 of 1 moves did not fit any more: node 4 was removed' },
     'was cancelled': { state: 'cancelled', note: 'cancelled by ada' },

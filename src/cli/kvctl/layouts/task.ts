@@ -120,8 +120,9 @@ function waitsText({ waiting }: Task): string {
 /**
  * One line for tasks that are awaited together, such as
  * `remove node 4: 3 replicas and 12 MiB left, 2 MiB/s, about 6s`.
+ * @param width in characters. A longer line loses the names, then figures, and the reason last.
  */
-export function progressText(tasks: readonly Task[]): string {
+export function progressText(tasks: readonly Task[], width = Infinity): string {
   const sum = (of: (task: Task) => number | null | undefined): number =>
     tasks.reduce((total, task) => total + (of(task) ?? 0), 0)
   const [left, bytes] = [sum((task) => task.left), sum((task) => task.bytesLeft)]
@@ -134,17 +135,29 @@ export function progressText(tasks: readonly Task[]): string {
     tasks.length === 1
       ? timeLeftText(tasks[0]!)
       : rate > 0 && formatSeconds(Math.ceil(bytes / rate))
-  const figures = [
-    // The size is 0 while it is unknown, as during the splits of a plan.
-    `${counted(left, unit)}${bytes > 0 ? ` and ${formatBytes(bytes)}` : ''} left`,
-    rate > 0 && `${formatBytes(Math.round(rate))}/s`,
-    time && `about ${time}`,
-  ]
+  // The size is 0 while it is unknown, as during the splits of a plan.
+  const size = bytes > 0 ? formatBytes(bytes) : ''
+  const amount = `${counted(left, unit)}${size && ` and ${size}`} left`
+  const shortAmount = `${size || counted(left, unit)} left`
+  const speed = rate > 0 && `${formatBytes(Math.round(rate))}/s`
+  const duration = time && `about ${time}`
   const waiting = tasks.flatMap((task) => task.waiting ?? []).filter(isObstacle)
-  const cause = tasks.find(({ slowCause }) => slowCause)?.slowCause
-  const why = waitsText({ waiting }) || (cause && `below snapshotRate: ${cause}`)
+  const obstacle = waitsText({ waiting })
+  const cause = tasks.find(({ slowCause }) => slowCause)?.slowCause ?? ''
+  const line = (slow: string, ...figures: readonly (string | false)[]): string => {
+    const why = obstacle || (cause && `${slow}: ${cause}`)
+    return `${figures.filter(Boolean).join(', ')}${why && `; ${why}`}`
+  }
   const names = tasks.map(({ id, text }) => text || `task ${id ?? 0}`).join(', ')
-  return `${names}: ${figures.filter(Boolean).join(', ')}${why ? `; ${why}` : ''}`
+  const whole = line('below snapshotRate', amount, speed, duration)
+  const forms = [
+    `${names}: ${whole}`,
+    whole,
+    line('slow', shortAmount, speed, duration),
+    line('slow', shortAmount, duration),
+    line('slow', shortAmount),
+  ]
+  return forms.find(({ length }) => length <= width) ?? (obstacle || cause || shortAmount)
 }
 
 /** Copying, its own changes and the wait for a free slot are the normal course of a task. */

@@ -39,7 +39,7 @@ export function waitForTasks(session: CliSession, ids: readonly number[]): Promi
     for (const task of tasks) throwIfFailed(task)
     open = tasks.filter(({ state }) => state === 'running')
     if (open.length === 0) return tasks
-    showProgress(progressText(open))
+    showProgress(progressText(open, progressWidth(session)))
     return undefined
   })
 }
@@ -112,19 +112,19 @@ function isInteractive({ output }: CliSession): boolean {
   return output.isTerminal && process.stderr.isTTY
 }
 
+/** In characters. A line that wraps could not be redrawn. */
+function progressWidth(session: CliSession): number {
+  return isInteractive(session) ? (process.stderr.columns || Infinity) - 1 : Infinity
+}
+
 /**
  * Progress goes to standard error, which keeps standard output clean. A terminal has its last line
  * redrawn, and a log gets a line now and then. The formats for programs print none to a log, since
  * a program may read both streams as one.
  */
 function progressPrinter(session: CliSession): (text: string) => void {
-  // A line that wraps could not be redrawn.
   if (isInteractive(session))
-    return (text) => {
-      const room = (process.stderr.columns || Infinity) - 1
-      const shown = text.length > room ? text.slice(text.indexOf(': ') + 1).trim() : text
-      process.stderr.write(`${CLEAR_LINE}${shown.slice(0, room)}`)
-    }
+    return (text) => process.stderr.write(`${CLEAR_LINE}${text.slice(0, progressWidth(session))}`)
   if (session.output.structured || session.output.format === 'name') return () => undefined
   let last = { text: '', atMs: -Infinity }
   return (text) => {

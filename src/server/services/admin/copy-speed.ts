@@ -34,7 +34,7 @@ export function slowCopyCause({ copies, bytes, ms, snapshotRate, reports }: Copy
   if (copies.length === 0 || ms < MEASURED_MS_MIN || (bytes * 1000) / ms >= limit * SLOW_BELOW)
     return ''
   if (copies.every((copy) => copy.bytes < snapshotRate))
-    return 'the shards are small, so changing their members takes longer than copying them'
+    return 'the shards are small, so membership changes dominate'
   const targets = copies.map(({ operator: { action } }) => action.kind === 'replace' && action.add)
   const involved = reports.filter(({ node }) => senders.has(node) || targets.includes(node))
   for (const { node, healthFlags, cpuLoad, snapshotRate: paced = snapshotRate } of involved) {
@@ -45,6 +45,6 @@ export function slowCopyCause({ copies, bytes, ms, snapshotRate, reports }: Copy
     if (isShortOfCpu(cpuLoad)) return `node ${node} is short of CPU`
   }
   if (copies.some(({ operator }) => isCopying(operator) && operator.note === SNAPSHOT_NOTE))
-    return 'no node reports a cause; other copies, the network or a disk may be the limit'
+    return 'no node reports a cause; check the network and disks'
   return 'the new replicas are starting, or catching up on the log'
 }
