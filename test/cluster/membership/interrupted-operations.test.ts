@@ -149,11 +149,15 @@ describe('an operation of kvctl that is interrupted', () => {
       if (operation.command !== '') {
         it('ends well if kvctl is killed, and the command is repeated', async () => {
           await begin(operation)
-          assert.match(await kvctl(operation.command), /task 1 is already running/)
+          const plansAgain = operation.command === 'rebalance --now'
+          assert.match(
+            await kvctl(operation.command),
+            plansAgain ? /task 1 is still applying[^]*task 2 started/ : /task 1 is already running/,
+          )
           await assertEndsWell()
           assert.deepEqual(
             cluster.placement.tasks().map(({ state }) => state),
-            ['done'],
+            plansAgain ? ['done', 'done'] : ['done'],
           )
           assert.deepEqual(
             members().map(({ id }) => id),

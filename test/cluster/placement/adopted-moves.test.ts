@@ -98,3 +98,43 @@ describe('a plan that is applied while automatic balancing copies a replica', ()
     assertEven()
   })
 })
+
+describe('a plan while replicas are moving', () => {
+  let cluster: MovingCluster
+
+  const json = async (line: string) => JSON.parse(await rigKvctl(cluster, line, 'json'))
+
+  it('is made by --now for a node that has joined since the running plan', async () => {
+    cluster = await MovingCluster.started({ nodes: 3, settings: { initialShards: 4 } }, 8)
+    await cluster.set('balance', 0)
+    await cluster.join(4)
+    const first = await json('rebalance --now')
+    await cluster.join(5)
+    assert.equal(cluster.placement.tasks()[0]!.state, 'running')
+    assert.notEqual((await json('rebalance --now')).task, first.task)
+    await cluster.tasksEnded()
+    for (const id of [4, 5]) assert(cluster.layout.slice(1).flat().includes(id), `node ${id}`)
+  })
+
+  for (const left of [1, 0]) {
+    it(`that only adopts them can be applied when ${left} of them remain`, async () => {
+      cluster = await MovingCluster.started({ nodes: 3, settings: { initialShards: 8 } }, 16)
+      await cluster.set('balance', 0)
+      await cluster.join(4)
+      await json('rebalance --now')
+      const moved = () => cluster.placement.operators().filter(({ reason }) => reason === 'asked')
+      await cluster.until('the last moves', () => moved().length === 6)
+      const shown = await json('rebalance --plan')
+      assert(shown.moves.length > 1 && shown.moves.every(({ running }) => running))
+      await cluster.until('the end of a move', () => cluster.running.length === left)
+      const applied = await json(`rebalance --apply ${shown.plan}`)
+      if (left === 0) assert.equal(applied.nothing, 'replicas are already balanced')
+      else {
+        assert.deepEqual([applied.task, applied.plan, applied.moves.length], [2, shown.plan, 1])
+        assert.equal((await json(`rebalance --apply ${shown.plan}`)).task, 2)
+      }
+      await cluster.tasksEnded()
+      assert(cluster.placement.tasks().every(({ state }) => state === 'done'))
+    })
+  }
+})

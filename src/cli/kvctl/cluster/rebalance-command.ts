@@ -63,11 +63,7 @@ nothing moves: the command prints the difference and exits with code ${EXIT_CONF
       if (flags.pause === true || flags.resume === true) await setPaused(session, flags)
       else if (now && wait) await rebalanceFully(session)
       else
-        await finishPlanned(
-          session,
-          await (now ? startNow(session) : request(session, apply)),
-          flags,
-        )
+        await finishPlanned(session, await request(session, apply, now ? ATTEMPTS_MAX : 0), flags)
     })
 }
 
@@ -97,7 +93,7 @@ async function request(session: CliSession, apply: string, retries = 0): Promise
 }
 
 /** Joins a running plan unless it is stuck, since a second one would compete with it. */
-async function startNow(session: CliSession): Promise<Planned> {
+async function joinOrStart(session: CliSession): Promise<Planned> {
   const task = (await session.admin().list('tasks')).find((each) => {
     const isStuck = each.waiting?.some(({ code }) => STUCK.includes(code ?? ''))
     return each.state === 'running' && isPlan(each) && isStuck !== true
@@ -110,7 +106,7 @@ async function rebalanceFully(session: CliSession): Promise<void> {
   const { output } = session
   let first: Planned | undefined
   for (let round = 0; round < ATTEMPTS_MAX; round++) {
-    const planned = await startNow(session)
+    const planned = await joinOrStart(session)
     const id = planned.task?.id
     if (id != null) {
       first ??= planned

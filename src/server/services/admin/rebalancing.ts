@@ -87,31 +87,36 @@ export class Rebalancing {
       splits: cuts,
       shardsAfter: input.view.shards.size + cuts.length,
     }
+    const why =
+      outages.length > 0 ? 'no replicas can be moved now' : 'replicas are already balanced'
     if (apply === '') {
       this.remember(plan, current)
-      const why =
-        outages.length > 0 ? 'no replicas can be moved now' : 'replicas are already balanced'
       return { planned: { ...planned, nothing: plan === '' ? why : '' } }
     }
-    if (plan !== apply) {
-      if (earlier?.state === 'done') {
-        return { planned: { nothing: `plan ${apply} has already been applied` } }
-      }
+    if (plan !== apply && earlier?.state === 'done') {
+      return { planned: { nothing: `plan ${apply} has already been applied` } }
+    }
+    // A plan without moves of its own is named after the adopted ones, which finish meanwhile.
+    const isAsShown =
+      shown !== undefined && planId(shown.moves, shown.splits) === planId(moves, splits)
+    if (plan !== apply && !isAsShown) {
       this.remember(plan, current)
       const { gone, added } =
         shown === undefined ? { gone: [], added: [] } : planDifference(shown.moves, moves)
       return { planned, changed: true, gone: [...gone], added: [...added] }
     }
+    if (plan === '') return { planned: { ...planned, nothing: why } }
     const at = node.clock.now()
     const request = {
       kind: 'move',
-      plan,
+      plan: apply,
       moves,
       splits,
       ...(adopted.length > 0 && { adopted }),
     } as const
     const task = await proposeTask(node, { kind: 'task-add', at, by, request })
-    return { planned: { ...planned, task: taskInfo(task), existed: task.createdAt !== at } }
+    const existed = task.createdAt !== at
+    return { planned: { ...planned, plan: apply, task: taskInfo(task), existed } }
   }
 
   private async plan(planning: PlanningInput, work: PlacementWork): Promise<Plan> {
