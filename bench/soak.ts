@@ -30,6 +30,7 @@ const flags = parseFlags('soak', {
 })
 const MIB = 2 ** 20
 const OBSERVE_EVERY_MS = 10_000
+const ERRORS_SHOWN = 10
 const CAPACITY_IN_FLIGHT = 256
 const CAPACITY_SECONDS = 30
 /** The greatest accepted ratio of a mean in the last third to that in the middle third. */
@@ -41,7 +42,12 @@ const pages = new Pages('.', flags.publish ? '.' : flags.out)
 const shards = severalShardsEach(3)
 const cluster = await startCluster({ shards, flags: ['--memory', `${flags.memory}MiB`] })
 const observations: Observation[] = []
-const errors: Error[] = []
+let failures = 0
+
+function record(errors: readonly Error[]): void {
+  failures += errors.length
+  for (const message of new Set(errors.slice(0, ERRORS_SHOWN).map(String))) console.error(message)
+}
 
 /** Measures after one retention, so that the rate includes the cost of garbage collection. */
 async function capacityOf({ operation }: Mix): Promise<number> {
@@ -63,14 +69,14 @@ async function soak({ operation }: Mix, rate: number): Promise<void> {
     const sample = load.take()
     const observation = await observe(cluster, ms / 60_000, sample)
     observations.push(observation)
-    for (const error of sample.errors) errors.push(error)
+    record(sample.errors)
     const figures = Object.entries(observation).map(
       ([name, it]) => `${name} ${shown(it as number)}`,
     )
-    console.log([...figures, `failed ${errors.length}`].join('  '))
+    console.log([...figures, `failed ${failures}`].join('  '))
   }
   load.stop()
-  for (const error of (await load.finished()).errors) errors.push(error)
+  record((await load.finished()).errors)
 }
 
 /** The formula of docs/operations/sizing.md, without `diskReserve`, which must stay free. */
@@ -112,14 +118,13 @@ try {
   const rate = Math.round(flags.rate || (await capacityOf(mix)) / 2)
   await soak(mix, rate)
   const estimateMib = await estimatedDiskMib()
-  errors.push(...(await mix.finish()))
-  for (const message of new Set(errors.slice(0, 100).map(String))) console.error(message)
+  record(await mix.finish())
   const peakMemoryMib = Math.max(...pidsOf(cluster).map(peakMib))
   await pages.write(
     'soak',
     conditions(shardsText(shards), `${shown(rate)} operations a second`, `${flags.minutes} min`),
     summary(),
-    `${shown(errors.length)} operations failed. The peak of memory, which includes the measurement ` +
+    `${shown(failures)} operations failed. The peak of memory, which includes the measurement ` +
       `of the capacity, was ${shown(peakMemoryMib)} of ${flags.memory} MiB. The ` +
       `[disk formula](operations/sizing.md#plan-the-disk) gives ${shown(estimateMib)} MiB, ` +
       'without `diskReserve`.',
@@ -127,7 +132,7 @@ try {
   )
   checkTargets({
     requirements: [
-      ['failed operations', errors.length, '≤', 0],
+      ['failed operations', failures, '≤', 0],
       ['peak memory, MiB', peakMemoryMib, '≤', flags.memory],
       ['memory, last third / middle third', growthOf('memoryMib'), '≤', GROWTH_MAX],
       ['disk, last third / middle third', growthOf('diskMib'), '≤', GROWTH_MAX],
