@@ -200,7 +200,7 @@ describe('locks', () => {
     ])
     await cluster.time.pass(500)
     controller.abort(new Error('enough'))
-    await first.client.close()
+    await waitFor(first.client.close())
     await waitFor(ended)
     assert.match(held.signal.reason.message, /client was closed/)
   })
