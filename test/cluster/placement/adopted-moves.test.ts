@@ -116,6 +116,14 @@ describe('a plan while replicas are moving', () => {
     for (const id of [4, 5]) assert(cluster.layout.slice(1).flat().includes(id), `node ${id}`)
   })
 
+  it('warns of a paused removal when --now --wait finds nothing else to move', async () => {
+    cluster = await MovingCluster.started({ nodes: 4, settings: { initialShards: 4 } }, 8)
+    await cluster.set('balance', 0)
+    await cluster.set('rebalancePaused', 1)
+    await rigKvctl(cluster, 'node remove 4')
+    assert.match(await rigKvctl(cluster, 'rebalance --now --wait'), /task 1 has not finished/)
+  })
+
   for (const left of [1, 0]) {
     it(`that only adopts them can be applied when ${left} of them remain`, async () => {
       cluster = await MovingCluster.started({ nodes: 3, settings: { initialShards: 8 } }, 16)

@@ -113,13 +113,22 @@ async function rebalanceFully(session: CliSession): Promise<void> {
       printPlan(output, planned, false)
       await waitForTasks(session, [id])
     } else if (!(await waitForOtherMoves(session))) {
-      printPlan(output, first ? { warnings: planned.warnings ?? [] } : planned, false)
+      const warnings = [...(planned.warnings ?? []), ...(await unfinishedTasks(session))]
+      printPlan(output, first ? { warnings } : { ...planned, warnings }, false)
       printOutcome(output, first ?? planned, false, first !== undefined)
       return
     }
   }
   const message = `replicas are still moving after ${ATTEMPTS_MAX} plans; see "kvctl status", and run this command again`
   throw new CliError(EXIT_FAILED, message)
+}
+
+/** A plan counts the moves of other tasks as done, even while they are paused or blocked. */
+async function unfinishedTasks(session: CliSession): Promise<string[]> {
+  const tasks = await session.admin().list('tasks')
+  return tasks
+    .filter(({ state, left }) => state === 'running' && (left ?? 0) > 0)
+    .map(({ id }) => `task ${id ?? 0} has not finished: "kvctl task show ${id ?? 0}" says why`)
 }
 
 async function setPaused(session: CliSession, flags: RebalanceFlags): Promise<void> {
