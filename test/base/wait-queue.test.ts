@@ -175,7 +175,7 @@ describe('a wait queue under any sequence of events', () => {
         assert(all.every(({ ends }) => ends.length === 1))
         assert.equal(options.limit.refusals, all.filter(({ ends }) => ends[0] === 'refused').length)
       }),
-      { numRuns: runs(300) },
+      runs(300),
     )
   })
 
@@ -195,7 +195,7 @@ describe('a wait queue under any sequence of events', () => {
           }
         }
       }),
-      { numRuns: runs(100) },
+      runs(100),
     )
   })
 })

@@ -39,9 +39,9 @@ describe('the reservations of a client for an overloaded key', () => {
     assert.deepEqual(events, ['a', 'b'])
     keys.ended(first, first.attempt)
     submit(callOf('f'))
-    assert.deepEqual(events, [...'abcd'])
+    assert.deepEqual(events.join(''), 'abcd')
     keys.ended(second, second.attempt)
-    assert.deepEqual(events, [...'abcdef'])
+    assert.deepEqual(events.join(''), 'abcdef')
   })
 
   it('fail once they are late, even while nothing ends', () => {

@@ -58,7 +58,7 @@ export class ContendedKeys {
     const { keys, holdsOthers, skippedCommit } = call.request.reserve!
     // A repeated request has a place in the queue. One for several keys may wait for any of them.
     const isNew = skippedCommit === true || call.mayBeQueued
-    if (!isNew || holdsOthers === true || keys!.length > 1 || call === this.resumed) return false
+    if (!isNew || holdsOthers === true || keys?.length !== 1 || call === this.resumed) return false
     const key = this.keys.get(nameOf(call))
     const isBehind = key !== undefined && (key.waiting.size > 0 || this.isStanding(key))
     return isBehind && keep(key, call, lateMs)

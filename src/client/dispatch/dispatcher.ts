@@ -227,9 +227,9 @@ export class Dispatcher implements CallOwner {
   sibling(clientId: Uint8Array): Dispatcher {
     const seeds = [...new Set([...this.openAddresses(), ...this.options.seeds])]
     const sibling = new Dispatcher({ ...this.options, seeds, clientId })
-    this.onClose(
-      () => (this.closing = Promise.all([this.closing, sibling.close()]).then(() => undefined)),
-    )
+    this.onClose(() => {
+      this.closing = Promise.all([this.closing, sibling.close()]).then(() => undefined)
+    })
     return sibling
   }
 
