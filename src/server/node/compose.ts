@@ -161,9 +161,8 @@ export class ComposedNode implements Subsystems {
     // A backup looks for a keyspace's versions only above its creation timestamp. That comes from
     // placement's log, so it is merged however far ahead it is.
     cluster.onChange(() => peers.clock.merge(timestamp(cluster.lastCreatedAt)))
-    cluster.onChange(() => {
-      pacer.changeSnapshotRate(cluster.view.settings.snapshotRate || config.snapshotRate)
-    })
+    const snapshotRate = (): number => cluster.view.settings.snapshotRate || config.snapshotRate
+    cluster.onChange(() => pacer.changeSnapshotRate(snapshotRate()))
     driver.onElection((election) => logElection(environment.log, election))
     logMembership(environment.log, cluster)
 
