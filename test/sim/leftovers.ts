@@ -109,7 +109,9 @@ export function leftInMemory({ node }: RigNode): string[] {
     const isWaitList = WAIT_LISTS.some((type) => object instanceof type)
     for (const [name, child] of childrenOf(object)) {
       if (typeof child !== 'object' || child === null || ArrayBuffer.isView(child)) continue
-      const count = isWaitList ? itemCount(child) : 0
+      // The number of an empty bucket stays until its timer fires. Its items are in `buckets`.
+      const hasItems = isWaitList && !(object instanceof Deadlines && name === 'order')
+      const count = hasItems ? itemCount(child) : 0
       if (count > 0) left.push(`${count} items in ${path}.${name}`)
       if (
         !paths.has(child) &&
