@@ -336,7 +336,7 @@ export const CONSENSUS: MutantGroup = {
       where: 'src/server/control/membership/bootstrapper.ts',
       find: "if (response.identity !== '' && response.identity !== identity) {",
       put: "if (response.identity !== '' && response.identity === 'another') {",
-      caughtBy: { tests: ['test/cluster/membership/bootstrap.test.ts'] },
+      caughtBy: { tests: ['test/server/control/membership/bootstrapper.test.ts'] },
     },
     {
       name: 'message-for-another-replica',
