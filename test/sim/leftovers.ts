@@ -73,7 +73,7 @@ const WAIT_LISTS = [
 ]
 /** The classes of the simulated world, which lead to other nodes and earlier boots. */
 const OUTSIDE = /^(Rig|Sim|NodeTime|Memory)/
-const INDEX_TABLES = [0x30, 0x31]
+const INDEX_TABLES = { index: 0x30, fieldIndex: 0x31 }
 /** The second byte in the key of a replica's state, and of a snapshot that is not installed. */
 const META = { replica: 0x01, snapshot: 0x02 }
 
@@ -149,10 +149,13 @@ function itemCount(value: object): number {
 /**
  * The rows of the node's engine that no live key needs.
  * @param ended no version is newer, and garbage from before this time has had time to go
+ * @param isSwept whether a replica check has had time to start a sweep. Only that removes the
+ *   extra rows that a snapshot, a build or a crash leaves in a field index.
  */
 export async function leftInEngine(
   { node, directory }: RigNode,
   ended: Timestamp,
+  isSwept = true,
 ): Promise<string[]> {
   const rows = await directory.engine.iterate({ gte: Buffer.of(0), lt: Buffer.of(0xff) })
   const values = new Map(rows.map(({ key, value }) => [key.toString('latin1'), value]))
@@ -188,10 +191,11 @@ export async function leftInEngine(
     need(key)
     if (large) need(large)
   }
-  for (const row of ofTable(...INDEX_TABLES)) {
+  for (const row of ofTable(...Object.values(INDEX_TABLES))) {
     const { segment, keyspace, token, key } = decodeIndexRow(row)
     if (needed.has(headKey(segment, keyspace, token, key).toString('latin1'))) need(row.key)
   }
+  if (!isSwept) for (const { key } of ofTable(INDEX_TABLES.fieldIndex)) need(key)
   // The conflict log has a fixed size.
   for (const { key } of ofTable(TABLE.conflicts)) if (ownerOf(key)) need(key)
   for (const { key } of ofTable(TABLE.meta)) {
@@ -200,9 +204,10 @@ export async function leftInEngine(
   }
 
   const extra = rows.filter(({ key }) => !needed.has(key.toString('latin1')))
+  const tables = Object.entries({ ...TABLE, ...INDEX_TABLES })
   return [...new Set(extra.map(({ key }) => key[0]!))].map((table) => {
     const found = extra.filter(({ key }) => key[0] === table)
-    const name = Object.entries(TABLE).find(([, byte]) => byte === table)?.[0] ?? 'index'
+    const name = tables.find(([, byte]) => byte === table)?.[0] ?? table
     return `${found.length} rows of the table ${name}, such as ${found[0]!.key.toString('hex')}`
   })
 }

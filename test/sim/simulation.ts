@@ -131,6 +131,7 @@ const DRAIN_MS = 3_000
 const DRAINED_WITHIN_MS = 420_000
 /** It is no multiple of the periods of background work, which could be running at every poll. */
 const DRAINED_EVERY_MS = 4_700
+const REPLICA_CHECK_EVERY_MS = 2_000
 const RETENTION_MS_MIN = 1_000
 const DIGEST_EVERY = 32
 /** A large-value threshold low enough for the workloads' small values. */
@@ -368,11 +369,14 @@ class Simulation implements World {
     await this.shortenRetention(injector)
     const ended = timestamp(Math.max(...cluster.running.map(({ node }) => node.clock.peek())))
     const endMs = cluster.time.nowMs + DRAINED_WITHIN_MS + injector.mostAheadMs
-    pauseReplicaChecks(cluster, true)
+    // Frequent checks would take most of the CPU time of an idle cluster.
+    scheduleReplicaChecks(cluster, 0)
     await this.untilNothingLeft(leftInTables, endMs)
     await this.untilNothingLeft(leftInMemory, endMs)
-    // Extra index rows are swept after a replica check.
-    pauseReplicaChecks(cluster, false)
+    scheduleReplicaChecks(cluster)
+    await this.untilNothingLeft((node) => leftInEngine(node, ended, false), endMs)
+    // Extra rows of field indexes are swept after a replica check, so every cluster now runs them.
+    scheduleReplicaChecks(cluster, REPLICA_CHECK_EVERY_MS)
     await this.untilNothingLeft((node) => leftInEngine(node, ended), endMs)
   }
 
@@ -640,10 +644,10 @@ class Simulation implements World {
   }
 }
 
-/** Checks every two seconds would take most of the CPU time of an idle cluster. */
-function pauseReplicaChecks(cluster: RigCluster, isPaused: boolean): void {
+/** @param everyMs 0 = never; undefined = as configured */
+function scheduleReplicaChecks(cluster: RigCluster, everyMs?: number): void {
   for (const { node, config } of cluster.running)
-    node.maintenance.checks['options'].everyMs = isPaused ? 0 : config.replicaCheckEvery
+    node.maintenance.checks['options'].everyMs = everyMs ?? config.replicaCheckEvery
 }
 
 const NO_SHARDS: readonly ShardId[] = [shardId(1)]
@@ -694,7 +698,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     raftHibernateAfter: choose(forSettings, [0, 200, 1_000]),
     diskReserve: choose(forSettings, [0, 50_000]),
     // Divergence is logged as an error, which fails the run.
-    replicaCheckEvery: choose(forSettings, [0, 2_000, 2_000]),
+    replicaCheckEvery: choose(forSettings, [0, REPLICA_CHECK_EVERY_MS, REPLICA_CHECK_EVERY_MS]),
     // With the short timeout, nodes that will return are sometimes replaced.
     nodeDownAfter: choose(forSettings, [15_000, 300_000]),
   }
