@@ -398,7 +398,10 @@ class Simulation implements World {
     }
   }
 
-  /** Sets the shortest retention everywhere, and releases all protected timestamps. */
+  /**
+   * Sets the shortest retention everywhere, and ends what is exempt from it: protected timestamps,
+   * and unfinished restores, whose hidden keyspaces keep every row so that they can be resumed.
+   */
   private async shortenRetention(injector: Injector): Promise<void> {
     const { node } = injector.lastingNode
     const { view } = node.cluster
@@ -416,6 +419,10 @@ class Simulation implements World {
       ...view.protectedTimestamps.map(({ id }) => {
         return { kind: 'release-hold', at: node.clock.now(), hold: id } as const
       }),
+      ...view
+        .allKeyspaces()
+        .filter(({ hidden }) => hidden !== undefined)
+        .map(({ id }) => ({ kind: 'abort-import', at: node.clock.now(), id }) as const),
     ]
     for (const command of commands) {
       const reply = await this.cluster.waitFor(node.membership.placement.propose(command))
