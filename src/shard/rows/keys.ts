@@ -365,6 +365,10 @@ export function stagedMetaKey(shard: ShardId): Buffer {
   return writer.reset().u8(TABLE.meta).u8(META_STAGED).u32be(shard).finish()
 }
 
+export function isStagedMetaKey(key: Buffer): boolean {
+  return key[0] === TABLE.meta && key[1] === META_STAGED
+}
+
 /**
  * The key of the row that records how much of the write-ahead log was durable when the engine was
  * last written. It is used to detect a log that has lost data.
@@ -390,11 +394,11 @@ export const FIELD_INDEX_STATES: KeyBounds = {
   lt: Buffer.from([TABLE.meta, META_FIELD_INDEX + 1]),
 }
 
-/** The `meta` rows of all shards on a node. */
+/** The `meta` rows of all shards on a node, and then the staged ones. */
 export function metaBounds(): KeyBounds {
   return {
     gte: Buffer.from([TABLE.meta, META_SHARD]),
-    lt: Buffer.from([TABLE.meta, META_SHARD + 1]),
+    lt: Buffer.from([TABLE.meta, META_STAGED + 1]),
   }
 }
 

@@ -4,8 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
+import { PLACEMENT_SHARD } from '../../../src/base/ids.ts'
 import type { Settings } from '../../../src/config/load.ts'
-import { SEGMENT_OFFSET, TABLE } from '../../../src/shard/rows/keys.ts'
+import { SnapshotReceiver } from '../../../src/server/store/snapshot/receiver.ts'
+import { SEGMENT_OFFSET, stagedMetaKey, TABLE } from '../../../src/shard/rows/keys.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
@@ -152,6 +154,40 @@ describe('a follower far behind', () => {
     await cluster.start(follower.id)
     assert.equal(await alarms(), '')
   })
+
+  for (const crashes of [false, true]) {
+    it(`keeps no copy of a duplicate snapshot${crashes ? ' after a crash' : ''}`, async () => {
+      const { cluster, leader, follower } = await laggingCluster(9)
+      const change = { kind: 'set-settings', changes: { keyBytes: 100 } } as const
+      await cluster.waitFor(leader.node.membership.placement.propose(change))
+      await write(cluster, leader, 'to truncate the log of placement')
+      await cluster.time.pass(5_000)
+      const offered = sinon.spy(SnapshotReceiver.prototype, 'offered')
+      try {
+        await cluster.start(follower.id)
+        await cluster.time.pass(5_000)
+      } finally {
+        offered.restore()
+      }
+      const offer = offered.getCalls().find(({ args }) => args[1].shard === PLACEMENT_SHARD)
+      assert(offer !== undefined, 'the placement group sent a snapshot')
+      const [from, , message] = offer.args
+      const receiver = offer.thisValue as SnapshotReceiver
+      if (crashes) {
+        // The copy is durable by the time that it is passed to the Raft core.
+        sinon.stub(follower.node.driver, 'step').callsFake((_shard, { type }) => {
+          if (type === 'MsgSnap') follower.crash()
+        })
+      }
+      receiver.offered(from, follower.node.driver.replica(PLACEMENT_SHARD)!, message)
+      assert(receiver.isBusy(PLACEMENT_SHARD))
+      await cluster.time.pass(1_000)
+      if (crashes) await cluster.start(follower.id)
+      const staged = follower.directory.engine.get(stagedMetaKey(PLACEMENT_SHARD))
+      assert.equal(await cluster.waitFor(staged), undefined)
+      cluster.assertHealthy()
+    })
+  }
 
   it('receives its snapshot no faster than the rate limit of the sender', async () => {
     const { cluster, shard, follower } = await laggingCluster(9, { snapshotRate: 100_000 })

@@ -23,9 +23,10 @@ import type { MapDelta } from '../../../placement/map/cluster-view.ts'
 import type { Message, Snapshot } from '../../../raft/index.ts'
 import { rangeContains, replicaOn, type Descriptor } from '../../../shard/descriptor.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
-import { metaBounds } from '../../../shard/rows/keys.ts'
+import { isStagedMetaKey, metaBounds } from '../../../shard/rows/keys.ts'
 import { HeadCacheBudget } from '../../../shard/state/head-cache-budget.ts'
 import { scanPages, type Row } from '../../../storage/engine.ts'
+import { WriteBatch } from '../../../storage/write-batch.ts'
 import { LOG_ALLOWANCE_FACTOR, type Resources } from '../../common/context/environment.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 import type { PlacementReplica } from '../placement/placement-replica.ts'
@@ -237,8 +238,12 @@ export class Store extends Replicas implements ReplicaOwner {
     for (const log of raftLog.shardLogs()) await this.receiver.completeInterruptedInstall(log)
     const rows: Row[] = []
     for await (const page of scanPages(engine, { ...metaBounds(), limit: 1000 })) rows.push(...page)
+    // A snapshot that is still staged now will never be installed.
+    const abandoned = new WriteBatch()
+    for (const { key } of rows) if (isStagedMetaKey(key)) abandoned.delete(key)
+    if (abandoned.size > 0) await engine.write(abandoned)
     const placementRow = rows.find(({ key }) => key.equals(PLACEMENT_ROW_KEY))
-    const metas = rows.filter((row) => row !== placementRow)
+    const metas = rows.filter((row) => row !== placementRow && !isStagedMetaKey(row.key))
     await this.lifecycle.restore(metas.map(({ value }) => value))
     await this.placementLifecycle.restore(placementRow?.value)
     this.restored = true

@@ -267,6 +267,7 @@ export class SnapshotReceiver {
     if (staged === undefined) return
     this.staged.delete(shard)
     if (staged.segment !== NO_SEGMENT) await this.discard(staged.segment)
+    await this.options.engine.write(new WriteBatch().delete(stagedMetaKey(shard)))
   }
 
   /** Writes the streamed rows to the segment, and returns the number of bytes received. */
