@@ -264,7 +264,7 @@ describe('a hibernating shard', () => {
 })
 
 describe('garbage of both halves', () => {
-  it('is removed after the split, including garbage from before it', async () => {
+  async function splitWithGarbage() {
     const cluster = await filled(95)
     const [shard] = cluster.shards
     const client = cluster.client(1)
@@ -278,6 +278,8 @@ describe('garbage of both halves', () => {
     for (let round = 0; round < 3; round++) {
       await cluster.waitFor(Promise.all(names.map((name) => client.put(name, `${round}`))))
     }
+    // Only garbage that has reached the engine is in the parent's lists.
+    await cluster.time.pass(3_000)
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
     const inherits = (): boolean =>
@@ -291,6 +293,27 @@ describe('garbage of both halves', () => {
       return (await cluster.waitFor(rows)).length
     }
     assert.notEqual(await historyOf(1), 0)
+    return { cluster, shard: shard!, client, historyOf }
+  }
+
+  it('is removed after a power failure that follows the removal of the parent', async () => {
+    const { cluster, shard, historyOf } = await splitWithGarbage()
+    const { id, node } = cluster.running.find((it) => it !== cluster.leader(shard).node)!
+    assert(node.store.remove(node.store.replica(shard)!))
+    await cluster.time.pass(20)
+    // The engine loses every write that is not durable.
+    const { store } = cluster.node(id) as unknown as { store: { crash(random: object): void } }
+    store.crash({ integer: () => 0 })
+    cluster.crash(id)
+    await cluster.start(id)
+    assert.equal(cluster.node(id).node.store.replica(shard), undefined)
+    await cluster.time.pass(30_000)
+    assert.equal(await historyOf(id), 0)
+    cluster.assertHealthy()
+  })
+
+  it('is removed after the split, including garbage from before it', async () => {
+    const { cluster, client, historyOf } = await splitWithGarbage()
     await cluster.time.pass(90_000)
     for (const { id } of cluster.running) assert.equal(await historyOf(id), 0)
     await cluster.waitFor(Promise.all(names.map((name) => client.get(name))))

@@ -316,6 +316,8 @@ export class GcWorker {
         if (!isFull) break
         rest = rangeAfter(rest, lists.at(-1)!)
       }
+      // Once it is released, the parent may be removed, and a crash does not bring its lists back.
+      await engine.sync()
       const source = replicaOf(parent)?.machine
       if (!hasAllLists(source, machine)) machine.garbage.listsLost()
       if (source?.segment === segment) source.garbage.listsCopied(shard)
