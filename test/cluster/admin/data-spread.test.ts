@@ -65,6 +65,8 @@ describe('where the data is', () => {
     const { data } = await json('node remove 4 5 6 --plan')
     // The slowest request of the group arrives much later than the first.
     await cluster.call('DrainNode', { node: 4, remove: true, together: [5, 6] })
+    const intents = [4, 5, 6].map((id) => cluster.placement.view.node(id)!.intent)
+    assert.deepEqual(intents, ['draining', 'draining', 'draining'])
     await cluster.rig.time.pass(2_000)
     const { tasks, nodes } = await json('node remove 4 5 6 5')
     assert.deepEqual(nodes, [4, 5, 6])
