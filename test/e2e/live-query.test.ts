@@ -1,5 +1,6 @@
 /** `kvctl query --watch` on three real nodes, as a user who may only read the collection. */
 import assert from 'node:assert/strict'
+import { eventually } from './harness/eventually.ts'
 import { SecureCluster } from './harness/secure-cluster.ts'
 
 const READER = { RINGKV_USER: 'ada', RINGKV_PASSWORD: 'correct horse battery' }
@@ -29,6 +30,11 @@ describe('kvctl query --watch', function () {
     await cluster.nodes[0]!.kill()
     await docs.put('b', { n: 2 }, { timeoutMs: 60_000 })
     for (const child of [table, data]) await child.waitForOutput('doc:b')
+    // Node 1 may have led placement, and a busy machine delays the election.
+    await eventually('placement has a running leader', async () => {
+      const statuses = cluster.nodes.slice(1).map(({ admin }) => admin.call('Status'))
+      return (await Promise.all(statuses)).every(({ placementLeader }) => placementLeader > 1)
+    })
     await kv.dropIndex('docs', 'byN', { timeoutMs: 60_000 })
     for (const child of [table, data]) assert.equal((await child.exit()).code, 3, child.stderr)
 

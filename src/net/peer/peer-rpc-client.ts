@@ -17,6 +17,7 @@ import { PEER_RPCS, type PeerRpc } from './peer-calls.ts'
 import type { Identity } from './peer-identity.ts'
 import {
   CallFailed,
+  CallNotSent,
   RejectedByPeer,
   type MapUpdate,
   type PeerCall,
@@ -93,6 +94,8 @@ export class PeerRpcClient {
         const { code, details } = error as ServiceError
         if (code === status.UNIMPLEMENTED && rpc.unimplemented !== undefined)
           return rpc.unimplemented
+        if (wasNotSent(error as ServiceError))
+          throw new CallNotSent(failure.message, { cause: error })
         if (failure instanceof RejectedByPeer || !isResponse(error as ServiceError)) throw failure
         throw new CallFailed(details, { cause: error })
       })
@@ -183,6 +186,11 @@ export class PeerRpcClient {
 
 export function isConnectionFailure(error: ServiceError): boolean {
   return CONNECTION_FAILURES.has(error.code) && !isResponse(error)
+}
+
+/** grpc-js gives these details only to a call for which it had no connection. */
+function wasNotSent(error: ServiceError): boolean {
+  return isConnectionFailure(error) && error.details.startsWith('No connection established')
 }
 
 /** Whether the error comes from the peer's handler or from its message, not from the connection. */

@@ -530,6 +530,9 @@ export interface NodeHandlers extends PeerCalls {
 /** The node is running and has received the call, but could not produce a response. */
 export class CallFailed extends Error {}
 
+/** The node has certainly not received the call, because no connection could be opened. */
+export class CallNotSent extends Error {}
+
 /** One subject of `Internal.Inspect`. Diagnostics pass wire messages through, up to the caller. */
 export type Inspection = Omit<wire.InspectRequest.$Properties, 'clusterId' | 'to'>
 /** Empty if the node does not support the subject. */
@@ -576,7 +579,7 @@ export interface Transport {
   fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource>
   /**
    * Rejects if the node does not respond in time. It may still have executed the call.
-   * @throws CallFailed, RejectedByPeer if the node has responded with an error
+   * @throws CallFailed, RejectedByPeer if the node has responded with an error; CallNotSent
    */
   call<Name extends PeerCall>(
     to: NodeId,

@@ -104,6 +104,23 @@ describe('a node that cannot dial', () => {
 })
 
 describe('a node that has died', () => {
+  it('leaves no doubt about a placement command that is issued before its death is noticed', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
+    const admin = new RigAdmin(
+      cluster,
+      cluster.running.find((node) => node !== leader),
+    )
+    const indexes = [{ name: 'byN', fields: ['/n'] }]
+    const prefix = Buffer.from('doc:')
+    await cluster.waitFor(admin.call('DefineCollection', { name: 'docs', prefix, indexes }))
+    cluster.crash(leader.id)
+    // This command is not repeated after an attempt that may have been logged.
+    await cluster.waitFor(admin.call('DropIndex', { name: 'docs', index: 'byN' }))
+    const again = cluster.waitFor(admin.call('DropIndex', { name: 'docs', index: 'byN' }))
+    await assert.rejects(again, /byN/)
+  })
+
   it('is not reported as running while a long election timeout hides its death', async () => {
     const settings = { initialShards: 1, raftElection: 6_000 }
     const cluster = await RigCluster.started({ nodes: 3, settings })

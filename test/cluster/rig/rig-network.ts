@@ -32,6 +32,7 @@ import type {
   StoredHeadsMessage,
   Transport,
 } from '../../../src/net/peer/transport.ts'
+import { CallNotSent } from '../../../src/net/peer/transport.ts'
 import { RigDials, type DialBlock } from './rig-dials.ts'
 import { RigForwardConnection } from './rig-forward.ts'
 import type { NodeTime, RigTime } from './rig-time.ts'
@@ -463,6 +464,7 @@ class RigTransport implements Transport {
   call<Name extends PeerCall>(to: NodeId, name: Name, ...[request]: Parameters<PeerCalls[Name]>) {
     const block = this.dials.use(to, 'call')
     if (block !== undefined) return this.failDial(to, block)
+    if (this.network.processOf(to) === undefined) return this.failDial(to, 'refuse', false)
     return this.unary(to, 'call', (handlers) => {
       const response = handlers[name](request as never) as ResponseOf<Name>
       if (name === 'reports') assertEncodable(response as ClusterReports)
@@ -535,12 +537,13 @@ class RigTransport implements Transport {
     // Streams break when the network learns that the node is down.
   }
 
-  /** @param isReported false for a call by address, which may not be that of a peer */
+  /** @param isReported false for a dead node, and for an address that may not be that of a peer */
   private failDial(to: NodeId, block: DialBlock, isReported = true): Promise<never> {
     return new Promise((_resolve, reject) => {
       this.time.after(block === 'drop' ? CALL_TIMEOUT_MS : 0, () => {
         if (isReported) this.handlers.dialFailed(to)
-        reject(new RingKvError('NO_QUORUM', `node ${to} does not respond`))
+        const message = `node ${to} does not respond`
+        reject(block === 'drop' ? new RingKvError('NO_QUORUM', message) : new CallNotSent(message))
       })
     })
   }

@@ -59,6 +59,14 @@ export const LAGGING_NODES: MutantGroup = {
       caughtBy: { sim: LINK_DOWN, tests },
     },
     {
+      name: 'unsent-placement-command-in-doubt',
+      rule: 'a placement command that found no connection is sent to the next leader',
+      where: 'src/server/control/membership/placement-client.ts',
+      find: 'if (error instanceof CallNotSent) return undefined',
+      put: '',
+      caughtBy: { tests: ['test/cluster/requests/blocked-dials.test.ts'] },
+    },
+    {
       name: 'failed-dial-ignored',
       rule: 'requests and placement commands bypass a leader that the node cannot dial',
       where: 'src/server/common/peers/peers.ts',

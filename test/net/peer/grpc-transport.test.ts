@@ -35,7 +35,7 @@ import { EXCHANGE_PEERS_MIN } from '../../../src/net/peer/raft-links.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { INTERNAL_SERVICE, RAFT_SERVICE } from '../../../src/net/grpc/services.ts'
 import { SnapshotDamaged } from '../../../src/net/peer/snapshot-stream.ts'
-import { CallFailed } from '../../../src/net/peer/transport.ts'
+import { CallFailed, CallNotSent } from '../../../src/net/peer/transport.ts'
 import type {
   ClusterReports,
   ForwardResponse,
@@ -1310,6 +1310,14 @@ describe('grpc transport', () => {
       await assert.rejects(reports(), CallFailed)
       stop(two)
       await assert.rejects(reports(), (error) => !(error instanceof CallFailed))
+    })
+
+    it('tell a call that a dying node has received from one that was never sent', async () => {
+      const [one, two] = await pair()
+      const propose = () => one.transport.call(two.id, 'proposePlacement', Buffer.from('add'))
+      two.handlers.proposePlacement = () => (stop(two), new Promise(() => undefined))
+      await assert.rejects(propose(), (error) => !(error instanceof CallNotSent))
+      await assert.rejects(propose(), CallNotSent)
     })
 
     it('carry digest requests and the results of replica checks', async () => {

@@ -6,7 +6,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { inTime, sleep } from '../../../base/sleep.ts'
-import { CallFailed, RejectedByPeer } from '../../../net/peer/transport.ts'
+import { CallFailed, CallNotSent, RejectedByPeer } from '../../../net/peer/transport.ts'
 import {
   decodeReply,
   encodeCommand,
@@ -120,6 +120,7 @@ export class PlacementClient {
     const response = await transport
       .call(target, 'proposePlacement', encodeCommand(command))
       .catch((error: unknown) => {
+        if (error instanceof CallNotSent) return undefined
         if (error instanceof RejectedByPeer) throw rejectedBy(target, error)
         const cause =
           error instanceof CallFailed
@@ -127,7 +128,7 @@ export class PlacementClient {
             : `node ${leader ?? target}, the placement leader, did not respond`
         throw unknownOutcome(cause)
       })
-    return response.notLeader ? undefined : decodeReply(response.reply)
+    return response === undefined || response.notLeader ? undefined : decodeReply(response.reply)
   }
 
   /** Sending to an unreachable node would leave the outcome unknown, so none is chosen. */
