@@ -11,7 +11,10 @@ const CITATION = /^`(test\/[\w./-]+\.ts)`(?:: ("[^"]+"(?:, "[^"]+")*))?$/
 /** The simulator's workloads and invariants are the only evidence that has no titles. */
 const SIMULATOR_FILE = /^test\/sim\/(invariants|workloads\/[\w-]+)\.ts$/
 
-/** Each section has a numbered list of guarantees, and then a matching list of their tests. */
+/**
+ * Each section has a numbered list of guarantees, and then a matching list of their tests. The
+ * conditions that its guarantees share may precede them.
+ */
 const SECTIONS = readFileSync(join(PROJECT, 'docs/guarantees.md'), 'utf8')
   .split(/^## /m)
   .slice(1)
@@ -21,7 +24,8 @@ const SECTIONS = readFileSync(join(PROJECT, 'docs/guarantees.md'), 'utf8')
       .join('\n')
       .replace('</details>', '')
       .split('<details>\n<summary>Tests</summary>')
-    return { heading, guarantees: itemsOf(guarantees), evidence: itemsOf(evidence) }
+    const list = guarantees.slice(guarantees.search(/^1\. /m))
+    return { heading, guarantees: itemsOf(list), evidence: itemsOf(evidence) }
   })
   .filter(({ heading }) => heading !== 'Not guaranteed')
 
