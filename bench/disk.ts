@@ -9,7 +9,7 @@ import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
 import { inTurns, runBlock, titleOf, type Block, type Measure } from './compare/measure.ts'
 import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
-import { VALUE_BYTES_MAX, type LoadableSystem } from './compare/system.ts'
+import type { LoadableSystem } from './compare/system.ts'
 import { Cgroup } from './lib/cgroup.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { diskReadBytes, settled } from './lib/process-usage.ts'
@@ -28,7 +28,6 @@ const flags = parseFlags('disk', {
   against: ['', 'another built checkout to compare with; without --publish, instead of etcd'],
   publish: [false, 'write the table into docs/performance.md'],
 })
-if (flags.valueBytes > VALUE_BYTES_MAX) refuse(`--value-bytes must be at most ${VALUE_BYTES_MAX}`)
 const needsEtcd = flags.publish || flags.against === ''
 if (needsEtcd && installedEtcd() === undefined) refuse(ETCD_NEEDED)
 

@@ -26,11 +26,18 @@ const { root } = protobuf.parse(`
 `)
 const [Put, Range, Txn] = ['Put', 'Range', 'Txn'].map((name) => root.lookupType(name))
 
-type Methods = Readonly<Record<'puts' | 'ranges' | 'txns', GrpcUnary>>
+/** The method of `KV` that each workload calls. */
+const METHODS = { put: 'Put', get: 'Range', rmw: 'Txn', transfer: 'Txn' } as const
+type Supported = keyof typeof METHODS
+type Methods = Readonly<Record<(typeof METHODS)[Supported], GrpcUnary>>
+
+function connectTo(address: string, method: string): Promise<GrpcUnary> {
+  return GrpcUnary.connect(address, `/etcdserverpb.KV/${method}`)
+}
 
 async function connect(address: string): Promise<Methods> {
-  const method = (name: string) => GrpcUnary.connect(address, `/etcdserverpb.KV/${name}`)
-  return { puts: await method('Put'), ranges: await method('Range'), txns: await method('Txn') }
+  const method = (name: string) => connectTo(address, name)
+  return { Put: await method('Put'), Range: await method('Range'), Txn: await method('Txn') }
 }
 
 /** Starts the cluster. Returns undefined if etcd is not installed. */
@@ -47,19 +54,19 @@ export async function startEtcd(): Promise<
   }
   let isLoaded = false
   const put =
-    (variant: Variant): StartOperation =>
+    (method: GrpcUnary, variant: Variant): StartOperation =>
     (done) => {
       const request = Put!
         .encode({ key: Buffer.from(anyKey(variant)), value: anyValue(variant) })
         .finish()
-      kv.puts.call(request, ended(done))
+      method.call(request, ended(done))
     }
   const get =
-    (variant: Variant): StartOperation =>
+    (method: GrpcUnary, variant: Variant): StartOperation =>
     (done) => {
       const request = Range!.encode({ key: Buffer.from(anyKey(variant)) }).finish()
-      kv.ranges.call(request, (message) => {
-        const isMiss = message !== undefined && message.length < VALUE_BYTES
+      method.call(request, (message) => {
+        const isMiss = message !== undefined && message.length < (variant.valueBytes ?? VALUE_BYTES)
         if (isLoaded && isMiss) done(new Error('a loaded key was not found'))
         else ended(done)(message)
       })
@@ -68,7 +75,7 @@ export async function startEtcd(): Promise<
     const write: Parameters<typeof loadPartitions>[1] = (rows) => {
       const success = rows.map(({ key, value }) => ({ put: { key: Buffer.from(key), value } }))
       return new Promise<void>((resolve, reject) => {
-        kv.txns.call(
+        kv.Txn.call(
           Txn!.encode({ success }).finish(),
           ended((error) => (error ? reject(error) : resolve())),
         )
@@ -77,15 +84,19 @@ export async function startEtcd(): Promise<
     await loadPartitions(keys, write, valueBytes)
     isLoaded = true
   }
-  const rmw: StartOperation = (done) => addAll(kv.txns, [['bench:counter', 1]], done)
+  const rmw =
+    (method: GrpcUnary): StartOperation =>
+    (done) =>
+      addAll(method, [['bench:counter', 1]], done)
   const random = new SeededRandom(1)
-  const transfer = (keys: number): StartOperation => {
+  const transfer = (method: GrpcUnary, { keys = KEYS }: Variant): StartOperation => {
     const pickPair = pairPicker(keys, 0, random)
     return (done) => {
       const changes = pickPair().map((index, i) => [accountKey(index), i === 0 ? -1 : 1] as const)
-      addAll(kv.txns, changes, done)
+      addAll(method, changes, done)
     }
   }
+  const workloads = { put, get, rmw, transfer }
   return {
     name: 'etcd',
     version,
@@ -95,10 +106,17 @@ export async function startEtcd(): Promise<
     get pids() {
       return cluster.pids
     },
-    begin: (workload, variant = {}) =>
-      workload === 'transfer'
-        ? transfer(variant.keys ?? KEYS)
-        : { put: put(variant), get: get(variant), rmw }[workload as 'put'],
+    begin: (workload, variant = {}) => {
+      if (!(workload in METHODS)) return undefined
+      return workloads[workload as Supported](kv[METHODS[workload as Supported]], variant)
+    },
+    connect: async (workload, variant) => {
+      const method = await connectTo(cluster.leader, METHODS[workload as Supported])
+      return {
+        start: workloads[workload as Supported](method, variant),
+        close: () => method.close(),
+      }
+    },
     load,
     directory: cluster.directory,
     ignoresLock: true,

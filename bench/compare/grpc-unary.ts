@@ -30,27 +30,37 @@ const ACK = 1
 const END_HEADERS = 4
 
 const SETTING_INITIAL_WINDOW = 4
+const SETTING_BYTES = 6
 
 export type ResponseCallback = (message: Buffer | undefined) => void
 
 interface Call {
   readonly onResponse: ResponseCallback
-  message: Buffer | undefined
+  /** The payloads of the response's frames so far. */
+  readonly received: Buffer[]
+  /** The part of the request that flow control still holds back. */
+  unsent: Uint8Array
+  /** The stream's window updates, less the bytes that were sent. */
+  credit: number
 }
 
 export class GrpcUnary {
   private readonly socket: Socket
   private readonly firstHeaders: Buffer
   private readonly calls = new Map<number, Call>()
+  /** The calls with unsent bytes, by stream. */
+  private readonly sending = new Map<number, Call>()
   private readonly waiting: {
     readonly request: Uint8Array
     readonly onResponse: ResponseCallback
   }[] = []
-  private outbox: Buffer[] = []
+  private outbox: Uint8Array[] = []
   private rest: Buffer = Buffer.alloc(0)
   private nextStream = 1
   /** The remaining flow-control window of the connection, in bytes. */
   private window = INITIAL_WINDOW
+  /** The initial window of each stream, in bytes. */
+  private streamWindow = INITIAL_WINDOW
   /** How much of its own window the server has used, in bytes. */
   private receivedBytes = 0
 
@@ -62,7 +72,7 @@ export class GrpcUnary {
     // An error closes the socket, which fails the calls.
     socket.on('error', () => undefined)
     socket.on('close', () => this.closed())
-    const settings = Buffer.alloc(6)
+    const settings = Buffer.alloc(SETTING_BYTES)
     settings.writeUInt16BE(SETTING_INITIAL_WINDOW, 0)
     settings.writeUInt32BE(WINDOW_MAX, 2)
     this.write(PREFACE, frame(SETTINGS, 0, 0, settings), windowUpdate(WINDOW_MAX - INITIAL_WINDOW))
@@ -78,8 +88,7 @@ export class GrpcUnary {
 
   /** Sends a request. `onResponse` receives the message, or undefined if the call failed. */
   call(request: Uint8Array, onResponse: ResponseCallback): void {
-    const size = GRPC_HEADER + request.length
-    if (size > INITIAL_WINDOW) throw new RangeError("the request exceeds a stream's window")
+    const size = Math.min(GRPC_HEADER + request.length, PAYLOAD_MAX)
     if (this.socket.destroyed) {
       setImmediate(onResponse, undefined)
       return
@@ -91,29 +100,45 @@ export class GrpcUnary {
     this.window -= size
     const stream = this.nextStream
     this.nextStream += 2
-    this.calls.set(stream, { onResponse, message: undefined })
+    const unsent = request.subarray(size - GRPC_HEADER)
+    const call: Call = { onResponse, received: [], unsent, credit: -size }
+    this.calls.set(stream, call)
     const prefix = Buffer.alloc(GRPC_HEADER)
     prefix.writeUInt32BE(request.length, 1)
     // The first request fills the server's HPACK dynamic table; later requests refer to it by
     // index.
     const headers = stream === 1 ? this.firstHeaders : INDEXED_HEADERS
     this.write(frame(HEADERS, END_HEADERS, stream, headers))
-    if (size <= PAYLOAD_MAX) {
-      this.write(frame(DATA, END_STREAM, stream, prefix, request))
-      return
-    }
-    const body = Buffer.concat([prefix, request])
-    for (let at = 0; at < size; at += PAYLOAD_MAX) {
-      const end = at + PAYLOAD_MAX
-      this.write(frame(DATA, end >= size ? END_STREAM : 0, stream, body.subarray(at, end)))
-    }
+    const isWhole = unsent.length === 0
+    const first = isWhole ? request : request.subarray(0, size - GRPC_HEADER)
+    this.write(frameHeader(DATA, isWhole ? END_STREAM : 0, stream, size), prefix, first)
+    if (isWhole) return
+    this.sending.set(stream, call)
+    this.sendRest()
   }
 
   close(): void {
     this.socket.destroy()
   }
 
-  private write(...parts: readonly Buffer[]): void {
+  /** Sends as much of the started requests as the windows allow. */
+  private sendRest(): void {
+    for (const [stream, call] of this.sending) {
+      for (;;) {
+        const { unsent, credit } = call
+        const size = Math.min(unsent.length, PAYLOAD_MAX, this.window, this.streamWindow + credit)
+        if (size <= 0) break
+        const flags = size === unsent.length ? END_STREAM : 0
+        this.write(frameHeader(DATA, flags, stream, size), unsent.subarray(0, size))
+        call.unsent = unsent.subarray(size)
+        call.credit -= size
+        this.window -= size
+      }
+      if (call.unsent.length === 0) this.sending.delete(stream)
+    }
+  }
+
+  private write(...parts: readonly Uint8Array[]): void {
     if (this.outbox.length === 0) {
       process.nextTick(() => {
         const bytes = Buffer.concat(this.outbox)
@@ -142,19 +167,31 @@ export class GrpcUnary {
       this.receivedBytes = 0
     }
     const call = this.calls.get(stream)
-    if (type === DATA && call !== undefined) {
-      call.message = call.message === undefined ? body : Buffer.concat([call.message, body])
-    } else if (type === SETTINGS && (flags & ACK) === 0) this.write(frame(SETTINGS, ACK, 0))
+    if (type === DATA) call?.received.push(body)
+    else if (type === SETTINGS && (flags & ACK) === 0) this.applySettings(body)
     else if (type === PING && (flags & ACK) === 0) this.write(frame(PING, ACK, 0, body))
-    else if (type === WINDOW_UPDATE && stream === 0) {
-      this.window += body.readUInt32BE(0)
+    else if (type === WINDOW_UPDATE) {
+      if (stream === 0) this.window += body.readUInt32BE(0)
+      else if (call !== undefined) call.credit += body.readUInt32BE(0)
+      this.sendRest()
       const { waiting } = this
       for (const { request, onResponse } of waiting.splice(0)) this.call(request, onResponse)
     } else if (type === GOAWAY) this.socket.destroy()
     const isOver = type === RST_STREAM || (flags & END_STREAM) !== 0
     if (call === undefined || !isOver || (type !== HEADERS && type !== RST_STREAM)) return
     this.calls.delete(stream)
-    call.onResponse(type === RST_STREAM ? undefined : call.message?.subarray(GRPC_HEADER))
+    this.sending.delete(stream)
+    const message = call.received.length > 1 ? Buffer.concat(call.received) : call.received[0]
+    call.onResponse(type === RST_STREAM ? undefined : message?.subarray(GRPC_HEADER))
+  }
+
+  private applySettings(body: Buffer): void {
+    for (let at = 0; at < body.length; at += SETTING_BYTES) {
+      if (body.readUInt16BE(at) === SETTING_INITIAL_WINDOW)
+        this.streamWindow = body.readUInt32BE(at + 2)
+    }
+    this.write(frame(SETTINGS, ACK, 0))
+    this.sendRest()
   }
 
   private closed(): void {
@@ -168,15 +205,18 @@ function frame(
   type: number,
   flags: number,
   stream: number,
-  ...body: readonly Uint8Array[]
+  body: Buffer = Buffer.alloc(0),
 ): Buffer {
-  const length = body.reduce((sum, part) => sum + part.length, 0)
-  const header = Buffer.alloc(FRAME_HEADER)
+  return Buffer.concat([frameHeader(type, flags, stream, body.length), body])
+}
+
+function frameHeader(type: number, flags: number, stream: number, length: number): Buffer {
+  const header = Buffer.allocUnsafe(FRAME_HEADER)
   header.writeUIntBE(length, 0, 3)
   header[3] = type
   header[4] = flags
   header.writeUInt32BE(stream, 5)
-  return Buffer.concat([header, ...body])
+  return header
 }
 
 function windowUpdate(bytes: number): Buffer {

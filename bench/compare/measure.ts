@@ -5,25 +5,41 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import type { Workload } from '../../src/cli/kvbench/plan.ts'
-import type { System, Variant } from './system.ts'
+import type { Client, System, Variant } from './system.ts'
 import { since, type LagHistogram } from '../lib/event-loop-lag.ts'
-import { Load } from '../lib/load.ts'
-import { cpuSeconds, peakMib, runQueueSeconds } from '../lib/process-usage.ts'
+import { Load, type StartOperation } from '../lib/load.ts'
+import { cpuSeconds, peakMib, runQueueSeconds, settled } from '../lib/process-usage.ts'
 import { shown } from '../lib/report.ts'
 import { latenciesOf, sum } from '../lib/statistics.ts'
 
 export interface Measure extends Variant {
   readonly workload: Workload
   readonly inFlight: number
+  /** Each operation in flight has a client of its own. Otherwise they all share one. */
+  readonly ownClients?: true
 }
 
-export function titleOf({ workload, inFlight, keys, listLength, lock }: Measure): string {
+/** The larger values. Their keys hold 32 MB and 100 MB. */
+export const LARGER: readonly Measure[] = [
+  { valueBytes: 16_000, keys: 2000, inFlight: 32 },
+  { valueBytes: 1_000_000, keys: 100, inFlight: 8 },
+].flatMap((size) =>
+  (['put', 'get'] as const).map((workload) => ({ workload, partitioned: true, ...size })),
+)
+
+export function sizeText(bytes: number): string {
+  return bytes >= 1e6 ? `${bytes / 1e6} MB` : `${bytes / 1000} kB`
+}
+
+export function titleOf(measure: Measure): string {
+  const { workload, inFlight, keys, listLength, lock, valueBytes, ownClients } = measure
+  const size = valueBytes === undefined ? '' : ` of ${sizeText(valueBytes)}`
   return [
-    workload,
+    `${workload}${size}${ownClients ? ` from ${inFlight} clients` : ''}`,
     ...(keys === undefined ? [] : [`${keys.toLocaleString('en')} keys`]),
     ...(listLength === undefined ? [] : [`list of ${listLength.toLocaleString('en')}`]),
     ...(lock === true ? ['lock'] : []),
-    `${inFlight} in flight`,
+    ...(ownClients ? [] : [`${inFlight} in flight`]),
   ].join(', ')
 }
 
@@ -70,6 +86,17 @@ export interface Block {
  * after that, the previous block's writes have finished and this block's have started.
  */
 const UNCOUNTED_MS = 2500
+/** The same for gets, which start no writes of their own. */
+const UNCOUNTED_GETS_MS = 1000
+/** The longest wait for the compactions that follow a block of large puts, in seconds. */
+const SETTLE_SECONDS = 5
+
+interface Turns {
+  readonly rounds: number
+  readonly seconds: number
+  /** The number of rounds that came before, which decides the order of the systems. */
+  readonly firstRound?: number
+}
 
 /** All blocks of one workload, by system name. Blocks of the same round have the same index. */
 export interface WorkloadResults {
@@ -84,22 +111,25 @@ export interface WorkloadResults {
 export async function runRounds(
   systems: readonly System[],
   measures: readonly Measure[],
-  { rounds, seconds }: { readonly rounds: number; readonly seconds: number },
-  uncountedMs?: number,
+  { rounds, seconds, firstRound = 0 }: Turns,
+  uncountedMs = UNCOUNTED_MS,
   afterRound?: (found: readonly WorkloadResults[]) => Promise<void>,
 ): Promise<WorkloadResults[]> {
   const found = measures.map((measure): WorkloadResults => ({ measure, blocks: new Map() }))
+  const hasWrites = measures.some(({ workload }) => workload !== 'get')
+  const skippedMs = hasWrites ? uncountedMs : Math.min(uncountedMs, UNCOUNTED_GETS_MS)
   for (let round = 0; round < rounds; round++) {
     for (const { measure, blocks } of found) {
       const title = titleOf({ ...measure, lock: false })
       const withoutLock = found.find((other) => titleOf(other.measure) === title)
-      for (const system of inTurns(systems, round)) {
+      for (const system of inTurns(systems, firstRound + round)) {
         if (system.begin(measure.workload) === undefined) continue
+        if (measure.ownClients && system.connect === undefined) continue
         const same = system.ignoresLock && withoutLock?.blocks.get(system.name)?.[round]
-        const block = same ?? (await runBlock(system, measure, seconds * 1000, uncountedMs))
+        const block = same ?? (await runBlock(system, measure, seconds * 1000, skippedMs))
         blocks.set(system.name, [...(blocks.get(system.name) ?? []), block])
         console.error(
-          `round ${round + 1}, ${titleOf(measure)}, ${system.name}: ${summaryOf(block)}`,
+          `round ${firstRound + round + 1}, ${titleOf(measure)}, ${system.name}: ${summaryOf(block)}`,
         )
       }
     }
@@ -119,11 +149,42 @@ export async function runBlock(
   forMs: number,
   uncountedMs = UNCOUNTED_MS,
 ): Promise<Block> {
-  const { workload, inFlight } = measure
-  const begin = system.begin(workload, measure)
-  if (begin === undefined) throw new Error(`${system.name} has no ${workload}`)
+  const { workload, inFlight, ownClients } = measure
+  const clients: Client[] = []
+  try {
+    if (ownClients)
+      while (clients.length < inFlight) clients.push(await system.connect!(workload, measure))
+    const begin = ownClients ? oneCallerEach(clients) : system.begin(workload, measure)
+    if (begin === undefined) throw new Error(`${system.name} has no ${workload}`)
+    const block = await measureBlock(system, measure, begin, forMs, uncountedMs)
+    if (workload === 'put' && LARGER.includes(measure)) await settled(system.pids, SETTLE_SECONDS)
+    return block
+  } finally {
+    await Promise.all(clients.map(async (client) => client.close()))
+  }
+}
+
+/** Gives each operation to a client that has none in flight. */
+function oneCallerEach(clients: readonly Client[]): StartOperation {
+  const idle = [...clients]
+  return (done, index) => {
+    const client = idle.pop()!
+    client.start((error, attempts) => {
+      idle.push(client)
+      done(error, attempts)
+    }, index)
+  }
+}
+
+async function measureBlock(
+  system: System,
+  measure: Measure,
+  begin: StartOperation,
+  forMs: number,
+  uncountedMs: number,
+): Promise<Block> {
   const lateBefore = (await system.lateness?.()) ?? []
-  const load = new Load(begin, { inFlight })
+  const load = new Load(begin, { inFlight: measure.inFlight })
   await pause(uncountedMs)
   load.take()
   const before = costsOf(system)

@@ -11,7 +11,6 @@ import { join } from 'node:path'
 import { eventually } from '../../test/e2e/harness/eventually.ts'
 import { freePorts } from '../../test/e2e/harness/ports.ts'
 import { anyKey, anyValue, type System } from './system.ts'
-import type { StartOperation } from '../lib/load.ts'
 
 const LINE_END = Buffer.from('\r\n')
 
@@ -83,15 +82,16 @@ export async function startRedis(): Promise<System | undefined> {
   })
   const pipeline = new Pipeline(socket)
   const [set, get] = ['SET', 'GET'].map((word) => Buffer.from(word))
-  const begins: Partial<Record<string, StartOperation>> = {
-    put: (done) => pipeline.send([set!, Buffer.from(anyKey()), anyValue()], done),
-    get: (done) => pipeline.send([get!, Buffer.from(anyKey())], done),
+  const begin: System['begin'] = (workload, variant) => {
+    const key = (): Buffer => Buffer.from(anyKey(variant))
+    if (workload === 'put') return (done) => pipeline.send([set!, key(), anyValue(variant)], done)
+    return workload === 'get' ? (done) => pipeline.send([get!, key()], done) : undefined
   }
   return {
     name: 'Redis',
     version: /v=(\S+)/.exec(about.stdout)?.[1] ?? '',
     pids: [server.pid!],
-    begin: (workload) => begins[workload],
+    begin,
     stop: async () => {
       socket.destroy()
       const ended = once(server, 'exit')

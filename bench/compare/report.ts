@@ -32,12 +32,13 @@ export function ratiosTable(found: readonly WorkloadResults[]): string {
         if (!ownName.startsWith('RingKV') || name.startsWith('RingKV')) continue
         const at = (percentile: number) =>
           ratios(other, own, ({ latencies }) => percentileMs(latencies, percentile))
-        const figures = [ratios(own, other, ({ rate }) => rate), at(50), at(99)]
+        const cpu = ratios(other, own, ({ serverMicros }) => serverMicros)
+        const figures = [ratios(own, other, ({ rate }) => rate), at(50), at(99), cpu]
         rows.push([titleOf(measure), `${ownName} / ${name}`, ...figures.map(shownSpread)])
       }
     }
   }
-  return table(['workload', 'stores', 'rate', 'p50', 'p99'], rows)
+  return table(['workload', 'stores', 'rate', 'p50', 'p99', 'server CPU'], rows)
 }
 
 export function attemptsPerCommit(blocks: readonly Block[]): number {

@@ -4,21 +4,19 @@
 import { resolve } from 'node:path'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
-import { isMiss, submit } from '../../src/cli/kvbench/runner.ts'
 import {
   isSdkWorkload,
   type BenchPlan,
   type Workload,
   type Operation,
 } from '../../src/cli/kvbench/plan.ts'
-import { sdkOperation } from '../../src/cli/kvbench/sdk-workloads.ts'
-import { TaskSource, type Task } from '../../src/cli/kvbench/workloads.ts'
+import type { Task } from '../../src/cli/kvbench/workloads.ts'
 import type { AdminClient } from '../../src/client/api/admin/admin-client.ts'
+import type { WireResponse } from '../../src/client/dispatch/session.ts'
 import type { RingKvClient } from '../../src/client/index.ts'
 import { pauseAfterLossMs } from '../../src/client/api/transactions/transaction-backoff.ts'
-import { resolveDoubt } from '../../src/client/api/transactions/transaction-retries.ts'
-import { isOutcomeUnknown } from '../../src/client/wire/errors.ts'
 import type { Cluster, ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
+import { OWN_SDK, type Sdk } from './sdk.ts'
 import { KEYS, loadPartitions, VALUE_BYTES, type LoadableSystem, type Variant } from './system.ts'
 import { pidsOf, startCluster } from '../lib/cluster.ts'
 import { lagHistogramAt } from '../lib/event-loop-lag.ts'
@@ -55,16 +53,15 @@ export const PLAN: BenchPlan = {
   seed: 1,
 }
 
-/**
- * Starts the nodes of another checkout, which must be built. The client comes from this checkout.
- */
+/** Starts the nodes of another checkout, which must be built. */
 export async function startOtherBuild(
   checkout: string,
   pinLeaders = false,
   options: ClusterOptions = {},
+  sdk: Sdk = OWN_SDK,
 ): Promise<RingKvSystem> {
   const program = resolve(checkout, 'dist', 'cli', 'kvd.js')
-  const system = await startRingKv({ ...options, program }, pinLeaders)
+  const system = await startRingKv({ ...options, program }, pinLeaders, sdk)
   // A copy would keep the process ids from before a restart.
   return Object.assign(system, { name: 'other build', version: `in ${checkout}` })
 }
@@ -90,27 +87,36 @@ function throughSdk(prepare: () => Promise<Operation>): StartOperation {
   }
 }
 
+/** The nodes start through the launcher of their build, as they do on a host. */
 export async function startRingKv(
   options: ClusterOptions = {},
   pinLeaders = false,
+  sdk: Sdk = OWN_SDK,
 ): Promise<RingKvSystem> {
-  const cluster = await startCluster(options)
+  const { RingKv, TaskSource, isMiss, isOutcomeUnknown, resolveDoubt, sdkOperation, submit } = sdk
+  const cluster = await startCluster({ launcher: true, ...options })
   if (pinLeaders) {
     await pinLeadersOf(cluster).catch(async (error: unknown) => {
       await cluster.destroy()
       throw error
     })
   }
-  const kv = await cluster.connect({ timeoutMs: TIMEOUT_MS })
-  const { dispatcher } = kv
+  const connect = (): Promise<RingKvClient> =>
+    RingKv.connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS })
+  const shared = await connect()
   const { admin } = cluster.nodes[0]!
   const random = new SeededRandom(1)
   let isLoaded = false
 
-  const begin = (workload: Workload, variant: Variant = {}): StartOperation => {
+  const begin = (workload: Workload, variant: Variant = {}, kv = shared): StartOperation => {
+    const { dispatcher } = kv
     const plan = { ...PLAN, ...variant, workload }
     if (isSdkWorkload(workload)) return throughSdk(() => sdkOperation(workload, kv, plan, random))
     const nextTask = new TaskSource(plan, dispatcher, random, new Uint8Array()).next()
+    const lacksValue = (response: WireResponse): boolean =>
+      workload === 'get'
+        ? response.get?.row?.value?.bytes?.length !== plan.valueBytes
+        : workload !== 'txn' && isMiss(response)
     return (done) => {
       let task: Task = nextTask()
       const age = task.kind === 'transaction' ? dispatcher.clusterClock.now() : 0
@@ -133,7 +139,7 @@ export async function startRingKv(
                 done,
               )
             } else if (response === undefined) done(error, losses + 1)
-            else if (isLoaded && isMiss(response)) done(new Error('a loaded key was not found'))
+            else if (isLoaded && lacksValue(response)) done(new Error('a loaded key was not found'))
             else proceed()
           },
           age,
@@ -159,10 +165,14 @@ export async function startRingKv(
       return pidsOf(cluster)
     },
     begin,
+    connect: async (workload, variant) => {
+      const kv = await connect()
+      return { start: begin(workload, variant, kv), close: () => kv.close() }
+    },
     load: async (keys, valueBytes) => {
       await loadPartitions(
         keys,
-        (rows) => kv.transactOnce({ then: rows.map((row) => ({ op: 'put', ...row })) }),
+        (rows) => shared.transactOnce({ then: rows.map((row) => ({ op: 'put', ...row })) }),
         valueBytes,
       )
       isLoaded = true
@@ -176,10 +186,10 @@ export async function startRingKv(
       await cluster.revive()
     },
     endpoints: cluster.endpoints,
-    kv,
+    kv: shared,
     admin,
     leaders: async () => {
-      const infos = (await admin.list('shards')).filter(({ shard }) => shard !== 0)
+      const infos = (await cluster.listShards()).filter(({ shard }) => shard !== 0)
       return cluster.nodes.map(({ id }) => infos.filter(({ leader }) => leader === id).length)
     },
     entries: async () => {
@@ -187,6 +197,6 @@ export async function startRingKv(
       return sum(infos.map(({ appliedIndex }) => appliedIndex ?? 0))
     },
     lateness: () => Promise.all(cluster.metricsPorts.map(lagHistogramAt)),
-    stop: () => cluster.destroy(),
+    stop: () => shared.close().finally(() => cluster.destroy()),
   }
 }

@@ -11,6 +11,12 @@ export type Variant = Partial<
   Pick<BenchPlan, 'keys' | 'valueBytes' | 'lock' | 'listLength' | 'zipf' | 'partitioned'>
 >
 
+/** A client with its own connection, and one workload. */
+export interface Client {
+  readonly start: StartOperation
+  readonly close: () => Promise<void> | void
+}
+
 export interface System {
   readonly name: string
   /** The version that the system reports. */
@@ -19,6 +25,8 @@ export interface System {
   readonly pids: readonly number[]
   /** Returns undefined for an unsupported workload. All systems use the same keys and values. */
   readonly begin: (workload: Workload, variant?: Variant) => StartOperation | undefined
+  /** Connects a further client, for the workloads that have several. */
+  readonly connect?: (workload: Workload, variant: Variant) => Promise<Client>
   /** The system runs a workload in the same way with and without `lock`. */
   readonly ignoresLock?: true
   /** The number of shards that each node leads, if the system has several leaders. */
@@ -38,14 +46,14 @@ export interface LoadableSystem extends System {
 }
 
 const LOAD_IN_FLIGHT = 32
-/** The values of one request. The client of etcd sends at most 64 KiB. */
+/** The bytes of values in one request, unless a single value is larger. */
 const LOAD_BYTES_MAX = 60_000
 export const KEYS = 10_000
 export const VALUE_BYTES = 256
-export const VALUE_BYTES_MAX = 8192
+const VALUES_PER_SIZE = 16
 
 const random = new SeededRandom(1)
-const VALUES = Array.from({ length: 16 }, () => randomBytes(VALUE_BYTES_MAX))
+const valuesBySize = new Map<number, readonly Buffer[]>()
 
 export function anyKey({ keys = KEYS, partitioned }: Variant = {}): string {
   const index = random.integer(0, keys - 1)
@@ -58,7 +66,7 @@ export async function loadPartitions(
   write: (rows: readonly { readonly key: string; readonly value: Buffer }[]) => Promise<unknown>,
   valueBytes = VALUE_BYTES,
 ): Promise<void> {
-  let perWrite = Math.min(PARTITION_KEYS, Math.floor(LOAD_BYTES_MAX / valueBytes))
+  let perWrite = Math.min(PARTITION_KEYS, Math.floor(LOAD_BYTES_MAX / valueBytes) || 1)
   while (PARTITION_KEYS % perWrite !== 0) perWrite--
   const writeRows = (index: number): Promise<unknown> => {
     const first = index * perWrite
@@ -74,5 +82,10 @@ export async function loadPartitions(
 }
 
 export function anyValue({ valueBytes = VALUE_BYTES }: Variant = {}): Buffer {
-  return VALUES[random.integer(0, VALUES.length - 1)]!.subarray(0, valueBytes)
+  let values = valuesBySize.get(valueBytes)
+  if (values === undefined) {
+    values = Array.from({ length: VALUES_PER_SIZE }, () => randomBytes(valueBytes))
+    valuesBySize.set(valueBytes, values)
+  }
+  return values[random.integer(0, VALUES_PER_SIZE - 1)]!
 }

@@ -54,8 +54,11 @@ export async function cpuShares(pids: readonly number[], seconds: number): Promi
 }
 
 /** Waits for compactions and the like, which would take CPU time from another system's turn. */
-export async function settled(pids: readonly number[]): Promise<void> {
-  for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
+export async function settled(
+  pids: readonly number[],
+  secondsMax = SETTLE_SECONDS_MAX,
+): Promise<void> {
+  for (let second = 0; second < secondsMax; second++) {
     if (mean(await cpuShares(pids, 1)) < IDLE_SHARE) return
   }
 }

@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly api?: boolean
   /** The `kvd` that all nodes run. Default: the current build. */
   readonly program?: string
+  /** Starts the initial members through the `deploy/host/run.sh` of their build. */
+  readonly launcher?: boolean
   /** Runs each node in its own network namespace, for partitions. See `namespacesAllowed`. */
   readonly namespaces?: boolean
   /** Returns the loopback port that a node advertises in place of its own. */
@@ -64,6 +66,8 @@ export class ClusterNode {
   program: string | undefined
   /** The Node.js executable for the next start. */
   runtime = process.execPath
+  /** Whether the next start goes through the launcher, which sets heap limit and allocator. */
+  launcher = false
   private readonly flags: readonly string[]
   private readonly network: Namespaces | undefined
 
@@ -96,6 +100,11 @@ export class ClusterNode {
   /** Spawns an untracked process with this node's flags plus `extra`. */
   spawn(extra: readonly string[] = []): Child {
     const through = this.network?.enter(this.id) ?? []
+    if (this.launcher) {
+      const script = join(this.program ?? kvdProgram(), '../../../deploy/host/run.sh')
+      const options = { wrapper: through, node: 'sh', environment: { KVD_NODE: this.runtime } }
+      return new Child(script, ['kvd', ...this.flags, ...extra], options)
+    }
     return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], {
       wrapper: through,
       node: this.runtime,
@@ -204,7 +213,10 @@ export class Cluster {
     const own = ports.slice(0, count)
     const proxyPorts = options.proxy && (await Promise.all(own.map(options.proxy)))
     const cluster = new Cluster(own, ports.slice(count), apiPorts, options, proxyPorts)
-    for (const node of cluster.nodes) node.program = options.program
+    for (const node of cluster.nodes) {
+      node.program = options.program
+      node.launcher = options.launcher === true
+    }
     try {
       for (const node of cluster.nodes) node.start()
       await cluster.waitUntilHealthy(options.startTimeoutMs)
