@@ -1,6 +1,6 @@
 /** Data directories of every released format version, opened by today's kvd. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RELEASE } from '../../src/base/release.ts'
@@ -19,6 +19,7 @@ import {
 } from '../formats/contents.ts'
 import {
   ENDINGS,
+  joinerFlags,
   nodeFlags,
   NODES,
   unpackFixture,
@@ -26,6 +27,13 @@ import {
   type Manifest,
 } from '../formats/fixture.ts'
 import { assertPlaces, assertTypedPlaces } from '../formats/places.ts'
+import {
+  assertLedger,
+  assertPausedReplacement,
+  assertReplacementEnds,
+  assertStoredParts,
+  SUCCESSOR,
+} from '../formats/unfinished.ts'
 import { Child, killAll } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
@@ -37,6 +45,7 @@ const MINUTE_MS = 60_000
 describe('stored data of earlier releases', () => {
   let directory: string
   let addresses: string[]
+  let successorAddress: string
   let manifest: Manifest
   let shiftMs: number
   let nodes: Child[] = []
@@ -44,7 +53,8 @@ describe('stored data of earlier releases', () => {
 
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'ringkv-formats-'))
-    addresses = (await freePorts(NODES.length)).map((port) => `127.0.0.1:${port}`)
+    addresses = (await freePorts(NODES.length + 1)).map((port) => `127.0.0.1:${port}`)
+    successorAddress = addresses.pop()!
   })
 
   afterEach(async () => {
@@ -60,10 +70,10 @@ describe('stored data of earlier releases', () => {
 
   function start(...flags: string[]): void {
     const environment = { NODE_OPTIONS: `--import=${SHIFTED_CLOCK}`, CLOCK_SHIFT_MS: `${shiftMs}` }
-    nodes = NODES.map((node) => {
-      const own = nodeFlags(node, manifest.clusterId, addresses, directory)
-      return new Child(kvdProgram(), [...own, ...flags], { environment })
-    })
+    const members = NODES.map((node) => nodeFlags(node, manifest.clusterId, addresses, directory))
+    if (existsSync(join(directory, `node-${SUCCESSOR}`)))
+      members.push(joinerFlags(SUCCESSOR, successorAddress, addresses, directory))
+    nodes = members.map((own) => new Child(kvdProgram(), [...own, ...flags], { environment }))
   }
 
   const kvctl: Kvctl = async (...args) => {
@@ -127,8 +137,10 @@ describe('stored data of earlier releases', () => {
     for (const ending of ENDINGS) {
       it(`opens format ${format} intact after its nodes were ${ending}`, async () => {
         unpack(format, ending)
+        if (format >= 14 && ending === 'stopped') await assertStoredParts(directory)
         start()
         const client = await connect()
+        if (format >= 14) await assertLedger(client)
         await assertContents(client)
         await assertSavedStateWorks(client)
         if (format >= 10) await assertCollection(client)
@@ -137,6 +149,8 @@ describe('stored data of earlier releases', () => {
         if (format >= 12) await assertLateEdits(client)
         if (format >= 13) await assertDeletions(client)
         if (ending === 'killed') await assertKeyIndex(client)
+        if (format >= 14) await assertPausedReplacement(kvctl)
+        if (format >= 14 && ending === 'stopped') await assertReplacementEnds(kvctl)
       })
     }
   }

@@ -65,3 +65,16 @@ export function nodeFlags(
     ...['--initial-shards', String(INITIAL_SHARDS), '--log-file-size', '1MiB', '--insecure'],
   ]
 }
+
+/** The flags of a node that has joined later. `addresses` are those of the initial nodes. */
+export function joinerFlags(
+  node: number,
+  address: string,
+  addresses: readonly string[],
+  directory: string,
+): string[] {
+  return [
+    ...['--join', addresses.join(','), '--listen', address],
+    ...['--data', join(directory, `node-${node}`), '--log-file-size', '1MiB', '--insecure'],
+  ]
+}

@@ -25,12 +25,31 @@ import {
   writeRestoredKeyspace,
   type Kvctl,
 } from './contents.ts'
-import { ENDINGS, fixtureFile, nodeFlags, NODES, type Ending, type Manifest } from './fixture.ts'
+import {
+  ENDINGS,
+  fixtureFile,
+  joinerFlags,
+  nodeFlags,
+  NODES,
+  type Ending,
+  type Manifest,
+} from './fixture.ts'
 import { PLACE_INDEXES, TYPED_PLACE_INDEXES, writePlaces } from './places.ts'
+import {
+  abandonTransaction,
+  assertPausedReplacement,
+  LEDGER,
+  startPausedReplacement,
+  SUCCESSOR,
+  writeLedger,
+} from './unfinished.ts'
 
 const OLDER_BUILD = fileURLToPath(new URL('../../scripts/older-build.mjs', import.meta.url))
 /** Stored in the directories. Tests take their ports from another range. */
 const ADDRESSES = NODES.map((node) => `127.0.0.1:${14_900 + node}`)
+const METRICS = NODES.map((node) => `127.0.0.1:${14_910 + node}`)
+const SUCCESSOR_ADDRESS = '127.0.0.1:14904'
+const SUCCESSOR_API = '127.0.0.1:14924'
 
 const [, , name = '', revision] = process.argv
 const format = parseInt(name)
@@ -66,6 +85,7 @@ async function makeEnding(ending: Ending): Promise<void> {
     new Child(kvd, [
       ...nodeFlags(node, clusterId, ADDRESSES, directory),
       ...['--checkpoint-interval', '10min'],
+      ...(format >= 14 ? ['--http', METRICS[node - 1]!] : []),
     ])
   const nodes = NODES.map(start)
   await healthy()
@@ -90,13 +110,26 @@ async function makeEnding(ending: Ending): Promise<void> {
     const indexes = { ...PLACE_INDEXES, ...(format >= 11 && TYPED_PLACE_INDEXES) }
     await kv.defineCollection('places', { prefix: 'place:', indexes, wait: true })
   }
-  const contents = await readContents(kv, kvctl)
+  if (format >= 14) await writeLedger(kv, kvctl)
+  const contents = (await readContents(kv, kvctl)) as { rows: Record<string, unknown> }
+  Reflect.deleteProperty(contents.rows, LEDGER)
   await kv.close()
+  if (format >= 14) await leaveUnfinished(nodes, directory)
   for (const node of nodes) node.signal(ending === 'killed' ? 'SIGKILL' : 'SIGTERM')
   await Promise.all(nodes.map((node) => node.exit()))
   const version = execFileSync(process.execPath, [kvd, '--version']).toString()
   const manifest: Manifest = { commit, clusterId, version, endedAtMs: Date.now(), saved, contents }
   writeFileSync(join(directory, 'manifest.json'), JSON.stringify(manifest))
+}
+
+async function leaveUnfinished(nodes: readonly Child[], directory: string): Promise<void> {
+  await startPausedReplacement(kvctl, SUCCESSOR_ADDRESS)
+  const flags = joinerFlags(SUCCESSOR, SUCCESSOR_ADDRESS, ADDRESSES, directory)
+  const successor = new Child(kvd, [...flags, '--api', SUCCESSOR_API])
+  await successor.waitForOutput('node started')
+  await healthy()
+  await assertPausedReplacement(kvctl)
+  await abandonTransaction(successor, SUCCESSOR_API, nodes, METRICS)
 }
 
 function healthy(): Promise<unknown> {
