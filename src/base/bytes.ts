@@ -5,6 +5,15 @@
  * length-prefixed.
  */
 import { AssertionError } from './assert.ts'
+import {
+  contiguous,
+  copyPart,
+  gather,
+  GatherList,
+  type Borrowed,
+  type Encoded,
+  type Part,
+} from './gather-list.ts'
 
 const INITIAL_BYTES = 256
 /**
@@ -12,8 +21,8 @@ const INITIAL_BYTES = 256
  * keeps the whole buffer in memory.
  */
 const SHARED_BYTES = 16 * 1024
-/** Longer messages get buffers of their own. */
-const SHARED_MESSAGE_BYTES_MAX = SHARED_BYTES / 4
+/** Longer messages get buffers of their own, and longer values are borrowed. */
+export const SHARED_MESSAGE_BYTES_MAX = SHARED_BYTES / 4
 /** A message that fills at least this fraction of a large buffer is returned without copying. */
 const FULL_SHARE = 0.75
 
@@ -29,28 +38,37 @@ export function trimmed(written: Buffer, buffer: Uint8Array): Buffer {
  * Appends to one growing buffer. Reuse a writer with `reset`, which discards the written bytes, or
  * `finish`, which returns them. Every request produces many small messages, so `finish` does not
  * copy those: it returns a view of the buffer, and the writer continues after it.
+ *
+ * A large value that never changes is *borrowed*: the writer keeps a reference, and copies it only
+ * once the size of the message is known.
  */
 export class ByteWriter {
   private buffer: Buffer
   /** Offset of the current message. The bytes before it belong to earlier messages. */
   private start = 0
   private end = 0
+  /** Their offsets count from `start`. */
+  private borrowed: Borrowed[] | undefined = undefined
+  private borrowedBytes = 0
 
   constructor(initialBytes = INITIAL_BYTES) {
     this.buffer = Buffer.allocUnsafeSlow(initialBytes)
   }
 
   get size(): number {
-    return this.end - this.start
+    return this.end - this.start + this.borrowedBytes
   }
 
   reset(): this {
     this.end = this.start
+    this.borrowed = undefined
+    this.borrowedBytes = 0
     return this
   }
 
   /** Returns the bytes written so far, which the caller now owns, and starts the next message. */
   finish(): Buffer {
+    if (this.borrowed !== undefined) return contiguous(this.finishInParts())
     const bytes = this.buffer.subarray(this.start, this.end)
     if (bytes.length <= SHARED_MESSAGE_BYTES_MAX && this.buffer.length <= SHARED_BYTES) {
       this.start = this.end
@@ -64,16 +82,27 @@ export class ByteWriter {
     return finished
   }
 
+  /** Like `finish`, but does not copy the borrowed values. */
+  finishInParts(): Buffer | GatherList {
+    const { borrowed } = this
+    if (borrowed === undefined) return this.finish()
+    this.borrowed = undefined
+    this.borrowedBytes = 0
+    return gather(this.finish(), borrowed)
+  }
+
   /**
    * The bytes written so far, or those in [from, to). They are not copied: valid until the next
    * write, `reset` or `finish`.
    */
   view(from = 0, to = this.size): Buffer {
+    if (this.borrowed !== undefined) this.copyBorrowed(this.borrowed)
     return this.buffer.subarray(this.start + from, this.start + to)
   }
 
   /** A copy of `view`, with one character for each byte. */
   asLatin1(from = 0, to = this.size): string {
+    if (this.borrowed !== undefined) this.copyBorrowed(this.borrowed)
     return this.buffer.toString('latin1', this.start + from, this.start + to)
   }
 
@@ -154,6 +183,15 @@ export class ByteWriter {
     return this.varint(bytes.length).raw(bytes)
   }
 
+  /** Like `bytes`, for bytes that never change, so that the writer may borrow them. */
+  immutableBytes(bytes: Encoded): this {
+    this.varint(bytes.length)
+    if (!(bytes instanceof GatherList))
+      return bytes.length > SHARED_MESSAGE_BYTES_MAX ? this.borrow(bytes) : this.raw(bytes)
+    for (const part of bytes.parts) this.borrow(part)
+    return this
+  }
+
   /** Length in bytes, then the characters (each 0 … 255) as bytes. */
   latin1(text: string): this {
     this.varint(text.length)
@@ -161,6 +199,7 @@ export class ByteWriter {
   }
 
   rawLatin1(text: string): this {
+    if (text.length > SHARED_MESSAGE_BYTES_MAX) return this.borrow(text)
     this.reserve(text.length)
     writeLatin1(this.buffer, text, this.end)
     this.end += text.length
@@ -192,8 +231,30 @@ export class ByteWriter {
     return true
   }
 
+  private borrow(part: Part): this {
+    this.borrowed ??= []
+    this.borrowed.push({ at: this.end - this.start, part })
+    this.borrowedBytes += part.length
+    return this
+  }
+
+  /** Inserts the borrowed values into the buffer, last first. */
+  private copyBorrowed(borrowed: Borrowed[]): void {
+    this.reserve(this.borrowedBytes)
+    const { buffer, start } = this
+    let unmovedEnd = this.end
+    this.end += this.borrowedBytes
+    for (const { at, part } of borrowed.reverse()) {
+      buffer.copyWithin(start + at + this.borrowedBytes, start + at, unmovedEnd)
+      unmovedEnd = start + at
+      this.borrowedBytes -= part.length
+      copyPart(part, buffer, unmovedEnd + this.borrowedBytes)
+    }
+    this.borrowed = undefined
+  }
+
   private reserve(extra: number): void {
-    if (this.end + extra > this.buffer.length) this.grow(this.size + extra)
+    if (this.end + extra > this.buffer.length) this.grow(this.end - this.start + extra)
   }
 
   private renew(): void {

@@ -10,8 +10,9 @@
  * `close` waits for calls in flight, but fails calls that arrive during it with a generic error, so
  * this class counts its own calls and closes once they are done.
  *
- * The engine's memory is two memtables, a 32 MiB block cache (RocksDB's default, which the binding
- * cannot change), and the index and Bloom filter of each open SSTable.
+ * The engine's memory is two memtables, a buffer for one batch, a 32 MiB block cache
+ * (RocksDB's default, which the binding cannot change), and the index and Bloom filter of each open
+ * SSTable.
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
@@ -47,6 +48,8 @@ const OPEN_FILES_MAX = 512
  * binding.
  */
 const YIELD_AFTER_ROWS = 256
+/** A larger buffer for the large values of a batch is not reused. */
+const SPACE_KEPT_BYTES = 8 * MIB
 /** Otherwise a table that overlaps no other is moved to the last level with its deleted rows. */
 const REWRITE_LAST_LEVEL: CompactOptions = {
   bottommostLevelCompaction: RocksDB.constants.bottommostLevelCompaction.FORCE,
@@ -204,6 +207,8 @@ class RocksEngine extends RocksReader implements Engine {
   private readonly path: string
   private readonly infoLog: InfoLog
   private readonly deletedRuns: DeletedRuns
+  /** Holds the large values of one batch at a time. Undefined while a write has it. */
+  private space: Buffer | undefined
   private freeing: Promise<void> | undefined
   private lastSync: Promise<unknown> = Promise.resolve()
   private closed: Promise<void> | undefined
@@ -228,13 +233,27 @@ class RocksEngine extends RocksReader implements Engine {
       if (batch.size > YIELD_AFTER_ROWS) await nextTurn()
       await awaitRoom(this.database, this.gate)
       const native = this.database.write({ capacity: batch.size, autoDestroy: true })
-      batch.forEach({
-        put: (key, value) => native.tryPut(key, value),
-        delete: (key) => native.tryDelete(key),
-        deleteRange: (start, end) => native.tryDeleteRange(start, end),
-      })
+      const space = this.takeSpace(batch.gatherBytes)
+      batch.forEach(
+        {
+          put: (key, value) => native.tryPut(key, value),
+          delete: (key) => native.tryDelete(key),
+          deleteRange: (start, end) => native.tryDeleteRange(start, end),
+        },
+        space,
+      )
       await native.flush()
+      // RocksDB has copied the rows.
+      if (space !== undefined && space.length <= SPACE_KEPT_BYTES) this.space = space
     })
+  }
+
+  private takeSpace(bytes: number): Buffer | undefined {
+    if (bytes === 0) return undefined
+    const { space } = this
+    if (bytes > SPACE_KEPT_BYTES) return Buffer.allocUnsafeSlow(bytes)
+    this.space = undefined
+    return space !== undefined && space.length >= bytes ? space : Buffer.allocUnsafeSlow(bytes)
   }
 
   snapshot(): EngineSnapshot {

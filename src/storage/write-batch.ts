@@ -2,6 +2,8 @@
  * Collects the writes of one atomic engine batch, in order. Thousands of rows a second pass through
  * it, so it keeps three parallel arrays instead of an object per row.
  */
+import { contiguous, GatherList } from '../base/gather-list.ts'
+
 const PUT = 0
 const DELETE = 1
 const DELETE_RANGE = 2
@@ -22,8 +24,9 @@ export class WriteBatch {
   private readonly kinds: number[] = []
   private readonly keys: Buffer[] = []
   /** The value of a put, or the end key of a range deletion. */
-  private readonly operands: Buffer[] = []
+  private readonly operands: (Buffer | GatherList)[] = []
   private bytes = 0
+  private bytesInParts = 0
 
   /** Number of operations. */
   get size(): number {
@@ -35,8 +38,14 @@ export class WriteBatch {
     return this.bytes
   }
 
+  /** Bytes of the values that are gather lists. */
+  get gatherBytes(): number {
+    return this.bytesInParts
+  }
+
   /** Both byte strings are kept by reference until the batch is written. */
-  put(key: Buffer, value: Buffer): this {
+  put(key: Buffer, value: Buffer | GatherList): this {
+    if (value instanceof GatherList) this.bytesInParts += value.length
     return this.add(PUT, key, value)
   }
 
@@ -54,17 +63,27 @@ export class WriteBatch {
     return this.add(DELETE_RANGE, start, end)
   }
 
-  forEach(visitor: BatchVisitor): void {
+  /**
+   * @param space at least `gatherBytes` bytes, to which gather lists are copied. By default each
+   *   gets a new buffer.
+   */
+  forEach(visitor: BatchVisitor, space?: Buffer): void {
+    let used = 0
     for (let i = 0; i < this.kinds.length; i++) {
       const kind = this.kinds[i]
       const key = this.keys[i]!
-      if (kind === PUT) visitor.put(key, this.operands[i]!)
+      let operand = this.operands[i]!
+      if (operand instanceof GatherList) {
+        operand = space === undefined ? contiguous<Buffer>(operand) : operand.copyTo(space, used)
+        used += operand.length
+      }
+      if (kind === PUT) visitor.put(key, operand)
       else if (kind === DELETE) visitor.delete(key)
-      else visitor.deleteRange(key, this.operands[i]!)
+      else visitor.deleteRange(key, operand)
     }
   }
 
-  private add(kind: number, key: Buffer, operand: Buffer): this {
+  private add(kind: number, key: Buffer, operand: Buffer | GatherList): this {
     this.kinds.push(kind)
     this.keys.push(key)
     this.operands.push(operand)

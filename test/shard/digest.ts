@@ -10,6 +10,7 @@
  */
 import { xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../../src/base/bytes.ts'
+import { contiguous } from '../../src/base/gather-list.ts'
 import type { Row } from '../../src/storage/engine.ts'
 import {
   decodeHeadKey,
@@ -104,7 +105,7 @@ export class VersionsDigest {
       if (one.supersededAt <= gcPoint) continue
       this.addRow({
         key: historyKey(own, keyspace, token, key, one.version.timestamp),
-        value: encodeHistoryRow([one], 0, incarnation).value,
+        value: contiguous(encodeHistoryRow([one], 0, incarnation).value),
       })
     }
   }

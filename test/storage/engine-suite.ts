@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { RingKvError } from '../../src/base/errors.ts'
+import { GatherList } from '../../src/base/gather-list.ts'
 import { type Engine, scanPages } from '../../src/storage/engine.ts'
 import { WriteBatch } from '../../src/storage/write-batch.ts'
 import { runs } from '../properties.ts'
@@ -71,6 +72,28 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       engine = await open()
     })
     afterEach(() => engine.close())
+
+    it('stores values in parts, from batches that follow or overlap each other', async () => {
+      const keys: Buffer[] = []
+      const expected: Buffer[] = []
+      const writeRows = (size: number): Promise<void> => {
+        const batch = new WriteBatch()
+        for (let row = 0; row < 2; row++) {
+          const value = Buffer.alloc(size, `${keys.length}.`)
+          keys.push(bytes(`key${keys.length}`))
+          expected.push(Buffer.concat([value, Buffer.of(0xe9)]))
+          batch.put(keys.at(-1)!, new GatherList([value, '\xe9'], size + 1))
+        }
+        return engine.write(batch)
+      }
+      for (const size of [5000, 200_000, 6000]) await writeRows(size)
+      await Promise.all([100_000, 100_000, 7000, 100_000, 8000, 100_000].map(writeRows))
+      const stored = await engine.multiGet(keys)
+      assert.deepEqual(
+        keys.filter((_, i) => stored[i]?.equals(expected[i]!) !== true).map(String),
+        [],
+      )
+    })
 
     const write = (...pairs: string[]): Promise<void> => {
       const batch = new WriteBatch()

@@ -7,9 +7,11 @@
  * All other messages take the library's path, so order, backpressure, size limits and compression
  * remain the library's. The bytes on the wire are the same on both paths.
  *
- * The call's messages must be plain buffers, and a server's interceptors may miss any of them.
+ * The call's messages must be encoded frames, and a server's interceptors may miss any of them.
  */
 import type { Duplex, Readable, Writable } from 'node:stream'
+import { GatherList } from '../../base/gather-list.ts'
+import type { Frame } from './frame-builder.ts'
 import { clientLayersOf, serverLayersOf, type CallLayers } from './grpc-internals.ts'
 
 /** A gRPC message starts with a compression flag of one byte and a length of four. */
@@ -49,7 +51,7 @@ function sendDirectly(
 ): void {
   const { stream } = layers
   const write = call.write.bind(call)
-  call.write = ((message: Buffer, accepted?: Accepted): boolean => {
+  call.write = ((message: Frame, accepted?: Accepted): boolean => {
     const isOpen = call.writable && stream.writable && !stream.closed
     const isNext = call.writableLength === 0 && layers.isDrained()
     if (!isOpen || !isNext || message.length > bytesMax) return write(message, accepted)
@@ -81,19 +83,21 @@ function isOneMessage(chunk: Buffer, bytesMax: number): boolean {
   return size >= 0 && size <= bytesMax && chunk[0] === 0 && chunk.readUInt32BE(1) === size
 }
 
-function writePrefixed(stream: Writable, message: Buffer, written: Accepted): boolean {
-  const isCopied = message.length <= COPIED_BYTES_MAX
+function writePrefixed(stream: Writable, message: Frame, written: Accepted): boolean {
+  const isCopied = message.length <= COPIED_BYTES_MAX && !(message instanceof GatherList)
   const bytes = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? message.length : 0))
   bytes[0] = 0
   bytes.writeUInt32BE(message.length, 1)
-  if (isCopied) bytes.set(message, PREFIX_BYTES)
-  else {
-    // The stream completes one write per event-loop turn at best, so these must form one.
-    stream.cork()
-    process.nextTick(() => stream.uncork())
-    stream.write(bytes)
+  if (isCopied) {
+    bytes.set(message, PREFIX_BYTES)
+    return stream.write(bytes, written)
   }
-  return stream.write(isCopied ? bytes : message, written)
+  // The stream completes one write per event-loop turn at best, so these must form one.
+  stream.cork()
+  process.nextTick(() => stream.uncork())
+  const parts = message instanceof GatherList ? message.parts : [message]
+  for (const part of [bytes, ...parts.slice(0, -1)]) stream.write(part)
+  return stream.write(parts.at(-1), written)
 }
 
 /** Copies, because a view would retain everything that was read from the socket with the chunk. */

@@ -3,8 +3,12 @@
  * message is queued as an object and the queued size is known exactly. A message that cannot be
  * encoded is rejected without affecting the rest of the frame.
  */
-import { trimmed } from '../../base/bytes.ts'
+import { SHARED_MESSAGE_BYTES_MAX, trimmed, varintBytes } from '../../base/bytes.ts'
+import { gather, retainsLittle, type Borrowed, type GatherList } from '../../base/gather-list.ts'
 import { WireWriter, type MessageType } from '../wire/protobuf.ts'
+
+/** An encoded frame. It is in parts if it refers to large `bytes` fields. */
+export type Frame = Buffer | GatherList<Uint8Array>
 
 /** A buffer that has grown beyond this many bytes is released after its frame. */
 const KEPT_BYTES_MAX = 1 << 18
@@ -12,26 +16,85 @@ const KEPT_BYTES_MAX = 1 << 18
 const WIRE_TYPE_LENGTH_DELIMITED = 2
 const WIRE_TYPE_VARINT = 0
 
-/**
- * Allocates with headroom, so that the small fields after a large one do not double the buffer
- * again.
- */
-class FrameWriter extends WireWriter {
-  static override alloc(size: number): Buffer {
-    return Buffer.allocUnsafe(size + (size >> 3))
-  }
-}
-
 interface WriterState {
+  /** For each open nested message, the offset of the one byte that is reserved for its length. */
   states: number[] | null
 }
 
+class FrameWriter extends WireWriter {
+  /** The large `bytes` fields that the frame refers to instead of copying them. */
+  borrowed: Borrowed<Uint8Array>[] = []
+  borrowedBytes = 0
+  private readonly borrows: boolean
+
+  constructor(borrows: boolean) {
+    super()
+    this.borrows = borrows
+  }
+
+  /**
+   * Allocates with headroom, so that the small fields after a large one do not double the buffer
+   * again.
+   */
+  static override alloc(size: number): Buffer {
+    return Buffer.allocUnsafe(size + (size >> 3))
+  }
+
+  override bytes(value: Uint8Array): this {
+    const isBorrowed =
+      this.borrows && value.length > SHARED_MESSAGE_BYTES_MAX && retainsLittle(value)
+    if (!isBorrowed) {
+      super.bytes(value)
+      return this
+    }
+    this.uint32(value.length)
+    this.borrowed.push({ at: this.pos, part: value })
+    this.borrowedBytes += value.length
+    return this
+  }
+
+  /** Ends a nested message, whose length includes the fields that it has borrowed. */
+  override ldelim(): this {
+    if (this.borrowedBytes === 0) {
+      super.ldelim()
+      return this
+    }
+    const lengthAt = (this as unknown as WriterState).states!.pop()!
+    const inner = this.borrowed.slice(this.borrowed.findLastIndex(({ at }) => at <= lengthAt) + 1)
+    const end = this.pos
+    const length = inner.reduce((sum, { part }) => sum + part.length, end - lengthAt - 1)
+    const shift = varintBytes(length) - 1
+    // Appending the length makes room for it.
+    this.uint32(length)
+    this.buf.copyWithin(lengthAt + 1 + shift, lengthAt + 1, end)
+    this.pos = lengthAt
+    this.uint32(length)
+    this.pos = end + shift
+    for (const field of inner) field.at += shift
+    return this
+  }
+
+  /** Discards what follows the first `size` bytes of the frame. */
+  truncate(size: number): void {
+    while ((this.borrowed.at(-1)?.at ?? -Infinity) + this.borrowedBytes > size)
+      this.borrowedBytes -= this.borrowed.pop()!.part.length
+    this.pos = size - this.borrowedBytes
+  }
+}
+
 export class FrameBuilder {
-  private writer = new FrameWriter()
+  private readonly borrows: boolean
+  private writer: FrameWriter
+
+  /** @param borrows whether `bytes` fields never change, so that a frame may refer to them */
+  constructor(borrows = false) {
+    this.borrows = borrows
+    this.writer = new FrameWriter(borrows)
+  }
 
   /** Bytes of the frame so far. */
   get size(): number {
-    return this.writer.pos
+    return this.writer.pos + this.writer.borrowedBytes
   }
 
   /**
@@ -44,22 +107,22 @@ export class FrameBuilder {
     message: Properties,
   ): number {
     const { writer } = this
-    const before = writer.pos
+    const before = this.size
     try {
       writer.uint32((field << 3) | WIRE_TYPE_LENGTH_DELIMITED).fork()
       type.encode(message, writer).ldelim()
     } catch (error) {
-      writer.pos = before
+      writer.truncate(before)
       const state = writer as unknown as WriterState
       state.states = null
       throw error
     }
-    return writer.pos - before
+    return this.size - before
   }
 
   /** Removes the last message, which took `size` bytes. */
   removeLast(size: number): void {
-    this.writer.pos -= size
+    this.writer.truncate(this.size - size)
   }
 
   /** Appends a `uint64` field of the frame itself, such as the sender's clock. */
@@ -73,16 +136,17 @@ export class FrameBuilder {
   }
 
   /** The frame, which the caller owns; the builder is empty afterwards. */
-  take(): Buffer {
-    const { buf, pos } = this.writer
+  take(): Frame {
+    const { buf, pos, borrowed } = this.writer
     const written = buf.subarray(0, pos) as Buffer
-    const frame = buf.length > KEPT_BYTES_MAX ? trimmed(written, buf) : Buffer.from(written)
+    const own = buf.length > KEPT_BYTES_MAX ? trimmed(written, buf) : Buffer.from(written)
+    const frame = borrowed.length === 0 ? own : gather(own, borrowed)
     this.clear()
     return frame
   }
 
   clear(): void {
-    this.writer.pos = 0
-    if (this.writer.buf.length > KEPT_BYTES_MAX) this.writer = new FrameWriter()
+    this.writer.truncate(0)
+    if (this.writer.buf.length > KEPT_BYTES_MAX) this.writer = new FrameWriter(this.borrows)
   }
 }

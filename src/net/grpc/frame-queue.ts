@@ -5,7 +5,7 @@
  * or drop.
  */
 import type { Scheduler } from '../../base/clock.ts'
-import { FrameBuilder } from './frame-builder.ts'
+import { FrameBuilder, type Frame } from './frame-builder.ts'
 import { FrameSender, type FrameStream } from './frame-sender.ts'
 import type { MessageType } from '../wire/protobuf.ts'
 
@@ -25,6 +25,8 @@ export interface FrameQueueOptions {
   readonly frameBytes: number
   /** What the stream may be writing at once, and so in one event-loop turn. Default: 1 MiB. */
   readonly bytesInFlight?: number
+  /** The `bytes` fields of messages never change, so large ones are sent without a copy. */
+  readonly borrows?: boolean
   /** Adds the frame's own fields (a clock, a name) when it is closed. */
   readonly finish?: (frame: FrameBuilder) => void
   /** Runs after every flush, and when no frame is in flight any more. */
@@ -34,8 +36,8 @@ export interface FrameQueueOptions {
 export class FrameQueue {
   private readonly options: FrameQueueOptions
   private readonly sender: FrameSender
-  private readonly open = new FrameBuilder()
-  private readonly closed: Buffer[] = []
+  private readonly open: FrameBuilder
+  private readonly closed: Frame[] = []
   private closedBytes = 0
   private isFlushScheduled = false
   private stopped = false
@@ -46,6 +48,7 @@ export class FrameQueue {
 
   constructor(stream: FrameStream, options: FrameQueueOptions) {
     this.options = options
+    this.open = new FrameBuilder(options.borrows)
     this.sender = new FrameSender(
       stream,
       () => this.flush(),

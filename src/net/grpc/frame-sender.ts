@@ -3,10 +3,11 @@
  * alone would buffer without bound, because it counts messages, not bytes. Further messages stay
  * with the stream's owner, which batches them into fewer, larger frames while the reader is slow.
  */
+import type { Frame } from './frame-builder.ts'
 
 /** The gRPC stream to write to. The callback runs when the frame has been accepted for sending. */
 export interface FrameStream {
-  write(frame: Buffer, taken: (error?: Error | null) => void): boolean
+  write(frame: Frame, taken: (error?: Error | null) => void): boolean
 }
 
 const FRAMES_IN_FLIGHT_MAX = 4
@@ -59,7 +60,7 @@ export class FrameSender {
     return this.acceptedCount
   }
 
-  send(frame: Buffer): void {
+  send(frame: Frame): void {
     this.frames++
     this.bytes += frame.length
     this.stream.write(frame, () => this.onAccepted(frame.length))

@@ -4,8 +4,10 @@
  * frame once and decodes it by its own rules.
  */
 import type { MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js'
+import { contiguous } from '../../base/gather-list.ts'
 import { Admin, Internal, Kv, Raft } from '../../gen/methods.js'
 import { REQUEST_BYTES_MAX } from './channel.ts'
+import type { Frame } from './frame-builder.ts'
 import { encodeMessage, type MessageType, type WireReader } from '../wire/protobuf.ts'
 import { decodeChecked } from '../wire/request-check.ts'
 
@@ -81,8 +83,8 @@ export class EncodedResponse {
   }
 }
 
-function asIs(frame: Buffer): Buffer {
-  return frame
+function asIs(frame: Frame): Buffer {
+  return contiguous<Buffer>(frame)
 }
 
 export const KV_SERVICE = { ...serviceOf(Kv, checked), Session: framesBothWays(Kv.Session) }

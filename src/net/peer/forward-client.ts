@@ -12,7 +12,7 @@ import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { decodeForwardResponse, encodeForwardRequest, localRejection } from './forward-codec.ts'
 import { ForwardQueue, type ForwardStream, type OutgoingRequest } from './forward-queue.ts'
-import { FrameBuilder } from '../grpc/frame-builder.ts'
+import { FrameBuilder, type Frame } from '../grpc/frame-builder.ts'
 import { FrameSender } from '../grpc/frame-sender.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
@@ -153,7 +153,7 @@ export class ForwardClient {
     return new ForwardQueue(this.peer, stream, this.options)
   }
 
-  private encodeFrame(requests: readonly OutgoingRequest[], nowMs: number): Buffer {
+  private encodeFrame(requests: readonly OutgoingRequest[], nowMs: number): Frame {
     const { frame } = this
     for (const { id, request, deadlineMs } of requests) {
       const message = encodeForwardRequest(id, request, deadlineMs - nowMs)

@@ -1,7 +1,7 @@
 /**
- * Wire encoding of Raft messages. Entry data is copied once, into the outgoing frame. Decoded
- * entries are views into the incoming frame, which stays in memory as long as the log retains the
- * entry.
+ * Wire encoding of Raft messages. The frames for all followers refer to the data of a large entry,
+ * and copy that of a small one. Decoded entries are views into the incoming frame, which stays in
+ * memory as long as the log retains the entry.
  *
  * Only messages between replicas are encoded; local ones (`MsgHup`, storage messages) have no wire
  * number.

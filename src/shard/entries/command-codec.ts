@@ -8,6 +8,7 @@
  */
 import { ByteReader, ByteWriter, MalformedBytes, UnknownKind } from '../../base/bytes.ts'
 import { FatalError } from '../../base/errors.ts'
+import { type Encoded } from '../../base/gather-list.ts'
 import { COMMANDS_BY_NUMBER, definitionOf, isRecorded } from '../commands/index.ts'
 import {
   EVALUATION_VERSION,
@@ -44,14 +45,23 @@ const batchWriter = new ByteWriter(65536)
 /** A batch without its commands. */
 export type BatchHeader = Omit<Batch, 'commands'>
 
+/** The result refers to the command's large values, which only its entry needs a copy of. */
+export function encodeCommandInParts(command: Command): Encoded {
+  return writeCommand(command).finishInParts()
+}
+
 export function encodeCommand(command: Command): Buffer {
+  return writeCommand(command).finish()
+}
+
+function writeCommand(command: Command): ByteWriter {
   const writer = commandWriter.reset()
   const definition = definitionOf(command)
   if (takesHashPrefix(command) && command.requestHash !== undefined)
     writer.u8(REQUEST_HASH_PREFIX).varint(command.requestHash)
   writer.u8(definition.number)
   definition.encode(writer, command)
-  return writer.finish()
+  return writer
 }
 
 /** @throws MalformedBytes if the bytes are not exactly one command */
@@ -63,7 +73,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 }
 
 /** Encodes an entry: `header`, followed by each command as `encodeCommand` returned it. */
-export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]): Buffer {
+export function encodeBatch(header: BatchHeader, commands: readonly Encoded[]): Buffer {
   const writer = batchWriter.reset()
   writer
     .u8(BATCH_FORMAT)
@@ -75,7 +85,7 @@ export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]
   if (rulesOf(header.evaluationVersion).limitsRewrites) writer.varint(header.rewriteBytes ?? 0)
   writeList(writer, header.keyspaces, writeKeyspaceRules)
   writer.varint(commands.length)
-  for (const command of commands) writer.bytes(command)
+  for (const command of commands) writer.immutableBytes(command)
   return writer.finish()
 }
 

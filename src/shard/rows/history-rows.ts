@@ -10,6 +10,7 @@
  * to be collected. Evaluation must therefore never depend on which other versions share a row.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
+import type { GatherList } from '../../base/gather-list.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
 import { readVersion } from '../../versions/version-codec.ts'
@@ -46,7 +47,7 @@ export function encodeHistoryRow(
   versions: readonly Superseded[],
   from: number,
   incarnation: string,
-): { readonly value: Buffer; readonly next: number } {
+): { readonly value: Buffer | GatherList; readonly next: number } {
   const writer = rowWriter.reset()
   const { delta } = versions[from]!
   if (delta !== undefined) return { value: writer.rawLatin1(delta).finish(), next: from + 1 }
@@ -60,7 +61,7 @@ export function encodeHistoryRow(
     writer.size < HISTORY_ROW_BYTES &&
     versions[next]!.delta === undefined
   )
-  return { value: writer.finish(), next }
+  return { value: writer.finishInParts(), next }
 }
 
 /**

@@ -4,6 +4,7 @@
  * the server treats that as fatal.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
+import type { GatherList } from '../../base/gather-list.ts'
 import { token, type Timestamp } from '../../base/ids.ts'
 import type { Intent, PrepareRecord, WriteResult } from '../../txn/types.ts'
 import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
@@ -39,12 +40,24 @@ const rowWriter = new ByteWriter(4096)
 const CHAIN_MARK = 0x12
 
 export function encodeHead(version: PackedVersion, incarnation: string): Buffer {
+  return writeHeadRow(version, incarnation).finish()
+}
+
+/** Like `encodeHead`, but the result refers to a large value. */
+export function encodeHeadInParts(
+  version: PackedVersion,
+  incarnation: string,
+): Buffer | GatherList {
+  return writeHeadRow(version, incarnation).finishInParts()
+}
+
+function writeHeadRow(version: PackedVersion, incarnation: string): ByteWriter {
   const writer = rowWriter.reset()
   if (typeof version !== 'string' && version.chainBytes !== undefined) {
     writer.u8(CHAIN_MARK).varint(version.chainBytes)
   }
   writePacked(writer, version, incarnation)
-  return writer.finish()
+  return writer
 }
 
 export function decodeHead(bytes: Buffer, incarnation: string): Version {

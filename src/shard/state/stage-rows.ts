@@ -19,7 +19,7 @@ import {
 } from '../rows/keys.ts'
 import { encodePointer, pointerBy, type Pointer } from '../rows/large-rows.ts'
 import { isOutline, omittedAbove, storedBytes } from '../rows/outlines.ts'
-import { encodeHead } from '../rows/rows.ts'
+import { encodeHead, encodeHeadInParts } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
 import type { ShardState } from './shard-state.ts'
@@ -77,14 +77,14 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): Packed
   const pointer = pointerBy(state.large, entry)
   const { incarnation } = state
   if (pointer === undefined) {
-    batch.put(rowKey, encodeHead(version, incarnation))
+    batch.put(rowKey, encodeHeadInParts(version, incarnation))
     return version
   }
   batch.put(rowKey, encodePointer(pointer))
   const large = largeKeyFor(rowKey, pointer.at)
   const encode = (): Buffer => encodeHead(version, incarnation)
   if (isWrittenAhead(version)) putAhead(batch, { key: large, bytes: pointer.bytes, encode })
-  else batch.put(large, encode())
+  else batch.put(large, encodeHeadInParts(version, incarnation))
   return version
 }
 

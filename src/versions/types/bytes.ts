@@ -2,6 +2,7 @@
  * The `bytes` value type. A byte string is often a view of the request, log entry or buffer pool
  * that it was read from, and then retains all of that memory.
  */
+import { retainsLittle } from '../../base/gather-list.ts'
 import { merged, unmergeable } from '../merge-result.ts'
 import type { BytesValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
@@ -9,15 +10,12 @@ import type { Type } from './type.ts'
 
 export const TAG_BYTES = 3
 
-/** A byte string is copied if it retains more than this multiple of its own size. */
-export const RETAINED_RATIO_MAX = 2
-
 export const BYTES: Type<BytesValue> = {
   noun: 'bytes',
 
   tags: [TAG_BYTES],
   write(writer, { value }) {
-    writer.u8(TAG_BYTES).bytes(value)
+    writer.u8(TAG_BYTES).immutableBytes(value)
   },
   read(reader) {
     return { type: 'bytes', value: reader.bytes() }
@@ -30,7 +28,7 @@ export const BYTES: Type<BytesValue> = {
   },
   withOwnBytes(whole) {
     const { value } = whole
-    if (value.buffer.byteLength <= RETAINED_RATIO_MAX * value.length) return whole
+    if (retainsLittle(value)) return whole
     const own = Buffer.allocUnsafeSlow(value.length)
     own.set(value)
     return { type: 'bytes', value: own }

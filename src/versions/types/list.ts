@@ -6,6 +6,7 @@
  * The size-limit message is stored in abort records and must not change (see
  * txn/stored-messages.ts).
  */
+import { RETAINED_RATIO_MAX } from '../../base/gather-list.ts'
 import { partitionPoint } from '../../base/binary-search.ts'
 import { MalformedBytes, varintBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
@@ -17,7 +18,6 @@ import { merged } from '../merge-result.ts'
 import { NumberedSides } from '../numbered-sides.ts'
 import { WORK_STEPS_MAX } from '../sequence-diff.ts'
 import type { ListValue, Scalar } from '../value.ts'
-import { RETAINED_RATIO_MAX } from './bytes.ts'
 import { readTagged } from './encoding.ts'
 import {
   ARRAY_ELEMENTS_MAX,

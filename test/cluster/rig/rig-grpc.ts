@@ -5,6 +5,8 @@
 import { EventEmitter } from 'node:events'
 import { Duplex } from 'node:stream'
 import { Metadata, type ServiceError } from '@grpc/grpc-js'
+import { contiguous } from '../../../src/base/gather-list.ts'
+import type { Frame } from '../../../src/net/grpc/frame-builder.ts'
 import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../../src/net/grpc/services.ts'
 import type { wire } from '../../../src/net/wire/protobuf.ts'
 import { adminService } from '../../../src/server/services/admin/admin-service.ts'
@@ -76,8 +78,8 @@ export class RigGrpc {
       new Duplex({
         objectMode: true,
         read: () => undefined,
-        write: (frame: Buffer, _encoding, written) => {
-          other().push(Buffer.from(frame))
+        write: (frame: Frame, _encoding, written) => {
+          other().push(Buffer.from(contiguous(frame)))
           written()
         },
       })

@@ -123,6 +123,14 @@ export const STORAGE: MutantGroup = {
       caughtBy: { tests: ['test/storage/rocks-wal-repair.test.ts'] },
     },
     {
+      name: 'batch-buffer-reused-early',
+      rule: 'the buffer with the large values of a batch is not reused until RocksDB has copied them',
+      where: 'src/storage/rocks-engine.ts',
+      find: '    this.space = undefined\n',
+      put: '',
+      caughtBy: { tests: ['test/storage/rocks-engine.test.ts'] },
+    },
+    {
       name: 'write-stalled-inside-rocksdb',
       rule: 'RocksDB never stalls a write, which would block its recovery from a full disk',
       where: 'src/storage/rocks-engine.ts',

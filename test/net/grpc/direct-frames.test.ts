@@ -14,6 +14,7 @@ import {
   type ServerDuplexStream,
   type StatusObject,
 } from '@grpc/grpc-js'
+import { contiguous, GatherList } from '../../../src/base/gather-list.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import {
@@ -51,7 +52,7 @@ describe('direct frames', () => {
   let directBytes: number | undefined
   const counted = (message: Buffer): Buffer => {
     libraryCalls++
-    return message
+    return KV_SERVICE.Session.responseSerialize(message)
   }
 
   beforeEach(() => {
@@ -142,6 +143,24 @@ describe('direct frames', () => {
     const received = collect(client)
     await once(client, 'end')
     assert.deepEqual(received, sent)
+  })
+
+  it('send a frame in parts as one message, on both paths', async () => {
+    directBytes = 1 << 20
+    const { client, server } = await pair()
+    const sent = [5000, 200_000, 2 << 20, 6000].map((size) => {
+      const parts = [Buffer.of(1), Buffer.alloc(size, `${size}`), Buffer.of(2)]
+      return new GatherList(parts, size + 2)
+    })
+    for (const frame of sent) server.write(frame)
+    assert.equal(server.writableLength, 2, 'the library has the oversized one and that after it')
+    server.end()
+    const received = collect(client)
+    await once(client, 'end')
+    assert.deepEqual(
+      received,
+      sent.map((frame) => contiguous(frame)),
+    )
   })
 
   for (const [from, to] of [

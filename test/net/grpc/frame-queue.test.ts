@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { EndOfTurnQueue } from '../../../src/base/clock.ts'
+import { contiguous } from '../../../src/base/gather-list.ts'
 import { FrameQueue } from '../../../src/net/grpc/frame-queue.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 
@@ -20,7 +21,7 @@ describe('a frame queue', () => {
     queue = new FrameQueue(
       {
         write: (frame, callback) => {
-          const { messages } = wire.RaftFrame.decode(frame)
+          const { messages } = wire.RaftFrame.decode(contiguous(frame))
           frames.push(messages.map(({ index }) => index).join())
           taken.push(callback)
           return true

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, it } from 'mocha'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
+import { contiguous } from '../../../src/base/gather-list.ts'
 import { timestamp } from '../../../src/base/ids.ts'
 import {
   decodeHistoryRow,
@@ -28,7 +29,7 @@ function allRows(versions: readonly HistoryVersion[]): Buffer[] {
   const rows: Buffer[] = []
   for (let first = 0; first < versions.length;) {
     const { value, next } = encodeHistoryRow(versions, first, INCARNATION)
-    rows.push(value)
+    rows.push(contiguous(value))
     first = next
   }
   return rows

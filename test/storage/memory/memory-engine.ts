@@ -117,11 +117,17 @@ class BatchCopy {
   private readonly keys: string[] = []
 
   constructor(batch: WriteBatch) {
-    batch.forEach({
-      put: (key, value) => this.add(text(key), copy(value)),
-      delete: (key) => this.add(text(key), undefined),
-      deleteRange: (start, end) => this.add(text(end), text(start)),
-    })
+    const space = Buffer.allocUnsafe(batch.gatherBytes)
+    batch.forEach(
+      {
+        put: (key, value) => this.add(text(key), copy(value)),
+        delete: (key) => this.add(text(key), undefined),
+        deleteRange: (start, end) => this.add(text(end), text(start)),
+      },
+      space,
+    )
+    // The real engine reuses it for the next batch.
+    space.fill(0xdb)
   }
 
   applyTo(rows: SortedRows): void {

@@ -4,6 +4,7 @@
  * local leader and a remote one; only the router knows the difference.
  */
 import type { ErrorCode } from '../../../base/errors.ts'
+import type { Encoded } from '../../../base/gather-list.ts'
 import type { NodeId, Timestamp } from '../../../base/ids.ts'
 import type { Limit } from '../../../base/limits.ts'
 import type { StageMark } from '../../../base/request-timing.ts'
@@ -36,8 +37,8 @@ export type ReadOutcome = { readonly kind: 'read'; readonly reply: ReadReply } |
 /** A command submitted to the local leader. */
 export interface CommandCall {
   readonly command: Command
-  /** The result of `encodeCommand(command)`. It is encoded once and passed on unchanged. */
-  readonly bytes: Uint8Array
+  /** The bytes of `encodeCommand(command)`. It is encoded once and passed on unchanged. */
+  readonly bytes: Encoded
   /**
    * An earlier copy of the command may be in the Raft log, so only an outcome that the log records
    * is final.

@@ -9,6 +9,7 @@ import { replicaTimes, type StageMark } from '../../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { ForwardRequest, ForwardResponse } from '../../../net/peer/transport.ts'
 import type { Command } from '../../../shard/messages/command.ts'
+import { retainsLittle } from '../../../base/gather-list.ts'
 import { decodeCommand } from '../../../shard/entries/command-codec.ts'
 import { encodeCommandReply, encodeReadReply } from '../../../shard/messages/reply-codec.ts'
 import { decodeRead } from '../../../shard/messages/request-codec.ts'
@@ -177,9 +178,9 @@ class ForwardedCall implements CommandCall, ReadCall, Expiring {
     this.mapVersion = mapVersion
     this.respond = respond
     this.isCommand = command !== undefined
-    // Copied because the bytes live on in the log entry, and a view would keep the whole frame
-    // alive.
-    this.bytes = command === undefined ? NO_BYTES : Buffer.from(command)
+    // The command may wait for long, and a view would keep the whole frame alive.
+    const bytes = command ?? NO_BYTES
+    this.bytes = bytes.length === 0 || retainsLittle(bytes) ? bytes : Buffer.from(bytes)
     this.request = command === undefined ? decodeRead(read ?? NO_BYTES) : decodeCommand(this.bytes)
   }
 

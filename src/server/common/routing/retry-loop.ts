@@ -34,7 +34,8 @@ import {
   type StageMark,
 } from '../../../base/request-timing.ts'
 import type { ForwardResponse, Transport } from '../../../net/peer/transport.ts'
-import { encodeCommand } from '../../../shard/entries/command-codec.ts'
+import { contiguous, type Encoded } from '../../../base/gather-list.ts'
+import { encodeCommandInParts } from '../../../shard/entries/command-codec.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../../shard/messages/reply-codec.ts'
 import { encodeRead } from '../../../shard/messages/request-codec.ts'
@@ -112,7 +113,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
   private readonly route: Route
   /** The latest attempt on any node. */
   private attempt: Attempt | undefined = undefined
-  private encoded: Uint8Array | undefined
+  private encoded: Encoded | undefined
   private registered = false
   private finished = false
   private maybeLogged = false
@@ -143,7 +144,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     if (routes !== undefined && routes.length < RECORDED_MAX) routes.push(this.route)
     if (command === undefined) return
     // Encoded here, so that a command that cannot be encoded fails before any leader has it.
-    this.encoded = encodeCommand(command)
+    this.encoded = encodeCommandInParts(command)
     this.scope?.commandSent('id' in command ? command.id : undefined)
   }
 
@@ -155,8 +156,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     return this.request.read!
   }
 
-  get bytes(): Uint8Array {
-    return (this.encoded ??= encodeCommand(this.command))
+  get bytes(): Encoded {
+    return (this.encoded ??= encodeCommandInParts(this.command))
   }
 
   /** The stages of the latest attempt, if that is on the local replica. */
@@ -353,7 +354,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
         rangeEpoch: this.rangeEpoch,
         mapVersion: this.mapVersion,
         timeoutMs,
-        command: command === undefined ? undefined : this.bytes,
+        command: command === undefined ? undefined : contiguous(this.bytes),
         read: read === undefined ? undefined : encodeRead(read),
         log: this.mustLog,
         relay: relayedTo !== undefined,

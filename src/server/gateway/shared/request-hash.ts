@@ -7,10 +7,11 @@
  * collection's merge rules, and the id of the keyspace that a name refers to. Hashes are stored, so
  * the function must never change.
  */
-import { xxh64 } from '@node-rs/xxhash'
+import { xxh64, Xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../../../base/bytes.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
+import { GatherList } from '../../../base/gather-list.ts'
 import type { Key, KeyRef, KeyspaceId } from '../../../base/ids.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { writeOperation } from '../../../shard/evaluation/operations.ts'
@@ -30,9 +31,11 @@ type View = Pick<ClusterView, 'clusterVersion' | 'keyspace'>
 const ANY_KEYSPACE = 0 as KeyspaceId
 const KINDS = ['write', 'delete-range', 'transact'] as const
 
-/** Up to this size, the writer's memory is reused. `finish` frees that of a larger request. */
+/** Up to this size, the writer's memory is reused. Finishing frees that of a larger request. */
 const SCRATCH_BYTES = 4096
 const writer = new ByteWriter(SCRATCH_BYTES)
+/** A long text passes through this, because the hasher would encode a string as UTF-8. */
+const textBytes = Buffer.allocUnsafeSlow(16 * SCRATCH_BYTES)
 
 /** The low 48 bits of XXH64; undefined while some node cannot store one. */
 export function requestHashOf(view: View, content: RequestContent): number | undefined {
@@ -42,8 +45,23 @@ export function requestHashOf(view: View, content: RequestContent): number | und
   else if (content.kind === 'delete-range') {
     addName(view, content).latin1(content.key).latin1(content.start).latin1(content.end)
   } else addTransaction(view, content)
-  const bytes = writer.size <= SCRATCH_BYTES ? writer.view() : writer.finish()
-  return Number(BigInt.asUintN(48, xxh64(bytes)))
+  const bytes = writer.size <= SCRATCH_BYTES ? writer.view() : writer.finishInParts()
+  const hash = bytes instanceof GatherList ? hashOfParts(bytes) : xxh64(bytes)
+  return Number(BigInt.asUintN(48, hash))
+}
+
+function hashOfParts({ parts }: GatherList): bigint {
+  const hasher = new Xxh64()
+  for (const part of parts) {
+    if (typeof part !== 'string') hasher.update(part)
+    else {
+      for (let at = 0; at < part.length; at += textBytes.length) {
+        const size = textBytes.write(part.slice(at, at + textBytes.length), 'latin1')
+        hasher.update(textBytes.subarray(0, size))
+      }
+    }
+  }
+  return hasher.digest()
 }
 
 /** Whether the record belongs to another request. Without both hashes, it counts as a retry. */
