@@ -102,6 +102,8 @@ export interface Routing {
 /** Implements both call interfaces, so that a request allocates no closures. */
 export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searcher {
   readonly deadlineMs: number
+  /** Only for a read. */
+  readonly read: Read
   rangeEpoch = 0
   mapVersion: number
   private readonly routing: Routing
@@ -138,6 +140,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     this.mapVersion =
       request.options?.mapVersion ?? this.scope?.mapVersion ?? routing.options.cluster.view.version
     const { command, read } = request
+    this.read = read!
     const startMs = routing.options.clock.monotonicMs()
     this.route = { kind: (command ?? read)!.kind, startMs, endMs: undefined, attempts: [] }
     const routes = this.scope?.timing?.routes
@@ -150,10 +153,6 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
 
   get command(): Command {
     return this.request.command!
-  }
-
-  get read(): Read {
-    return this.request.read!
   }
 
   get bytes(): Encoded {
