@@ -1,6 +1,8 @@
 /** A server-side session without a network, which responds to every request immediately. */
 import { EventEmitter } from 'node:events'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
+import { contiguous } from '../../src/base/gather-list.ts'
+import type { Frame } from '../../src/net/grpc/frame-builder.ts'
 import type { Scheduler } from '../../src/base/clock.ts'
 import { serveSession } from '../../src/server/services/grpc/session-server.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -54,8 +56,8 @@ class FakeCall extends EventEmitter {
     return false
   }
 
-  write(frame: Buffer): boolean {
-    this.written.push(frame)
+  write(frame: Frame): boolean {
+    this.written.push(contiguous<Buffer>(frame))
     return true
   }
 }

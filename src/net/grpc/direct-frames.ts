@@ -11,6 +11,7 @@
  */
 import type { Duplex, Readable, Writable } from 'node:stream'
 import { GatherList } from '../../base/gather-list.ts'
+import { REQUEST_BYTES_MAX } from './channel.ts'
 import type { Frame } from './frame-builder.ts'
 import { clientLayersOf, serverLayersOf, type CallLayers } from './grpc-internals.ts'
 
@@ -23,7 +24,7 @@ type Accepted = (error?: Error | null) => void
 
 /**
  * @param call as passed to the handler of a method with a response stream
- * @param bytesMax larger messages go through the library, which reports the progress of each
+ * @param bytesMax larger messages are written one at a time, to report the progress of each
  */
 export function useDirectServerFrames(call: Writable | Duplex, bytesMax?: number): void {
   const layers = serverLayersOf(call)
@@ -50,16 +51,25 @@ function sendDirectly(
   bytesMax = COPIED_BYTES_MAX,
 ): void {
   const { stream } = layers
-  const write = call.write.bind(call)
-  call.write = ((message: Frame, accepted?: Accepted): boolean => {
-    const isOpen = call.writable && stream.writable && !stream.closed
-    const isNext = call.writableLength === 0 && layers.isDrained()
-    if (!isOpen || !isNext || message.length > bytesMax) return write(message, accepted)
-    return writePrefixed(stream, message, (error) => {
+  const isReady = (): boolean => stream.writable && !stream.closed && layers.isDrained()
+  const send = (message: Frame, accepted: Accepted | undefined): boolean =>
+    writePrefixed(stream, message, (error) => {
       // A failed write closes the stream, and the library then ends the call.
       if (!error && accepted !== undefined) report(accepted)
     })
+  const enqueue = call.write.bind(call)
+  call.write = ((message: Frame, accepted?: Accepted): boolean => {
+    const isNext = call.writable && call.writableLength === 0 && isReady()
+    return isNext && message.length <= bytesMax
+      ? send(message, accepted)
+      : enqueue(message, accepted)
   }) as Writable['write']
+  // The call's queue passes on one message at a time. The library would copy it behind its prefix.
+  const library = call._write.bind(call)
+  call._write = (message: Frame, encoding, accepted) => {
+    if (isReady() && message.length <= REQUEST_BYTES_MAX) send(message, accepted)
+    else library(message, encoding, accepted)
+  }
 }
 
 function receiveDirectly(call: Readable, layers: CallLayers): void {

@@ -2,12 +2,15 @@
  * Builds frames that batch many messages. Each message is encoded immediately into its frame, so no
  * message is queued as an object and the queued size is known exactly. A message that cannot be
  * encoded is rejected without affecting the rest of the frame.
+ *
+ * A frame refers to large `bytes` fields instead of copying them, so they must never change.
  */
+import { types } from 'node:util'
 import { SHARED_MESSAGE_BYTES_MAX, trimmed, varintBytes } from '../../base/bytes.ts'
-import { gather, retainsLittle, type Borrowed, type GatherList } from '../../base/gather-list.ts'
+import { gather, type Borrowed, type GatherList } from '../../base/gather-list.ts'
 import { WireWriter, type MessageType } from '../wire/protobuf.ts'
 
-/** An encoded frame. It is in parts if it refers to large `bytes` fields. */
+/** An encoded frame. It is in parts if it has large fields. */
 export type Frame = Buffer | GatherList<Uint8Array>
 
 /** A buffer that has grown beyond this many bytes is released after its frame. */
@@ -22,15 +25,9 @@ interface WriterState {
 }
 
 class FrameWriter extends WireWriter {
-  /** The large `bytes` fields that the frame refers to instead of copying them. */
+  /** The large fields that the frame refers to instead of copying them. */
   borrowed: Borrowed<Uint8Array>[] = []
   borrowedBytes = 0
-  private readonly borrows: boolean
-
-  constructor(borrows: boolean) {
-    super()
-    this.borrows = borrows
-  }
 
   /**
    * Allocates with headroom, so that the small fields after a large one do not double the buffer
@@ -40,17 +37,24 @@ class FrameWriter extends WireWriter {
     return Buffer.allocUnsafe(size + (size >> 3))
   }
 
+  /** A view of a larger buffer is copied, or the frame would retain more than its size. */
   override bytes(value: Uint8Array): this {
-    const isBorrowed =
-      this.borrows && value.length > SHARED_MESSAGE_BYTES_MAX && retainsLittle(value)
-    if (!isBorrowed) {
-      super.bytes(value)
-      return this
-    }
-    this.uint32(value.length)
-    this.borrowed.push({ at: this.pos, part: value })
-    this.borrowedBytes += value.length
+    if (value.length > SHARED_MESSAGE_BYTES_MAX && types.isUint8Array(value))
+      this.borrow(trimmed(value as Buffer, new Uint8Array(value.buffer)))
+    else super.bytes(value)
     return this
+  }
+
+  override string(value: string): this {
+    if (value.length > SHARED_MESSAGE_BYTES_MAX) this.borrow(Buffer.from(value))
+    else super.string(value)
+    return this
+  }
+
+  private borrow(part: Uint8Array): void {
+    this.uint32(part.length)
+    this.borrowed.push({ at: this.pos, part })
+    this.borrowedBytes += part.length
   }
 
   /** Ends a nested message, whose length includes the fields that it has borrowed. */
@@ -83,14 +87,7 @@ class FrameWriter extends WireWriter {
 }
 
 export class FrameBuilder {
-  private readonly borrows: boolean
-  private writer: FrameWriter
-
-  /** @param borrows whether `bytes` fields never change, so that a frame may refer to them */
-  constructor(borrows = false) {
-    this.borrows = borrows
-    this.writer = new FrameWriter(borrows)
-  }
+  private writer = new FrameWriter()
 
   /** Bytes of the frame so far. */
   get size(): number {
@@ -147,6 +144,6 @@ export class FrameBuilder {
 
   clear(): void {
     this.writer.truncate(0)
-    if (this.writer.buf.length > KEPT_BYTES_MAX) this.writer = new FrameWriter(this.borrows)
+    if (this.writer.buf.length > KEPT_BYTES_MAX) this.writer = new FrameWriter()
   }
 }

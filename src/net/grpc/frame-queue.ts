@@ -25,8 +25,6 @@ export interface FrameQueueOptions {
   readonly frameBytes: number
   /** What the stream may be writing at once, and so in one event-loop turn. Default: 1 MiB. */
   readonly bytesInFlight?: number
-  /** The `bytes` fields of messages never change, so large ones are sent without a copy. */
-  readonly borrows?: boolean
   /** Adds the frame's own fields (a clock, a name) when it is closed. */
   readonly finish?: (frame: FrameBuilder) => void
   /** Runs after every flush, and when no frame is in flight any more. */
@@ -36,7 +34,7 @@ export interface FrameQueueOptions {
 export class FrameQueue {
   private readonly options: FrameQueueOptions
   private readonly sender: FrameSender
-  private readonly open: FrameBuilder
+  private readonly open = new FrameBuilder()
   private readonly closed: Frame[] = []
   private closedBytes = 0
   private isFlushScheduled = false
@@ -48,7 +46,6 @@ export class FrameQueue {
 
   constructor(stream: FrameStream, options: FrameQueueOptions) {
     this.options = options
-    this.open = new FrameBuilder(options.borrows)
     this.sender = new FrameSender(
       stream,
       () => this.flush(),

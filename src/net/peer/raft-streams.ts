@@ -64,7 +64,6 @@ export class RaftSender {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,
       bytesInFlight: WINDOW_BYTES,
-      borrows: true,
       finish: (frame) => {
         frame.addUint64(FRAME_CLOCK, options.clockReading())
         if (first) frame.addString(FRAME_BOOT_ID, options.bootId)

@@ -109,7 +109,7 @@ export interface ClientSession {
   readonly receivedBytes?: number
   /**
    * Adds the request to this turn's frame under a new id, which overwrites `request.id`. The
-   * request is encoded before this returns.
+   * request is encoded before this returns, but its byte strings must not change afterwards.
    * @throws RingKvError INVALID_ARGUMENT if it cannot be encoded, OVERLOADED if the node is not
    *   reading and the send queue is full
    */

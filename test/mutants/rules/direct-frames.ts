@@ -11,8 +11,8 @@ export const DIRECT_FRAMES: MutantGroup = {
       name: 'small-message-overtakes',
       rule: 'the messages of a stream are sent in order',
       where: WHERE,
-      find: 'call.writableLength === 0 && layers.isDrained()',
-      put: 'call.writableLength === 0',
+      find: '!stream.closed && layers.isDrained()',
+      put: '!stream.closed',
       caughtBy: CAUGHT_BY,
     },
     {

@@ -14,9 +14,9 @@ import {
   type ServerDuplexStream,
   type StatusObject,
 } from '@grpc/grpc-js'
-import { contiguous, GatherList } from '../../../src/base/gather-list.ts'
+import { GatherList } from '../../../src/base/gather-list.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
+import { dial, REQUEST_BYTES_MAX, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import {
   useDirectClientFrames,
   useDirectServerFrames,
@@ -54,10 +54,16 @@ describe('direct frames', () => {
     libraryCalls++
     return KV_SERVICE.Session.responseSerialize(message)
   }
+  /** How often it has serialized one. */
+  let serialized: number
+  const serialize = (message: Buffer): Buffer => {
+    serialized++
+    return counted(message)
+  }
 
   beforeEach(() => {
     cleanups = []
-    libraryCalls = 0
+    libraryCalls = serialized = 0
     directBytes = undefined
   })
 
@@ -71,7 +77,7 @@ describe('direct frames', () => {
     const Session = {
       ...KV_SERVICE.Session,
       requestDeserialize: counted,
-      responseSerialize: counted,
+      responseSerialize: serialize,
     }
     const accepted = new Promise<Duplex>((done) => {
       const handler = (call: ServerDuplexStream<Buffer, Buffer>): void => {
@@ -87,7 +93,7 @@ describe('direct frames', () => {
   function open(address: string): ClientDuplexStream<Buffer, Buffer> {
     const connection = dial(address, credentials.createInsecure(), WINDOW_BYTES)
     cleanups.push(() => connection.destroy())
-    const call = connection.makeBidiStreamRequest(path, counted, counted)
+    const call = connection.makeBidiStreamRequest(path, serialize, counted)
     useDirectClientFrames(call)
     return call.on('error', () => undefined)
   }
@@ -138,35 +144,48 @@ describe('direct frames', () => {
     const sizes = [65_537, 3, 65_536, 1 << 20, 2 << 20, 70_000, 5]
     const sent = sizes.map((size) => Buffer.alloc(size, `${size}`))
     for (const message of sent) server.write(message)
-    assert.equal(server.writableLength, 3, 'the library has the oversized one and those after it')
+    assert.equal(server.writableLength, 3, 'the queue has the oversized one and those after it')
     server.end()
     const received = collect(client)
     await once(client, 'end')
     assert.deepEqual(received, sent)
   })
 
-  it('send a frame in parts as one message, on both paths', async () => {
-    directBytes = 1 << 20
-    const { client, server } = await pair()
-    const sent = [5000, 200_000, 2 << 20, 6000].map((size) => {
-      const parts = [Buffer.of(1), Buffer.alloc(size, `${size}`), Buffer.of(2)]
-      return new GatherList(parts, size + 2)
-    })
-    for (const frame of sent) server.write(frame)
-    assert.equal(server.writableLength, 2, 'the library has the oversized one and that after it')
-    server.end()
-    const received = collect(client)
-    await once(client, 'end')
-    assert.deepEqual(
-      received,
-      sent.map((frame) => contiguous(frame)),
-    )
+  it('leave a message in parts to the library until the server has responded', async () => {
+    const { address, accepted } = await serve()
+    open(address).write(new GatherList([Buffer.of(1), Buffer.of(2, 3)], 3) as never)
+    const received = collect(await accepted)
+    await until(() => received.length === 1)
+    assert.deepEqual([received, serialized], [[Buffer.of(1, 2, 3)], 1])
+  })
+
+  it('end the call with an error for a message above the limit of the sender', async () => {
+    const { client } = await pair()
+    client.resume().write(Buffer.alloc(REQUEST_BYTES_MAX + 1))
+    const result = await new Promise<StatusObject>((done) => client.on('status', done))
+    assert.equal(result.code, status.RESOURCE_EXHAUSTED)
   })
 
   for (const [from, to] of [
     ['client', 'server'],
     ['server', 'client'],
   ] as const) {
+    it(`send the ${from}'s messages in parts, which the library does not copy`, async () => {
+      const { [from]: writer, [to]: reader } = await pair()
+      const sent = [[3, 5000, 1], [70_000], [9, 1 << 20, 4, 200_000], [1, 2]].map((sizes) =>
+        sizes.map((size) => Buffer.alloc(size, `${size}`)),
+      )
+      const expected = sent.map((parts) => Buffer.concat(parts))
+      const accepted: number[] = []
+      for (const [index, parts] of sent.entries())
+        writer.write(new GatherList(parts, expected[index]!.length), () => accepted.push(index))
+      const received = collect(reader)
+      await until(() => received.length === sent.length && accepted.length === sent.length)
+      assert.deepEqual(received, expected)
+      assert.deepEqual(accepted, [0, 1, 2, 3])
+      assert.equal(serialized, 0)
+    })
+
     it(`keep the order from ${from} to ${to} among large messages and pauses`, async () => {
       const { [from]: writer, [to]: reader } = await pair()
       const random = new SeededRandom(1)

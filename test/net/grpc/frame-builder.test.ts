@@ -1,56 +1,73 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import { contiguous, GatherList } from '../../../src/base/gather-list.ts'
+import { SeededRandom } from '../../../src/base/random.ts'
 import { FrameBuilder } from '../../../src/net/grpc/frame-builder.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
-import { runs } from '../../properties.ts'
 
-const MESSAGES = 1
+const RESPONSES = 1
 const CLOCK = 2
+/** Sizes near those at which a value is borrowed, or a length takes another byte. */
+const SIZES = [0, 20, 110, 4090, 16_370, 70_000]
 
-const anyData = fc
-  .tuple(fc.oneof(fc.nat(200), fc.integer({ min: 16_370, max: 16_390 }), fc.nat(30_000)), fc.nat())
-  .map(([size, seed]) => Buffer.alloc(size, `${seed}`))
-const anyMessage = fc.record({
-  index: fc.maxSafeNat(),
-  entries: fc.array(fc.record({ term: fc.nat(), data: anyData }), { maxLength: 3 }),
-})
-const anyStep = fc.tuple(anyMessage, fc.constantFrom('kept', 'kept', 'removed', 'invalid'))
+function partsOf(value: Uint8Array): readonly Uint8Array[] {
+  const builder = new FrameBuilder()
+  builder.add(RESPONSES, wire.Response, { get: { row: { value: { bytes: value } } } })
+  const frame = builder.take()
+  assert(frame instanceof GatherList)
+  return frame.parts
+}
 
-describe('a frame builder that borrows fields', () => {
-  it("builds the library's bytes, also around messages that were removed or invalid", () => {
-    const builder = new FrameBuilder(true)
-    fc.assert(
-      fc.property(fc.array(anyStep, { maxLength: 5 }), fc.boolean(), (steps, hasClock) => {
-        for (const [message, fate] of steps) {
-          if (fate === 'invalid') {
-            const invalid = { entries: [...message.entries, { term: -1 }] }
-            assert.throws(() => builder.add(MESSAGES, wire.RaftMessage, invalid), RangeError)
-            continue
-          }
-          const size = builder.add(MESSAGES, wire.RaftMessage, message)
-          if (fate === 'removed') builder.removeLast(size)
+describe('a frame builder', () => {
+  it("builds the bytes of the library's writer, without removed and failed messages", () => {
+    const random = new SeededRandom(1)
+    const size = (): number => SIZES[random.integer(0, SIZES.length - 1)]! + random.integer(0, 20)
+    const bytes = (): Buffer => Buffer.alloc(size(), `${random.float()}`)
+    const values = [
+      () => ({ bytes: bytes() }),
+      () => ({ bytes: bytes().subarray(size()) }),
+      () => ({ string: `${'a'.repeat(size())}é😀` }),
+      () => ({ list: { elements: [{ bytes: bytes() }, { int: 1n }, { bytes: bytes() }] } }),
+    ]
+    const row = () => ({ value: values[random.integer(0, 3)]!(), context: bytes() })
+    let builder = new FrameBuilder()
+    let checkPrevious = (): void => undefined
+    for (let round = 0; round < 300; round++) {
+      // The buffer of a new builder grows while it is written.
+      if (random.integer(0, 1) === 0) builder = new FrameBuilder()
+      const responses: wire.Response.$Properties[] = []
+      for (let count = random.integer(1, 5); count > 0; count--) {
+        const rows = Array.from({ length: random.integer(0, 3) }, row)
+        const response = { id: count, batchGet: { rows } }
+        const fate = random.integer(0, 4)
+        if (fate === 0) {
+          const invalid = { batchGet: { rows: [...rows, { timestamp: -1 }] } }
+          assert.throws(() => builder.add(RESPONSES, wire.Response, invalid), RangeError)
+          continue
         }
-        if (hasClock) builder.addUint64(CLOCK, 7)
-        const messages = steps.filter(([, fate]) => fate === 'kept').map(([message]) => message)
-        const expected = wire.RaftFrame.encode({ messages, clock: hasClock ? 7 : null }).finish()
-        assert.equal(builder.size, expected.length)
-        assert(contiguous<Buffer>(builder.take()).equals(expected))
-      }),
-      runs(200),
-    )
+        const added = builder.add(RESPONSES, wire.Response, response)
+        assert.equal(added, wire.ServerFrame.encode({ responses: [response] }).pos)
+        if (fate === 1) builder.removeLast(added)
+        else responses.push(response)
+      }
+      builder.addUint64(CLOCK, 7)
+      const expected = wire.ServerFrame.encode({ responses, clock: 7 }).finish()
+      assert.equal(builder.size, expected.length)
+      const frame = builder.take()
+      assert.equal(builder.size, 0)
+      // A frame must survive the building of the next one.
+      checkPrevious()
+      checkPrevious = () => assert(contiguous(frame).equals(expected), `round ${round}`)
+    }
+    checkPrevious()
   })
 
-  it('refers to a large field only if it may, and if that retains little else', () => {
-    const isBorrowed = (data: Buffer, borrows: boolean): boolean => {
-      const builder = new FrameBuilder(borrows)
-      builder.add(MESSAGES, wire.RaftMessage, { entries: [{ data }] })
-      const frame = builder.take()
-      return frame instanceof GatherList && frame.parts.includes(data)
-    }
-    const large = Buffer.alloc(100_000)
-    assert(isBorrowed(large, true))
-    assert(!isBorrowed(large, false))
-    assert(!isBorrowed(large.subarray(0, 10_000), true))
+  it('does not copy a large value', () => {
+    const value = Buffer.alloc(16_000)
+    assert(partsOf(value).includes(value))
+  })
+
+  it('does not retain the larger buffer that a value is a view of', () => {
+    const whole = Buffer.alloc(30_000)
+    assert(partsOf(whole.subarray(0, 16_000)).every(({ buffer }) => buffer !== whole.buffer))
   })
 })
