@@ -244,7 +244,7 @@ const CLUSTER = [
   ),
   gauge(
     'ringkv_peer_round_trip_seconds',
-    'Latest heartbeat round trip, summarized over the peers that respond within 0.5 s; 0 if there are none.',
+    'Latest heartbeat round trip, summarized over the peers that have responded in the last 8 s; 0 if there are none.',
     by('statistic', ({ node }) => node.roundTripSeconds),
   ),
   gauge(
