@@ -57,7 +57,9 @@ export class Deadlines<Item extends Expiring> {
 
   /** Visits every queued item. The callback may add and remove items. */
   forEach(visit: (item: Item) => void): void {
-    for (const items of [...this.buckets.values()]) for (const item of [...items]) visit(item)
+    for (const items of [...this.buckets.values()]) {
+      if (items.size > 0) for (const item of [...items]) visit(item)
+    }
   }
 
   /** Closes the queue and expires every item immediately. */

@@ -6,8 +6,14 @@
 import { HighChurnMap } from './high-churn-map.ts'
 import type { OperationId } from './ids.ts'
 
-export class OperationMap<Value> {
-  private readonly clients = new HighChurnMap<string, HighChurnMap<number, Value>>()
+/** The only entry of a client. Most clients have one at a time, which then needs no map. */
+interface Only<Value> {
+  readonly sequence: number
+  readonly value: Value
+}
+
+export class OperationMap<Value extends object | string | number> {
+  private readonly clients = new HighChurnMap<string, Only<Value> | HighChurnMap<number, Value>>()
   private count = 0
 
   get size(): number {
@@ -15,33 +21,45 @@ export class OperationMap<Value> {
   }
 
   has(id: OperationId): boolean {
-    return this.clients.get(id.client)?.has(id.sequence) ?? false
+    return this.get(id) !== undefined
   }
 
-  get(id: OperationId): Value | undefined {
-    return this.clients.get(id.client)?.get(id.sequence)
+  get({ client, sequence }: OperationId): Value | undefined {
+    const entries = this.count === 0 ? undefined : this.clients.get(client)
+    if (entries instanceof HighChurnMap) return entries.get(sequence)
+    return entries?.sequence === sequence ? entries.value : undefined
   }
 
-  set(id: OperationId, value: Value): void {
-    let values = this.clients.get(id.client)
-    if (values === undefined)
-      this.clients.set(id.client, (values = new HighChurnMap<number, Value>()))
-    const before = values.size
-    values.set(id.sequence, value)
-    this.count += values.size - before
+  set({ client, sequence }: OperationId, value: Value): void {
+    const entries = this.clients.get(client)
+    if (entries instanceof HighChurnMap) {
+      if (!entries.has(sequence)) this.count++
+      entries.set(sequence, value)
+    } else if (entries === undefined || entries.sequence === sequence) {
+      if (entries === undefined) this.count++
+      this.clients.set(client, { sequence, value })
+    } else {
+      this.count++
+      const both = new HighChurnMap<number, Value>().set(entries.sequence, entries.value)
+      this.clients.set(client, both.set(sequence, value))
+    }
   }
 
   /** Returns whether the id was present. */
-  delete(id: OperationId): boolean {
-    const values = this.clients.get(id.client)
-    if (values?.delete(id.sequence) !== true) return false
+  delete({ client, sequence }: OperationId): boolean {
+    const entries = this.clients.get(client)
+    const isMap = entries instanceof HighChurnMap
+    if (isMap ? !entries.delete(sequence) : entries?.sequence !== sequence) return false
     this.count--
-    if (values.size === 0) this.clients.delete(id.client)
+    if (!isMap || entries.size === 0) this.clients.delete(client)
     return true
   }
 
   /** Yields the values grouped by client, each client's in insertion order. */
   *values(): Generator<Value> {
-    for (const values of this.clients.values()) yield* values.values()
+    for (const entries of this.clients.values()) {
+      if (entries instanceof HighChurnMap) yield* entries.values()
+      else yield entries.value
+    }
   }
 }

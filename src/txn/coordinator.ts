@@ -94,7 +94,7 @@ export class Coordinator {
     const { participants, timing, random } = options
     assert(
       participants.length > 1,
-      `a coordinator needs at least two participants, not ${participants.length}`,
+      () => `a coordinator needs at least two participants, not ${participants.length}`,
     )
     this.options = options
     this.actions = actions
@@ -278,7 +278,7 @@ export class Coordinator {
   }
 
   private handOver(nowMs: number, hint: Rejection | undefined): Recovery {
-    this.recovery = new Recovery({ ...this.options, lookupBy: 'list' }, this.actions, nowMs, {
+    this.recovery = new Recovery(this.options, this.actions, nowMs, {
       votes: this.votes,
       hint,
     })

@@ -73,18 +73,18 @@ interface RangeLock extends LockRange {
   readonly holder: LockHolder
 }
 
-interface Held {
-  readonly holder: LockHolder
+interface Held<Holder> {
+  readonly holder: Holder
   readonly footprint: Footprint
 }
 
 /** Shared and never mutated: `appended` replaces it. */
 const NO_HOLDERS: LockHolder[] = []
 
-export class LockTable {
+export class LockTable<Holder extends LockHolder = LockHolder> {
   private readonly keys = new LazyMap<KeyspaceId, HighChurnMap<Key, KeyLock>>()
   private readonly ranges: RangeLock[] = []
-  private readonly held = new OperationMap<Held>()
+  private readonly held = new OperationMap<Held<Holder>>()
 
   /** True while there are no locks, so that callers may skip every check. */
   get isEmpty(): boolean {
@@ -97,7 +97,7 @@ export class LockTable {
   }
 
   /** Every holder with its locks, in no particular order. */
-  entries(): Iterable<Held> {
+  entries(): Iterable<Held<Holder>> {
     return this.held.values()
   }
 
@@ -105,11 +105,21 @@ export class LockTable {
     return this.held.has(id)
   }
 
+  /** The transaction with this id, if it holds locks. */
+  holderOf(id: OperationId): Holder | undefined {
+    return this.held.get(id)?.holder
+  }
+
+  /** While this is false, `writeBlocker` needs no token. */
+  get hasRanges(): boolean {
+    return this.ranges.length > 0
+  }
+
   /**
    * Takes all locks of a transaction. No other lock may block them, and the id must not hold locks
    * yet.
    */
-  acquire(holder: LockHolder, footprint: Footprint): void {
+  acquire(holder: Holder, footprint: Footprint): void {
     const { id } = holder
     assert(!this.held.has(id), () => `transaction ${operationKey(id)} already holds locks`)
     this.held.set(id, { holder, footprint })
@@ -156,10 +166,10 @@ export class LockTable {
   /**
    * The lock that blocks a *write* of this key: any lock on the key or on a range that contains it.
    */
-  writeBlocker(keyspace: KeyspaceId, key: Key, token: Token): LockBlock | undefined {
+  writeBlocker(keyspace: KeyspaceId, key: Key, token: Token | undefined): LockBlock | undefined {
     const lock = this.keys.get(keyspace)?.get(key)
     let holder = lock?.exclusive
-    for (const sharer of lock?.shared ?? []) holder = older(holder, sharer)
+    for (const sharer of lock?.shared ?? NO_HOLDERS) holder = older(holder, sharer)
     for (const range of this.ranges) {
       if (range.keyspace === keyspace && range.token === token && insideRange(range, key)) {
         holder = older(holder, range.holder)

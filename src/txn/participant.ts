@@ -3,12 +3,16 @@
  * their locks. A record is a durable yes vote. It never expires and is kept until the outcome is
  * known, because the client may already have been told that the transaction committed.
  */
-import { HighChurnMap } from '../base/high-churn-map.ts'
 import { assert } from '../base/assert.ts'
 import { operationKey, type OperationId, type Timestamp } from '../base/ids.ts'
-import { OperationMap } from '../base/operation-map.ts'
+import { LazySet } from '../base/lazy-map.ts'
 import { LockTable, type Footprint } from './locks.ts'
-import { factsOf, type Participant, type ParticipantResponse, type PrepareRecord } from './types.ts'
+import {
+  withFacts,
+  type Participant,
+  type ParticipantResponse,
+  type PrepareRecord,
+} from './types.ts'
 import { sameParticipants } from './votes.ts'
 
 export interface PreparedObserver {
@@ -17,12 +21,10 @@ export interface PreparedObserver {
 }
 
 export class PreparedTransactions {
-  readonly locks = new LockTable()
-  private readonly records = new OperationMap<PrepareRecord>()
-  /**
-   * Records that have no row yet. Most are released before the next write batch and never need one.
-   */
-  private readonly unwritten = new HighChurnMap<PrepareRecord, true>()
+  /** Its holders are the records. */
+  readonly locks = new LockTable<PrepareRecord>()
+  /** Records that have a row. Most are released before the next write batch and never need one. */
+  private readonly written = new LazySet<PrepareRecord>()
   /** Ids whose rows must be deleted. */
   private voided: OperationId[] = []
   private observer: PreparedObserver | undefined = undefined
@@ -37,39 +39,35 @@ export class PreparedTransactions {
   }
 
   get size(): number {
-    return this.records.size
+    return this.locks.size
   }
 
   find(id: OperationId): PrepareRecord | undefined {
-    return this.records.get(id)
+    return this.locks.holderOf(id)
   }
 
-  all(): Generator<PrepareRecord> {
-    return this.records.values()
+  *all(): Generator<PrepareRecord> {
+    for (const { holder } of this.locks.entries()) yield holder
   }
 
   /** Adds a new record and takes its locks. */
   add(record: PrepareRecord): void {
-    this.restore(record)
-    this.unwritten.set(record, true)
+    this.locks.acquire(record, footprintOf(record))
+    this.observer?.added(record)
   }
 
   /** Adds a record that was loaded from its row and takes its locks. */
   restore(record: PrepareRecord): void {
-    const { id } = record
-    assert(!this.records.has(id), () => `transaction ${operationKey(id)} is already prepared`)
-    this.records.set(id, record)
-    this.locks.acquire(record, footprintOf(record))
-    this.observer?.added(record)
+    this.add(record)
+    this.written.add(record)
   }
 
   /** Removes a record whose outcome is known. Returns the released locks. */
   release(record: PrepareRecord): Footprint {
     const { id } = record
-    assert(this.records.delete(id), () => `transaction ${operationKey(id)} is not prepared`)
-    if (!this.unwritten.delete(record)) this.voided.push(id)
     const footprint = this.locks.release(id)
-    assert(footprint !== undefined, () => `transaction ${operationKey(id)} held no locks`)
+    assert(footprint !== undefined, () => `transaction ${operationKey(id)} is not prepared`)
+    if (this.written.delete(record)) this.voided.push(id)
     this.observer?.released(record)
     return footprint
   }
@@ -80,9 +78,13 @@ export class PreparedTransactions {
    */
   drainChanges(visit: (id: OperationId, record: PrepareRecord | undefined) => void): void {
     for (const id of this.voided) visit(id, undefined)
-    for (const record of this.unwritten.keys()) visit(record.id, record)
     this.voided = []
-    this.unwritten.clear()
+    if (this.written.size === this.size) return
+    for (const record of this.all()) {
+      if (this.written.has(record)) continue
+      this.written.add(record)
+      visit(record.id, record)
+    }
   }
 }
 
@@ -113,9 +115,8 @@ export function voteOf(
     succeeded,
     plan,
     results,
-    ...factsOf(record),
   } as const
-  return record.inherited ? { ...vote, inherited: true } : vote
+  return withFacts(record.inherited ? { ...vote, inherited: true as const } : vote, record)
 }
 
 /** The earlier of two expiries, where 0 means never. */

@@ -35,6 +35,7 @@
  */
 import { assert, unreachable } from '../base/assert.ts'
 import type { OperationId, Timestamp } from '../base/ids.ts'
+import { LazySet } from '../base/lazy-map.ts'
 import type { Random } from '../base/random.ts'
 import { ABORT_CODES } from './abort-codes.ts'
 import type {
@@ -45,7 +46,7 @@ import type {
 } from './recovery-actions.ts'
 import { Round, type TransactionTiming } from './round.ts'
 import {
-  factsOf,
+  withFacts,
   type Participant,
   type ParticipantResponse,
   type Plan,
@@ -61,7 +62,8 @@ export interface RecoveryOptions {
    * client gave.
    */
   readonly participants: readonly Participant[]
-  readonly lookupBy: LookupBy
+  /** Defaults to `list`. */
+  readonly lookupBy?: LookupBy
   readonly anchor: AnchorParticipant
   /** The request that is being decided, if the caller knows it. */
   readonly requestHash?: number | undefined
@@ -126,7 +128,7 @@ export class Recovery {
   private previousList: readonly Participant[] | undefined
   /** Set when two participants hold records under lists that exclude each other. */
   private crossedList: readonly Participant[] | undefined
-  private readonly underCrossedList = new Set<number>()
+  private readonly underCrossedList = new LazySet<number>()
   /** Lists that can never commit, but may have prepares. */
   private readonly abandonedLists: (readonly Participant[])[] = []
   /** The list under which the id was decided. */
@@ -159,11 +161,11 @@ export class Recovery {
     nowMs: number,
     known?: { readonly votes: Votes; readonly hint: Rejection | undefined },
   ) {
-    const { participants, lookupBy } = options
+    const { participants, lookupBy = 'list' } = options
     assert(participants.length > 0, 'recovery needs at least one participant')
     assert(
       participants.length < TICKETS_PER_LIST,
-      `too many participants to recover: ${participants.length}`,
+      () => `too many participants to recover: ${participants.length}`,
     )
     this.options = options
     this.actions = actions
@@ -387,7 +389,7 @@ export class Recovery {
         break
       case 'commit': {
         const { at, succeeded, facts } = votes
-        this.foundCommit(nowMs, { at, succeeded, participants: this.list, ...facts })
+        this.foundCommit(nowMs, withFacts({ at, succeeded, participants: this.list }, facts))
         break
       }
       case 'abort':
@@ -442,7 +444,8 @@ export class Recovery {
     this.list = own
     this.decidedList = own
     this.round = this.newRound(nowMs)
-    this.report({ kind: 'committed', at, succeeded, participants: own, ...reportedFacts(commit) })
+    const outcome = { kind: 'committed', at, succeeded, participants: own } as const
+    this.report(withReportedFacts(outcome, commit))
     this.finishIfAllDone(nowMs)
   }
 
@@ -668,10 +671,13 @@ export class Recovery {
 }
 
 /** A record from before cluster version 10 has no facts, but on one shard it lists every write. */
-function reportedFacts(commit: CommitFacts): RequestFacts {
+function withReportedFacts(
+  outcome: Extract<Outcome, { kind: 'committed' }>,
+  commit: CommitFacts,
+): Outcome {
   const { succeeded, participants, outcomes } = commit
   const isEmptyBranch = !succeeded && participants.length === 0 && outcomes?.length === 0
-  return isEmptyBranch ? { ...factsOf(commit), wroteNothing: true } : factsOf(commit)
+  return withFacts(isEmptyBranch ? { ...outcome, wroteNothing: true as const } : outcome, commit)
 }
 
 function abortRecordOf(rejection: Rejection): AbortRecord {

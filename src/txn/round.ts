@@ -65,23 +65,25 @@ export function timingFor(participants: number): TransactionTiming {
 /** Cap on the backoff exponent. Further doublings change nothing and would eventually overflow. */
 const DOUBLINGS_MAX = 20
 
+/** The schedule for one participant. */
+interface Schedule {
+  /** When to send. `Infinity` = it has responded, or is waiting for `failed` or `sendAt`. */
+  dueMs: number
+  attempts: number
+  isClosed: boolean
+}
+
 export class Round {
-  /**
-   * When to send to each participant. `Infinity` = it has responded, or is waiting for `failed` or
-   * `sendAt`.
-   */
-  private readonly dueMs: number[]
-  private readonly attempts: number[]
-  private readonly closed: boolean[]
+  private readonly schedules: Schedule[]
   private open: number
   private readonly timing: TransactionTiming
   private readonly random: Random
 
   /** Every participant is due at `nowMs`. */
   constructor(size: number, nowMs: number, timing: TransactionTiming, random: Random) {
-    this.dueMs = new Array<number>(size).fill(nowMs)
-    this.attempts = new Array<number>(size).fill(0)
-    this.closed = new Array<boolean>(size).fill(false)
+    this.schedules = new Array<Schedule>(size)
+    for (let index = 0; index < size; index++)
+      this.schedules[index] = { dueMs: nowMs, attempts: 0, isClosed: false }
     this.open = size
     this.timing = timing
     this.random = random
@@ -95,12 +97,12 @@ export class Round {
   /** When the next participant is due; `Infinity` if none is. */
   get wakeAtMs(): number {
     let earliest = Infinity
-    for (const due of this.dueMs) if (due < earliest) earliest = due
+    for (const { dueMs } of this.schedules) if (dueMs < earliest) earliest = dueMs
     return earliest
   }
 
   attemptsOf(index: number): number {
-    return this.attempts[index] ?? 0
+    return this.schedules[index]?.attempts ?? 0
   }
 
   /**
@@ -108,15 +110,15 @@ export class Round {
    * again after `responseTimeoutMs`, which doubles with each attempt.
    */
   nextDue(nowMs: number): number {
-    for (let index = 0; index < this.dueMs.length; index++) {
-      if (this.dueMs[index]! > nowMs) continue
-      const attempt = this.attempts[index]!
-      this.attempts[index] = attempt + 1
+    for (let index = 0; index < this.schedules.length; index++) {
+      const schedule = this.schedules[index]!
+      if (schedule.dueMs > nowMs) continue
+      const attempt = schedule.attempts++
       const timeoutMs = Math.min(
         doubled(this.timing.responseTimeoutMs, attempt),
         Math.max(this.timing.retryMaxMs, this.timing.responseTimeoutMs),
       )
-      this.dueMs[index] = nowMs + timeoutMs * (1 + 0.25 * this.random.float())
+      schedule.dueMs = nowMs + timeoutMs * (1 + 0.25 * this.random.float())
       return index
     }
     return -1
@@ -124,9 +126,10 @@ export class Round {
 
   /** Marks the participant as having given its final response. Idempotent. */
   close(index: number): void {
-    if (this.closed[index] !== false) return
-    this.closed[index] = true
-    this.dueMs[index] = Infinity
+    const schedule = this.schedules[index]
+    if (schedule?.isClosed !== false) return
+    schedule.isClosed = true
+    schedule.dueMs = Infinity
     this.open--
   }
 
@@ -135,10 +138,11 @@ export class Round {
    * backoff.
    */
   failed(index: number, nowMs: number): void {
-    if (this.closed[index] !== false) return
+    const schedule = this.schedules[index]
+    if (schedule?.isClosed !== false) return
     const { retryMinMs, retryMaxMs } = this.timing
-    const pause = Math.min(doubled(retryMinMs, this.attempts[index]! - 1), retryMaxMs)
-    this.dueMs[index] = nowMs + pause * (0.5 + 0.5 * this.random.float())
+    const pause = Math.min(doubled(retryMinMs, schedule.attempts - 1), retryMaxMs)
+    schedule.dueMs = nowMs + pause * (0.5 + 0.5 * this.random.float())
   }
 
   /**
@@ -146,7 +150,8 @@ export class Round {
    * rescheduled.
    */
   sendAt(index: number, dueMs: number): void {
-    if (this.closed[index] === false) this.dueMs[index] = dueMs
+    const schedule = this.schedules[index]
+    if (schedule?.isClosed === false) schedule.dueMs = dueMs
   }
 }
 

@@ -135,6 +135,18 @@ export function factsOf({ requestHash, wroteNothing }: RequestFacts): RequestFac
   return wroteNothing ? { requestHash, wroteNothing } : { requestHash }
 }
 
+/** Adds the facts to a new object. Spreading them into its literal would cost far more. */
+export function withFacts<Target extends object>(
+  target: Target,
+  { requestHash, wroteNothing }: RequestFacts,
+): Target & RequestFacts {
+  if (requestHash === undefined) return target
+  const facts: { requestHash?: number; wroteNothing?: true } = target
+  facts.requestHash = requestHash
+  if (wroteNothing) facts.wroteNothing = true
+  return target
+}
+
 /** A participant's yes vote, which stays durable until the outcome is known. */
 export interface PrepareRecord extends RequestFacts {
   readonly id: OperationId

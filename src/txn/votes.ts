@@ -22,6 +22,7 @@
  */
 import { ERROR_TABLE, type ErrorCode } from '../base/errors.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
+import { LazyMap } from '../base/lazy-map.ts'
 import { recordable } from './stored-messages.ts'
 import {
   factsOf,
@@ -107,7 +108,7 @@ export class Votes {
   private hasInherited = false
   private firstRejection: Rejection | undefined
   /** By participant index. */
-  private readonly rejections = new Map<number, Rejection>()
+  private readonly rejections = new LazyMap<number, Rejection>()
   /** The code of all refusals so far, unless they differ. */
   private refusalCode: ErrorCode | 'several' | undefined
   /** A response was neither a refusal nor a yes vote for the same plan as the others. */

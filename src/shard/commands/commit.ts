@@ -4,7 +4,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, type Timestamp } from '../../base/ids.ts'
-import { factsOf, type DetectedConflict, type WriteResult } from '../../txn/types.ts'
+import { withFacts, type DetectedConflict, type WriteResult } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { committedVersion } from '../state/committed-version.ts'
 import { APPLIED_ONCE, DONE } from '../evaluation/replies.ts'
@@ -69,9 +69,8 @@ function* applyCommit(context: EntryContext, command: Commit): Steps<CommandRepl
   const { participants, succeeded, results } = prepared
   const outcomes = outcomesOf(results)
   context.release(prepared)
-  const facts = factsOf(prepared)
-  const outcome = { kind: 'committed', at, succeeded, participants, outcomes, ...facts } as const
-  state.outcomes.record(index, prepared.id, 0, outcome, writeTimestamp)
+  const outcome = { kind: 'committed', at, succeeded, participants, outcomes } as const
+  state.outcomes.record(index, prepared.id, 0, withFacts(outcome, prepared), writeTimestamp)
   return DONE
 }
 

@@ -5,11 +5,11 @@
  * yes vote.
  */
 import { voteOf } from '../../txn/participant.ts'
-import { factsOf, type PrepareRecord } from '../../txn/types.ts'
-import { knownVote, participantReply } from '../evaluation/replies.ts'
+import { withFacts, type PrepareRecord } from '../../txn/types.ts'
+import { DONE, knownVote, participantReply } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
+import { hasReadSet, stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { Steps } from '../evaluation/apply-limits.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
@@ -61,18 +61,20 @@ export const prepare: CommandDefinition<Prepare> = {
     const author = reader.utf8()
     const age = readTimestamp(reader)
     const branch = readBranch(reader)
-    return {
+    const command: Prepare = {
       kind: 'prepare',
       id,
       lowWater,
       author,
       age,
-      ...branch,
+      succeeded: branch.succeeded,
+      plan: branch.plan,
       participants: readParticipants(reader),
       reads: readList(reader, readReadCheck),
       ranges: readList(reader, readRangeCheck),
       writes: readList(reader, readWriteOperation),
     }
+    return withFacts(command, branch)
   },
   visit(command, visitor) {
     for (const check of command.reads) visitor.read(check)
@@ -92,7 +94,7 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
   const stop =
     work.checkParticipants(command.participants.length) ??
     work.checkSize(command.writes.length, command.writes) ??
-    (yield* work.read(command.reads, command.ranges)) ??
+    (hasReadSet(command) ? yield* work.read(command.reads, command.ranges) : undefined) ??
     (yield* work.run(command.writes))
   context.keepsWholeConflicts = false
   if (stop !== undefined) {
@@ -114,13 +116,12 @@ function* applyPrepare(context: EntryContext, command: Prepare): Steps<CommandRe
     intents: work.intents(),
     results: work.writeResults,
     conflicts: context.takeConflicts(),
-    ...factsOf(command),
   }
   const { prepared, outcomes } = context.state
-  prepared.add(prepareRecord)
+  prepared.add(withFacts(prepareRecord, command))
   const rewritten = context.producedBytes - producedBytes
   if (rewritten > WHOLE_BYTES_MAX && context.evaluation.boundsPrepares) storeInParts(prepareRecord)
   else if (rewritten > WAITING_BYTES_MAX) context.state.heads.pendingBytes += rewritten
   outcomes.advanceMark(command.id, command.lowWater, context.writeTimestamp)
-  return participantReply(voteOf(prepareRecord, command.participants))
+  return context.needsReplies ? participantReply(voteOf(prepareRecord, command.participants)) : DONE
 }

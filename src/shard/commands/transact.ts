@@ -6,7 +6,7 @@
 import { knownReply, record } from '../evaluation/replies.ts'
 import { DEFERRED, evaluationOf, isDeferred } from '../evaluation/documents.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
-import { stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
+import { hasReadSet, stopReply, TransactionWork } from '../evaluation/transaction-work.ts'
 import type { Steps } from '../evaluation/apply-limits.ts'
 import { writeHeads } from '../evaluation/write-heads.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -62,12 +62,13 @@ export const transact: CommandDefinition<Transact> = {
 function* applyTransact(context: EntryContext, command: Transact): Steps<CommandReply> {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
-  const operations = [...command.then, ...command.otherwise]
+  const { then, otherwise } = command
+  const operations = otherwise.length === 0 ? then : [...then, ...otherwise]
   if (isDeferred(context, operations)) return DEFERRED
   const work = new TransactionWork(context, command)
   const stop =
     work.checkSize(operations.length, operations) ??
-    (yield* work.read(command.reads, command.ranges)) ??
+    (hasReadSet(command) ? yield* work.read(command.reads, command.ranges) : undefined) ??
     work.lockCompares(command.compares)
   if (stop !== undefined) return stopReply(context, command, stop)
   const succeeded =

@@ -34,7 +34,8 @@ class LockSearch implements CommandVisitor {
     const { keyspace, key } = operation
     const partition = this.rules.get(keyspace)?.partition
     if (partition === undefined) return
-    this.found = this.table.writeBlocker(keyspace, key, tokenOf(keyspace, key, partition))
+    const token = this.table.hasRanges ? tokenOf(keyspace, key, partition) : undefined
+    this.found = this.table.writeBlocker(keyspace, key, token)
   }
 
   keyspace(): void {

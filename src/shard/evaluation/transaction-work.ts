@@ -80,6 +80,10 @@ export function stopReply(
   }
 }
 
+export function hasReadSet({ reads, ranges }: CommandOf<'transact' | 'prepare'>): boolean {
+  return reads.length > 0 || ranges.length > 0
+}
+
 /** The evaluation of one transaction: validates its reads and buffers its writes. */
 export class TransactionWork {
   writeResults: WriteResult[] = []
@@ -245,11 +249,13 @@ export class TransactionWork {
   }
 
   intents(): Intent[] {
-    return [...this.tentative.values()].map(({ entry, version, storeDot, relativeExpiry }) => {
+    let intents: Intent[] = []
+    for (const { entry, version, storeDot, relativeExpiry } of this.tentative.values()) {
       const { keyspace, key, token } = entry
       const intent = { keyspace, key, token, version, storeDot }
-      return relativeExpiry ? { ...intent, relativeExpiry } : intent
-    })
+      intents = appended(intents, relativeExpiry ? { ...intent, relativeExpiry } : intent)
+    }
+    return intents
   }
 
   /** The stored bytes that the edits will rewrite, as far as is known without evaluating them. */
@@ -362,7 +368,7 @@ export class TransactionWork {
   }
 
   private push(result: WriteResult): void {
-    this.allResults.push(result)
+    if (!this.isPrepare) this.allResults.push(result)
     this.writeResults = appended(this.writeResults, result)
   }
 

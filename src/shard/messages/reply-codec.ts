@@ -2,7 +2,12 @@
 import { unreachable } from '../../base/assert.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
-import type { ParticipantResponse, Rejection, WriteResult } from '../../txn/types.ts'
+import {
+  withFacts,
+  type ParticipantResponse,
+  type Rejection,
+  type WriteResult,
+} from '../../txn/types.ts'
 import {
   readDetectedConflict,
   readRejectedWrite,
@@ -368,10 +373,11 @@ function readResponse(reader: ByteReader): ParticipantResponse {
         prepareTimestamp,
         leastExpiry,
         participants,
-        ...branch,
+        succeeded: branch.succeeded,
+        plan: branch.plan,
         results,
       } as const
-      return reader.bool() ? { ...vote, inherited: true } : vote
+      return withFacts(reader.bool() ? { ...vote, inherited: true as const } : vote, branch)
     }
     case 'committed': {
       const at = readTimestamp(reader)

@@ -5,7 +5,7 @@
  */
 import type { ByteReader } from '../../base/bytes.ts'
 import type { Participant } from '../../txn/types.ts'
-import { readList, readParticipant } from './field-codecs.ts'
+import { readParticipant } from './field-codecs.ts'
 
 /** Lists with more participants than this are shared. */
 export const UNSHARED_PARTICIPANTS_MAX = 32
@@ -18,16 +18,22 @@ const cached = new Map<string, readonly Participant[]>()
 let cachedParticipants = 0
 
 export function readParticipants(reader: ByteReader): readonly Participant[] {
+  const count = reader.varint()
+  if (count <= UNSHARED_PARTICIPANTS_MAX) return readElements(reader, count)
   const ahead = reader.fork()
-  const count = ahead.varint()
-  if (count <= UNSHARED_PARTICIPANTS_MAX) return readList(reader, readParticipant)
   for (let i = 0; i < count; i++) {
     ahead.varint()
     ahead.skip(TOKEN_BYTES)
   }
   const start = reader.fork()
   const encoded = reader.rawLatin1(ahead.offset - reader.offset)
-  return cached.get(encoded) ?? remember(encoded, readList(start, readParticipant))
+  return cached.get(encoded) ?? remember(encoded, readElements(start, count))
+}
+
+function readElements(reader: ByteReader, count: number): Participant[] {
+  const list = new Array<Participant>(count)
+  for (let i = 0; i < count; i++) list[i] = readParticipant(reader)
+  return list
 }
 
 function remember(encoded: string, list: readonly Participant[]): readonly Participant[] {

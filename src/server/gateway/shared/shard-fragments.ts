@@ -46,9 +46,13 @@ export function keysByKeyspace(refs: readonly KeyRef[]): Map<KeyspaceId, Set<Key
 
 /** Whether one shard owns all these tokens. */
 export function isSingleShard(shards: ShardMap, tokens: readonly Token[]): boolean {
-  if (tokens.length === 0) return true
-  const slot = shards.slotOf(tokens[0]!)
-  for (let i = 1; i < tokens.length; i++) if (shards.slotOf(tokens[i]!) !== slot) return false
+  let slot: number | undefined
+  for (let i = 1; i < tokens.length; i++) {
+    // The keys of one partition have one token.
+    if (tokens[i] === tokens[i - 1]) continue
+    slot ??= shards.slotOf(tokens[0]!)
+    if (shards.slotOf(tokens[i]!) !== slot) return false
+  }
   return true
 }
 

@@ -12,7 +12,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
 import type { Random } from '../../../base/random.ts'
 import { currentScope, runInScope } from '../../../base/request-scope.ts'
-import type { Command, CommandOf } from '../../../shard/messages/command.ts'
+import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { UnforgottenCommit } from '../../../shard/state/outcomes.ts'
 import type { CommandReply } from '../../../shard/messages/request.ts'
 import { Coordinator } from '../../../txn/coordinator.ts'
@@ -109,6 +109,8 @@ export interface TransactionRunnerOptions {
   /** Reports a violated protocol invariant. */
   readonly onViolation: (message: string) => void
 }
+
+const COMPLETIONS = ['resolve', 'commit', 'abort'] as const
 
 type Machine = Coordinator | Recovery
 
@@ -347,7 +349,7 @@ class ProtocolExecution implements RecoveryActions, Expiring {
   private inEvent = false
   private readonly queued: (() => void)[] = []
   /** The kinds and tickets of the messages, other than prepares, that await their response. */
-  private readonly open = new Set<string>()
+  private readonly open = new Set<number>()
 
   constructor(
     runner: TransactionRunner,
@@ -457,9 +459,15 @@ class ProtocolExecution implements RecoveryActions, Expiring {
     return this.runner.options.clock.monotonicMs()
   }
 
-  private send(ticket: number, participant: Participant, command: Command): void {
+  private send(
+    ticket: number,
+    participant: Participant,
+    command: CommandOf<'prepare' | (typeof COMPLETIONS)[number]>,
+  ): void {
     const isPrepare = command.kind === 'prepare'
-    const name = isPrepare ? undefined : `${command.kind} ${ticket}`
+    const name = isPrepare
+      ? undefined
+      : ticket * COMPLETIONS.length + COMPLETIONS.indexOf(command.kind)
     if (name !== undefined) {
       if (this.open.has(name)) return
       this.open.add(name)

@@ -35,10 +35,11 @@ export class OneShotReservations {
   /** Calls `run` once the transaction has its keys, or needs none. */
   start(from: Requester, call: TransactionCall, isRequested: boolean, run: () => void): void {
     const { transaction, tokens } = call.request
-    const isContended = (): boolean =>
-      this.contended.size > 0 && keysOf(transaction).some((key) => this.isContended(key))
     if (isSingleShard(this.context.shards, tokens) || call.writeIdentity.resent) run()
-    else if ((isRequested || isContended()) && reservationProblem(this.context) === undefined) {
+    else if (
+      (isRequested || this.isContended(transaction)) &&
+      reservationProblem(this.context) === undefined
+    ) {
       this.reserve(from, call, run)
     } else {
       call.onResponse = (error) => this.recordLoss(transaction, error)
@@ -56,8 +57,12 @@ export class OneShotReservations {
     return this.context.options.monotonic.monotonicMs()
   }
 
-  private isContended({ keyspace, key }: KeyRef): boolean {
-    return (this.contended.get(qualifiedKey(keyspace, key)) ?? 0) > this.nowMs
+  private isContended({ compares, then, otherwise }: Transaction): boolean {
+    if (this.contended.size === 0) return false
+    const { nowMs } = this
+    const isHot = ({ keyspace, key }: KeyRef): boolean =>
+      (this.contended.get(qualifiedKey(keyspace, key)) ?? 0) > nowMs
+    return then.some(isHot) || otherwise.some(isHot) || compares.some(isHot)
   }
 
   private recordLoss(transaction: Transaction, error: unknown): void {

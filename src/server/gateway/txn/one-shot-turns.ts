@@ -4,7 +4,7 @@
  * wait for each other until none finishes in time.
  */
 import type { GatewayContext } from '../shared/context.ts'
-import { participantsOf } from '../shared/shard-fragments.ts'
+import { isSingleShard } from '../shared/shard-fragments.ts'
 import { Turns } from '../shared/turns.ts'
 import type { TransactionCall } from './transaction-call.ts'
 
@@ -25,7 +25,7 @@ export class OneShotTurns {
   whenDue(peer: string, call: TransactionCall, start: () => void): void {
     const { shards } = this.context
     const { tokens } = call.request
-    if (tokens.length === 1 || participantsOf(shards, tokens).length === 1) {
+    if (isSingleShard(shards, tokens)) {
       start()
       return
     }

@@ -3,7 +3,7 @@
  * hands them to the coordinator and converts its outcome to the client's response.
  */
 import { RingKvError } from '../../../base/errors.ts'
-import { factsOf, type Plan } from '../../../txn/types.ts'
+import { withFacts, type Plan } from '../../../txn/types.ts'
 import { isOtherRequest } from '../shared/request-hash.ts'
 import { isSingleShard, type ShardFragment } from '../shared/shard-fragments.ts'
 import {
@@ -37,27 +37,29 @@ export function commitTwoPhase(call: TransactionCall, plan: MultiShardPlan): voi
   const participants = fragments.map(({ participant }) => participant)
   const { requestHash } = writeIdentity
   const wroteNothing = request.transaction.compares.length > 0 && !plan.operations.some(isWrite)
-  const facts = factsOf(wroteNothing ? { requestHash, wroteNothing } : writeIdentity)
+  const facts = wroteNothing ? { requestHash, wroteNothing } : writeIdentity
   const { id, mapVersion, lowWater, author } = writeIdentity
   const { succeeded } = plan
   const digest = planOf(writeIdentity, plan)
   const prepares = fragments.map(
     ({ participant, tokens, reads, ranges, writes }): ParticipantPrepare => ({
       participant,
-      prepare: {
-        kind: 'prepare',
-        id,
-        lowWater,
-        author,
-        age,
-        succeeded,
-        plan: digest,
-        participants,
-        reads,
-        ranges,
-        writes,
-        ...facts,
-      },
+      prepare: withFacts(
+        {
+          kind: 'prepare' as const,
+          id,
+          lowWater,
+          author,
+          age,
+          succeeded,
+          plan: digest,
+          participants,
+          reads,
+          ranges,
+          writes,
+        },
+        facts,
+      ),
       isSingleShard: () => isSingleShard(context.shards, tokens),
     }),
   )

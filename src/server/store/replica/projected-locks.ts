@@ -48,6 +48,7 @@ export class ProjectedLocks {
   /** The lock that would block `command` if it were proposed now. */
   blockerOf(command: Command): LockBlock | undefined {
     const { machine, acquiring, releasing } = this
+    if (isCommitOrAbort(command)) return undefined
     if (machine.locks.isEmpty && acquiring.isEmpty) return undefined
     const { keyspaces } = this.conditions.settings
     // A duplicate prepare does not wait for its own locks: it gets the recorded vote.
