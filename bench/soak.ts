@@ -5,18 +5,22 @@
  * Exits with 1 if a request fails, a node exceeds its memory or the disk space that
  * docs/operations/sizing.md estimates, memory or disk keep growing, or garbage collection lags.
  */
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import { severalShardsEach } from '../src/config/initial-shards.ts'
+import { eventually } from '../test/e2e/harness/eventually.ts'
 import { pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
 import { startLoad } from './lib/load.ts'
 import { peakMib } from './lib/process-usage.ts'
 import { shown, table } from './lib/report.ts'
-import { mean, sum } from './lib/statistics.ts'
-import { checkTargets } from './lib/targets.ts'
+import { mean, percentileMs, sum } from './lib/statistics.ts'
+import { checkTargets, failed } from './lib/targets.ts'
 import { Pages } from './publish/pages.ts'
 import { conditions, shardsText } from './publish/settings.ts'
+import { Failures } from './soak/failures.ts'
 import { KEYSPACES, RETENTION_SECONDS, startMix, type Mix } from './soak/mix.ts'
+import { changesTable, scrape } from './soak/node-metrics.ts'
 import { chartsOf, observe, type Figure, type Observation } from './soak/observations.ts'
 
 const flags = parseFlags('soak', {
@@ -30,7 +34,6 @@ const flags = parseFlags('soak', {
 })
 const MIB = 2 ** 20
 const OBSERVE_EVERY_MS = 10_000
-const ERRORS_SHOWN = 10
 const CAPACITY_IN_FLIGHT = 256
 const CAPACITY_SECONDS = 30
 /** The greatest accepted ratio of a mean in the last third to that in the middle third. */
@@ -42,12 +45,8 @@ const pages = new Pages('.', flags.publish ? '.' : flags.out)
 const shards = severalShardsEach(3)
 const cluster = await startCluster({ shards, flags: ['--memory', `${flags.memory}MiB`] })
 const observations: Observation[] = []
-let failures = 0
-
-function record(errors: readonly Error[]): void {
-  failures += errors.length
-  for (const message of new Set(errors.slice(0, ERRORS_SHOWN).map(String))) console.error(message)
-}
+const failures = new Failures()
+let slowest = { p99Ms: -1, report: 'No interval was observed.' }
 
 /** Measures after one retention, so that the rate includes the cost of garbage collection. */
 async function capacityOf({ operation }: Mix): Promise<number> {
@@ -62,27 +61,47 @@ async function capacityOf({ operation }: Mix): Promise<number> {
 }
 
 async function soak({ operation }: Mix, rate: number): Promise<void> {
+  let before = await scrape(cluster)
+  const ownLag = monitorEventLoopDelay()
+  ownLag.enable()
   const startMs = performance.now()
   const load = startLoad(operation, { rate })
-  for (let ms = OBSERVE_EVERY_MS; ms <= flags.minutes * 60_000; ms += OBSERVE_EVERY_MS) {
-    await pause(Math.max(0, startMs + ms - performance.now()))
-    const sample = load.take()
-    const observation = await observe(cluster, ms / 60_000, sample)
-    observations.push(observation)
-    record(sample.errors)
-    const figures = Object.entries(observation).map(
-      ([name, it]) => `${name} ${shown(it as number)}`,
-    )
-    console.log([...figures, `failed ${failures}`].join('  '))
+  try {
+    for (let ms = OBSERVE_EVERY_MS; ms <= flags.minutes * 60_000; ms += OBSERVE_EVERY_MS) {
+      await pause(Math.max(0, startMs + ms - performance.now()))
+      const [sample, ownLagMs, time] = [load.take(), ownLag.max / 1e6, new Date().toISOString()]
+      ownLag.reset()
+      const after = await scrape(cluster)
+      if (after.some(({ size }) => size === 0)) failures.add('scrape', 'a node gave no metrics')
+      const observation = observe(cluster, ms / 60_000, sample, after)
+      observations.push(observation)
+      if (observation.p99Ms > slowest.p99Ms) {
+        const about =
+          `The slowest ten seconds ended at ${time}, after ${shown(observation.minutes)} minutes: ` +
+          `p99 ${shown(observation.p99Ms)} ms, longest ${shown(percentileMs(sample.latencies, 100))} ms. ` +
+          `The load generator's event loop was late by up to ${shown(ownLagMs)} ms. ` +
+          'Counters that are not listed, such as that of elections, did not rise.'
+        slowest = { p99Ms: observation.p99Ms, report: `${about}\n\n${changesTable(before, after)}` }
+      }
+      before = after
+      const figures = Object.entries(observation).map(
+        ([name, it]) => `${name} ${shown(it as number)}`,
+      )
+      console.log([...figures, `failed ${failures.count}`].join('  '))
+      if (cluster.nodes.some(({ running }) => !running)) throw new Error('a node has exited')
+    }
+  } finally {
+    load.stop()
+    ownLag.disable()
+    await load.finished()
   }
-  load.stop()
-  record((await load.finished()).errors)
 }
 
 /** The formula of docs/operations/sizing.md, without `diskReserve`, which must stay free. */
 async function estimatedDiskMib(): Promise<number> {
   const sizes = KEYSPACES.map(async (name) => {
-    const { keyspace } = await cluster.node(1).admin.call('ShowKeyspace', { name })
+    const show = () => cluster.node(1).admin.call('ShowKeyspace', { name })
+    const { keyspace } = await eventually(`keyspace ${name} is shown`, show)
     const { bytes, writtenBytes, writtenSeconds } = keyspace!
     return bytes! + (writtenBytes! / writtenSeconds!) * RETENTION_SECONDS
   })
@@ -114,25 +133,39 @@ function summary(): string {
 }
 
 try {
-  const mix = await startMix(cluster, flags)
+  const mix = await startMix(cluster, flags, failures)
   const rate = Math.round(flags.rate || (await capacityOf(mix)) / 2)
-  await soak(mix, rate)
-  const estimateMib = await estimatedDiskMib()
-  record(await mix.finish())
+  // From here on, a step that fails must not take the results so far with it.
+  await soak(mix, rate).catch((error: unknown) => {
+    failures.add('the run', error)
+    cluster.showLogs()
+  })
+  console.log(`\n${slowest.report}\n`)
+  const estimateMib = (await estimatedDiskMib().catch(failed)) ?? NaN
+  await mix.finish()
+  console.log(`${failures.report()}\n`)
+  const minutes = shown(observations.at(-1)?.minutes ?? 0)
   const peakMemoryMib = Math.max(...pidsOf(cluster).map(peakMib))
-  await pages.write(
-    'soak',
-    conditions(shardsText(shards), `${shown(rate)} operations a second`, `${flags.minutes} min`),
-    summary(),
-    `${shown(failures)} operations failed. The peak of memory, which includes the measurement ` +
-      `of the capacity, was ${shown(peakMemoryMib)} of ${flags.memory} MiB. The ` +
-      `[disk formula](operations/sizing.md#plan-the-disk) gives ${shown(estimateMib)} MiB, ` +
-      'without `diskReserve`.',
-    pages.plot('soak', ...chartsOf(observations)),
-  )
+  await pages
+    .write(
+      'soak',
+      conditions(
+        shardsText(shards),
+        `${KEYSPACES.length} clients`,
+        `${shown(rate)} operations a second`,
+        `${minutes} min`,
+      ),
+      summary(),
+      `${shown(failures.count)} operations failed. The peak of memory, which includes the measurement ` +
+        `of the capacity, was ${shown(peakMemoryMib)} of ${flags.memory} MiB. The ` +
+        `[disk formula](operations/sizing.md#plan-the-disk) gives ${shown(estimateMib)} MiB, ` +
+        'without `diskReserve`.',
+      pages.plot('soak', ...chartsOf(observations)),
+    )
+    .catch(failed)
   checkTargets({
     requirements: [
-      ['failed operations', failures, '≤', 0],
+      ['failed operations', failures.count, '≤', 0],
       ['peak memory, MiB', peakMemoryMib, '≤', flags.memory],
       ['memory, last third / middle third', growthOf('memoryMib'), '≤', GROWTH_MAX],
       ['disk, last third / middle third', growthOf('diskMib'), '≤', GROWTH_MAX],

@@ -9,6 +9,7 @@ import { eventually } from '../../test/e2e/harness/eventually.ts'
 import type { Cluster } from '../../test/e2e/harness/real-cluster.ts'
 import { kvctl } from '../lib/cluster.ts'
 import { startLoad } from '../lib/load.ts'
+import type { Failures } from './failures.ts'
 
 export const RETENTION_SECONDS = 60
 export const KEYSPACES = ['rows', 'cache', 'bank', 'jobs', 'issues', 'files'] as const
@@ -34,17 +35,18 @@ export interface MixOptions {
 }
 
 export interface Mix {
+  /** Never rejects: an error is added to the failures. */
   readonly operation: () => Promise<unknown>
-  /** Waits for the remaining jobs and stops their workers. Returns what went wrong unnoticed. */
-  finish(): Promise<Error[]>
+  /** Waits for the remaining jobs, stops their workers, and checks the accounts. */
+  finish(): Promise<unknown>
 }
 
 /** One application's requests, each with its number in 2,000 operations. */
-type Shares = readonly (readonly [count: number, operation: () => Promise<unknown>])[]
+type Shares = readonly (readonly [kind: string, count: number, operation: () => Promise<unknown>])[]
 
 interface Application {
   readonly shares: Shares
-  readonly finish?: () => Promise<Error[]>
+  readonly finish?: () => Promise<void>
 }
 
 const random = new SeededRandom(1)
@@ -62,7 +64,11 @@ async function fill(count: number, write: (index: number) => Promise<unknown>): 
 }
 
 /** Creates the keyspaces, and writes their live data. */
-export async function startMix(cluster: Cluster, options: MixOptions): Promise<Mix> {
+export async function startMix(
+  cluster: Cluster,
+  options: MixOptions,
+  failures: Failures,
+): Promise<Mix> {
   for (const name of KEYSPACES)
     await kvctl(cluster, `keyspace create ${name} --retention ${RETENTION_SECONDS}s`)
   const connect = (keyspace: (typeof KEYSPACES)[number]): Promise<RingKvClient> =>
@@ -72,17 +78,21 @@ export async function startMix(cluster: Cluster, options: MixOptions): Promise<M
     visitors(cluster.endpoints, options),
     cache(await connect('cache'), options),
     await bank(await connect('bank')),
-    jobs(await connect('jobs')),
+    jobs(await connect('jobs'), failures),
     await issues(await connect('issues')),
     await files(await connect('files')),
   ]
   const operations = applications
     .flatMap(({ shares }) => shares)
-    .flatMap(([count, operation]) => Array.from({ length: count }, () => operation))
+    .flatMap(([kind, count, operation]) => {
+      const onError = (error: unknown): void => failures.add(kind, error)
+      return Array.from({ length: count }, () => () => operation().catch(onError))
+    })
+  const onFinishError = (error: unknown): void => failures.add('final check', error)
   return {
     operation: () => operations[below(operations.length)]!(),
-    finish: async () =>
-      (await Promise.all(applications.map(async ({ finish }) => (await finish?.()) ?? []))).flat(),
+    finish: () =>
+      Promise.all(applications.map(async ({ finish }) => finish?.().catch(onFinishError))),
   }
 }
 
@@ -95,9 +105,9 @@ async function rows(kv: RingKvClient, { keys, valueBytes }: MixOptions): Promise
     Promise.all([kv.delete(`rolling:${index}`), put(`rolling:${index + ROLLING_KEYS}`)])
   return {
     shares: [
-      [600, () => put(`row:${below(keys)}`)],
-      [400, () => kv.get(`row:${below(keys)}`)],
-      [150, () => roll(oldest++)],
+      ['put', 600, () => put(`row:${below(keys)}`)],
+      ['get', 400, () => kv.get(`row:${below(keys)}`)],
+      ['delete and put', 150, () => roll(oldest++)],
     ],
   }
 }
@@ -108,7 +118,7 @@ function visitors(endpoints: readonly string[], { keys, valueBytes }: MixOptions
     const put = (): Promise<unknown> => kv.put(`row:${below(keys)}`, valueOf(valueBytes))
     await Promise.all(Array.from({ length: VISITOR_PUTS }, put)).finally(() => kv.close())
   }
-  return { shares: [[1, visit]] }
+  return { shares: [['visit of a new client', 1, visit]] }
 }
 
 /** Every key is new, and only its expiry removes it. */
@@ -118,7 +128,7 @@ function cache(kv: RingKvClient, { valueBytes }: MixOptions): Application {
     kv.put(`entry:${next++}`, valueOf(valueBytes), {
       ttlMs: random.integer(TTL_MS_MIN, TTL_MS_MAX),
     })
-  return { shares: [[500, put]] }
+  return { shares: [['put with a TTL', 500, put]] }
 }
 
 async function bank(kv: RingKvClient): Promise<Application> {
@@ -133,34 +143,32 @@ async function bank(kv: RingKvClient): Promise<Application> {
       tx.put(to, paid! + 1n)
     })
   }
-  const finish = async (): Promise<Error[]> => {
+  const finish = async (): Promise<void> => {
     let excess = 0n
     await fill(ACCOUNTS, async (index) => {
       const balance = await kv.getInt(`account:${index}`)
       excess += (balance ?? 0n) - BALANCE
     })
-    return excess === 0n ? [] : [new Error(`the total of the accounts has changed by ${excess}`)]
+    if (excess !== 0n) throw new Error(`the total of the accounts has changed by ${excess}`)
   }
-  return { shares: [[150, transfer]], finish }
+  return { shares: [['transfer', 150, transfer]], finish }
 }
 
-function jobs(kv: RingKvClient): Application {
+function jobs(kv: RingKvClient, failures: Failures): Application {
   const queue = new WorkQueue<number>(kv, 'mail')
-  const errors: Error[] = []
   const stop = new AbortController()
-  const onError = (error: unknown): void => void errors.push(error as Error)
+  const onError = (error: unknown): void => failures.add('worker of the queue', error)
   const working = queue
     .process(() => undefined, { concurrency: WORKERS, signal: stop.signal, onError })
     .catch(onError)
-  const finish = async (): Promise<Error[]> => {
+  const finish = async (): Promise<void> => {
     await eventually('the work queue is empty', async () => {
       return Object.values(await queue.count()).every((count) => count === 0)
     }).catch(onError)
     stop.abort()
     await working
-    return errors
   }
-  return { shares: [[30, () => queue.enqueue(below(ACCOUNTS))]], finish }
+  return { shares: [['enqueue', 30, () => queue.enqueue(below(ACCOUNTS))]], finish }
 }
 
 async function issues(kv: RingKvClient): Promise<Application> {
@@ -174,9 +182,9 @@ async function issues(kv: RingKvClient): Promise<Application> {
   await fill(ISSUES, put)
   return {
     shares: [
-      [80, () => put(below(ISSUES))],
-      [78, () => collection.patch(String(below(ISSUES)), { assignee: assignee() })],
-      [10, () => collection.query('mine', { equals: [assignee()], limit: 10 })],
+      ['put of a document', 80, () => put(below(ISSUES))],
+      ['patch', 78, () => collection.patch(String(below(ISSUES)), { assignee: assignee() })],
+      ['query', 10, () => collection.query('mine', { equals: [assignee()], limit: 10 })],
     ],
   }
 }
@@ -184,5 +192,5 @@ async function issues(kv: RingKvClient): Promise<Application> {
 async function files(kv: RingKvClient): Promise<Application> {
   const put = (index: number): Promise<unknown> => kv.put(`file:${index}`, valueOf(FILE_BYTES))
   for (let index = 0; index < FILES; index++) await put(index)
-  return { shares: [[1, () => put(below(FILES))]] }
+  return { shares: [['put of 1 MB', 1, () => put(below(FILES))]] }
 }

@@ -2,10 +2,11 @@
 import { join } from 'node:path'
 import type { Chart } from '../../src/cli/kvbench/chart.ts'
 import type { Cluster } from '../../test/e2e/harness/real-cluster.ts'
-import { diskMib, metricsAt, pidsOf } from '../lib/cluster.ts'
+import { diskMib, pidsOf } from '../lib/cluster.ts'
 import type { Sample } from '../lib/load.ts'
 import { residentMib } from '../lib/process-usage.ts'
 import { percentileMs } from '../lib/statistics.ts'
+import type { Scrape } from './node-metrics.ts'
 
 /** Sizes and the lag are those of the node with the greatest value. */
 export interface Observation {
@@ -24,15 +25,16 @@ export interface Observation {
 
 export type Figure = Exclude<keyof Observation, 'minutes'>
 
-export async function observe(
+export function observe(
   cluster: Cluster,
   minutes: number,
   { rate, latencies }: Sample,
-): Promise<Observation> {
+  scrapes: readonly Scrape[],
+): Observation {
   const sizesOf = (part: string): number[] =>
     cluster.nodes.map(({ data }) => diskMib(join(data, part)))
   const [engines, logs] = [sizesOf('kv'), sizesOf('raft')]
-  const lags = cluster.metricsPorts.map((port) => metricsAt(port, 'ringkv_gc_lag_seconds'))
+  const lags = scrapes.flatMap((samples) => samples.get('ringkv_gc_lag_seconds') ?? [])
   return {
     minutes,
     rate,
@@ -40,7 +42,7 @@ export async function observe(
     memoryMib: Math.max(...pidsOf(cluster).map(residentMib)),
     engineMib: Math.max(...engines),
     diskMib: Math.max(...engines.map((engine, at) => engine + logs[at]!)),
-    lagSeconds: Math.max(...(await Promise.all(lags)).flat()),
+    lagSeconds: Math.max(0, ...lags),
   }
 }
 
