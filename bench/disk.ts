@@ -121,7 +121,12 @@ try {
   const size = `${shown(Math.round((keys * valueBytes) / MIB))} MiB of values in ${flags.mib} MiB`
   const titles = ['ops/s', 'ratio', 'p99 ms', 'server CPU µs/op', 'KiB read from disk per op']
   for (const [at, { name, version }] of [...systems.entries()].slice(1)) {
-    const about = conditions(`${name} ${version}`, size, `${flags.rounds} × ${flags.seconds} s`)
+    const about = conditions(
+      `${name} ${version}`,
+      size,
+      `one client with ${PUTS.inFlight} in flight`,
+      `${flags.rounds} × ${flags.seconds} s`,
+    )
     const rows = [...measured].map(([measure, turns]) => rowOf(measure, [turns[0]!, turns[at]!]))
     const results = table([`RingKV / ${name}`, ...titles], rows)
     if (flags.publish && at === 1) await new Pages('.', '.').write('disk', about, results)

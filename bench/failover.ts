@@ -112,7 +112,12 @@ if (publish) {
   ])
   await new Pages('.', '.').write(
     'failover',
-    conditions(`${nodes} nodes`, shardsText(keys.length), `${rounds} rounds`),
+    conditions(
+      `${nodes} nodes`,
+      shardsText(keys.length),
+      `${nodes} clients with 100 puts a second each`,
+      `${rounds} rounds`,
+    ),
     table(['fault', 'median outage, ms', 'longest, ms'], rows),
   )
 }

@@ -130,7 +130,11 @@ try {
     if (other) requirements.push(...requirementsOf(scenario, ownRuns, runs.get(other)!))
     if (etcd) aims.push(...aimsOf(scenario, ownRuns, runs.get(etcd)!))
   }
-  const facts = [`${shown(flags.keys)} keys`, `${flags.rounds} × ${flags.seconds} s`]
+  const facts = [
+    `${shown(flags.keys)} keys`,
+    'one client for the puts, and one for the other load unless stated',
+    `${flags.rounds} × ${flags.seconds} s`,
+  ]
   const about = conditions(...(etcd ? [`etcd ${installedEtcd()}`] : []), ...facts)
   const stores = etcd ? 'RingKV / etcd' : 'RingKV'
   const titles = [`${stores}: 100 puts a second beside`, 'p50 ms', 'p99 ms', 'its ops/s']

@@ -3,7 +3,7 @@
  * markers of those pages. Each part is written as soon as it is measured, and can be run alone.
  *
  * The comparison and YCSB share one cluster, whose keys are loaded once. The comparison, the
- * transfers and the round trips need etcd 3.5 or newer on the PATH.
+ * transfers, the round trips and the larger sizes need etcd 3.5 or newer on the PATH.
  */
 import { ETCD_NEEDED, installedEtcd } from './compare/etcd-cluster.ts'
 import { startEtcd } from './compare/etcd.ts'
@@ -11,7 +11,7 @@ import { startRingKv, type RingKvSystem } from './compare/ringkv.ts'
 import { parseFlags, refuse } from './lib/flags.ts'
 import { shown } from './lib/report.ts'
 import { failed } from './lib/targets.ts'
-import { publishComparison } from './publish/comparison.ts'
+import { publishComparison, publishSizes } from './publish/comparison.ts'
 import { publishCost } from './publish/cost.ts'
 import { Pages } from './publish/pages.ts'
 import { prepare, step } from './publish/prepare.ts'
@@ -19,7 +19,7 @@ import type { Settings } from './publish/settings.ts'
 import { publishRoundTrips, publishTransfers } from './publish/transactions.ts'
 import { publishYcsb } from './publish/ycsb.ts'
 
-const ETCD_PARTS = ['comparison', 'transfers', 'round-trips']
+const ETCD_PARTS = ['comparison', 'transfers', 'round-trips', 'sizes']
 const PARTS = [...ETCD_PARTS, 'ycsb', 'cost']
 /** The defaults, which are also the least that the repository's pages may be measured with. */
 const LEAST = { keys: 1_000_000, seconds: 10, warmUp: 12, rounds: 5, roundSeconds: 5, samples: 15 }
@@ -29,7 +29,7 @@ const { parts, into, ...flags } = parseFlags('publish', {
   keys: [LEAST.keys, 'keys of the comparison and of YCSB'],
   seconds: [LEAST.seconds, 'measured duration of each run of YCSB and of the cost'],
   warmUp: [LEAST.warmUp, 'seconds of load that warm up three new nodes'],
-  rounds: [LEAST.rounds, 'runs per store and workload in the comparison and the transfers'],
+  rounds: [LEAST.rounds, 'runs per store and workload in the comparisons with etcd'],
   roundSeconds: [LEAST.roundSeconds, 'measured duration of each of those'],
   samples: [LEAST.samples, 'runs of each operation for the round trips'],
   shards: [[12, 48, 384], 'further shard counts for the cost on three nodes'],
@@ -83,6 +83,8 @@ if (parts.includes('transfers'))
 if (parts.includes('round-trips'))
   await step('round trips', () => publishRoundTrips(flags.samples, settings, pages)).catch(failed)
 if (parts.includes('cost')) await step('cost', () => publishCost(settings, pages)).catch(failed)
+// Last, because the disk is still busy with its gigabytes afterward.
+if (parts.includes('sizes')) await step('sizes', () => publishSizes(settings, pages)).catch(failed)
 console.error(
   `${shown(Math.round(process.uptime()))} s: ${process.exitCode ? 'incomplete' : 'done'}`,
 )

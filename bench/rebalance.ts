@@ -18,17 +18,26 @@ import { kvbenchProgram, kvctlProgram } from '../test/e2e/harness/program.ts'
 import { Cgroup, nodeShare, slowerTimers } from './lib/cgroup.ts'
 import { kvctl, pidsOf, startCluster } from './lib/cluster.ts'
 import { parseFlags } from './lib/flags.ts'
-import { shown } from './lib/report.ts'
+import { shown, table } from './lib/report.ts'
 import { checkTargets } from './lib/targets.ts'
+import { Pages } from './publish/pages.ts'
 import { conditions } from './publish/settings.ts'
 
-const { keys, load, seconds, unlimited, out } = parseFlags('rebalance', {
+const { keys, load, seconds, unlimited, out, publish } = parseFlags('rebalance', {
   keys: [100_000, 'distinct keys'],
   load: [0.25, 'the rate, as a fraction of the peak of three nodes'],
-  seconds: [165, 'duration of the run; the node joins after a third of it'],
+  seconds: [105, 'duration of the run; the node joins after a quarter of it'],
   unlimited: [false, 'leave the nodes unlimited'],
   out: ['', "keep kvbench's files under this path, and its plot of the latency as PATH.svg"],
+  publish: [false, 'write the table and the plot into docs/performance.md'],
 })
+const pages = publish ? new Pages('.', '.') : undefined
+const PERIODS = {
+  before: 'before the node joins',
+  during: 'while it joins and shards move',
+  between: 'between those steps',
+  after: 'after the last move',
+}
 
 const SHARE = nodeShare(4)
 const groups: Cgroup[] = []
@@ -57,12 +66,12 @@ async function kvbench(line: string, ...more: string[]): Promise<Summary> {
 }
 
 async function peakRate(): Promise<number> {
-  return (await kvbench('--no-fill --warm-up 3s')).operationsPerSecond
+  return (await kvbench('--no-fill --warm-up 3s --duration 6s')).operationsPerSecond
 }
 
 /** Resolves with the seconds that the rebalance took, and those that its plan had estimated. */
 async function addNode(): Promise<{ taken: number; estimated: number }> {
-  await pause((seconds * 1000) / 3)
+  await pause((seconds * 1000) / 4)
   const { admin, process: joined } = await cluster.join()
   limit([joined!.pid])
   const estimated = await eventually('a plan has an estimate', async () => {
@@ -71,6 +80,14 @@ async function addNode(): Promise<{ taken: number; estimated: number }> {
   const startMs = performance.now()
   await run(kvctlProgram(), 'rebalance --now --wait')
   return { taken: (performance.now() - startMs) / 1000, estimated }
+}
+
+function periodsTable({ periods = [] }: Summary): string {
+  const rows = periods.map(({ period, seconds, latencyMs, errors }) => {
+    const latencies = ['p50', 'p99'].map((name) => latencyMs[name] ?? NaN)
+    return [PERIODS[period], Math.round(seconds), ...latencies, errors]
+  })
+  return table(['period', 'seconds', 'p50 ms', 'p99 ms', 'failed requests'], rows)
 }
 
 try {
@@ -84,11 +101,15 @@ try {
   const measured = kvbench(`--no-fill --rate ${rate} --duration ${seconds}s --out`, path)
   const [summary, { taken, estimated }] = await Promise.all([measured, addNode()])
   const cores = unlimited ? 'unlimited nodes' : `${shown(SHARE)} cores per node`
-  console.log(conditions(`${shown(keys)} keys`, `${shown(rate)} requests/s`, cores))
-  console.log(`  the rebalance took ${shown(taken)} s, and its plan said ${estimated} s`)
+  const offered = `one client with ${shown(rate)} requests a second, of a peak of ${shown(peakBefore)}`
+  const about = conditions(`${shown(keys)} keys`, offered, cores)
+  const took = `The rebalance took ${Math.round(taken)} s, and its plan had estimated ${estimated} s.`
+  console.log(`${about}\n${took}`)
   console.log(eventRows(summary).map(lineOf).join('\n'))
   const plot = /<svg[^>]*"Latency".*?<\/svg>\n/s.exec(readFileSync(`${path}.html`, 'utf8'))!
   writeFileSync(`${path}.svg`, plot[0])
+  const image = pages?.image('rebalance', 'Latency while a fourth node joins', plot[0].trimEnd())
+  await pages?.write('rebalance', about, periodsTable(summary), took, image!)
   const p99 = (name: string): number =>
     summary.periods?.find(({ period }) => period === name)?.latencyMs['p99'] ?? NaN
   const ended = summary.events?.filter(({ kind, end }) => kind === 'rebalance' && end) ?? []

@@ -204,7 +204,7 @@ async function measureBesideBase(
 }
 
 async function compare(kind: string, workload: Workload): Promise<void> {
-  const row = [`${workload}, ${kind}`]
+  const row = [`${workload}, on a cluster ${kind === 'new' ? 'created at' : 'grown to'} that size`]
   let smaller = { size: BASE_NODES, gain: 1 }
   for (const size of sizes.slice(1)) {
     const title = `${workload}, ${size} nodes, ${kind}`
@@ -246,7 +246,12 @@ async function compareBuilds(nodes: number): Promise<void> {
 
 if (hasOtherBuild) for (const nodes of flags.nodes) await compareBuilds(nodes)
 else for (const kind of flags.kinds) for (const workload of WORKLOADS) await compare(kind, workload)
-const about = conditions(`${shown(SHARE)} cores per node`, `${flags.rounds} × ${flags.seconds} s`)
+const clients = `one client per cluster, with ${IN_FLIGHT.puts} puts or ${IN_FLIGHT.transfers} transfers in flight per node`
+const about = conditions(
+  `${shown(SHARE)} cores per node`,
+  clients,
+  `${flags.rounds} × ${flags.seconds} s`,
+)
 const columns = hasOtherBuild
   ? ['this build', 'other build']
   : sizes.slice(1).map((size) => `${size} nodes / 3 nodes`)

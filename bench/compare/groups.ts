@@ -7,7 +7,7 @@ import { KEYS, type LoadableSystem, type System } from './system.ts'
 
 type Compared = System & Partial<Pick<LoadableSystem, 'load'>>
 
-export interface Groups {
+interface Groups {
   /** Each starts a system, or returns undefined if it does not take part in these workloads. */
   readonly starts: readonly ((measures: readonly Measure[]) => Promise<Compared | undefined>)[]
   readonly rounds: number

@@ -1,21 +1,30 @@
-/** The comparison with etcd: its table, the plot of latencies, and the README's table. */
+/** The comparison with etcd: its tables, the plot of latencies, and the README's table. */
 import { percentileChart } from '../../src/cli/kvbench/chart.ts'
+import { installedEtcd } from '../compare/etcd-cluster.ts'
+import { startEtcd } from '../compare/etcd.ts'
+import { getsFirst, runGroups } from '../compare/groups.ts'
 import {
   isContended,
+  LARGER,
   runRounds,
+  sizeText,
   type Block,
   type Measure,
   type WorkloadResults,
 } from '../compare/measure.ts'
 import { attemptsPerCommit } from '../compare/report.ts'
-import type { RingKvSystem } from '../compare/ringkv.ts'
-import type { System } from '../compare/system.ts'
+import { startRingKv, type RingKvSystem } from '../compare/ringkv.ts'
+import { KEYS, type System } from '../compare/system.ts'
 import { shown, shownSpread, table } from '../lib/report.ts'
 import { latenciesOf, median, percentileMs, ratios } from '../lib/statistics.ts'
 import type { Pages } from './pages.ts'
 import { conditions, layoutOf, loadedKeys, uncountedMs, type Settings } from './settings.ts'
 
 const PLOTTED_IN_FLIGHT = 256
+const CLIENTS = { inFlight: 256, ownClients: true } as const
+/** etcd keeps its log in memory, where a round of large puts adds up to 1 GB per member. */
+const LARGER_GROUP_ROUNDS = 2
+const ONE_CLIENT = 'one client unless stated'
 
 interface Row {
   readonly title: string
@@ -27,7 +36,6 @@ interface Result extends Row {
   readonly measure: Measure
 }
 
-/** Not compared with etcd, whose rate of gets keeps falling while puts take turns with them. */
 export const GETS: Measure = { workload: 'get', inFlight: 256 }
 
 export function measuresOf(settings: Pick<Settings, 'keys'>): Record<string, Measure> {
@@ -40,6 +48,29 @@ export function measuresOf(settings: Pick<Settings, 'keys'>): Record<string, Mea
   }
 }
 
+function comparedOf(settings: Settings): Record<string, Measure> {
+  const keys = loadedKeys(settings)
+  return {
+    'Get, 256 in flight': { ...GETS, ...keys },
+    ...measuresOf(settings),
+    'Get, 256 clients': { workload: 'get', ...CLIENTS, ...keys },
+    'Put, 256 clients': { workload: 'put', ...CLIENTS, ...keys },
+    'Transfer, 256 clients': { workload: 'transfer', ...CLIENTS, keys: KEYS },
+  }
+}
+
+/** The rows that have been measured so far. */
+function resultsOf(titled: Record<string, Measure>, found: readonly WorkloadResults[]): Result[] {
+  return Object.entries(titled).flatMap(([title, measure]) => {
+    const blocks = found.find((one) => one.measure === measure)?.blocks
+    return blocks ? [{ title, measure, own: blocks.get('RingKV')!, etcd: blocks.get('etcd')! }] : []
+  })
+}
+
+function roundsText(results: readonly Result[], { roundSeconds }: Settings): string {
+  return `${Math.min(...results.map(({ own }) => own.length))} × ${roundSeconds} s`
+}
+
 /** Writes the results after each round. */
 export async function publishComparison(
   ringKv: RingKvSystem,
@@ -47,25 +78,51 @@ export async function publishComparison(
   settings: Settings,
   pages: Pages,
 ): Promise<void> {
-  const measures = Object.values(measuresOf(settings))
+  const titled = comparedOf(settings)
   const turns = { rounds: settings.rounds, seconds: settings.roundSeconds }
-  await runRounds([ringKv, etcd], measures, turns, uncountedMs(settings), (found) =>
-    write(found, ringKv, etcd, settings, pages),
+  const done: WorkloadResults[] = []
+  const afterRound = (found: readonly WorkloadResults[]): Promise<void> =>
+    write(resultsOf(titled, [...done, ...found]), ringKv, etcd, settings, pages)
+  for (const stage of getsFirst(Object.values(titled)))
+    done.push(...(await runRounds([ringKv, etcd], stage, turns, uncountedMs(settings), afterRound)))
+}
+
+/** Measures the larger values on clusters of their own, and writes the results after each group. */
+export async function publishSizes(settings: Settings, pages: Pages): Promise<void> {
+  const titleOf = ({ workload, valueBytes, inFlight }: Measure): string =>
+    `${workload === 'put' ? 'Put' : 'Get'} of ${sizeText(valueBytes!)}, ${inFlight} in flight`
+  const titled = Object.fromEntries(LARGER.map((measure) => [titleOf(measure), measure]))
+  const keys = LARGER.map(
+    ({ keys, valueBytes }) => `${shown(keys!)} keys of ${sizeText(valueBytes!)}`,
   )
+  const facts = [`etcd ${installedEtcd()!}`, [...new Set(keys)].join(', or '), 'one client']
+  await runGroups(LARGER, {
+    starts: [() => startRingKv({ shards: 'default' }), startEtcd],
+    rounds: settings.rounds,
+    groupRounds: LARGER_GROUP_ROUNDS,
+    seconds: settings.roundSeconds,
+    uncountedMs: uncountedMs(settings),
+    // Larger values spend most of their time in native code, which needs no warm-up.
+    warmUp: settings.warmUp / 3,
+    afterGroup: async (found) => {
+      const results = resultsOf(titled, found)
+      const about = conditions(...facts, roundsText(results, settings))
+      await pages.write('sizes', about, comparisonTable(results), costTable(results))
+      await pages.writeHeadline('sizes', results.map(headlineRow))
+    },
+  })
 }
 
 async function write(
-  found: readonly WorkloadResults[],
+  results: readonly Result[],
   ringKv: RingKvSystem,
   etcd: System,
   settings: Settings,
   pages: Pages,
 ): Promise<void> {
-  const results = Object.keys(measuresOf(settings)).map((title, at): Result => {
-    const { measure, blocks } = found[at]!
-    return { title, measure, own: blocks.get(ringKv.name)!, etcd: blocks.get(etcd.name)! }
-  })
-  const plotted = results.filter(({ measure }) => measure.inFlight === PLOTTED_IN_FLIGHT)
+  const plotted = results.filter(
+    ({ measure }) => measure.inFlight === PLOTTED_IN_FLIGHT && !measure.ownClients,
+  )
   const chart = percentileChart(
     `Latency by percentile with ${PLOTTED_IN_FLIGHT} in flight`,
     plotted.flatMap((result) => [
@@ -73,10 +130,10 @@ async function write(
       [`${result.measure.workload}, etcd`, latenciesOf(result.etcd)] as const,
     ]),
   )
-  const rounds = `${results[0]!.own.length} × ${settings.roundSeconds} s`
+  const rounds = roundsText(results, settings)
   await pages.write(
     'comparison',
-    conditions(`etcd ${etcd.version}`, await layoutOf(ringKv, settings), rounds),
+    conditions(`etcd ${etcd.version}`, await layoutOf(ringKv, settings), ONE_CLIENT, rounds),
     comparisonTable(results),
     costTable(results),
     pages.plot('latency', chart),
@@ -109,7 +166,8 @@ function costTable(results: readonly Result[]): string {
       ? [result.own, result.etcd].map((blocks) => attemptsPerCommit(blocks).toFixed(1)).join(' / ')
       : '',
   ])
-  const titles = ['server CPU µs/op', 'client CPU µs/op', 'attempts per commit']
+  const titles = ['server CPU µs/op', 'client CPU µs/op']
+  if (results.some(({ measure }) => isContended(measure))) titles.push('attempts per commit')
   return table(['RingKV / etcd', ...titles], rows)
 }
 

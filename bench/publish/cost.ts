@@ -42,7 +42,11 @@ async function write(costs: readonly Cost[], settings: Settings, pages: Pages): 
     block === undefined ? ['', ''] : [block.rate, Math.round(block.serverMicros)]
   await pages.write(
     'cost',
-    conditions(`${shown(KEYS)} keys`, `${IN_FLIGHT} in flight`, `${settings.seconds} s`),
+    conditions(
+      `${shown(KEYS)} keys`,
+      `one client with ${IN_FLIGHT} in flight`,
+      `${settings.seconds} s`,
+    ),
     table(
       ['nodes', 'shards', 'puts/s', 'CPU µs/put', '`txn2`/s', 'CPU µs/`txn2`'],
       costs.map(({ nodes, shards, put, txn2 }) => [nodes, shards, ...cells(put), ...cells(txn2)]),

@@ -8,6 +8,7 @@ import { table } from '../lib/report.ts'
 const PAGE_OF_BLOCK = {
   headline: 'README.md',
   comparison: 'docs/performance.md',
+  sizes: 'docs/performance.md',
   priority: 'docs/performance.md',
   transfers: 'docs/performance.md',
   'round-trips': 'docs/performance.md',
@@ -15,6 +16,7 @@ const PAGE_OF_BLOCK = {
   cost: 'docs/performance.md',
   disk: 'docs/performance.md',
   failover: 'docs/performance.md',
+  rebalance: 'docs/performance.md',
   scale: 'docs/performance.md',
   'scale-model': 'docs/performance.md',
   soak: 'docs/performance.md',
@@ -22,7 +24,7 @@ const PAGE_OF_BLOCK = {
 type Block = keyof typeof PAGE_OF_BLOCK
 
 const HEADLINE_TITLES = [
-  'Operations per second',
+  'Operations per second, from one client unless stated',
   'RingKV',
   'etcd',
   'Ratio',
@@ -30,6 +32,15 @@ const HEADLINE_TITLES = [
 ]
 /** Starts the titles of the rows that the transfers contribute to the README's table. */
 export const TRANSFER_ROW = 'Transfer: '
+
+/** The parts that contribute rows to the README's table, in their order there. */
+const HEADLINE_PARTS = ['comparison', 'sizes', 'transfers'] as const
+type HeadlinePart = (typeof HEADLINE_PARTS)[number]
+
+function partOfRow(title: string): HeadlinePart {
+  if (title.startsWith(TRANSFER_ROW)) return 'transfers'
+  return / of \d+ [kM]B/.test(title) ? 'sizes' : 'comparison'
+}
 
 export class Pages {
   private readonly project: string
@@ -57,21 +68,27 @@ export class Pages {
     )
   }
 
-  /** Replaces one part's rows in the README's table, and keeps those of the other part. */
-  async writeHeadline(part: 'comparison' | 'transfers', rows: readonly string[][]): Promise<void> {
+  /** Replaces one part's rows in the README's table, and keeps those of the others. */
+  async writeHeadline(part: HeadlinePart, rows: readonly string[][]): Promise<void> {
     const lines = this.cut('headline').content.trim().split('\n').slice(2)
-    const kept = lines
-      .map((line) => line.split(/ *\| */).slice(1, -1))
-      .filter(([title]) => title!.startsWith(TRANSFER_ROW) !== (part === 'transfers'))
-    const all = part === 'transfers' ? [...kept, ...rows] : [...rows, ...kept]
+    const present = lines.map((line) => line.split(/ *\| */).slice(1, -1))
+    const all = HEADLINE_PARTS.flatMap((each) =>
+      each === part ? rows : present.filter(([title]) => partOfRow(title!) === each),
+    )
     await this.write('headline', table(HEADLINE_TITLES, all))
   }
 
   /** Writes an image beside the performance page, and returns the Markdown that shows it there. */
   plot(name: string, ...charts: readonly Chart[]): string {
+    const titles = charts.map(({ title }) => title).join('; ')
+    return this.image(name, titles, stacked(charts.map(drawChart)))
+  }
+
+  /** As `plot`, for an image that is drawn already. */
+  image(name: string, title: string, svg: string): string {
     const file = `performance-${name}.svg`
-    this.save(`docs/${file}`, `${stacked(charts.map(drawChart))}\n`)
-    return `![${charts.map(({ title }) => title).join('; ')}](${file})`
+    this.save(`docs/${file}`, `${svg}\n`)
+    return `![${title}](${file})`
   }
 
   private cut(block: Block): Record<'before' | 'content' | 'after', string> {

@@ -3,6 +3,7 @@ import { VERSION } from '../../src/base/version.ts'
 import type { RingKvSystem } from '../compare/ringkv.ts'
 import type { Variant } from '../compare/system.ts'
 import { machineText, shown } from '../lib/report.ts'
+import { sum } from '../lib/statistics.ts'
 
 /** The flags of the benchmark. Times are in seconds. */
 export interface Settings {
@@ -33,7 +34,9 @@ export function conditions(...facts: readonly string[]): string {
 
 /** The data and layout of a loaded cluster now. Shards may have split since it started. */
 export async function layoutOf(system: RingKvSystem, { keys }: Settings): Promise<string> {
-  return `${shown(keys)} keys; shards led per node ${(await system.leaders()).join('/')}`
+  const led = (await system.leaders()).filter((count) => count > 0)
+  const leaders = led.length === 1 ? 'one node' : `${led.length} nodes`
+  return `${shown(keys)} keys in ${shardsText(sum(led))}, led by ${leaders}`
 }
 
 export function shardsText(count: number): string {

@@ -11,7 +11,7 @@ export async function publishTransfers(settings: Settings, pages: Pages): Promis
   const layouts = await measureTransfers(settings)
   const etcd = `etcd ${installedEtcd()!}`
   const rounds = `${settings.rounds} × ${settings.roundSeconds} s`
-  await pages.write('transfers', conditions(etcd, rounds), transfersTable(layouts))
+  await pages.write('transfers', conditions(etcd, 'one client', rounds), transfersTable(layouts))
   const rows = layouts
     .slice(0, 2)
     .map((layout) => headlineRow({ ...layout, title: TRANSFER_ROW + layout.name.toLowerCase() }))
@@ -27,7 +27,7 @@ export async function publishRoundTrips(
   const { table, requirements } = await measureRoundTrips({ roundTripMs, samples, warmUp })
   await pages.write(
     'round-trips',
-    conditions(`round trip ${roundTripMs} ms`, `median of ${samples}`),
+    conditions(`round trip ${roundTripMs} ms`, 'one client', `median of ${samples}`),
     table,
   )
   checkTargets({ requirements })

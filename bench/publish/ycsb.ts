@@ -36,7 +36,11 @@ export async function publishYcsb(
   }
   await pages.write(
     'ycsb',
-    conditions(await layoutOf(system, settings), `${IN_FLIGHT} in flight`, `${settings.seconds} s`),
+    conditions(
+      await layoutOf(system, settings),
+      `one client with ${IN_FLIGHT} in flight`,
+      `${settings.seconds} s`,
+    ),
     table(['workload', 'operations', 'ops/s', 'p50 ms', 'p99 ms', 'CPU µs/op'], rows),
   )
 }

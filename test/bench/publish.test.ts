@@ -30,17 +30,21 @@ describe('the publish benchmark', () => {
     assert.equal(read(PROJECT), before)
   })
 
-  it("keeps the other part's rows in the README's table", async () => {
+  it("keeps the other parts' rows in the README's table", async () => {
     const pages = new Pages(PROJECT, directory)
     const log = sinon.stub(console, 'log')
     try {
       await pages.writeHeadline('transfers', [['Transfer: new', '1', '2', '3', '4']])
+      await pages.writeHeadline('sizes', [['Get of 1 MB', '9', '9', '9', '9']])
       await pages.writeHeadline('comparison', [['Put', '5', '6', '7', '8']])
     } finally {
       log.restore()
     }
     const page = readFileSync(join(directory, 'README.md'), 'utf8').replaceAll(/[ |]+/g, ' ')
-    assert.match(page, /-: \n Put 5 6 7 8 \n Transfer: new 1 2 3 4 \n\n<!-- headline end/)
+    assert.match(
+      page,
+      /-: \n Put 5 6 7 8 \n Get of 1 MB 9 9 9 9 \n Transfer: new 1 2 3 4 \n\n<!-- headline end/,
+    )
   })
 
   it('refuses a page without its markers before it measures', () => {
