@@ -80,6 +80,22 @@ export const KEY_INDEX: MutantGroup = {
       caughtBy: INDEX,
     },
     {
+      name: 'reused-segment-not-swept',
+      rule: 'index rows from before a restart are swept even if a replica has their segment',
+      where: 'src/server/common/indexes/key-index.ts',
+      find: '    if (this.hasInheritedRows) this.staleMarks += 1\n',
+      put: '    if (this.hasInheritedRows) this.staleMarks += 1\n    this.hasInheritedRows = false\n',
+      caughtBy: INDEX,
+    },
+    {
+      name: 'incomplete-sweep-not-repeated',
+      rule: 'a sweep that had to pass over index rows is repeated',
+      where: 'src/server/store/maintenance/index-worker.ts',
+      find: "        hasPassedOver ||= owner === 'busy'\n",
+      put: '',
+      caughtBy: INDEX,
+    },
+    {
       name: 'missing-index-row-ignored',
       rule: 'a replica check rebuilds an index that lacks a row',
       where: 'src/server/store/maintenance/index-worker.ts',

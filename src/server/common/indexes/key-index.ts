@@ -47,6 +47,11 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
   readonly fields: FieldIndexes
   /** Counts the batches that deleted ranges of heads, and so left index rows behind. */
   staleMarks = 0
+  /**
+   * Whether an earlier process has left such rows. Their segment may be in use again, and a replica
+   * then seems to own them.
+   */
+  hasInheritedRows = false
   readonly denseRanges = new DenseRanges()
   private readonly engine: Engine
   private readonly ruleOf: (keyspace: KeyspaceId) => PartitionRule | undefined
@@ -65,7 +70,8 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
   async load(): Promise<void> {
     const [state, stale] = await this.engine.multiGet([INDEX_STATE_KEY, INDEX_STALE_KEY])
     await this.fields.load()
-    if (stale !== undefined) this.staleMarks += 1
+    this.hasInheritedRows = stale !== undefined
+    if (this.hasInheritedRows) this.staleMarks += 1
     if (state === undefined) return
     this.isEnabled = true
     this.build = readProgress(new ByteReader(state))
@@ -133,6 +139,7 @@ export class KeyIndex extends LocalIndex implements IndexWriter {
 
   /** Records that the rows left behind by the first `marks` batches are gone. */
   async staleRowsRemoved(marks: number): Promise<void> {
+    this.hasInheritedRows = false
     if (marks === this.staleMarks) await this.engine.write(new WriteBatch().delete(INDEX_STALE_KEY))
   }
 

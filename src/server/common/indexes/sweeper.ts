@@ -7,7 +7,7 @@
  *
  * - A row that no writer owns is deleted directly. Its segment is first excluded from reuse.
  * - A row of an open replica is deleted by that replica (shard/state/extra-index-rows.ts).
- * - A row of an incoming snapshot or of a replica that is being created is left alone.
+ * - A row of an incoming snapshot or of a replica that is being created is left to a later pass.
  */
 import type { KeyspaceId, Segment } from '../../../base/ids.ts'
 import { addTo } from '../../../base/maps.ts'

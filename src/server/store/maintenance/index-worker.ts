@@ -15,14 +15,14 @@ import { IndexBuilder } from '../../common/indexes/builder.ts'
 import { hasRowsOf } from '../../common/indexes/check.ts'
 import type { IndexDefinition } from '../../common/indexes/field-index.ts'
 import type { LocalIndex } from '../../common/indexes/local-index.ts'
-import { sweepIndex } from '../../common/indexes/sweeper.ts'
+import { sweepIndex, type RowOwner } from '../../common/indexes/sweeper.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Store } from '../lifecycle/store.ts'
 import { LegacyIndexes } from './legacy-indexes.ts'
 
 /** The build pauses below this multiple of `diskReserve`, before the node would reject writes. */
 const RESERVE_FACTOR = 1.5
-/** After a thorough sweep, the next one waits for this multiple of its duration. */
+/** A thorough or repeated sweep waits for this multiple of the duration of the last one. */
 const REST_FACTOR = 20
 /** Iterators step over deleted rows until a compaction. Fewer than this are not worth one. */
 const DELETED_ROWS_MIN = 20_000
@@ -38,15 +38,17 @@ export type IndexedStore = Pick<Store, 'replica' | 'replicas' | 'rowOwners' | 'r
 export class IndexWorker {
   private readonly context: NodeContext
   private readonly store: IndexedStore
-  private readonly driver: Pick<RaftDriver, 'markDirty'>
+  private readonly driver: Pick<RaftDriver, 'markDirty' | 'pump'>
   private readonly builder: IndexBuilder
   private readonly legacy: LegacyIndexes
   private isRunning = false
   private isClosed = false
-  /** The index's `staleMarks` at the start of the last completed sweep. */
+  /** The index's `staleMarks` at the start of the last sweep. */
   private sweptMarks = 0
+  /** Whether that sweep had to pass over rows that may be stale. */
+  private isIncomplete = false
   private isThoroughWanted = false
-  /** Monotonic time before which no thorough sweep starts. */
+  /** Monotonic time before which no sweep is repeated, and no thorough one starts. */
   private restUntilMs = 0
 
   constructor(context: NodeContext, store: IndexedStore, driver: IndexWorker['driver']) {
@@ -154,8 +156,10 @@ export class IndexWorker {
     if (this.canBuild()) return this.complete()
     const dropped = keyIndex.fields.uncompacted.shift()
     if (dropped !== undefined) return this.compactDropped(dropped)
-    const isThorough = this.isThoroughWanted && clock.monotonicMs() >= this.restUntilMs
-    if (isThorough || keyIndex.staleMarks > this.sweptMarks) return this.sweep(isThorough)
+    const isRested = clock.monotonicMs() >= this.restUntilMs
+    const isThorough = isRested && (this.isThoroughWanted || keyIndex.hasInheritedRows)
+    if (isThorough || (isRested && this.isIncomplete) || keyIndex.staleMarks > this.sweptMarks)
+      return this.sweep(isThorough)
     const sparse = keyIndex.all().find((index) => {
       const { deletedRows } = index.table
       if (deletedRows < DELETED_ROWS_MIN) return false
@@ -207,13 +211,23 @@ export class IndexWorker {
     const marks = keyIndex.staleMarks
     const startMs = clock.monotonicMs()
     if (isThorough) this.isThoroughWanted = false
+    const hasStaleRows = marks > this.sweptMarks || this.isIncomplete
+    let hasPassedOver = keyIndex.hasInheritedRows && !isThorough
+    const owners = (): RowOwner => {
+      const ownerOf = store.rowOwners()
+      return (row) => {
+        const owner = ownerOf(row)
+        hasPassedOver ||= owner === 'busy'
+        return owner
+      }
+    }
     for (const index of keyIndex.all()) {
       await sweepIndex(
         {
           index,
           engine: index.readsValues ? engine : rawEngine,
           earlierWrites: () => keyIndex.earlierWrites(),
-          owners: () => store.rowOwners(),
+          owners,
           retireSegment: (segment) => store.retireSegment(segment),
           isPurged: (keyspace) => this.isPurged(keyspace),
           markDirty: (machine) => {
@@ -229,9 +243,14 @@ export class IndexWorker {
       )
     }
     const endMs = clock.monotonicMs()
-    if (isThorough) this.restUntilMs = endMs + (endMs - startMs) * REST_FACTOR
-    if (marks > this.sweptMarks) await keyIndex.staleRowsRemoved(marks)
     this.sweptMarks = marks
+    this.isIncomplete = hasStaleRows && hasPassedOver
+    if (isThorough || this.isIncomplete)
+      this.restUntilMs = Math.max(this.restUntilMs, endMs + (endMs - startMs) * REST_FACTOR)
+    if (!hasStaleRows || this.isIncomplete) return
+    // The deletes that replicas have taken over must reach the engine before the mark goes.
+    if (isThorough) await this.unlessClosed(driver.pump.caughtUp())
+    await keyIndex.staleRowsRemoved(marks)
   }
 
   private async compact({ table }: LocalIndex): Promise<void> {

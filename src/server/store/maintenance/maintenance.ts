@@ -21,7 +21,7 @@ import { ShardSizes } from './shard-sizes.ts'
 
 export interface MaintenanceDependencies {
   readonly peers: Pick<Peers, 'clock' | 'time' | 'isReachable'>
-  readonly driver: Pick<RaftDriver, 'markDirty'>
+  readonly driver: Pick<RaftDriver, 'markDirty' | 'pump'>
   readonly store: IndexedStore
   readonly router: Pick<ShardRouter, 'leaderOf' | 'propose'>
 }

@@ -1,6 +1,12 @@
 /** The key index of each node: its build, its maintenance, and its repair. */
 import assert from 'node:assert/strict'
-import { DEFAULT_KEYSPACE, keyOfText, nodeId } from '../../../../src/base/ids.ts'
+import {
+  DEFAULT_KEYSPACE,
+  keyOfText,
+  nodeId,
+  segment,
+  type Segment,
+} from '../../../../src/base/ids.ts'
 import { RELEASE } from '../../../../src/base/release.ts'
 import { tokenOf } from '../../../../src/base/token.ts'
 import { decodeReport } from '../../../../src/net/peer/check-codec.ts'
@@ -8,6 +14,7 @@ import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'
 import { checkShard } from '../../../../src/server/services/admin/shard-checks.ts'
 import { decodeIndexRow } from '../../../../src/shard/rows/index-rows.ts'
+import { INDEX_STALE_KEY } from '../../../../src/shard/rows/keys.ts'
 import { WriteBatch } from '../../../../src/storage/write-batch.ts'
 import { KEY_TABLE, keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 import { releaseAt } from '../../../cluster/rig/releases.ts'
@@ -147,6 +154,55 @@ describe('the key index', () => {
     }
     await data.assertScans()
     cluster.assertHealthy()
+  })
+
+  describe('with rows that a removed replica has left', () => {
+    /** Leaves rows in this segment, as the deletion of a replica does. */
+    async function leaveRows(data: OrderedData, node: RigNode, left: Segment): Promise<void> {
+      const batch = new WriteBatch()
+      for (const key of keysFrom('left:', 20).map(keyOfText)) {
+        const token = tokenOf(DEFAULT_KEYSPACE, key, { kind: 'key' })
+        KEY_TABLE.put(batch, left, { keyspace: DEFAULT_KEYSPACE, key, token })
+      }
+      await data.run(node.directory.engine.write(batch.put(INDEX_STALE_KEY, Buffer.alloc(0))))
+      await data.run(node.directory.engine.flush())
+    }
+
+    async function started(): Promise<[OrderedData, RigNode]> {
+      const settings = { initialShards: 1, replicaCheckEvery: '0ms' }
+      const data = await OrderedData.started({ nodes: 1, settings })
+      await data.put(keysFrom('key:', 20))
+      await data.cluster.time.pass(5_000)
+      return [data, data.cluster.node(1)]
+    }
+
+    async function assertSwept(data: OrderedData, node: RigNode): Promise<void> {
+      await data.assertExactIndexes()
+      await data.cluster.time.pass(5_000)
+      assert.equal(await data.run(node.directory.engine.get(INDEX_STALE_KEY)), undefined)
+      await data.assertScans()
+      data.cluster.assertHealthy()
+    }
+
+    it('drops them although a restart has given their segment to another replica', async () => {
+      const [data, node] = await started()
+      await leaveRows(data, node, node.node.store.replica(data.cluster.shards[0]!)!.machine.segment)
+      await data.cluster.install(1, RELEASE)
+      await assertSwept(data, node)
+    })
+
+    it('drops them although their tokens had a new replica in creation at first', async () => {
+      const [data, node] = await started()
+      await leaveRows(data, node, segment(99))
+      const { store } = node.node
+      const rowOwners = store.rowOwners.bind(store)
+      store.rowOwners = () => () => 'busy'
+      node.node.store.keyIndex.staleMarks++
+      await data.cluster.time.pass(5_000)
+      assert.equal((await data.indexErrors(node)).extra.length, 20)
+      store.rowOwners = rowOwners
+      await assertSwept(data, node)
+    })
   })
 
   it('loses the rows of a dropped keyspace, and has none under the rule "all"', async () => {
