@@ -210,8 +210,12 @@ export class EvictingPool<Holder extends Evictable = Evictable> extends BasePool
       if (!isStalled || !this.isShort()) continue
       this.set(holder, 0, 0)
       holder.evict()
+      this.evictedStalled()
     }
   }
+
+  /** Lets a subclass hand out the room, before the pool decides whether it is still short. */
+  protected evictedStalled(): void {}
 
   private get isFull(): boolean {
     if (this.fits(0)) return false

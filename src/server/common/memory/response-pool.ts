@@ -79,9 +79,11 @@ export class ResponsePool extends EvictingPool<Evictable & Reader> {
     super.evictStalled(checks)
   }
 
-  protected override isShort(): boolean {
-    // An eviction may have made room.
+  protected override evictedStalled(): void {
     this.waiting.serve()
+  }
+
+  protected override isShort(): boolean {
     return this.waiting.size > 0 || super.isShort()
   }
 
