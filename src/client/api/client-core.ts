@@ -60,6 +60,8 @@ export class ClientCore {
   readonly defaults: ClientDefaults
   /** Until this monotonic time, transactions do not ask for reservations. */
   noReservationsUntilMs = -Infinity
+  /** The `Transaction.updatedKey` of the interactive commits in flight. */
+  readonly committing = new Set<string>()
   /** The highest cluster version that a node has reported; 0 = none was asked. */
   private clusterVersion = 0
   private readonly dialAdmin: AdminDialer | undefined

@@ -26,8 +26,6 @@ const OVERLOAD_LASTS_MS = 1000
 
 /** Receives the calls that leave a queue. */
 export interface QueueSink {
-  /** Returns whether it keeps the call, to submit it again before `lateMs` or else to fail it. */
-  setsAside(call: Call, lateMs: number): boolean
   /** Returns whether the session accepted the call. */
   send(call: Call, slot: SessionSlot, remainingMs: number): boolean
   /** Fails the call, because the node would respond too late. */
@@ -90,14 +88,10 @@ export class CallQueues {
     for (let queue = this.queues.get(slot); queue !== undefined; queue = this.queues.get(slot)) {
       const { call, sinceMs } = queue.first
       const remainingMs = call.deadlineMs - nowMs
-      const lateMs = lateMsOf(call, sinceMs)
-      const isLate = nowMs >= lateMs
-      const isAside = !call.finished && !isLate && this.sink.setsAside(call, lateMs)
-      const isDue = call.finished || isLate || isAside
+      const isLate = nowMs >= lateMsOf(call, sinceMs)
+      const isDue = call.finished || isLate
       if (!isDue && !slot.window.hasCapacity(slot.outstanding, remainingMs)) return
       this.dropFirst(slot, queue)
-      call.isQueued = isAside
-      if (isAside) continue
       if (call.finished) continue
       if (isLate) this.sink.reject(call, slot)
       else if (!this.sink.send(call, slot, remainingMs)) return

@@ -1,25 +1,26 @@
 /**
- * Keeps the excess of the transactions on one key in the client, where waiting costs nothing. Each
- * that is sent reads the key, loses and asks for a reservation. Thousands of those a second would
- * saturate the client and the node, while the holder of the key waits behind them.
+ * Keeps the excess of the requests for a reservation of one key in the client, where waiting costs
+ * nothing. Thousands of those a second would saturate the client and the node, while the holder of
+ * the key waits behind them. Reads are never kept, because their transaction may only read.
  *
- * - Under sustained load, a new request for a reservation waits while an earlier one has been open
- *   for long. The first read is sent, because the transaction may turn out to only read.
- * - A burst passes before any request is that old. Its first reads are in the node's queue, and
- *   are set aside while many requests are open, so that other calls pass them.
+ * - Under sustained load, a new request waits while an earlier one has been open for long.
+ * - A burst passes before any request is that old, so the number of open ones is limited too.
+ * - Many clients together can fill the leader's queue. A request that it has refused waits here,
+ *   instead of polling.
  */
 import type { Call } from './call.ts'
+import { lateMsOf } from './call-queues.ts'
 
-/** That many open requests keep a key busy while the next transactions read it. */
-const OPEN_MAX = 1024
+/** A burst up to this size waits at the leader, which can use all of its time. */
+const OPEN_MAX = 2048
 /** Only a request far back in the key's queue is open for this many milliseconds. */
 const STANDING_MS = 1000
 /** The calls that are resumed for each request that ends, so that their number can grow again. */
 const RESUMED_PER_END = 2
 
 interface KeyState {
-  /** The requests for a reservation that have no response, each with the time when it was sent. */
-  readonly open: Map<object, number>
+  /** The calls that are on their way to a node or await its response, each with the time since. */
+  readonly open: Map<Call, number>
   /** In order of arrival, each with the time from which it is too late to send it. */
   readonly waiting: Map<Call, number>
 }
@@ -41,65 +42,68 @@ export class ContendedKeys {
     this.options = options
   }
 
-  /** A request for a reservation has been sent. */
-  sent(call: Call): void {
-    const key: KeyState = this.keys.get(nameOf(call)) ?? { open: new Map(), waiting: new Map() }
-    this.keys.set(nameOf(call), key)
-    key.open.set(call.attempt, this.options.nowMs())
-  }
-
-  ended(call: Call, attempt: object): void {
-    const key = this.keys.get(nameOf(call))
-    if (key?.open.delete(attempt) === true) this.advance(nameOf(call), key, RESUMED_PER_END)
-  }
-
-  /** Returns whether it keeps this request for a reservation, which has not been sent yet. */
-  delays(call: Call, lateMs: number): boolean {
+  /** Returns whether it keeps this request for a reservation, which is about to be sent. */
+  delays(call: Call): boolean {
     const { keys, holdsOthers, skippedCommit } = call.request.reserve!
-    // A repeated request has a place in the queue. One for several keys may wait for any of them.
-    const isNew = skippedCommit === true || call.mayBeQueued
-    if (!isNew || holdsOthers === true || keys?.length !== 1 || call === this.resumed) return false
+    // A request for several keys may wait for any of them.
+    if (holdsOthers === true || keys?.length !== 1 || call === this.resumed) return false
     const key = this.keys.get(nameOf(call))
-    const isBehind = key !== undefined && (key.waiting.size > 0 || this.isStanding(key))
-    return isBehind && keep(key, call, lateMs)
+    if (key?.open.has(call) === true) return false
+    // A repeated request has a place in the queue.
+    const isNew = call.sends === 0 && (skippedCommit === true || call.mayBeQueued)
+    const isBehind = isNew && key !== undefined && (key.waiting.size > 0 || this.roomOf(key) <= 0)
+    if (!isBehind && call.lastError?.code !== 'OVERLOADED') return false
+    this.stateOf(call).waiting.set(call, lateMsOf(call, this.options.nowMs()))
+    return true
   }
 
-  /** Returns whether it keeps this call, which is about to leave a node's queue. */
-  setsAside(call: Call, lateMs: number): boolean {
-    const { reserve, batchGet } = call.request
-    if (!reserve && batchGet?.inTransaction !== true) return false
-    const key = this.keys.get(nameOf(call))
-    return key !== undefined && key.open.size >= OPEN_MAX && keep(key, call, lateMs)
+  isWaiting(call: Call): boolean {
+    return this.keys.get(nameOf(call))?.waiting.has(call) === true
   }
 
-  /** Transactions that only read make no request whose end would resume the next ones. */
+  /** A request is on its way to a node. It replaces an earlier one to a node that is silent. */
+  opened(call: Call): void {
+    const { open } = this.stateOf(call)
+    open.delete(call)
+    open.set(call, this.options.nowMs())
+  }
+
+  /** @param wasServed whether the leader has responded without an error, and so has room */
+  ended(call: Call, wasServed: boolean): void {
+    const key = this.keys.get(nameOf(call))
+    if (key?.open.delete(call) === true)
+      this.advance(nameOf(call), key, wasServed ? RESUMED_PER_END : 0)
+  }
+
+  /** Rejects late calls, and resumes one of each key that has no request whose end would. */
   tick(): void {
-    for (const [name, key] of this.keys) this.advance(name, key, key.open.size > 0 ? 0 : OPEN_MAX)
+    for (const [name, key] of this.keys) this.advance(name, key, key.open.size > 0 ? 0 : 1)
   }
 
-  private isStanding({ open }: KeyState): boolean {
+  private stateOf(call: Call): KeyState {
+    let key = this.keys.get(nameOf(call))
+    if (key === undefined)
+      this.keys.set(nameOf(call), (key = { open: new Map(), waiting: new Map() }))
+    return key
+  }
+
+  private roomOf({ open }: KeyState): number {
     const [oldestMs = Infinity] = open.values()
-    return this.options.nowMs() - oldestMs > STANDING_MS
+    return this.options.nowMs() - oldestMs > STANDING_MS ? 0 : OPEN_MAX - open.size
   }
 
   private advance(name: string, key: KeyState, count: number): void {
-    let room = this.isStanding(key) ? 0 : Math.min(count, OPEN_MAX - key.open.size)
+    let room = Math.min(count, this.roomOf(key))
     for (const [call, lateMs] of key.waiting) {
       const isInTime = !call.finished && this.options.nowMs() < lateMs
       if (isInTime && room-- <= 0) break
       key.waiting.delete(call)
-      call.isQueued = false
       if (isInTime) this.options.resume((this.resumed = call))
       else this.options.reject(call)
       this.resumed = undefined
     }
     if (key.open.size + key.waiting.size === 0) this.keys.delete(name)
   }
-}
-
-function keep({ waiting }: KeyState, call: Call, lateMs: number): true {
-  waiting.set(call, lateMs)
-  return (call.isQueued = true)
 }
 
 function nameOf({ keyspace, key }: Call): string {

@@ -33,7 +33,7 @@ import {
   retryAfterMs,
   type RetryAfterDetails,
 } from '../wire/errors.ts'
-import { CallQueues, lateMsOf } from './call-queues.ts'
+import { CallQueues } from './call-queues.ts'
 import { ContendedKeys } from './contended-keys.ts'
 import { FollowerGateways } from './follower-gateways.ts'
 import { LastMarks } from './last-marks.ts'
@@ -51,6 +51,7 @@ const RETRY_MAX_MS = 400
 const RESPONSE_MARGIN_MS = 50
 /** The retry delay to suggest when the client itself rejects a call for an overloaded node. */
 const TOO_BUSY: RetryAfterDetails = { retryAfterMs: 100 }
+const CONTENDED_KEY = 'the contended key'
 /** Number of nodes that are dialed in parallel when all sessions have become unresponsive. */
 const FAILOVER_DIALS = 3
 /**
@@ -107,15 +108,11 @@ export class Dispatcher implements CallOwner {
   private readonly contended = new ContendedKeys({
     nowMs: () => this.nowMs(),
     resume: (call) => this.send(call, undefined),
-    reject: (call) =>
-      this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy('the contended key'))),
+    reject: (call) => this.shed(call, CONTENDED_KEY),
   })
   private readonly queues = new CallQueues({
-    setsAside: (call, lateMs) => this.contended.setsAside(call, lateMs),
     send: (call, slot, remainingMs) => this.transmit(call, slot, remainingMs),
-    reject: (call, { address }) => {
-      this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy(`node ${address}`)))
-    },
+    reject: (call, { address }) => this.shed(call, `node ${address}`),
   })
   private newest = 0
   readonly ownWrites = new OwnWrites()
@@ -288,7 +285,7 @@ export class Dispatcher implements CallOwner {
   onResponse(call: Call, response: WireResponse, attempt: Attempt): void {
     const { slot } = attempt
     this.tracer?.responded(attempt, response, this.clock.monotonicMs())
-    this.release(call, attempt)
+    this.release(call, attempt, response.error == null)
     slot?.window.responded(response.error?.name === 'RETRY')
     if (slot !== undefined && !this.queues.isEmpty) this.drainQueue(slot)
     if (call.finished) return
@@ -308,7 +305,7 @@ export class Dispatcher implements CallOwner {
 
   onBroken(call: Call, attempt: Attempt): void {
     const address = attempt.slot?.address
-    this.release(call, attempt)
+    this.release(call, attempt, false)
     if (call.finished || attempt !== call.attempt) return
     call.failures++
     call.uncertain = true
@@ -321,14 +318,14 @@ export class Dispatcher implements CallOwner {
     else this.sendLater(call, address, 0)
   }
 
-  private release(call: Call, attempt: Attempt): void {
+  private release(call: Call, attempt: Attempt, wasServed: boolean): void {
     const { slot } = attempt
     attempt.slot = undefined
     if (slot === undefined) return
     this.pool.released(slot, call.isLongPoll)
     if (!call.request.reserve) return
     slot.window.countReservations(-1)
-    this.contended.ended(call, attempt)
+    if (attempt === call.attempt) this.contended.ended(call, wasServed)
   }
 
   private onRejected(call: Call, error: RingKvError, by: string | undefined): void {
@@ -366,8 +363,8 @@ export class Dispatcher implements CallOwner {
       this.scheduler.endOfTurn(() => this.giveUp(call, error))
       return
     }
-    const isFirstReserve = call.sends === 0 && call.request.reserve != null
-    if (isFirstReserve && this.contended.delays(call, lateMsOf(call, nowMs))) return
+    const isReserve = call.request.reserve != null
+    if (isReserve && this.contended.delays(call)) return
     const slot =
       call.isPinned === true ? this.pool.connected(call.node!) : this.pick(call, avoid, nowMs)
     if (slot?.session === undefined) {
@@ -375,6 +372,7 @@ export class Dispatcher implements CallOwner {
       else this.parked.push(call)
       return
     }
+    if (isReserve) this.contended.opened(call)
     // A retry bypasses the window: only a node can report the outcome of the earlier send.
     if (call.sends === 0 && call.mayBeQueued) this.queues.admit(call, slot, nowMs)
     else this.transmit(call, slot, call.deadlineMs - nowMs)
@@ -401,10 +399,7 @@ export class Dispatcher implements CallOwner {
     call.sends++
     call.attempt.slot = slot
     this.pool.requestSent(slot, call.isLongPoll)
-    if (request.reserve) {
-      slot.window.countReservations(1)
-      this.contended.sent(call)
-    }
+    if (request.reserve) slot.window.countReservations(1)
     if (header !== undefined && this.routes.clusterVersion >= FEATURES.lastMarks.since)
       this.lastMarks.sent(slot.address, header)
     call.onSent?.(slot.address)
@@ -523,7 +518,8 @@ export class Dispatcher implements CallOwner {
   private sweep(): void {
     const nowMs = this.clock.monotonicMs()
     for (const call of this.openCalls.expired(nowMs)) {
-      this.giveUp(call, deadlineError(call, this.pool.failures()))
+      const isKept = this.contended.isWaiting(call)
+      this.giveUp(call, isKept ? tooBusy(CONTENDED_KEY) : deadlineError(call, this.pool.failures()))
     }
     if (this.parked.length > 0) this.parked = this.parked.filter((call) => !call.finished)
     for (const slot of this.queues.slots()) this.drainQueue(slot)
@@ -536,6 +532,11 @@ export class Dispatcher implements CallOwner {
   }
 
   // ---- completion -------------------------------------------------------------------------------
+
+  /** Fails a call that has waited in the client, because `busy` would respond too late. */
+  private shed(call: Call, busy: string): void {
+    this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy(busy)))
+  }
 
   /** Ends a call without a response. `error` is used if the request certainly had no effect. */
   private giveUp(call: Call, error: RingKvError): void {
@@ -572,6 +573,7 @@ export class Dispatcher implements CallOwner {
     call.finished = true
     call.retryTimer?.cancel()
     this.openCalls.remove(call)
+    if (call.request.reserve) this.contended.ended(call, false)
     call.done(error, response)
   }
 }

@@ -16,8 +16,8 @@ describe('an overloaded hot key', () => {
   /** The transactions that have committed, in that order, each with its simulated time. */
   let commits: { readonly number: number; readonly atMs: number }[]
 
-  async function start(clientCount: number, initialShards = 1): Promise<void> {
-    cluster = await RigCluster.started({ nodes: 1, settings: { initialShards } })
+  async function start(clientCount: number, initialShards = 1, nodes = 1): Promise<void> {
+    cluster = await RigCluster.started({ nodes, settings: { initialShards } })
     const sdk = new RigSdk(cluster)
     clients = []
     while (clients.length < clientCount) clients.push(await sdk.connect(`c${clients.length}`))
@@ -87,15 +87,56 @@ describe('an overloaded hot key', () => {
 
   it('keeps the excess of a large burst in the client, and lets other calls pass', async () => {
     await start(1)
-    const calls = Promise.all(Array.from({ length: 5000 }, () => add(20, 0)))
+    const calls = Promise.all(Array.from({ length: 4000 }, () => add(20, 0)))
     const readOnly = (key: string) => clients[0]!.transact((tx) => tx.getInt(key))
-    await cluster.waitFor(Promise.all([clients[0]!.get('stock'), readOnly('other')]), 1000)
-    await cluster.waitFor(readOnly('stock'), 1000)
+    const others = [clients[0]!.get('stock'), readOnly('other'), readOnly('stock')]
+    await cluster.waitFor(Promise.all(others), 1000)
     await cluster.waitFor(calls, 2 * TIMEOUT_MS)
     assert(commits.length >= (0.8 * TIMEOUT_MS) / 20, `${commits.length} commits`)
-    const { succeeded } = cluster.node(1).node.stats.meters.requests.kinds.batch_get
-    assert(succeeded > 1024 && succeeded < started * 0.8, `${succeeded} first reads`)
+    // About half ask for the key, and only those release it.
+    const requests = reservesPerTransaction()
+    assert(requests > 1 && requests < 1.25, `${requests} requests`)
   })
+
+  it('gets one losing commit from each client of a burst, not one from each transaction', async () => {
+    await start(5)
+    await cluster.waitFor(Promise.all(Array.from({ length: 100 }, () => add(1, 0))))
+    // Each retry counts once, whether its commit was skipped or lost.
+    const { retries, kinds } = cluster.node(1).node.stats.meters.requests
+    assert.deepEqual([commits.length, retries], [100, 99])
+    assert.deepEqual([...kinds.commit.errors], [['RETRY', 4]])
+  })
+
+  for (const failure of ['dies', 'falls silent']) {
+    it(`commits what the client holds when its leader ${failure}`, async () => {
+      await start(1, 1, 3)
+      const { node: leader } = cluster.leader(cluster.shards[0]!)
+      const { time } = cluster.running.find((node) => node !== leader)!
+      let runs = 0
+      const increment = () =>
+        clients[0]!.transact(
+          async (tx) => {
+            runs++
+            const value = (await tx.getInt('stock')) ?? 0n
+            await new Promise<void>((resolve) => time.after(10, resolve))
+            tx.put('stock', value + 1n)
+          },
+          { lock: ['stock'], timeoutMs: 2 * TIMEOUT_MS },
+        )
+      const calls = Array.from({ length: 260 }, increment)
+      await cluster.time.pass(1200)
+      const contended = clients[0]!.core.dispatcher['contended']['keys']
+      calls.push(...Array.from({ length: 40 }, increment))
+      await cluster.time.pass(10)
+      assert.equal([...contended.values()][0]?.waiting.size, 40)
+      if (failure === 'dies') cluster.crash(leader.id)
+      else leader.time.pause()
+      await cluster.waitFor(Promise.all(calls), 2 * TIMEOUT_MS)
+      assert.equal(await cluster.waitFor(clients[0]!.getInt('stock')), 300n)
+      assert(runs < 310, `${runs} runs`)
+      assert.equal(contended.size, 0)
+    })
+  }
 
   it('does not go to transactions that have too little time left for their function', async () => {
     await start(1)

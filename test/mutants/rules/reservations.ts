@@ -25,6 +25,14 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: [CLUSTER] },
     },
     {
+      name: 'commit-sent-beside-rival',
+      rule: 'an attempt skips its commit while its client is committing the same key',
+      where: 'src/client/api/transactions/transaction.ts',
+      find: 'hasRival || reads.snapshot.sawContention',
+      put: 'hasRival && reads.snapshot.sawContention',
+      caughtBy: { tests: ['test/cluster/transactions/hot-key.test.ts'] },
+    },
+    {
       name: 'holder-skips-commit',
       rule: 'the queue behind its own reservation does not make an attempt skip its commit',
       where: 'src/client/api/transactions/transaction.ts',

@@ -143,7 +143,9 @@ export class Reservation {
         if (grant !== undefined) return grant
       } catch (error) {
         if (!(error instanceof RingKvError)) throw error
-        if (error.retry === 'no') this.forgetRequests(uses)
+        // Thousands may be shed at once, and such a request has reserved nothing.
+        const wasShed = error.code === 'OVERLOADED' && !hasWaited
+        if (error.retry === 'no' || wasShed) this.forgetRequests(uses)
         if (error.code !== 'UNIMPLEMENTED') {
           throw hasWaited && error.code === 'DEADLINE' ? this.giveUp(uses) : error
         }

@@ -159,17 +159,23 @@ async function runUntilCommitted<Result>(
     const calls = new TransactionCalls(core.dispatcher.scheduler)
     const transaction = new Transaction(core, reads, calls, actor)
     let bodyResult: BodyResult<Result>
-    let ending: number | RingKvError
+    let ending: number | RingKvError | undefined
+    let committing: string | undefined
     try {
       const refusal = wanted.length === 0 ? undefined : await reserveFirst(reads, wanted)
       bodyResult = refusal ?? (await runBody(transaction, calls, body))
-      const expectsToLose = bodyResult.error === undefined && transaction.expectsToLose
-      ending =
-        retries.skipCommit(transaction.intendsToWrite, expectsToLose, reads.firstRead) ??
-        (await finishAttempt(context, transaction, reads, bodyResult, attempt))
+      const updated = bodyResult.error === undefined ? transaction.updatedKey : undefined
+      // In a burst, all attempts read before the leader knows that the key is contended.
+      const hasRival = updated !== undefined && core.committing.has(updated)
+      const expectsToLose = bodyResult.error === undefined && transaction.expectsToLose(hasRival)
+      ending = retries.skipCommit(transaction.intendsToWrite, expectsToLose, reads.firstRead)
+      if (ending === undefined && updated !== undefined && !hasRival)
+        core.committing.add((committing = updated))
+      ending ??= await finishAttempt(context, transaction, reads, bodyResult, attempt)
     } catch (error) {
       throw retries.failure(error)
     } finally {
+      if (committing !== undefined) core.committing.delete(committing)
       reads.end()
     }
     if (typeof ending === 'number') {

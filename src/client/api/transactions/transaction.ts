@@ -418,13 +418,21 @@ export class Transaction {
     return edits.run(tryOnce)
   }
 
+  /** @internal The `pointId` of the first key that it has both read and written, if any. */
+  get updatedKey(): string | undefined {
+    for (const [id, { name, writes }] of this.overlays)
+      if (writes.length > 0 && this.reads.readSet.has(name)) return id
+    return undefined
+  }
+
   /**
    * @internal Whether it writes a contended key without a reservation. It must write all keys that
    * it has read, or a retry would wait for reservations that do not stop this commit.
+   * @param hasRival another transaction of this client is committing a key that this one has read
    */
-  get expectsToLose(): boolean {
+  expectsToLose(hasRival: boolean): boolean {
     const { reads, overlays } = this
-    if (!reads.snapshot.sawContention || reads.reservation !== undefined) return false
+    if (!(hasRival || reads.snapshot.sawContention) || reads.reservation !== undefined) return false
     return reads.uses().every((name) => (overlays.get(pointId(name))?.writes.length ?? 0) > 0)
   }
 
