@@ -15,6 +15,7 @@ import { messageOf } from '../base/message-of.ts'
 import { hasCode, RingKvError } from '../base/errors.ts'
 import type { Key } from '../base/ids.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../client/wire/errors.ts'
+import { unknownOutcomeText } from '../syntax/unknown-outcome.ts'
 import type { PutOptions } from '../client/index.ts'
 import { toKey, type KeyInput } from '../client/wire/keys.ts'
 import type { AnyValue } from '../client/wire/values.ts'
@@ -282,6 +283,6 @@ export async function resolveOutcome(
 
 /** The error that aborts a load: the exit code of its cause, and text around the message. */
 export function loadFailure(error: unknown, { before = '', after = '' }): CliError {
-  const message = messageOf(error)
+  const message = isOutcomeUnknown(error) ? unknownOutcomeText(error.message) : messageOf(error)
   return new CliError(exitCodeOf(error), before + message + after)
 }

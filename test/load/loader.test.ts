@@ -230,7 +230,8 @@ describe('kvctl load', () => {
     const run = loader.run(linesOf([rowOf('k', '1'), rowOf('k', '2')]))
     await flush()
     target.puts[0]!.reject(lost(7))
-    await assert.rejects(run, (error: Error & { exitCode?: number }) => error.exitCode === 5)
+    const message = /^line 1: [^;]*; it may or may not have been applied$/
+    await assert.rejects(run, { exitCode: 5, message })
     assert.deepEqual(target.values, ['1'], 'no later line of the key was sent')
     assert.equal(loader.doneThrough, 0)
     assert.deepEqual(

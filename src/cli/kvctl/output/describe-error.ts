@@ -4,6 +4,7 @@ import { RingKvError } from '../../../base/errors.ts'
 import type { Hints } from '../../../base/hints.ts'
 import { printableLines } from '../../../base/printable.ts'
 import { formatOperationId, isConflict, isOutcomeUnknown } from '../../../client/wire/errors.ts'
+import { unknownOutcomeText } from '../../../syntax/unknown-outcome.ts'
 import { explainConflict } from '../keys/conflict-text.ts'
 import { Failures } from '../../../base/exit.ts'
 import { keyspaceFlag, kvctlHints } from '../common/hints.ts'
@@ -55,13 +56,6 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
   }
   const message = messageOf(error)
   return message === '' ? '' : `error: ${hints.within(message)}`
-}
-
-/** Drops the advice meant for SDK users, and states once that the write may have been applied. */
-function unknownOutcomeText(message: string): string {
-  const cause = message.split('; the operation')[0]!.replace(': resolve its operation id', '')
-  const isStated = /may (still take effect|have (been applied|taken effect|committed))/.test(cause)
-  return isStated ? cause : `${cause}; it may or may not have been applied`
 }
 
 function errorLine(error: RingKvError): string {
