@@ -88,6 +88,8 @@ interface ClientState {
   markBefore: number | undefined
   greatestExpiry: Timestamp
   readonly records: HighChurnMap<number, OutcomeRecord>
+  /** The number of its records. */
+  live: number
   /** Whether the mark or the expiry has changed since the last `stage`. */
   changed: boolean
   stored: boolean
@@ -140,7 +142,7 @@ export class OutcomeTable {
   }
 
   recordCount(client: string): number {
-    return this.clients.get(client)?.records.size ?? 0
+    return this.clients.get(client)?.live ?? 0
   }
 
   /** An upper bound on the expiry of all marks and records; 0 = there are none. */
@@ -477,7 +479,7 @@ export class OutcomeTable {
     const record: OutcomeRecord = { client, sequence, expiry, outcome, row, slot, forgotten }
     row.records.push(record)
     row.live += 1
-    if (client.records.size < FEW_RECORDS && !client.records.has(sequence)) this.fewRecords++
+    if (client.live++ < FEW_RECORDS) this.fewRecords++
     client.records.set(sequence, record)
     if (outcome.kind === 'committed' && !forgotten) this.unforgotten.set(record, true)
     this.estimatedBytes += outcomeBytes(outcome)
@@ -488,8 +490,8 @@ export class OutcomeTable {
     const { row, client } = record
     row.records[record.slot] = undefined
     row.live -= 1
-    if (client.records.delete(record.sequence) && client.records.size < FEW_RECORDS)
-      this.fewRecords--
+    client.records.delete(record.sequence)
+    if (--client.live < FEW_RECORDS) this.fewRecords--
     this.estimatedBytes -= outcomeBytes(record.outcome)
     if (row.live > 0) return
     row.bucket?.delete(row.index)
@@ -516,6 +518,7 @@ export class OutcomeTable {
       markBefore: undefined,
       greatestExpiry: timestamp(0),
       records: new HighChurnMap<number, OutcomeRecord>(),
+      live: 0,
       changed: false,
       stored: false,
       isScheduled: false,

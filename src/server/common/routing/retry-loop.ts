@@ -36,6 +36,7 @@ import {
 import type { ForwardResponse, Transport } from '../../../net/peer/transport.ts'
 import { contiguous, type Encoded } from '../../../base/gather-list.ts'
 import { encodeCommandInParts } from '../../../shard/entries/command-codec.ts'
+import { isRecorded } from '../../../shard/commands/index.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../../shard/messages/reply-codec.ts'
 import { encodeRead } from '../../../shard/messages/request-codec.ts'
@@ -69,6 +70,7 @@ import type { OverduePeers } from './overdue-peers.ts'
 import type { RoutedRequest } from './routed-request.ts'
 import type { RequestClass } from './search-pool.ts'
 import type { WaitingRequest, WaitingRequests } from './waiting-requests.ts'
+import type { WrittenShards } from './written-shards.ts'
 import type { Reply, RoutingError } from './replies.ts'
 
 export interface RoutingOptions {
@@ -91,6 +93,7 @@ export interface Routing {
   readonly waiting: WaitingRequests
   readonly overdue: OverduePeers
   readonly searches: LeaderSearches
+  readonly written: WrittenShards
   /** The leader with the highest term known to this node; undefined = none. */
   leaderOf(shard: ShardId): KnownLeader | undefined
   /** Records that a response named `node` as the leader. */
@@ -214,6 +217,8 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
       return
     }
     this.rangeEpoch = shards.rangeEpochAt(slot)
+    const { command } = this.request
+    if (command !== undefined && isRecorded(command)) this.routing.written.add(slot, shard, command)
     if (
       (this.hasLocalLeader(shard) || this.canReadLocally(shard)) &&
       !this.triedNodes.includes(self)

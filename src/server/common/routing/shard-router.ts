@@ -12,7 +12,6 @@
  */
 import type { NodeId, ShardId } from '../../../base/ids.ts'
 import { runInScope, scopedScheduler } from '../../../base/request-scope.ts'
-import { isRecorded } from '../../../shard/commands/index.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read } from '../../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
@@ -72,7 +71,6 @@ export class ShardRouter implements Routing {
     options?: RouteOptions,
   ): void {
     const replies = COMMAND_REPLIES[command.kind]
-    if (isRecorded(command)) this.written.add(token, command)
     new RetryLoop(this, { token, command, replies, deadlineMs, options, done }).dispatch()
   }
 
@@ -87,7 +85,6 @@ export class ShardRouter implements Routing {
     done: (result: CommandReply | RoutingError) => void,
     options?: RouteOptions,
   ): void {
-    if (isRecorded(command)) this.written.add(token, command)
     new RetryLoop(this, {
       token,
       command,

@@ -7,7 +7,7 @@
  */
 import type { Clock } from '../../../base/clock.ts'
 import { hasFeature } from '../../../base/features.ts'
-import { token, type ShardId } from '../../../base/ids.ts'
+import type { ShardId } from '../../../base/ids.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { CommandOf, LowWaterMark, RecordedCommand } from '../../../shard/messages/command.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
@@ -54,20 +54,18 @@ export class WrittenShards {
     this.propose = propose
   }
 
-  /** Records that the command is routed to the shard of `position`. */
-  add(position: number, { id, lowWater }: RecordedCommand): void {
-    const { shards } = this.options.cluster.view
-    const slot = shards.slotOf(token(position))
-    if (slot < 0) return
+  /** Records that the command is routed to the shard in this slot of the current map. */
+  add(slot: number, shard: ShardId, { id, lowWater }: RecordedCommand): void {
     let writer = this.writers.get(id.client)
-    let written = writer?.shards.get(shards.shardAt(slot))
+    let written = writer?.shards.get(shard)
     if (written === undefined && this.pairs >= PAIRS_MAX) return
     if (writer === undefined)
       this.writers.set(id.client, (writer = { mark: 0, expiry: 0, shards: new Map() }))
     if (written === undefined) {
+      const { shards } = this.options.cluster.view
       const range = { start: shards.startAt(slot), end: shards.endAt(slot) }
       written = { range, mark: 0, lastSequence: -1, hasSeveral: false, isActive: true }
-      writer.shards.set(shards.shardAt(slot), written)
+      writer.shards.set(shard, written)
       this.pairs++
     }
     if (lowWater > writer.mark) writer.mark = lowWater
