@@ -218,9 +218,9 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'epoch-not-checked-at-apply',
       rule: 'the range epoch is checked at apply',
-      where: 'src/shard/machine.ts',
-      find: 'return rangeEpoch === this.state.descriptor.epoch.range',
-      put: 'return rangeEpoch > -1',
+      where: 'src/shard/entries/entry-run.ts',
+      find: 'if (batch.rangeEpoch !== state.descriptor.epoch.range) return STALE_EPOCH',
+      put: '',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
