@@ -69,8 +69,8 @@ export class HeapTuner {
     this.percent = percent
     this.leastBufferBytes = Math.min(this.leastBufferBytes, bufferBytes)
     if (bufferBytes - this.leastBufferBytes < NEW_BUFFER_BYTES_MAX) return
-    this.leastBufferBytes = bufferBytes
     this.collectYoung()
+    this.leastBufferBytes = getHeapStatistics().external_memory
   }
 
   /**
@@ -82,7 +82,10 @@ export class HeapTuner {
       setFlagsFromString('--expose-gc')
       this.collect = runInNewContext('gc') as Collect
     }
+    // A background thread would free the buffers only later, so that they would count as live.
+    setFlagsFromString('--no-concurrent-array-buffer-sweeping')
     this.collect({ type: 'minor' })
+    setFlagsFromString('--concurrent-array-buffer-sweeping')
   }
 }
 

@@ -16,19 +16,30 @@ describe('the allowed heap growth', () => {
 })
 
 describe('the heap tuner', () => {
-  it('frees dead buffers long before V8 would', () => {
-    // In a process of its own, because it changes V8's flags.
+  /** The most MiB of dead buffers, if each tick adds `mib`. It changes V8's flags, so it forks. */
+  function garbageMib(mib: number): number {
     const script = `
       const { HeapTuner } = await import('./src/server/process/heap-tuning.ts')
       const tuner = new HeapTuner(512 << 20)
-      const sizes = Array.from({ length: 100 }, () => {
-        Buffer.alloc(1 << 20)
+      tuner.update(Infinity)
+      const before = process.memoryUsage().arrayBuffers
+      const sizes = Array.from({ length: 100 / ${mib} }, () => {
+        for (let i = 0; i < ${mib}; i++) Buffer.alloc(1 << 20)
         tuner.update(Infinity)
-        return process.memoryUsage().arrayBuffers >> 20
+        return process.memoryUsage().arrayBuffers
       })
-      process.stdout.write(String(Math.max(...sizes) - Math.min(...sizes)))`
-    const flags = ['--import=tsx', '--input-type=module', '--no-concurrent-array-buffer-sweeping']
-    const grownMib = Number(execFileSync(process.execPath, [...flags, '-e', script]).toString())
-    assert(grownMib > 0 && grownMib < 24, `${grownMib} MiB`)
+      process.stdout.write(String((Math.max(...sizes) - before) >> 20))`
+    const flags = ['--import=tsx', '--input-type=module']
+    return Number(execFileSync(process.execPath, [...flags, '-e', script]).toString())
+  }
+
+  it('frees dead buffers long before V8 would', () => {
+    const mib = garbageMib(1)
+    assert(mib > 0 && mib < 16, `${mib} MiB`)
+  })
+
+  it('frees them at every tick that has added many', () => {
+    const mib = garbageMib(20)
+    assert(mib < 4, `${mib} MiB`)
   })
 })
