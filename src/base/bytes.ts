@@ -16,6 +16,8 @@ import {
 } from './gather-list.ts'
 
 const INITIAL_BYTES = 256
+/** The smallest integer that does not fit in four bytes of a varint. */
+const FOUR_VARINT_BYTES = 2 ** 28
 /**
  * Size in bytes of a buffer that small messages share. It is small because one long-lived message
  * keeps the whole buffer in memory.
@@ -142,12 +144,19 @@ export class ByteWriter {
     checkInteger(value)
     this.reserve(8)
     const { buffer } = this
+    let at = this.end
     let remaining = value
-    while (remaining >= 0x80) {
-      buffer[this.end++] = (remaining & 0x7f) | 0x80
-      remaining = remaining < 0x80000000 ? remaining >>> 7 : Math.floor(remaining / 128)
+    // A timestamp takes eight bytes. After the first four, the rest fits in 32-bit arithmetic.
+    if (value >= FOUR_VARINT_BYTES) {
+      buffer[at++] = value | 0x80
+      buffer[at++] = (value >>> 7) | 0x80
+      buffer[at++] = (value >>> 14) | 0x80
+      buffer[at++] = (value >>> 21) | 0x80
+      remaining = Math.floor(value / FOUR_VARINT_BYTES)
     }
-    buffer[this.end++] = remaining
+    for (; remaining >= 0x80; remaining >>>= 7) buffer[at++] = remaining | 0x80
+    buffer[at] = remaining
+    this.end = at + 1
     return this
   }
 
@@ -371,6 +380,19 @@ export class ByteReader {
     let value = 0
     let scale = 1
     let at = position
+    if (buffer[at]! >= 0x80 && at + 4 < limit) {
+      const word = buffer.readInt32LE(at)
+      // Takes the first half of a timestamp at once.
+      if ((~word & 0x80808080) === 0) {
+        value =
+          (word & 0x7f) |
+          ((word >> 1) & 0x3f80) |
+          ((word >> 2) & 0x1fc000) |
+          ((word >> 3) & 0xfe00000)
+        scale = FOUR_VARINT_BYTES
+        at += 4
+      }
+    }
     while (at < limit) {
       const byte = buffer[at++]!
       value += (byte & 0x7f) * scale

@@ -77,9 +77,13 @@ export function writePacked(writer: ByteWriter, packed: PackedVersion, incarnati
 
 export function timestampOf(packed: PackedVersion): Timestamp {
   if (typeof packed !== 'string') return packed.timestamp
-  let at = 0
-  for (let i = 1; i < TIMESTAMP_END; i++) at = at * 256 + packed.charCodeAt(i)
-  return timestamp(at)
+  return timestamp(u32At(packed, TIMESTAMP_END - 8) * 2 ** 32 + u32At(packed, TIMESTAMP_END - 4))
+}
+
+/** Big-endian. */
+function u32At(bytes: string, at: number): number {
+  const high = (bytes.charCodeAt(at) << 8) | bytes.charCodeAt(at + 1)
+  return high * 2 ** 16 + ((bytes.charCodeAt(at + 2) << 8) | bytes.charCodeAt(at + 3))
 }
 
 /**
