@@ -109,7 +109,7 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    this.reserve(1)
+    if (this.end === this.buffer.length) this.reserve(1)
     this.buffer[this.end++] = value
     return this
   }
@@ -141,8 +141,8 @@ export class ByteWriter {
       this.buffer[this.end++] = value
       return this
     }
-    checkInteger(value)
-    this.reserve(8)
+    if (value >>> 0 !== value) checkInteger(value)
+    if (this.end + 8 > this.buffer.length) this.reserve(8)
     const { buffer } = this
     let at = this.end
     let remaining = value

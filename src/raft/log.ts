@@ -175,6 +175,8 @@ export class RaftLog {
    * not acknowledged.
    */
   hasEntriesToApply(durableOnly: boolean): boolean {
+    // The driver asks after every message and tick, and mostly all committed entries are released.
+    if (this.applying >= this.committed) return false
     return (
       this.applying < this.maxAppliable(durableOnly) &&
       !this.applyingPaused &&
