@@ -3,7 +3,8 @@
  * calls and loop iterations) that the code in src/ executes per operation under a simulated load.
  * The count does not depend on the machine or its load. Exits with 1 if a count differs from
  * steps.json by more than 5%, if the work on a document grows faster than its size, or if a
- * scheduling round takes too many steps for each shard.
+ * scheduling round takes too many steps for each shard. It also limits how often a put or get
+ * copies a large value (lib/copies.ts).
  *
  *   npm run check:steps
  *   npm run check:steps -- --layers      also lists the steps by layer
@@ -20,6 +21,7 @@ import { defineCommand, isAccepted } from '../test/cluster/rig/query-model.ts'
 import type { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
 import { INDEXES } from './collections/issues.ts'
 import { LARGEST_BYTES, OPERATIONS, operationsAt, SMALL_BYTES } from './documents/operations.ts'
+import { copiesPerByte } from './lib/copies.ts'
 import { table } from './lib/report.ts'
 import { schedulingRound, SHARDS_PER_NODE } from './lib/scheduling-round.ts'
 import { startSimulatedLoad, type LoadOptions } from './lib/simulated-load.ts'
@@ -58,6 +60,15 @@ const CASES: Readonly<Record<string, Case>> = {
   'lone put': { workload: 'put', inFlight: 1, keys: 100 },
   'cold put': { workload: 'put', inFlight: 8, keys: 3_000, coldCacheBytes: 1.5 * 2 ** 20 },
 }
+
+/** The bytes that an operation may copy and allocate, for each byte of a value of this size. */
+const COPY_LIMITS = [
+  { bytes: 16_000, put: { copied: 14, allocated: 5.5 }, get: { copied: 6.5, allocated: 2 } },
+  { bytes: 1_000_000, put: { copied: 7.5, allocated: 1.5 }, get: { copied: 5.5, allocated: 1.5 } },
+]
+/** Each replica copies a put to its log and its engine, so a lower count would be incomplete. */
+const PUT_COPIES_MIN = 6
+
 const SOURCES = new URL('../src/', import.meta.url).href
 
 // Optimized code does not count all calls, and the moment of optimization is nondeterministic.
@@ -176,6 +187,17 @@ for (const nodes of [20, 100]) {
     '≤',
     ROUND_STEPS_MAX,
   ])
+}
+for (const limits of COPY_LIMITS) {
+  const copies = await copiesPerByte(limits.bytes)
+  for (const operation of ['put', 'get'] as const) {
+    for (const kind of ['copied', 'allocated'] as const) {
+      const title = `${operation} of ${limits.bytes} bytes: bytes ${kind} per byte`
+      requirements.push([title, copies[operation][kind], '≤', limits[operation][kind]])
+    }
+  }
+  const title = `put of ${limits.bytes} bytes: bytes copied per byte`
+  requirements.push([title, copies.put.copied, '≥', PUT_COPIES_MIN])
 }
 checkTargets({ requirements })
 process.exit()

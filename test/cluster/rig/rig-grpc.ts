@@ -12,6 +12,7 @@ import type { wire } from '../../../src/net/wire/protobuf.ts'
 import { adminService } from '../../../src/server/services/admin/admin-service.ts'
 import { kvService } from '../../../src/server/services/grpc/kv-service.ts'
 import { codedError, RawSession } from '../../e2e/harness/raw-client.ts'
+import { testWork } from '../../server/common/scheduling/support.ts'
 import { serviceOptions, testIntake } from '../../server/services/intake/support.ts'
 import type { RigNode } from './rig-node.ts'
 import type { NodeTime } from './rig-time.ts'
@@ -30,7 +31,8 @@ export class RigGrpc {
     this.time = time
     this.timeoutMs = timeoutMs
     const clocks = { clock: time, scheduler: time }
-    const kv = kvService(node.requests.gateway, serviceOptions(testIntake(clocks)))
+    const intake = testIntake({ ...clocks, work: testWork({ scheduler: time }) })
+    const kv = kvService(node.requests.gateway, serviceOptions(intake))
     for (const [service, handlers] of [
       [KV_SERVICE, kv],
       [ADMIN_SERVICE, adminService(node, clocks)],
