@@ -546,8 +546,9 @@ export class OutcomeTable {
     }
     if (row.live === 0) return
     const due = Math.floor(latest / BUCKET_MICROS)
-    row.bucket = this.rowBuckets.get(due) ?? new HighChurnMap()
-    this.rowBuckets.set(due, row.bucket.set(row.index, row))
+    row.bucket = this.rowBuckets.get(due)
+    if (row.bucket === undefined) this.rowBuckets.set(due, (row.bucket = new HighChurnMap()))
+    row.bucket.set(row.index, row)
   }
 
   private sweepRow(row: OutcomeRow, shardTime: Timestamp): void {

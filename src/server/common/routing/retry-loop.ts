@@ -107,10 +107,12 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
   readonly deadlineMs: number
   /** Only for a read. */
   readonly read: Read
+  /** Only for a command. It is replaced if the rules of its keyspace change. */
+  command: Command
   rangeEpoch = 0
   mapVersion: number
   private readonly routing: Routing
-  private request: RoutedRequest
+  private readonly request: RoutedRequest
   /** The client request that this retry loop belongs to, if any. */
   private readonly scope = currentScope()
   /** Undefined once the reply is charged. */
@@ -143,6 +145,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     this.mapVersion =
       request.options?.mapVersion ?? this.scope?.mapVersion ?? routing.options.cluster.view.version
     const { command, read } = request
+    this.command = command!
     this.read = read!
     const startMs = routing.options.clock.monotonicMs()
     this.route = { kind: (command ?? read)!.kind, startMs, endMs: undefined, attempts: [] }
@@ -152,10 +155,6 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     // Encoded here, so that a command that cannot be encoded fails before any leader has it.
     this.encoded = encodeCommandInParts(command)
     this.scope?.commandSent('id' in command ? command.id : undefined)
-  }
-
-  get command(): Command {
-    return this.request.command!
   }
 
   get bytes(): Encoded {
@@ -244,7 +243,7 @@ export class RetryLoop implements CommandCall, ReadCall, WaitingRequest, Searche
     const lost = keyspaces.find((keyspace) => cluster.hasLostName(keyspace, this.mapVersion))
     if (lost === undefined) {
       if (this.isCommand && cluster.rulesVersion > this.mapVersion) {
-        this.request = { ...this.request, command: withCurrentRules(this.command, cluster.view) }
+        this.command = withCurrentRules(this.command, cluster.view)
         this.encoded = undefined
       }
       this.mapVersion = cluster.view.version
