@@ -40,7 +40,7 @@ export function testIntake(overrides: Partial<IntakeOptions> = {}): Intake {
     clock: systemClock,
     scheduler: systemScheduler,
     pools: testPools(),
-    load: { idleMs: 0, isOverloaded: false, recordRefusal: ignore },
+    load: { idleMs: 0, recordRefusal: ignore },
     meters: new Meters(),
     work: testWork(),
     log: ignore,
