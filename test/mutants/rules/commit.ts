@@ -56,8 +56,8 @@ export const COMMIT: MutantGroup = {
       name: 'expiry-not-in-the-vote',
       rule: 'a vote carries the earliest expiry of the values that were read or modified',
       where: 'src/shard/evaluation/transaction-work.ts',
-      find: '        this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)\n',
-      put: '',
+      find: 'this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)',
+      put: 'void 0',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
