@@ -26,8 +26,11 @@ if ! option=$(
 fi
 # An administrator's own limit takes precedence.
 case ${NODE_OPTIONS:-} in *max?old?space?size*) option= ;; esac
-# Makes glibc return large buffers to the system when they are freed.
-export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-131072}"
+# Makes glibc reuse the buffers of values, but return those of 1 MiB or more to the system when they
+# are freed. RocksDB's write buffers consist of such blocks.
+export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-1048576}"
+# Keeps up to 8 MiB at the free end of a heap, which the next values would otherwise map again.
+export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-8388608}"
 # Lets the threads reuse what the others have freed.
 export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 exec "$node" ${option:+"$option"} "$script" "$@"

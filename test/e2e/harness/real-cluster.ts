@@ -109,7 +109,11 @@ export class ClusterNode {
       wrapper: through,
       node: this.runtime,
       // As deploy/host/run.sh does.
-      environment: { MALLOC_MMAP_THRESHOLD_: '131072', MALLOC_ARENA_MAX: '2' },
+      environment: {
+        MALLOC_MMAP_THRESHOLD_: '1048576',
+        MALLOC_TRIM_THRESHOLD_: '8388608',
+        MALLOC_ARENA_MAX: '2',
+      },
     })
   }
 
