@@ -35,7 +35,11 @@ interface TaskLane {
   readonly next: NextTask
 }
 
-/** Starts one operation. @param age cluster time of a transaction's first attempt */
+/**
+ * Starts one operation.
+ * @param done must keep no view of the response
+ * @param age cluster time of a transaction's first attempt
+ */
 export function submit(
   plan: BenchPlan,
   dispatcher: Dispatcher,
@@ -57,6 +61,7 @@ export function submit(
     done,
     keys: undefined,
     sentBefore: false,
+    copiesResponse: true,
   })
 }
 

@@ -27,7 +27,7 @@ import {
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 
 /** One request to send. */
-export interface Invocation extends Pick<CallInit, 'isPinned' | 'onSent'> {
+export interface Invocation extends Pick<CallInit, 'isPinned' | 'onSent' | 'copiesResponse'> {
   readonly kind: CallKind
   readonly request: WireRequest
   /** Only for a write or transaction. */
@@ -164,6 +164,7 @@ export class ClientCore {
         keys: invocation.keys,
         sentBefore: invocation.sentBefore ?? false,
         completes: invocation.completes,
+        copiesResponse: invocation.copiesResponse,
         deadlineMs,
         done: (error, response) => {
           unsubscribe?.()

@@ -264,7 +264,7 @@ export class Client implements AsyncDisposable {
       if (options.consistency !== undefined) Object.assign(get, this.core.consistency(options))
       const anyReplica = anyReplicaOf(options)
       return this.core.invoke(
-        { kind: 'read', request: { get }, keyspace, key: name, anyReplica },
+        { kind: 'read', request: { get }, keyspace, key: name, anyReplica, copiesResponse: true },
         this.core.deadline(options),
         options.signal,
         (response) => decodeRow(response.get?.row),

@@ -21,7 +21,7 @@ import type { SessionSlot } from './session-pool.ts'
  */
 export type CallKind = 'read' | 'once' | 'write' | 'transaction'
 
-/** Exactly one argument is defined. The response is only valid during the call. */
+/** Exactly one argument is defined. Byte strings in the response are views of its frame. */
 export type Done = (error: RingKvError | undefined, response: WireResponse | undefined) => void
 
 /** A write's header as it is sent. The dispatcher updates the variable fields at every send. */
@@ -87,6 +87,8 @@ export class Call implements Attempt {
   /** Deadline on the monotonic clock. */
   readonly deadlineMs: number
   readonly done: Done
+  /** `done` keeps no view of the response. */
+  readonly copiesResponse: boolean
   /** For `OUTCOME_UNKNOWN` of a transaction; a single-key write's keys are keyspace and key. */
   readonly keys: readonly OperationKey[] | undefined
 
@@ -133,6 +135,7 @@ export class Call implements Attempt {
     this.anyReplica = init.anyReplica
     this.deadlineMs = init.deadlineMs
     this.done = init.done
+    this.copiesResponse = init.copiesResponse === true
     this.keys = init.keys
     this.uncertain = init.sentBefore
     this.isLongPoll = init.request.watch !== undefined || init.request.listWait !== undefined
@@ -168,6 +171,7 @@ export interface CallInit extends Pick<
    * The request completes work that nodes have started, which would be wasted if it were queued.
    */
   readonly completes?: boolean | undefined
+  readonly copiesResponse?: boolean | undefined
   readonly isPinned?: Call['isPinned']
   readonly onSent?: Call['onSent']
 }

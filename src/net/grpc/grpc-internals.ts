@@ -120,9 +120,16 @@ export function isSecure(credentials: ChannelCredentials): boolean {
 }
 
 interface Decoder {
-  /** 0 = between two messages. */
-  readonly readState: number
+  /** 0 = between two messages, 2 = after the prefix of one. */
+  readState: number
   readonly maxReadMessageLength: number
+  /** The prefix of the incomplete message, its chunks so far, and the bytes that it lacks. */
+  readonly readCompressFlag: Buffer
+  readonly readPartialSize: Buffer
+  readPartialMessage?: Buffer[]
+  readonly readMessageRemaining: number
+  /** Returns the messages that the chunk completes, with their prefixes. */
+  write(chunk: Buffer): Buffer[]
 }
 
 /** `BaseServerInterceptingCall` of grpc-js. */
@@ -181,11 +188,37 @@ export function serverLayersOf(call: object): CallLayers | undefined {
   }
 }
 
+function subchannelCallOf(call: object): SubchannelCall | null | undefined {
+  return (call as ClientCall).call?.call?.child?.underlyingCalls?.at(-1)?.call?.child
+}
+
+/**
+ * Joins the chunks of each received message in a buffer from `allocate`, if it has several.
+ * @param call a client's call to which the server has responded
+ */
+export function joinChunksIn(call: object, allocate: (size: number) => Buffer): void {
+  const decoder = subchannelCallOf(call)?.decoder
+  if (decoder?.readPartialMessage === undefined) return
+  const write = decoder.write.bind(decoder)
+  decoder.write = (chunk) => {
+    const { readState, readMessageRemaining: missing } = decoder
+    if (readState !== 2 || !(chunk.length >= missing)) return write(chunk)
+    const { readCompressFlag: flag, readPartialSize: size, readPartialMessage: chunks } = decoder
+    const message = allocate(flag.length + size.length + size.readUInt32BE())
+    let at = 0
+    for (const part of [flag, size, ...chunks!, chunk.subarray(0, missing)])
+      at += part.copy(message, at)
+    decoder.readState = 0
+    decoder.readPartialMessage = []
+    return [message, ...write(chunk.subarray(missing))]
+  }
+}
+
 /** The HTTP/2 stream is certain to exist, and to be the call's last, once the server responds. */
 export function clientLayersOf(call: object): CallLayers | undefined {
   const retrying = (call as ClientCall).call?.call?.child
   const attempt = retrying?.underlyingCalls?.at(-1)
-  const inner = attempt?.call?.child
+  const inner = subchannelCallOf(call)
   if (inner?.http2Stream === undefined || inner.decoder === undefined) return undefined
   const { http2Stream: stream, decoder } = inner
   return {

@@ -20,17 +20,20 @@ import { withBearerToken } from '../grpc/caller.ts'
 import { clusterOfNode } from '../grpc/cluster-id.ts'
 import type { Connection } from '../grpc/connection.ts'
 import { useDirectClientFrames } from '../grpc/direct-frames.ts'
-import { isSecure } from '../grpc/grpc-internals.ts'
+import { isSecure, joinChunksIn } from '../grpc/grpc-internals.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import { encodeError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { KV_SERVICE } from '../grpc/services.ts'
+import { FrameBuffers } from './frame-buffers.ts'
 
 /**
  * Receives the response to one request. Exactly one method is called, once, and never inside
  * `send`.
  */
 export interface SessionReceiver {
+  /** Whether it keeps no view of a successful response, so that the frame may be overwritten. */
+  readonly copiesResponse?: boolean
   /** Byte strings in `response` are views into its frame. */
   onResponse(response: wire.Response.$Properties): void
   /** The session ended first. The request may or may not have reached the node. */
@@ -154,6 +157,7 @@ class GrpcSession implements ClientSession {
   private readonly connectTimer: Timer
   private readonly waiting = new HighChurnMap<number, SessionReceiver>()
   private readonly requests: FrameQueue
+  private readonly buffers = new FrameBuffers()
   private readonly stopRenewing: (() => void) | undefined
   private lastId = 0
   private ended = false
@@ -232,6 +236,7 @@ class GrpcSession implements ClientSession {
   private accepted(headers: Metadata): void {
     const { cluster } = this.options
     if (this.ended) return
+    joinChunksIn(this.call, (size) => this.buffers.allocate(size))
     if (cluster === undefined) {
       this.opened()
       return
@@ -271,6 +276,7 @@ class GrpcSession implements ClientSession {
     if (frame.clock !== 0) this.events.clock(frame.clock)
     if (frame.routes !== null && frame.routes !== undefined) this.events.routes(frame.routes)
     let isRejected = false
+    let isCopied = !frame.routes
     for (const response of frame.responses) {
       const id = response.id ?? 0
       const receiver = this.waiting.get(id)
@@ -285,8 +291,10 @@ class GrpcSession implements ClientSession {
         if (this.options.login?.onRejected() === true) response.error = loggingIn(response.error)
       }
       this.waiting.delete(id)
+      isCopied &&= receiver.copiesResponse === true && !response.error && !response.trace
       receiver.onResponse(response)
     }
+    if (isCopied) this.buffers.release(bytes)
   }
 
   private hasNewerCredentials(): boolean {

@@ -16,6 +16,14 @@ export const DIRECT_FRAMES: MutantGroup = {
       caughtBy: CAUGHT_BY,
     },
     {
+      name: 'kept-frame-overwritten',
+      rule: 'a client reuses the buffer of a frame only if no receiver keeps a view of it',
+      where: 'src/net/session/session-client.ts',
+      find: 'if (isCopied) this.buffers.release(bytes)',
+      put: 'this.buffers.release(bytes)',
+      caughtBy: { tests: ['test/net/session/session.test.ts'] },
+    },
+    {
       name: 'paused-stream-delivers',
       rule: 'a paused stream delivers no message',
       where: WHERE,

@@ -171,6 +171,48 @@ describe('session', () => {
     return Object.assign(call, { frames })
   }
 
+  /** Reads values of these sizes, `atOnce` at a time, and keeps the views of their frames. */
+  async function readViews(sizes: number[], atOnce: number, copies: (index: number) => boolean) {
+    const valueAt = (index: number) => Buffer.alloc(sizes[index]!, `${index},`)
+    handler.responder = (from, { id }) =>
+      from.respond(id, { get: { row: { value: { bytes: valueAt(id - 1) } } } })
+    const session = await open()
+    const views: Uint8Array[] = []
+    const isIntact = (index: number) => valueAt(index).equals(views[index]!)
+    let wrong = 0
+    for (const index of sizes.keys()) {
+      session.send(get('k'), {
+        copiesResponse: copies(index),
+        onResponse: (response) => {
+          views[index] = response.get!.row!.value!.bytes!
+          if (!isIntact(index)) wrong++
+        },
+        onBroken: () => wrong++,
+      })
+      if ((index + 1) % atOnce === 0) await until(() => views.length > index)
+    }
+    assert.equal(wrong, 0)
+    return { buffers: new Set(views.map(({ buffer }) => buffer)).size, isIntact }
+  }
+
+  it('reuses the buffer of a frame whose receivers have copied their responses', async () => {
+    const sizes = Array.from({ length: 8 }, (_, index) => 200_000 - index)
+    assert.equal((await readViews(sizes, 1, () => true)).buffers, 1)
+  })
+
+  it('does not put a frame into a much larger buffer', async () => {
+    assert.equal((await readViews([500_000, 100_000], 1, () => true)).buffers, 2)
+  })
+
+  for (const atOnce of [1, 2, 12]) {
+    it(`never overwrites a response that may be kept, with ${atOnce} in flight`, async () => {
+      const sizes = Array.from({ length: 48 }, (_, index) => (index % 4 ? 90_000 - index : 20))
+      const copies = (index: number) => index % 5 !== 0
+      const { isIntact } = await readViews(sizes, atOnce, copies)
+      assert([...sizes.keys()].every((index) => copies(index) || isIntact(index)))
+    })
+  }
+
   const get = (text: string) => ({ get: { key: Buffer.from(text) } })
   const helloFrame = encodeMessage(wire.ClientFrame, { hello: HELLO })
 
