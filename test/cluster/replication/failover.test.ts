@@ -1,8 +1,10 @@
 /**
  * Client-visible failover time when a leader's node becomes unreachable: from request to response,
- * over all shards and every reachable gateway. Simulated time makes the bound exact.
+ * over all shards and every reachable gateway. Simulated time makes the bound exact. The client
+ * does not retry, and every request must succeed, except a transaction that loses to another one.
  */
 import assert from 'node:assert/strict'
+import { hasCode } from '../../../src/base/errors.ts'
 import { keysOfShards, RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 
@@ -23,6 +25,10 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   'cannot send': ({ network, all }, { id }) => {
     for (const other of all) if (other.id !== id) network.cut(id, other.id)
   },
+}
+
+function allowConflict(error: unknown): void {
+  if (!hasCode(error, 'RETRY')) throw error
 }
 
 const neighbour = ({ all }: RigCluster, { id }: RigNode): RigNode => all[id % all.length]!
@@ -61,16 +67,18 @@ describe('a failover as clients see it', () => {
         const victim = cluster.leader(cluster.shards[0]!).node
         const gateways = cluster.all.filter(({ id }) => what in CUT_LINKS || id !== victim.id)
         const waits: { readonly ms: number; readonly what: string }[] = []
+        const failures: string[] = []
         let open = 0
+        let pairs = 0
         const ask = (what: string, run: () => Promise<unknown>): void => {
           const sinceMs = time.nowMs
           open++
-          const end = (error?: unknown): void => {
-            open--
-            const ms = time.nowMs - sinceMs
-            waits.push({ ms, what: `${what} ${error instanceof Error ? error.message : ''}` })
-          }
-          run().then(() => end(), end)
+          void run()
+            .catch((error: unknown) => failures.push(`${what}: ${String(error)}`))
+            .then(() => {
+              open--
+              waits.push({ ms: time.nowMs - sinceMs, what })
+            })
         }
         const askAll = (): void => {
           for (const { id } of gateways) {
@@ -80,8 +88,13 @@ describe('a failover as clients see it', () => {
               ask(`get ${key} through ${id}`, () => client.get(key))
               const next = keys[(at + 1) % keys.length]!
               const pair = { [key]: 'a', [next]: 'b' }
-              if (at % 3 === 0) ask(`pair through ${id}`, () => client.putAll(pair))
+              if (at % 3 === 0)
+                ask(`contended pair through ${id}`, () => client.putAll(pair).catch(allowConflict))
             }
+            // These keys have no other writer, and the first is in a shard that the victim led.
+            const fresh = keysOfShards(cluster, `pair${pairs++}`)
+            const own = cluster.shards.slice(0, 2).map((shard) => [fresh.get(shard)!, 'v'] as const)
+            ask(`pair through ${id}`, () => client.putAll(Object.fromEntries(own)))
           }
         }
         askAll()
@@ -93,6 +106,7 @@ describe('a failover as clients see it', () => {
           await time.pass(ASK_EVERY_MS)
         }
         await time.until(() => open === 0, 'all responses', 12_000)
+        assert.deepEqual(failures, [])
         const longest = waits.reduce((one, other) => (other.ms > one.ms ? other : one))
         const late = waits.filter(({ ms }) => ms > GAP_MS)
         assert(
