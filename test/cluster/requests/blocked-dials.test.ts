@@ -121,6 +121,16 @@ describe('a node that has died', () => {
     await assert.rejects(again, /byN/)
   })
 
+  it('leaves no doubt about a placement command that another node could not relay to it', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
+    const relay = cluster.running.find((node) => node !== leader)!
+    cluster.crash(leader.id)
+    // A relay passes the bytes on without decoding them.
+    const relayed = relay.node.membership.placementService.propose(Buffer.from('command'))
+    assert.equal((await cluster.waitFor(relayed)).notLeader, true)
+  })
+
   it('is not reported as running while a long election timeout hides its death', async () => {
     const settings = { initialShards: 1, raftElection: 6_000 }
     const cluster = await RigCluster.started({ nodes: 3, settings })

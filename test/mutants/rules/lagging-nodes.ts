@@ -67,6 +67,14 @@ export const LAGGING_NODES: MutantGroup = {
       caughtBy: { tests: ['test/cluster/requests/blocked-dials.test.ts'] },
     },
     {
+      name: 'unrelayed-placement-command-in-doubt',
+      rule: 'a relay that found no connection tells the sender to try again',
+      where: 'src/server/control/membership/placement-service.ts',
+      find: 'if (error instanceof CallNotSent) return notLeader(placement)',
+      put: '',
+      caughtBy: { tests: ['test/cluster/requests/blocked-dials.test.ts'] },
+    },
+    {
       name: 'failed-dial-ignored',
       rule: 'requests and placement commands bypass a leader that the node cannot dial',
       where: 'src/server/common/peers/peers.ts',

@@ -8,12 +8,13 @@ import type { Clock } from '../../../base/clock.ts'
 import { nodeId, type NodeId } from '../../../base/ids.ts'
 import { FatalError, RingKvError } from '../../../base/errors.ts'
 import { unknownRequest, VERSION } from '../../../base/version.ts'
-import type {
-  ClusterReports,
-  StatusReportResponse,
-  MapUpdate,
-  StatusReport,
-  PlacementResponse,
+import {
+  CallNotSent,
+  type ClusterReports,
+  type StatusReportResponse,
+  type MapUpdate,
+  type StatusReport,
+  type PlacementResponse,
 } from '../../../net/peer/transport.ts'
 import { decodeCommand, encodeReply } from '../../../placement/commands/command.ts'
 import { waitingFor } from '../../../placement/scheduler/waiting.ts'
@@ -194,7 +195,8 @@ export class PlacementService {
     const { placement } = store
     const leader = placement?.leaderNode ?? self
     if (leader !== self && peers.isLive(leader) && peers.canSend(leader, 'call')) {
-      return transport.call(leader, 'proposePlacement', command).catch(() => {
+      return transport.call(leader, 'proposePlacement', command).catch((error: unknown) => {
+        if (error instanceof CallNotSent) return notLeader(placement)
         throw new RingKvError('OUTCOME_UNKNOWN', `node ${leader} did not respond`)
       })
     }
