@@ -29,8 +29,19 @@ const kv = await RingKv.connect(endpoints, { tls, timeoutMs: 30_000 })
 await kv.transact(async (tx) => tx.put('k', new Uint8Array(900_000)))
 await kv.get('k')
 const isCounted = sockets.some(({ bytesRead }) => bytesRead > 900_000)
+// Frames are written in parts, also behind a full window. The caller reuses its buffer at once.
+const sizes = [4096, 4097, 9, 16_000, 70_000, 900_000, 5000, 900_001, 1, 65_537]
+const valueOf = (size) => Buffer.alloc(size, size + ' ')
+const scratch = new Uint8Array(1 << 20)
+const put = (size) => {
+  scratch.set(valueOf(size))
+  return kv.put('k' + size, scratch.subarray(0, size))
+}
+await Promise.all(sizes.map(put))
 for (const socket of sockets) socket.destroy()
-console.log(JSON.stringify({ isCounted, length: (await kv.get('k')).value.length }))
+const entries = await Promise.all(sizes.map((size) => kv.get('k' + size)))
+const damaged = sizes.filter((size, index) => !valueOf(size).equals(entries[index].value))
+console.log(JSON.stringify({ isCounted, damaged }))
 await kv.close()
 `
 
@@ -64,7 +75,7 @@ for (const isSecure of [false, true]) {
           JSON.stringify({ endpoints, ...(isSecure && { tls: client }) }),
         ]
         const { stdout } = await promisify(execFile)(runtime, args, { cwd, env, timeout: 60_000 })
-        assert.deepEqual(JSON.parse(stdout), { isCounted: true, length: 900_000 })
+        assert.deepEqual(JSON.parse(stdout), { isCounted: true, damaged: [] })
       })
     }
   })
