@@ -121,7 +121,10 @@ export class SimSession implements Session {
       const response = wire.Response.decode(bytes)
       const receiver = this.waiting.get(response.id)
       this.waiting.delete(response.id)
+      const isReleased = receiver?.copiesResponse === true && !response.error && !response.trace
       receiver?.onResponse(response)
+      // The real session may reuse the buffer for its next frame.
+      if (isReleased) bytes.fill(0xdb)
     }
   }
 
