@@ -4,8 +4,9 @@
  * meanwhile. A lone write takes six messages.
  *
  * A message skips these layers only if they hold no earlier message and would pass it on at once.
- * All other messages take the library's path, so order, backpressure, size limits and compression
- * remain the library's. The bytes on the wire are the same on both paths.
+ * An outgoing message may first wait in the call's own queue. All other messages take the library's
+ * path, so order, backpressure, size limits and compression remain the library's. The bytes on the
+ * wire are the same on both paths.
  *
  * The call's messages must be encoded frames, and a server's interceptors may miss any of them.
  */
