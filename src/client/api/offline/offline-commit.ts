@@ -59,7 +59,7 @@ export async function sendEdits(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     // A retry takes its turn, or all writers of a key would find their orders again in every round.
-    const reservation = lost && new Reservation(context, true, () => false)
+    const reservation = lost && new Reservation(context, () => false)
     let orders = new Map<string, FoundOrder>()
     try {
       const stored = await readStoredRules(core, documents, remaining())

@@ -24,8 +24,7 @@ export function strictMode(context: TransactionContext, retries: RetryState): At
     readSet: new ValidatedReadSet(),
     // A deposed leader could serve the same outdated rows to every attempt.
     newSnapshot: readerOf({ context, isValidatedLater: true }, retries.attempt > 1),
-    newReservation: () =>
-      new Reservation(context, retries.attempt > 1, () => retries.takeSkippedCommit()),
+    newReservation: () => new Reservation(context, () => retries.takeSkippedCommit()),
   }
 }
 

@@ -82,8 +82,6 @@ export class Reservation {
   wasLost = false
   private readonly context: TransactionContext
   private readonly takeSkippedCommit: () => boolean
-  /** In the client's queue, it would leave the key idle until all first attempts have lost. */
-  private readonly isRetry: boolean
   private readonly header: Header
   /** By `useId`: the keys that were asked for, and those that were granted. */
   private readonly requested = new Map<string, KeyUse>()
@@ -96,8 +94,7 @@ export class Reservation {
   private hasEnded = false
 
   /** @param takeSkippedCommit see `RetryState` */
-  constructor(context: TransactionContext, isRetry: boolean, takeSkippedCommit: () => boolean) {
-    this.isRetry = isRetry
+  constructor(context: TransactionContext, takeSkippedCommit: () => boolean) {
     this.context = context
     this.takeSkippedCommit = takeSkippedCommit
     this.header = context.core.newHeader(context.deadlineMs)
@@ -199,7 +196,7 @@ export class Reservation {
     const skippedCommit = this.takeSkippedCommit()
     const request = { reserve: skippedCommit ? { ...reserve, skippedCommit } : reserve }
     const { keyspace, key } = uses[0]!
-    const completes = this.isRetry || hasWaited || this.held.size > 0
+    const completes = hasWaited || this.held.size > 0
     const invocation = { kind: 'read', request, keyspace, key, completes } as const
     return core.invoke(invocation, deadlineMs, signal, (response) =>
       response.reserve?.granted === true ? this.accept(response.reserve, uses) : undefined,
