@@ -94,6 +94,16 @@ describe('a keyspace', () => {
     assert.match(error.message, /retention in milliseconds is 120000, not 3600000/)
   })
 
+  it('reports its usage when it is altered, or created again', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, seed: 4 })
+    await create(cluster, 1, 'users')
+    await cluster.waitFor(put(cluster.client(1), 'users', 'ada'))
+    await cluster.time.pass(3_000)
+    const again = await create(cluster, 2, 'users')
+    const altered = await alter(cluster, 3, 'users', { retentionMs: 90_000 })
+    assert.deepEqual([again.keys, altered.keys, altered.usageUnknown], [1, 1, false])
+  })
+
   it('is altered only in the given fields', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 5 })
     await create(cluster, 1, 'users', { quotaBytes: 1000 })

@@ -52,9 +52,7 @@ export async function showKeyspace(
   const written = reports.growth.find((each) => each.keyspace === keyspace.id)
   return {
     keyspace: {
-      ...keyspaceInfo(keyspace),
-      ...totalsOf(reports).get(keyspace.id),
-      usageUnknown: lacksShards(node, reports),
+      ...infoWithUsage(node, keyspace, reports),
       formerHolders: formerHolders(node.cluster.view).get(name) ?? [],
       recordsFormerHolders: hasFeature(node.cluster.view, 'formerNames'),
       writtenBytes: written?.bytes ?? 0,
@@ -62,6 +60,11 @@ export async function showKeyspace(
     },
     shards,
   }
+}
+
+function infoWithUsage(node: Node, keyspace: Keyspace, reports: ClusterReports): Info {
+  const totals = totalsOf(reports).get(keyspace.id)
+  return { ...keyspaceInfo(keyspace), ...totals, usageUnknown: lacksShards(node, reports) }
 }
 
 /** A new placement leader has no report on a shard until that shard has a leader. */
@@ -100,7 +103,8 @@ export async function createKeyspace(
     () => view.keyspace(keyspace.id) !== undefined,
     PROPAGATION_TIMEOUT_MS,
   )
-  return { ...keyspaceInfo(keyspace), existed }
+  if (!existed) return { ...keyspaceInfo(keyspace), existed }
+  return { ...infoWithUsage(node, keyspace, await node.membership.placement.reports()), existed }
 }
 
 /** @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT */
@@ -117,7 +121,7 @@ export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceReque
   const text = JSON.stringify(keyspace)
   const isApplied = () => JSON.stringify(node.cluster.view.keyspace(keyspace.id)) === text
   await node.membership.placement.waitForMap(isApplied, PROPAGATION_TIMEOUT_MS)
-  return keyspaceInfo(keyspace)
+  return infoWithUsage(node, keyspace, await node.membership.placement.reports())
 }
 
 /** @throws RingKvError KEYSPACE_UNKNOWN, INVALID_ARGUMENT */
