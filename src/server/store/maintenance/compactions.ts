@@ -5,8 +5,11 @@
  * An LSM tree keeps a deleted row until a compaction merges it with its tombstone, and only writes
  * cause compactions. On a shard that is no longer written, collected rows would stay on disk
  * forever. This class periodically finds shards where collection has deleted a large share of the
- * data and has finished, and compacts them one at a time. A shard for which the disk has too
- * little free space is tried again in the next round.
+ * data and has finished, and compacts them. A shard for which the disk has too little free space
+ * is tried again in the next round.
+ *
+ * Each call first flushes the memtable. Under writes, that file overlaps all keys, so the call also
+ * rewrites the whole level below it. Neighboring segments therefore share their calls.
  *
  * The count of collected bytes is not persisted. Rows that a restart leaves to be swept are counted
  * as they are deleted; the rest is below the threshold, and the next compaction reclaims it.
@@ -22,6 +25,8 @@ const CHECK_INTERVAL_MS = 20_000
 const COLLECTED_RATIO_MIN = 1 / 4
 /** Minimum number of bytes that a round of compactions must reclaim, over all shards. */
 const RECLAIM_BYTES_MIN = 8 << 20
+/** Segments share calls up to this size, because a call cannot be canceled when the node stops. */
+const SPAN_BYTES_MAX = 1 << 30
 const SHORT_OF_SPACE =
   'the space of deleted data cannot be reclaimed yet: the disk has too little free space for a compaction'
 
@@ -40,6 +45,17 @@ const NOTHING: Collected = { atLastCheck: 0, atLastCompaction: 0 }
 
 interface Machine extends Pick<ShardMachine, 'segment' | 'collectedBytes' | 'usage' | 'gcPoint'> {
   readonly garbage: Pick<ShardMachine['garbage'], 'dues'>
+}
+
+/** Consecutive segments. Shards share a segment after a split. */
+interface Span {
+  readonly first: Segment
+  readonly last: Segment
+  /** Their bytes after a compaction, and before it. */
+  readonly live: number
+  readonly all: number
+  /** The shards in them that need a compaction. */
+  readonly due: readonly Machine[]
 }
 
 interface CompactionsOptions extends Pick<NodeContext, 'engine' | 'clock' | 'log' | 'fatal'> {
@@ -99,10 +115,12 @@ export class Compactions {
   private async compact(machines: readonly Machine[]): Promise<void> {
     this.running = true
     try {
-      const shares = this.liveShares()
       let postponed = 0
-      for (const machine of machines) {
-        if (!(await this.compactShard(machine, shares.get(machine.segment)!))) postponed++
+      for (const segments of neighbors(this.segments(new Set(machines)))) {
+        if (segments.length > 1 && (await this.compactSpan(segments.reduce(joined)))) continue
+        // A segment alone needs less free space.
+        for (const one of segments)
+          if (one.due.length > 0 && !(await this.compactSpan(one))) postponed += one.due.length
       }
       if (postponed > 0 && !this.wasShortOfSpace && !this.closed) {
         this.options.log('warn', SHORT_OF_SPACE, { shards: postponed })
@@ -116,30 +134,64 @@ export class Compactions {
     }
   }
 
-  /** Resolves to false if a part of the shard is left for a later round. */
-  private async compactShard(machine: Machine, liveShare: number): Promise<boolean> {
-    const { atLastCheck } = this.collected.get(machine)!
+  /** Resolves to false if a part of the span is left for a later round. */
+  private async compactSpan({ first, last, live, all, due }: Span): Promise<boolean> {
+    const ends = segmentBounds(last)
     let isComplete = true
-    for (const { gte, lt } of segmentBounds(machine.segment)) {
+    for (const [table, { gte }] of segmentBounds(first).entries()) {
       if (this.closed) return false
-      if (!(await this.options.engine.compact(gte, lt, liveShare))) isComplete = false
+      if (!(await this.options.engine.compact(gte, ends[table]!.lt, live / Math.max(1, all))))
+        isComplete = false
     }
-    if (isComplete) this.collected.set(machine, { atLastCheck, atLastCompaction: atLastCheck })
-    return isComplete
+    if (!isComplete) return false
+    for (const machine of due) {
+      const { atLastCheck } = this.collected.get(machine)!
+      this.collected.set(machine, { atLastCheck, atLastCompaction: atLastCheck })
+    }
+    return true
   }
 
-  /** The fraction of each segment that a compaction keeps. Shards share a segment after a split. */
-  private liveShares(): Map<Segment, number> {
-    const sums = new Map<Segment, { live: number; all: number }>()
+  /** One span for each segment of the node, in the order of their keys. */
+  private segments(due: ReadonlySet<Machine>): Span[] {
+    const spans = new Map<Segment, Span>()
     for (const { machine } of this.options.replicas()) {
       const { atLastCheck, atLastCompaction } = this.collected.get(machine) ?? NOTHING
-      const { live, all } = sums.get(machine.segment) ?? { live: 0, all: 0 }
-      const remaining = remainingBytes(machine)
-      const deleted = atLastCheck - atLastCompaction
-      sums.set(machine.segment, { live: live + remaining, all: all + remaining + deleted })
+      const { segment } = machine
+      const live = remainingBytes(machine)
+      const all = live + atLastCheck - atLastCompaction
+      const own = {
+        first: segment,
+        last: segment,
+        live,
+        all,
+        due: due.has(machine) ? [machine] : [],
+      }
+      const others = spans.get(segment)
+      spans.set(segment, others === undefined ? own : joined(others, own))
     }
-    return new Map([...sums].map(([segment, { live, all }]) => [segment, live / Math.max(1, all)]))
+    return [...spans.values()].sort((a, b) => a.first - b.first)
   }
+}
+
+function joined(a: Span, b: Span): Span {
+  const due = [...a.due, ...b.due]
+  return { first: a.first, last: b.last, live: a.live + b.live, all: a.all + b.all, due }
+}
+
+/** Groups consecutive segments up to `SPAN_BYTES_MAX`. Each group begins and ends with a due one. */
+function neighbors(segments: readonly Span[]): Span[][] {
+  const groups: { start: number; end: number }[] = []
+  let bytes = Infinity
+  for (const [index, { all, due }] of segments.entries()) {
+    bytes += all
+    if (due.length === 0) continue
+    if (bytes <= SPAN_BYTES_MAX) groups.at(-1)!.end = index + 1
+    else {
+      groups.push({ start: index, end: index + 1 })
+      bytes = all
+    }
+  }
+  return groups.map(({ start, end }) => segments.slice(start, end))
 }
 
 function remainingBytes(machine: Machine): number {

@@ -32,7 +32,8 @@ function shard(number: number, collectedBytes: number, left: number) {
 describe('compactions', () => {
   let time: FakeTime
   let compactions: Compactions
-  let compacted: number[]
+  /** The segment of each call, or its first and last. */
+  let compacted: (number | string)[]
   let logged: string[]
   /** The largest live share for which the disk has space. */
   let fittingShare: number
@@ -48,9 +49,12 @@ describe('compactions', () => {
       clock: time,
       replicas: () => shards.map((machine) => ({ machine })),
       engine: {
-        compact: (gte, _lt, liveShare) => {
+        compact: (gte, lt, liveShare) => {
           const fits = liveShare! <= fittingShare
-          if (fits) compacted.push(gte.readUInt32BE(SEGMENT_OFFSET))
+          const first = gte.readUInt32BE(SEGMENT_OFFSET)
+          const last = lt.readUInt32BE(SEGMENT_OFFSET) - 1
+          assert.equal(gte[0], lt[0], 'a call stays within a table')
+          if (fits) compacted.push(first === last ? first : `${first}-${last}`)
           return Promise.resolve(fits)
         },
       },
@@ -83,7 +87,7 @@ describe('compactions', () => {
   it('retry a shard that did not fit on the disk, and warn once', async () => {
     // Two shards share segment 7, so half of it is live.
     shards = [shard(7, 20 * MIB, 0), shard(7, 0, 20 * MIB), shard(8, 20 * MIB, 0)]
-    fittingShare = 0.4
+    fittingShare = 0.3
     await minutes(5)
     assert.deepEqual([compacted, logged.length], [[8, 8, 8], 1])
     fittingShare = 0.5
@@ -122,6 +126,18 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     for (const machine of shards) machine.collectedBytes += MIB
     await minutes(5)
-    assert.deepEqual(compacted, [1, 1, 1, 2, 2, 2, 3, 3, 3])
+    assert.deepEqual(compacted, ['1-3', '1-3', '1-3'])
+  })
+
+  it('share their calls among neighbors, also across a small shard that is not due', async () => {
+    const due = (number: number, mib = 1) => shard(number, mib * MIB, mib * MIB)
+    const notDue = (number: number, mib = 1) => shard(number, 0, mib * MIB)
+    shards = [due(9, 300), notDue(1), due(4), notDue(3), due(2), notDue(5, 2000)]
+    shards.push(due(6), due(7, 300), notDue(8), notDue(10))
+    await minutes(5)
+    assert.deepEqual(
+      compacted,
+      ['2-4', '6-7', 9].flatMap((span) => [span, span, span]),
+    )
   })
 })
