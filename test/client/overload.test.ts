@@ -217,6 +217,29 @@ describe('client: an overloaded node', () => {
     await kv.close()
   })
 
+  it("gets the next attempt of a transaction only after the client's backlog", async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    const ends = new Outcomes(kv)
+    const queue = serveInOrder(cluster, () => 10_000)
+    cluster.behaviour = ({ request, reply, reject }) => {
+      if (request.put) queue.push(() => reply(WRITTEN))
+      if (request.get) reply({ get: { row: {}, readAt: request.get.at, keyspaceId: 1 } })
+      if (!request.commit) return
+      ends.put(3_000)
+      reject('RETRY')
+    }
+    const transaction = kv.transact(async (tx) => {
+      await tx.get('account')
+      tx.put('account', 1n)
+    })
+    transaction.catch(() => undefined)
+    await cluster.time.pass(500)
+    const place = cluster.arrivals.findIndex(({ request }) => request.reserve)
+    assert.ok(place > 3_000, `its reservation was request ${place}`)
+    await kv.close()
+  })
+
   it('gets all of a burst that the client is slow to generate', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()

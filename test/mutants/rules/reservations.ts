@@ -33,6 +33,14 @@ export const RESERVATIONS_GROUP: MutantGroup = {
       caughtBy: { tests: ['test/cluster/transactions/hot-key.test.ts'] },
     },
     {
+      name: 'retry-overtakes-backlog',
+      rule: "the first reservation of a transaction's next attempt waits for the request window",
+      where: 'src/client/api/transactions/reservation.ts',
+      find: 'const completes = hasWaited || this.held.size > 0',
+      put: 'const completes = true',
+      caughtBy: { tests: ['test/client/overload.test.ts'] },
+    },
+    {
       name: 'holder-skips-commit',
       rule: 'the queue behind its own reservation does not make an attempt skip its commit',
       where: 'src/client/api/transactions/transaction.ts',
