@@ -9,8 +9,13 @@ import { RingKv } from '../../src/client/index.ts'
 import { isOutcomeUnknown } from '../../src/client/wire/errors.ts'
 
 export const OWN_SDK = {
-  ...{ RingKv, resolveDoubt, isOutcomeUnknown },
-  ...{ TaskSource, sdkOperation, submit, isMiss },
+  RingKv,
+  resolveDoubt,
+  isOutcomeUnknown,
+  TaskSource,
+  sdkOperation,
+  submit,
+  isMiss,
 }
 export type Sdk = typeof OWN_SDK
 

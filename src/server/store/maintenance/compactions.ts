@@ -178,7 +178,7 @@ function joined(a: Span, b: Span): Span {
   return { first: a.first, last: b.last, live: a.live + b.live, all: a.all + b.all, due }
 }
 
-/** Groups consecutive segments up to `SPAN_BYTES_MAX`. Each group begins and ends with a due one. */
+/** Groups consecutive segments up to `SPAN_BYTES_MAX`. A group begins and ends with a due one. */
 function neighbors(segments: readonly Span[]): Span[][] {
   const groups: { start: number; end: number }[] = []
   let bytes = Infinity
