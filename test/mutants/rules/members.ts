@@ -19,6 +19,14 @@ export const MEMBERS: MutantGroup = {
       caughtBy: { tests: ['test/server/store/lifecycle/replica-gc.test.ts'] },
     },
     {
+      name: 'replica-removed-before-creation-stays',
+      rule: 'a replica that the map has dropped before its creation is destroyed',
+      where: 'src/server/store/lifecycle/replica-gc.ts',
+      find: '    if (this.isRemoved(shard)) this.due.add(shard)\n',
+      put: '',
+      caughtBy: { tests: ['test/server/store/lifecycle/replica-gc.test.ts'] },
+    },
+    {
       name: 'stale-change-applied',
       rule: 'a membership change has no effect if another change or a split was applied first',
       where: 'src/shard/membership.ts',

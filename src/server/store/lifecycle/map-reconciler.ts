@@ -34,7 +34,7 @@ export interface MapReconcilerOptions {
 
 export class MapReconciler {
   readonly descriptorReporter: DescriptorReporter
-  private readonly replicaGc: ReplicaGc
+  readonly replicaGc: ReplicaGc
   private readonly lostShards: LostShards
 
   constructor({ self, cluster }: NodeContext, options: MapReconcilerOptions) {

@@ -1,7 +1,7 @@
 /**
  * Replica GC: finds the local replicas that have been removed from their shards, and has them
- * destroyed (replica-removal.ts). A replica is checked when its shard changes in the cluster map,
- * and then once a second until it can be destroyed.
+ * destroyed (replica-removal.ts). A replica is checked when it starts and when its shard changes in
+ * the cluster map, and then once a second until it can be destroyed.
  */
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../../base/ids.ts'
 import type { MapDelta } from '../../../placement/map/cluster-view.ts'
@@ -36,6 +36,11 @@ export class ReplicaGc {
     if (placement !== undefined && this.isRemoved(PLACEMENT_SHARD)) this.due.add(PLACEMENT_SHARD)
     for (const { shard } of descriptors)
       if (this.isRemoved(shard) || this.options.isBeingCreated(shard)) this.due.add(shard)
+  }
+
+  /** A lagging replica can apply a split after the map has moved the right-hand shard away. */
+  replicaStarted(shard: ShardId): void {
+    if (this.isRemoved(shard)) this.due.add(shard)
   }
 
   /** Call once a second. */

@@ -213,6 +213,11 @@ export class Store extends Replicas implements ReplicaOwner {
     })
   }
 
+  override set(replica: KvReplica): void {
+    super.set(replica)
+    this.reconciler.replicaGc.replicaStarted(replica.shard)
+  }
+
   override submit(shard: ShardId, call: CommandCall): void {
     if (!this.largeCommands.mayDelay(shard, call) || !this.leads(shard)) super.submit(shard, call)
     else this.largeCommands.admit(shard, call, () => super.submit(shard, call))

@@ -25,5 +25,26 @@ describe('replica GC', () => {
       gc.tick()
       sinon.assert.callCount(remove, removals)
     })
+
+    it(`${removals ? 'destroys' : 'keeps'} a replica of node 1 whose shard went to node ${node} before its creation`, () => {
+      const descriptor = { shard: 3, incarnation: 0, settled: true, epoch: { config: 1, range: 2 } }
+      const epoch = { config: 5, range: 2 }
+      const onMap = { ...descriptor, epoch, replicas: [{ node, replica: node }] }
+      const remove = sinon.fake.returns(true)
+      let isCreated = false
+      const gc = new ReplicaGc({
+        self: 1,
+        cluster: { view: { descriptorOf: () => onMap } as unknown as ClusterView },
+        replica: () => (isCreated ? { id: 1, descriptor } : undefined),
+        isBeingCreated: () => false,
+        remove,
+      })
+      gc.mapChanged({ descriptors: [onMap] })
+      gc.tick()
+      isCreated = true
+      gc.replicaStarted(3)
+      gc.tick()
+      sinon.assert.callCount(remove, removals)
+    })
   }
 })
