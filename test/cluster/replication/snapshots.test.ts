@@ -6,11 +6,18 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { PLACEMENT_SHARD } from '../../../src/base/ids.ts'
 import type { Settings } from '../../../src/config/load.ts'
+import { GcWorker } from '../../../src/server/store/maintenance/gc-worker.ts'
 import { SnapshotReceiver } from '../../../src/server/store/snapshot/receiver.ts'
-import { SEGMENT_OFFSET, stagedMetaKey, TABLE } from '../../../src/shard/rows/keys.ts'
+import {
+  SEGMENT_OFFSET,
+  shardTableBounds,
+  stagedMetaKey,
+  TABLE,
+} from '../../../src/shard/rows/keys.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
 import type { RigNode } from '../rig/rig-node.ts'
 import { RigAdmin } from '../rig/rig-admin.ts'
+import { splitShard } from '../rig/split-shard.ts'
 
 /** Small enough that a second of writes exceeds the log's budget. */
 const SMALL_LOG = {
@@ -309,4 +316,38 @@ describe('a follower far behind', () => {
       })
     }
   }
+})
+
+describe('the garbage lists that a snapshot leaves for a right-hand shard', () => {
+  afterEach(() => sinon.restore())
+
+  it('are deleted when that shard gets a snapshot instead of copying them', async () => {
+    const { cluster, shard, leader, follower } = await laggingCluster(40)
+    await cluster.start(follower.id)
+    await cluster.assertEqualReplicas(shard)
+    const { store, maintenance } = follower.node
+    const worker = Object.values(maintenance).find((it) => it instanceof GcWorker)
+    sinon.stub(worker as unknown as { copyParentLists(): void }, 'copyParentLists')
+    const child = await splitShard(cluster, shard)
+    await cluster.assertEqualReplicas(child)
+    const { segment } = store.replica(child)!.machine
+    const bounds = shardTableBounds('garbage', segment, shard)
+    const lists = () => cluster.waitFor(follower.directory.engine.iterate(bounds))
+    for (const one of [shard, child]) {
+      assert.notDeepEqual(await lists(), [])
+      cluster.network.tap = ({ to, envelopes }) => {
+        const kept = envelopes.filter((it) => to !== follower.id || it.shard !== one)
+        ;(envelopes as unknown[]).splice(0, envelopes.length, ...kept)
+        return 'pass'
+      }
+      const last = follower.directory.raftLog.shard(one).lastIndex()
+      const firstIndex = () => cluster.leader(one).node.directory.raftLog.shard(one).firstIndex()
+      while (firstIndex() <= last + 1) await write(cluster, leader, 'while cut off')
+      cluster.network.tap = () => 'pass'
+      await cluster.assertEqualReplicas(one)
+      assert.notEqual(store.replica(one)!.machine.segment, segment, 'it came by a snapshot')
+    }
+    assert.equal((await lists()).length, 0)
+    cluster.assertHealthy()
+  })
 })

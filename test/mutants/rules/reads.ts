@@ -24,8 +24,8 @@ export const READS_GROUP: MutantGroup = {
       name: 'reads-served-during-install',
       rule: 'a replica stops serving reads before a snapshot deletes its rows',
       where: 'src/server/store/lifecycle/store.ts',
-      find: '    replica.close()\n    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)\n',
-      put: '    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)\n    replica.close()\n',
+      find: '    replica.close()\n    const meta = await this.receiver.activate(shard, wasRetained)\n',
+      put: '    const meta = await this.receiver.activate(shard, wasRetained)\n    replica.close()\n',
       caughtBy: {
         sim: { faults: ['isolate'], nodes: 3, shards: 1, workloads: ['constant', 'bulk'] },
       },

@@ -39,7 +39,7 @@ import {
 } from '../../../shard/descriptor.ts'
 import { ShardMachine } from '../../../shard/machine.ts'
 import { confStateOf } from '../../../shard/membership.ts'
-import { metaKey } from '../../../shard/rows/keys.ts'
+import { metaKey, shardTableBounds } from '../../../shard/rows/keys.ts'
 import type { HeadCacheBudget } from '../../../shard/state/head-cache-budget.ts'
 import { decodeMeta } from '../../../shard/state/meta-row.ts'
 import type { Row } from '../../../storage/engine.ts'
@@ -460,6 +460,28 @@ export class ReplicaLifecycle {
     for (const parent of inherits) {
       this.replicas.replica(parent)?.machine.garbage.listsCopied(shard)
     }
+  }
+
+  /**
+   * Call when a state machine is gone. A parent that got a snapshot has left its garbage lists in
+   * the old segment for its right-hand shards. This deletes them if no replica needs them any more.
+   */
+  deleteOrphanedLists(gone: ShardMachine, parents = gone.inherits): void {
+    const { engine, fatal } = this.options
+    const batch = new WriteBatch()
+    for (const parent of parents) {
+      const isNeeded = [...this.replicas.replicas()].some(
+        ({ shard, machine }) =>
+          machine.segment === gone.segment &&
+          (shard === parent || machine.inherits.includes(parent)),
+      )
+      const { gte, lt } = shardTableBounds('garbage', gone.segment, parent)
+      if (!isNeeded) batch.deleteRange(gte, lt)
+    }
+    if (batch.size === 0 || this.closed) return
+    engine.write(batch).catch((error: unknown) => {
+      if (!this.closed) fatal(error)
+    })
   }
 
   /**

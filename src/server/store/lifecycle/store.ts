@@ -335,6 +335,7 @@ export class Store extends Replicas implements ReplicaOwner {
       replica instanceof KvReplica
         ? this.removal.remove(replica)
         : this.removal.removePlacement(replica)
+    if (replica instanceof KvReplica) this.lifecycle.deleteOrphanedLists(replica.machine)
     removed.catch((error: unknown) => {
       if (!this.closed) this.options.fatal(error)
     })
@@ -436,14 +437,19 @@ export class Store extends Replicas implements ReplicaOwner {
   async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
     const { shard, raft } = replica
     const before = replica instanceof KvReplica ? replica.machine : undefined
+    const isRetained = (): boolean => before?.garbage.isRetainedForSplit === true
+    const wasRetained = isRetained()
     // Activation deletes the old rows, so reads must end first, including those in flight.
     replica.close()
-    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)
+    const meta = await this.receiver.activate(shard, wasRetained)
     if (before !== undefined) this.lifecycle.releaseLists(before)
     this.options.raftLog.clearSnapshotMark(shard, snapshot.index)
     if (before === undefined) return this.placementLifecycle.install(raft, decodePlacementRow(meta))
     const installed = await this.lifecycle.install(raft, meta)
     this.receiver.release(installed.machine.segment)
+    this.lifecycle.deleteOrphanedLists(before)
+    // Its right-hand shards may have gone away during the installation.
+    if (wasRetained && !isRetained()) this.lifecycle.deleteOrphanedLists(before, [shard])
     return installed
   }
 
