@@ -447,9 +447,11 @@ export class Store extends Replicas implements ReplicaOwner {
     if (before === undefined) return this.placementLifecycle.install(raft, decodePlacementRow(meta))
     const installed = await this.lifecycle.install(raft, meta)
     this.receiver.release(installed.machine.segment)
+    // A right-hand shard that has not started yet still needs the lists, and deletes them later.
+    if (isRetained()) return installed
     this.lifecycle.deleteOrphanedLists(before)
     // Its right-hand shards may have gone away during the installation.
-    if (wasRetained && !isRetained()) this.lifecycle.deleteOrphanedLists(before, [shard])
+    if (wasRetained) this.lifecycle.deleteOrphanedLists(before, [shard])
     return installed
   }
 
