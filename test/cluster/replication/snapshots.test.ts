@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { PLACEMENT_SHARD } from '../../../src/base/ids.ts'
+import { PLACEMENT_SHARD, type ShardId } from '../../../src/base/ids.ts'
 import type { Settings } from '../../../src/config/load.ts'
 import { GcWorker } from '../../../src/server/store/maintenance/gc-worker.ts'
 import { SnapshotReceiver } from '../../../src/server/store/snapshot/receiver.ts'
@@ -321,19 +321,25 @@ describe('a follower far behind', () => {
 describe('the garbage lists that a snapshot leaves for a right-hand shard', () => {
   afterEach(() => sinon.restore())
 
-  it('are deleted when that shard gets a snapshot instead of copying them', async () => {
+  interface Copier {
+    copyParentLists(replica: unknown): Promise<void>
+  }
+
+  /** Splits the shard, and keeps the follower's right-hand shard from copying the lists. */
+  async function withUncopiedLists() {
     const { cluster, shard, leader, follower } = await laggingCluster(40)
     await cluster.start(follower.id)
     await cluster.assertEqualReplicas(shard)
     const { store, maintenance } = follower.node
     const worker = Object.values(maintenance).find((it) => it instanceof GcWorker)
-    sinon.stub(worker as unknown as { copyParentLists(): void }, 'copyParentLists')
+    const copy = sinon.stub(worker as unknown as Copier, 'copyParentLists')
     const child = await splitShard(cluster, shard)
     await cluster.assertEqualReplicas(child)
+    await cluster.ready()
     const { segment } = store.replica(child)!.machine
     const bounds = shardTableBounds('garbage', segment, shard)
     const lists = () => cluster.waitFor(follower.directory.engine.iterate(bounds))
-    for (const one of [shard, child]) {
+    const forceSnapshot = async (one: ShardId): Promise<void> => {
       assert.notDeepEqual(await lists(), [])
       cluster.network.tap = ({ to, envelopes }) => {
         const kept = envelopes.filter((it) => to !== follower.id || it.shard !== one)
@@ -347,7 +353,60 @@ describe('the garbage lists that a snapshot leaves for a right-hand shard', () =
       await cluster.assertEqualReplicas(one)
       assert.notEqual(store.replica(one)!.machine.segment, segment, 'it came by a snapshot')
     }
+    return { cluster, shard, child, follower, store, copy, lists, forceSnapshot }
+  }
+
+  it('are deleted when that shard gets a snapshot instead of copying them', async () => {
+    const { cluster, shard, child, lists, forceSnapshot } = await withUncopiedLists()
+    await forceSnapshot(shard)
+    await forceSnapshot(child)
     assert.equal((await lists()).length, 0)
     cluster.assertHealthy()
+  })
+
+  for (const relative of ['child', 'sibling']) {
+    it(`stay for that shard's ${relative}, which has not started yet`, async () => {
+      const { cluster, shard, child, store, copy, lists, forceSnapshot } = await withUncopiedLists()
+      const { lifecycle } = store as unknown as { lifecycle: { startLog(): Promise<void> } }
+      const held = sinon.promise()
+      const start = sinon.stub(lifecycle, 'startLog')
+      start.callsFake((...args) => held.then(() => start.wrappedMethod.apply(lifecycle, args)))
+      const late = await splitShard(cluster, relative === 'child' ? child : shard)
+      await cluster.time.until(() => start.called, 'the follower has applied the split')
+      await forceSnapshot(shard)
+      await forceSnapshot(child)
+      assert(store.isBeingCreated(late))
+      assert.notDeepEqual(await lists(), [])
+      copy.restore()
+      await held.resolve(undefined)
+      await cluster.time.until(() => store.replica(late)?.machine.inherits.length === 0, 'a copy')
+      await cluster.time.pass(100)
+      assert.equal((await lists()).length, 0)
+      cluster.assertHealthy()
+    })
+  }
+
+  it('stay until every right-hand shard has copied them', async () => {
+    const { cluster, shard, child, store, copy, lists, forceSnapshot } = await withUncopiedLists()
+    const sibling = await splitShard(cluster, shard)
+    await cluster.assertEqualReplicas(sibling)
+    await forceSnapshot(shard)
+    for (const one of [child, sibling]) {
+      assert.notDeepEqual(await lists(), [])
+      copy.withArgs(sinon.match.same(store.replica(one))).callThrough()
+      await cluster.time.until(() => store.replica(one)!.machine.inherits.length === 0, 'a copy')
+      await cluster.time.pass(100)
+    }
+    assert.equal((await lists()).length, 0)
+    cluster.assertHealthy()
+  })
+
+  it('are no longer copied for a shard whose rows have been deleted', async () => {
+    const { cluster, child, follower, store, copy, forceSnapshot } = await withUncopiedLists()
+    const before = store.replica(child)!
+    await forceSnapshot(child)
+    await cluster.waitFor(copy.wrappedMethod.call(copy.firstCall.thisValue, before))
+    const bounds = shardTableBounds('garbage', before.machine.segment, child)
+    assert.deepEqual(await cluster.waitFor(follower.directory.engine.iterate(bounds)), [])
   })
 })

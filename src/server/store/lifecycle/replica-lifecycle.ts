@@ -86,6 +86,8 @@ export class ReplicaLifecycle {
   private readonly earlyMessages: EarlyMessages
   /** Replicas that are being created, with the token range that each will own. */
   private readonly creating = new Map<ShardId, TokenRange>()
+  /** The state machines of those that are right-hand shards. */
+  private readonly rightHands = new Set<ShardMachine>()
   /** Replicas that were found to have a log but no state. */
   private readonly lostState = new Map<ShardId, ReplicaId>()
   private nextSegment = 1
@@ -269,6 +271,7 @@ export class ReplicaLifecycle {
       return false
     }
     this.creating.set(shard, descriptor.range)
+    this.rightHands.add(machine)
     this.retainLists(machine)
     this.startRightHand(machine, member.replica, isLeader).catch((error: unknown) => {
       // Errors are expected from work that was in flight when the shutdown started.
@@ -297,6 +300,7 @@ export class ReplicaLifecycle {
     if (this.closed) return
     await this.startLog(machine, id)
     this.creating.delete(shard)
+    this.rightHands.delete(machine)
     const replica = this.start(machine, id, false)
     driver.markDirty(shard)
     // The parent's leader campaigns at once: its peers are known to be live.
@@ -463,20 +467,18 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * Call when a state machine is gone. A parent that got a snapshot has left its garbage lists in
-   * the old segment for its right-hand shards. This deletes them if no replica needs them any more.
+   * A parent that got a snapshot has left its garbage lists in the old segment for its right-hand
+   * shards. This deletes those of `parents` that no state machine owns or has yet to copy.
    */
-  deleteOrphanedLists(gone: ShardMachine, parents = gone.inherits): void {
+  deleteOrphanedLists(segment: Segment, parents: readonly ShardId[]): void {
     const { engine, fatal } = this.options
+    const started = [...this.replicas.replicas()].map(({ machine }) => machine)
+    const machines = [...started, ...this.rightHands].filter((each) => each.segment === segment)
     const batch = new WriteBatch()
     for (const parent of parents) {
-      const isNeeded = [...this.replicas.replicas()].some(
-        ({ shard, machine }) =>
-          machine.segment === gone.segment &&
-          (shard === parent || machine.inherits.includes(parent)),
-      )
-      const { gte, lt } = shardTableBounds('garbage', gone.segment, parent)
-      if (!isNeeded) batch.deleteRange(gte, lt)
+      if (machines.some(({ shard, inherits }) => [shard, ...inherits].includes(parent))) continue
+      const { gte, lt } = shardTableBounds('garbage', segment, parent)
+      batch.deleteRange(gte, lt)
     }
     if (batch.size === 0 || this.closed) return
     engine.write(batch).catch((error: unknown) => {

@@ -335,7 +335,8 @@ export class Store extends Replicas implements ReplicaOwner {
       replica instanceof KvReplica
         ? this.removal.remove(replica)
         : this.removal.removePlacement(replica)
-    if (replica instanceof KvReplica) this.lifecycle.deleteOrphanedLists(replica.machine)
+    if (replica instanceof KvReplica)
+      this.deleteOrphanedLists(replica.machine.segment, replica.machine.inherits)
     removed.catch((error: unknown) => {
       if (!this.closed) this.options.fatal(error)
     })
@@ -397,6 +398,11 @@ export class Store extends Replicas implements ReplicaOwner {
     this.caches.enforce()
   }
 
+  /** Call when a state machine no longer needs the garbage lists of `parents`. */
+  deleteOrphanedLists(segment: Segment, parents: readonly ShardId[]): void {
+    if (parents.length > 0) this.lifecycle.deleteOrphanedLists(segment, parents)
+  }
+
   // ---- the key index
 
   /** Who may write heads in a segment and at a token, as of this turn. */
@@ -437,8 +443,7 @@ export class Store extends Replicas implements ReplicaOwner {
   async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
     const { shard, raft } = replica
     const before = replica instanceof KvReplica ? replica.machine : undefined
-    const isRetained = (): boolean => before?.garbage.isRetainedForSplit === true
-    const wasRetained = isRetained()
+    const wasRetained = before?.garbage.isRetainedForSplit === true
     // Activation deletes the old rows, so reads must end first, including those in flight.
     replica.close()
     const meta = await this.receiver.activate(shard, wasRetained)
@@ -447,11 +452,8 @@ export class Store extends Replicas implements ReplicaOwner {
     if (before === undefined) return this.placementLifecycle.install(raft, decodePlacementRow(meta))
     const installed = await this.lifecycle.install(raft, meta)
     this.receiver.release(installed.machine.segment)
-    // A right-hand shard that has not started yet still needs the lists, and deletes them later.
-    if (isRetained()) return installed
-    this.lifecycle.deleteOrphanedLists(before)
-    // Its right-hand shards may have gone away during the installation.
-    if (wasRetained) this.lifecycle.deleteOrphanedLists(before, [shard])
+    // Its right-hand shards may have copied its lists, or gone away, during the installation.
+    this.deleteOrphanedLists(before.segment, [...(wasRetained ? [shard] : []), ...before.inherits])
     return installed
   }
 

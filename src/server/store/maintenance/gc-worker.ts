@@ -17,7 +17,7 @@
  * delete.
  */
 import { hasCode } from '../../../base/errors.ts'
-import type { ShardId } from '../../../base/ids.ts'
+import type { Segment, ShardId } from '../../../base/ids.ts'
 import { nextTurn } from '../../../base/sleep.ts'
 import { SHARDS_PER_SLICE, runSliced, type Sliced } from '../../../base/sliced.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
@@ -80,6 +80,7 @@ export interface GcWorkerOptions
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Called when the shard's state machine has rows for the next engine batch. */
   readonly markDirty: (shard: ShardId, isUrgent: boolean) => void
+  readonly deleteOrphanedLists: (segment: Segment, parents: readonly ShardId[]) => void
 }
 
 export class GcWorker {
@@ -290,8 +291,9 @@ export class GcWorker {
    * lists. This is idempotent, because the key of a copy is derived from that of its original. The
    * parents retain their lists until the copy is complete.
    */
-  private async copyParentLists({ shard, machine }: KvReplica): Promise<void> {
-    const { engine, replicaOf, markDirty } = this.options
+  private async copyParentLists(replica: KvReplica): Promise<void> {
+    const { engine, replicaOf, markDirty, deleteOrphanedLists } = this.options
+    const { shard, machine } = replica
     const { segment, descriptor, inherits } = machine
     // A tick has queued it again during its copy.
     if (inherits.length === 0) return
@@ -311,6 +313,8 @@ export class GcWorker {
           }
           await nextTurn(this.options.scheduler)
         }
+        // Its rows may have been deleted already, and nothing would delete these.
+        if (replica.isClosed) return
         if (batch.size > 0) await engine.write(batch)
         await this.pace(valueBytesOf(lists.map(({ value }) => value)), batch.byteSize)
         if (!isFull) break
@@ -321,11 +325,11 @@ export class GcWorker {
       const source = replicaOf(parent)?.machine
       if (!hasAllLists(source, machine)) machine.garbage.listsLost()
       if (source?.segment === segment) source.garbage.listsCopied(shard)
-      else await engine.write(new WriteBatch().deleteRange(bounds.gte, bounds.lt))
     }
     if (replicaOf(shard)?.machine !== machine) return
     machine.markGarbageListsCopied()
     markDirty(shard, false)
+    deleteOrphanedLists(segment, inherits)
   }
 }
 

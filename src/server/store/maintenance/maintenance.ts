@@ -12,6 +12,7 @@ import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import type { Peers } from '../../common/peers/peers.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
+import type { Store } from '../lifecycle/store.ts'
 import { Compactions } from './compactions.ts'
 import { GcWorker } from './gc-worker.ts'
 import { IndexLag } from './index-lag.ts'
@@ -22,7 +23,7 @@ import { ShardSizes } from './shard-sizes.ts'
 export interface MaintenanceDependencies {
   readonly peers: Pick<Peers, 'clock' | 'time' | 'isReachable'>
   readonly driver: Pick<RaftDriver, 'markDirty' | 'pump'>
-  readonly store: IndexedStore
+  readonly store: IndexedStore & Pick<Store, 'deleteOrphanedLists'>
   readonly router: Pick<ShardRouter, 'leaderOf' | 'propose'>
 }
 
@@ -53,6 +54,7 @@ export class Maintenance {
       settings: () => cluster.shardSettings,
       protectedTimestamps: () => cluster.view.protectedTimestamps,
       markDirty: (shard, isUrgent) => driver.markDirty(shard, isUrgent),
+      deleteOrphanedLists: (segment, parents) => store.deleteOrphanedLists(segment, parents),
     })
     this.compactions = new Compactions({ ...context, replicas })
     this.purge = new KeyspacePurge(cluster.view, replicas, () => peers.time.wallMicros())
