@@ -27,6 +27,14 @@ export const MEMBERS: MutantGroup = {
       caughtBy: { tests: ['test/server/store/lifecycle/replica-gc.test.ts'] },
     },
     {
+      name: 'started-replica-not-checked',
+      rule: 'replica GC checks each replica when it starts',
+      where: 'src/server/store/lifecycle/store.ts',
+      find: '    this.reconciler.replicaGc.replicaStarted(replica.shard)\n',
+      put: '',
+      caughtBy: { tests: ['test/cluster/membership/late-split.test.ts'] },
+    },
+    {
       name: 'stale-change-applied',
       rule: 'a membership change has no effect if another change or a split was applied first',
       where: 'src/shard/membership.ts',
