@@ -5,6 +5,7 @@
  */
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { OperationId } from '../../../base/ids.ts'
+import type { Limits } from '../../../base/limits.ts'
 import { runInScope, type ReadAccount, type RequestScope } from '../../../base/request-scope.ts'
 import type { Waiter } from '../../../base/waiter.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
@@ -25,6 +26,7 @@ export interface TicketOwner extends Requester {
 
 interface Issuer {
   readonly pools: Pools
+  readonly limits: Pick<Limits, 'responses'>
   readonly options: {
     readonly log: NetLog
     readonly work: Pick<WorkScheduler, 'run'>
@@ -186,6 +188,7 @@ export class Ticket implements RequestScope, ReadAccount {
     if (this.mayBeLogged) return name === 'INTERNAL' ? { error: this.unknownOutcome() } : response
     const isLate = this.hasWaited && name === 'DEADLINE' && this.owner.connected
     if (!isLate) return response
+    this.intake.limits.responses.refusals++
     const message = 'the read has waited too long for memory: retry with backoff'
     return { ...response, error: encodeError(rejectionError('OVERLOADED', message)) }
   }

@@ -47,3 +47,15 @@ describe('an intake that is full of large requests', () => {
     assert(requests.usedBytes <= requests.bytesMax / 8)
   })
 })
+
+describe('a read that reaches its deadline after a wait for memory', () => {
+  it('is refused in the name of that limit', () => {
+    const intake = testIntake()
+    const ticket = intake.admit({ connected: true } as TicketOwner, 100) as Ticket
+    const late = { error: { name: 'DEADLINE' } }
+    assert.equal(ticket.checked(late), late)
+    ticket.waitForRows(100, { done: () => undefined })
+    assert.equal(ticket.checked(late).error?.name, 'OVERLOADED')
+    assert.equal(intake.limits.responses.refusals, 1)
+  })
+})
