@@ -6,6 +6,8 @@
  * - Each waiter ends once: it starts, is refused at its deadline, or is deleted.
  * - The waiters of one connection start in order of arrival, and connections take turns. If the
  *   first waiter of a connection has no room, it holds up only that connection.
+ * - No waiter starves, provided that room does not depend on its size. Otherwise small waiters
+ *   could keep taking the room that a large one needs.
  * - Room is usually freed within the response of another request, or within apply, so waiters start
  *   at the end of that event loop turn. Until then `isClaimed` keeps newcomers from the room.
  */
