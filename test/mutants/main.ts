@@ -68,7 +68,8 @@ async function main(): Promise<number> {
       console.log(`${place} ${kind.padEnd(8)} ${mutant.name} (${seconds} s): ${how}`)
     }
   }
-  await Promise.all(workspaces.map((workspace) => work(new Trials(workspace))))
+  const baselines = new Map<string, Promise<boolean>>()
+  await Promise.all(workspaces.map((workspace) => work(new Trials(workspace, baselines))))
   const missed = [...verdicts.values()].filter(({ kind }) => kind !== 'caught').length
   console.log(`${verdicts.size} mutants, ${missed} not caught`)
   return missed === 0 ? 0 : 1

@@ -45,11 +45,12 @@ const BROKEN =
 
 export class Trials {
   private readonly workspace: Workspace
-  /** Whether each check passes without a mutant, cached by name. */
-  private readonly baselines = new Map<string, Promise<boolean>>()
+  /** Whether each check passes without a mutant, by name. All workers share it. */
+  private readonly baselines: Map<string, Promise<boolean>>
 
-  constructor(workspace: Workspace) {
+  constructor(workspace: Workspace, baselines: Map<string, Promise<boolean>>) {
     this.workspace = workspace
+    this.baselines = baselines
   }
 
   async of(mutant: Mutant): Promise<Verdict> {
