@@ -27,9 +27,9 @@ export function limitFindings(cluster: Cluster): Finding[] {
     finding(refusals < WARNING_RATE * seconds ? 'note' : 'warning', 'limit-refusing', {
       nodes,
       problem: `the limit "${printable(name)}" of ${enumerated('node', nodes)} has refused ${counted(refusals, 'request')} in the last ${seconds} s${purpose}`,
-      impact: 'These requests had no effect. They are retried, and fail if their time runs out.',
+      impact: 'Clients retry these requests, which fail if their time runs out.',
       advice: row?.refusal?.advice ?? 'Upgrade kvctl, which does not know this limit.',
-      next: `kvctl node show ${nodes[0]!} --watch`,
+      next: `kvctl slow --node ${nodes[0]!}`,
     }),
   ]
 }
