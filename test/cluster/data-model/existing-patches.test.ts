@@ -53,6 +53,8 @@ describe('a patch with ifExists', () => {
     const assertRejected = async (): Promise<void> => {
       for (const call of callsOn(key, other)) assert.equal(await codeOf(call()), 'NOT_FOUND')
       assert.deepEqual(await run(kv.getMany([key, other])), [undefined, undefined])
+      // Only the followers decode the patches from the log.
+      for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
     }
     await assertRejected()
     await run(kv.put(key, {}))

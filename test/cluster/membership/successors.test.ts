@@ -124,6 +124,20 @@ describe('replacing a node with a successor', () => {
     )
   })
 
+  it('waits for a successor on the wrong host, but repairs elsewhere if the old node dies', async () => {
+    const settings = { initialShards: 1, nodeDownAfter: '10s' }
+    cluster = await MovingCluster.started({ nodes: 4, labels, settings })
+    const { rig, layout } = cluster
+    const [old, staying] = layout[1] as [number, number]
+    await replace(old, 5)
+    await cluster.join(5, labels(staying))
+    await rig.time.pass(3_000)
+    assert.deepEqual([cluster.layout[1], await waits()], [layout[1], ['SHARED_DOMAIN']])
+    rig.crash(old)
+    const others = [1, 2, 3, 4].filter((id) => id !== old)
+    await cluster.until('the repair', () => cluster.layout[1]!.join() === others.join())
+  })
+
   it('repairs onto the old node while the successor is down, and continues when it returns', async () => {
     cluster = await MovingCluster.started(
       { nodes: 3, labels, settings: { nodeDownAfter: '10s' } },

@@ -88,12 +88,17 @@ describe('recovered placement', () => {
     await cluster.time.waitFor(cluster.node(3).recoverPlacement(true), 'recovery')
     await cluster.start(3)
     await cluster.time.pass(5_000)
+    const oldReplicas = [1, 2].map((id) => cluster.node(id).node.store.placement!.raft)
+    const retired = (): boolean[] => oldReplicas.map(({ isRetired }) => isRetired)
+    assert.deepEqual(retired(), [false, false])
     cluster.network.heal()
     await cluster.time.until(
       () => cluster.running.every((each) => recoveryEpochOn(each) === EPOCH),
       'the new recovery epoch on all maps',
       60_000,
     )
+    // A heartbeat with the new epoch retires a replica. The new map only destroys it.
+    assert.deepEqual(retired(), [true, true])
   })
 
   it('accepts nodes unknown to the survivor under their existing ids', async () => {

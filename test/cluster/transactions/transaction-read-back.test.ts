@@ -1,5 +1,6 @@
 /** What a transaction reads back is what it commits. */
 import assert from 'node:assert/strict'
+import { FEATURES } from '../../../src/base/features.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { isConflict, json } from '../../../src/client/index.ts'
 import type { AnyValueInput, PutOptions, Transaction } from '../../../src/client/index.ts'
@@ -147,7 +148,8 @@ describe('reading back a write in a transaction', () => {
   })
 
   it('commits what it has read back in a cluster that merges by earlier rules', async () => {
-    const older = await RigCluster.started({ nodes: 1, seed: 63, release: releaseAt(11) })
+    const release = releaseAt(FEATURES.fieldMerges.since - 1)
+    const older = await RigCluster.started({ nodes: 1, seed: 63, release })
     const client = await new RigSdk(older).connect('ada')
     for (const [name, edits] of Object.entries<Edits>({
       ...EDITS,

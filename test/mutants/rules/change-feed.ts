@@ -29,7 +29,7 @@ export const CHANGE_FEED: MutantGroup = {
       rule: 'created keys are listed only once every node can read such lists',
       where: 'src/server/store/replica/kv-replica.ts',
       find: 'if (listsChanges === true) ',
-      put: 'if (listsChanges !== false) ',
+      put: '',
       caughtBy: { tests: [LISTS] },
     },
     {
