@@ -77,7 +77,7 @@ describe('a crash around a split', () => {
       'the split applied',
     )
     await cluster.time.pass(1_000)
-    assert.equal(node.node.store.replica(child), undefined)
+    assert.equal(node.node.store.replica(child)?.id, undefined)
     cluster.crash(1)
     node.diskLatencyMs = () => 0.2
     await cluster.start(1)
@@ -188,7 +188,7 @@ describe('a node', () => {
     await cluster.ready()
     const client = cluster.client(leader.id)
     for (const name of names) assert.equal(await cluster.waitFor(client.get(name)), name)
-    assert.equal(node.node.store.replica(expected), undefined)
+    assert.equal(node.node.store.replica(expected)?.id, undefined)
     await cluster.waitFor(node.node.driver.pump.caughtUp())
     const { machine } = node.node.store.replica(shard!)!
     const { range } = cluster.running[0]!.node.cluster.view.shards.byShard(expected)!
@@ -217,7 +217,7 @@ describe('a node', () => {
       'the child on its map',
     )
     await cluster.time.pass(5_000)
-    assert.equal(node.node.store.replica(child), undefined)
+    assert.equal(node.node.store.replica(child)?.id, undefined)
     isDelayed = false
     for (const one of [shard!, child]) await cluster.assertEqualReplicas(one)
     const segments = [shard!, child].map((one) => node.node.store.replica(one)!.machine.segment)

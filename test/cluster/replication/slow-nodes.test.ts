@@ -148,7 +148,18 @@ describe('a slow node', () => {
       slowLinks((it) => (touches(it, leader) ? ms : 0))
       await write(1_000)
     }
-    // A full batch does not wait for the entry before it, so one is always in flight.
+    // A transfer that waits for the acknowledgment can succeed too, if a retry is timed well.
+    let isHastened = false
+    cluster.network.tap = ({ from, envelopes }) => {
+      for (const { shard, message } of envelopes) {
+        if (from !== leader.id || message.type !== 'MsgTimeoutNow') continue
+        const raft = leader.node.store.replica(shard)?.raft
+        if (raft?.leadTransferee === message.to)
+          isHastened ||= raft.progress.get(message.to)!.match < raft.lastIndex
+      }
+      return 'pass'
+    }
+    // These puts arrive faster than they commit, so an entry is always in flight.
     const client = cluster.client(leader.id)
     const value = 'x'.repeat(600_000)
     for (let ms = 3_000; ledBy(leader) > 0; ms += 200) {
@@ -156,6 +167,7 @@ describe('a slow node', () => {
       client.put('large', value).catch(() => undefined)
       await cluster.time.pass(200)
     }
+    assert(isHastened, 'every transfer waited for the last acknowledgment')
   })
 
   for (const fault of ['log writes of 400 ms', 'slow sending']) {

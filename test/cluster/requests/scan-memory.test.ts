@@ -3,10 +3,12 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { DEFAULT_KEYSPACE, type Key } from '../../../src/base/ids.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
+import type { ReadCall } from '../../../src/server/common/calls/calls.ts'
 import { OrderedMerge } from '../../../src/server/gateway/read/ordered-merge.ts'
 import { KeyIndex } from '../../../src/server/common/indexes/key-index.ts'
 import type { Node } from '../../../src/server/node/node.ts'
 import { Ticket } from '../../../src/server/services/intake/ticket.ts'
+import { readInSnapshot, rowsIn } from '../../../src/server/store/replica/scan-page.ts'
 import { isHeadKey } from '../../../src/shard/rows/keys.ts'
 import { testIntake } from '../../server/services/intake/support.ts'
 import { keysFrom, OrderedData } from '../rig/ordered-data.ts'
@@ -126,6 +128,21 @@ describe('the reads of scans', () => {
     const [whenGone] = rowsRead()
     await data.cluster.time.pass(2_000)
     assert.equal(rowsRead()[0], whenGone)
+  })
+
+  it('stop within a page, after the trip to the engine during which the caller left', async () => {
+    const { environment } = data.cluster.leader(data.cluster.shards[0]!).replica
+    const call = { isAbandoned: false }
+    let trips = 0
+    function* page() {
+      while (trips < 5) {
+        call.isAbandoned = ++trips >= 2
+        yield* rowsIn({ gte: Buffer.of(0), lt: Buffer.of(0, 0) })
+      }
+      return 'complete'
+    }
+    const result = await data.run(readInSnapshot(page(), call as ReadCall, 1000, environment))
+    assert.deepEqual([result, trips], [undefined, 2])
   })
 
   for (const [order, options, isIndexed] of [

@@ -17,7 +17,7 @@ export const PROCESS_GROUP: MutantGroup = {
       rule: 'a failed assertion in a replica terminates the node, even within a single request',
       where: 'src/server/store/replica/environment.ts',
       find: 'if (error instanceof AssertionError) environment.fatal(error)',
-      put: 'if (error instanceof RingKvError) environment.fatal(error)',
+      put: '',
       caughtBy: { tests: ['test/cluster/requests/request-failures.test.ts'] },
     },
     {

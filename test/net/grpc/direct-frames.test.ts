@@ -115,7 +115,7 @@ describe('direct frames', () => {
     return [await accepted, stream]
   }
 
-  async function clientWithRawPeer(): Promise<[Readable, Http2Stream]> {
+  async function clientWithRawPeer(): Promise<[ClientDuplexStream<Buffer, Buffer>, Http2Stream]> {
     const server = createServer()
     cleanups.push(() => server.close())
     await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -157,6 +157,20 @@ describe('direct frames', () => {
     const received = collect(await accepted)
     await until(() => received.length === 1)
     assert.deepEqual([received, serialized], [[Buffer.of(1, 2, 3)], 1])
+  })
+
+  it('do not overtake messages that the library has queued before the response', async () => {
+    const [call, peer] = await clientWithRawPeer()
+    const sent = [300_000, 20, 10].map((size) => Buffer.alloc(size, `${size}`))
+    // The first exceeds the window of the peer, which does not read yet, so the second must wait.
+    for (const message of sent.slice(0, -1)) call.write(message)
+    await once(call, 'metadata')
+    await until(() => call.writableLength === 0)
+    call.end(sent.at(-1))
+    const chunks = collect(peer)
+    await once(peer, 'end')
+    const expected = Buffer.concat(sent.map((message) => framed(message)))
+    assert(Buffer.concat(chunks).equals(expected), 'the messages arrive in order')
   })
 
   it('end the call with an error for a message above the limit of the sender', async () => {

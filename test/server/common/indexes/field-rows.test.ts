@@ -87,10 +87,9 @@ describe('the rows of a field index', () => {
       await rig.cluster.time.pass(16_000)
       assert.deepEqual(await rig.find('byState', 'open'), [])
       await rig.cluster.time.pass(120_000)
-      assert.deepEqual(
-        await rig.data.run(rig.cluster.node(1).directory.engine.iterate(FIELD_ROWS)),
-        [],
-      )
+      const rows = await rig.data.run(rig.cluster.node(1).directory.engine.iterate(FIELD_ROWS))
+      // A diff of thousands of rows would exhaust the memory.
+      assert.equal(rows.length, 0)
     })
   }
 
