@@ -23,7 +23,7 @@ export const SCANS: MutantGroup = {
       rule: 'a reverse scan reads and waits for the keys below its cursor',
       where: PAGE,
       find: 'orderOf(read)(position, read.after) <= 0',
-      put: 'ascending(position, read.after) <= 0',
+      put: 'byPosition(position, read.after) <= 0',
       caughtBy: PAGE_TESTS,
     },
     {
