@@ -32,6 +32,7 @@ const DEFAULT_SEEDS = 100
 const DEFAULT_SECONDS = 10
 /** It caches by content, so a new workspace compiles only the mutated file. */
 const LOADER = './test/runner/typescript.mjs'
+const REPORTER = './test/mutants/reporter.cjs'
 const NODE_OPTIONS = [`--import=${LOADER}`, ...UNIT_TEST_OPTIONS]
 /**
  * Mocha must import the test files, or modules would be loaded twice. It also requires ES modules
@@ -166,7 +167,7 @@ export class Trials {
           ...['node_modules/mocha/bin/mocha.js', '--no-config', '--bail', '--exit'],
           ...['--timeout', String(TEST_TIMEOUT_MS), '--require', 'test/properties.ts'],
           ...['--node-option', MOCHA_NODE_OPTIONS.map((option) => option.slice(2)).join()],
-          ...['--reporter', 'json', '--reporter-option', `output=${report}`],
+          ...['--reporter', REPORTER, '--reporter-option', `output=${report}`],
           ...files,
         ],
         TESTS_HANG_AFTER_MS,
@@ -198,17 +199,8 @@ function firstFailure(report: string, directory: string): Failure | undefined {
   } catch {
     return undefined
   }
-  const { failures } = JSON.parse(text) as {
-    failures: { fullTitle: string; file: string; err: { message?: string; stack?: string } }[]
-  }
-  const [first] = failures
-  if (first === undefined) return undefined
-  const { fullTitle, file, err } = first
-  return {
-    title: fullTitle,
-    file: relative(directory, file),
-    message: err.stack ?? err.message ?? '',
-  }
+  const [first] = JSON.parse(text) as Failure[]
+  return first && { ...first, file: relative(directory, first.file) }
 }
 
 /** The first line of the error that the simulator shows. */
