@@ -269,7 +269,7 @@ export class OutcomeTable {
     this.raisedClients = []
     if (this.currentRow !== undefined) this.scheduleRowCleanup(this.currentRow)
     this.currentRow = undefined
-    const bucket = Math.floor(shardTime / BUCKET_MICROS)
+    const bucket = bucketOf(shardTime)
     if (bucket === this.sweptBucket) return
     this.sweptBucket = bucket
     for (const [due, rows] of this.rowBuckets) {
@@ -545,7 +545,7 @@ export class OutcomeTable {
       if (record !== undefined && record.expiry > latest) latest = record.expiry
     }
     if (row.live === 0) return
-    const due = Math.floor(latest / BUCKET_MICROS)
+    const due = bucketOf(latest)
     row.bucket = this.rowBuckets.get(due)
     if (row.bucket === undefined) this.rowBuckets.set(due, (row.bucket = new HighChurnMap()))
     row.bucket.set(row.index, row)
@@ -587,8 +587,16 @@ function markAt(client: ClientState, shardTime: Timestamp): number {
   return client.greatestExpiry < shardTime ? 0 : client.mark
 }
 
+/**
+ * A bucket includes its end, where marks expire, so a mark is dropped as soon as it is obsolete. A
+ * leader that has dropped it when loading logs no further entry for the other replicas' sake.
+ */
+function bucketOf(micros: number): number {
+  return Math.ceil(micros / BUCKET_MICROS)
+}
+
 function addToBucket<T>(buckets: LazyMap<number, T[]>, expiry: number, member: T): void {
-  const bucket = Math.floor(expiry / BUCKET_MICROS)
+  const bucket = bucketOf(expiry)
   const members = buckets.get(bucket)
   if (members === undefined) buckets.set(bucket, [member])
   else members.push(member)

@@ -182,6 +182,22 @@ describe('outcome table', () => {
     }
   })
 
+  it('frees a mark at the same shard time on a running and on a restarted replica', () => {
+    const id = operationId(1)
+    const [running, restarted] = [new Fixture(), new Fixture()]
+    for (const each of [running, restarted]) {
+      each.record([id], applied(), id.sequence + 1)
+      each.stage()
+    }
+    const expiry = running.table.latestExpiry
+    for (const after of [-1, 0, 1, SECOND / 2, SECOND]) {
+      running.table.sweep(timestamp(expiry + after))
+      restarted.reload(expiry + after)
+      assert.equal(running.table.bytes, restarted.table.bytes, `${after} µs after its expiry`)
+      assert.equal(running.table.bytes === 0, after > 0)
+    }
+  })
+
   it('never lowers a live mark, and resets the mark of a client that returns after it expired', () => {
     const fixture = new Fixture()
     const expiry = T0 + 5 * SECOND
