@@ -6,6 +6,7 @@ import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { Command } from '../commands/command.ts'
 import type { ShardMap } from '../map/shard-map.ts'
 import { adoptedLeft, sequelsOf } from '../state/adopted-moves.ts'
+import { isBeingReplaced } from '../state/nodes.ts'
 import type { Operator } from '../state/operator.ts'
 import { nextSplits, readyMoves, splitsLeft, type ShardSplit } from '../state/planned-splits.ts'
 import { moveState, type MoveState, type Task, type TaskMove } from '../state/task.ts'
@@ -21,7 +22,7 @@ export interface TaskProgress {
 }
 
 interface TaskEnd {
-  readonly state: 'done' | 'failed'
+  readonly state: Command<'task-end'>['state']
   readonly note: string
 }
 
@@ -123,11 +124,21 @@ export function endedTasks(
     .filter((task) => task.state === 'running')
     .flatMap((task) => {
       const end =
-        lostSuccessor(task, view) ?? (isNeeded(task) ? undefined : endOf(task, view, operators))
+        undrained(task, view) ??
+        lostSuccessor(task, view) ??
+        (isNeeded(task) ? undefined : endOf(task, view, operators))
       return end === undefined
         ? []
         : [{ kind: 'task-end', at: now, task: task.id, ...end } as const]
     })
+}
+
+/** An undrain misses a task that starts after it has looked for one, but still undoes its drain. */
+function undrained({ request }: Task, view: Pick<ClusterView, 'node'>): TaskEnd | undefined {
+  const node = 'node' in request ? view.node(request.node) : undefined
+  return node?.intent === 'member' && !isBeingReplaced(node)
+    ? { state: 'cancelled', note: 'the node was undrained' }
+    : undefined
 }
 
 /** A replacement fails if its successor has been removed. The old node is then a member again. */

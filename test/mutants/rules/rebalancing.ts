@@ -16,6 +16,14 @@ export const REBALANCING: MutantGroup = {
       caughtBy: SUCCESSORS,
     },
     {
+      name: 'undrained-task-keeps-running',
+      rule: 'a drain or removal ends if its node has become a member again',
+      where: 'src/placement/scheduler/task-progress.ts',
+      find: 'undrained(task, view) ??',
+      put: '',
+      caughtBy: { tests: ['test/placement/commands/apply-tasks.test.ts'] },
+    },
+    {
       name: 'successor-holds-up-repair',
       rule: 'a repair does not wait for a successor',
       where: 'src/placement/scheduler/successor-target.ts',

@@ -96,6 +96,31 @@ describe('tasks', () => {
     assert.deepEqual([again.state, again.note], ['done', 'node 4 was gone'])
   })
 
+  for (const [node, holds] of [
+    [3, 'replicas'],
+    [4, 'nothing'],
+  ] as const) {
+    for (const how of [
+      { kind: 'drain' },
+      { kind: 'remove' },
+      { kind: 'remove', successor: 'new:1' },
+    ]) {
+      it(`cancel ${JSON.stringify(how)} of a node with ${holds} if an undrain overtakes it`, () => {
+        const machine = withSpare()
+        const over = () =>
+          endedTasks(machine.tasks(), machine.view, machine.operators(), timestamp(7_000))
+        taskOf(ask(machine, { ...how, node: nodeId(node) } as TaskRequest))
+        assert(over().every(({ state }) => state === 'done'))
+        send(machine, { kind: 'set-node-intent', node: nodeId(node), to: 'member' })
+        for (const command of over()) send(machine, command)
+        assert.deepEqual(
+          [machine.tasks()[0]!.state, intentOf(machine, node)],
+          ['cancelled', 'member'],
+        )
+      })
+    }
+  }
+
   it('remove a node only after it has left the placement group', () => {
     const machine = withSpare()
     ask(machine, { kind: 'remove', node: nodeId(4) })
