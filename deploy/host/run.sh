@@ -33,4 +33,5 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-1048576}"
 export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-8388608}"
 # Lets the threads reuse what the others have freed.
 export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
-exec "$node" ${option:+"$option"} "$script" "$@"
+# After a few idle seconds, V8's memory reducer would discard most of the optimized code.
+exec "$node" --no-memory-reducer ${option:+"$option"} "$script" "$@"

@@ -69,6 +69,13 @@ describe('kvd', () => {
     assert.deepEqual(found, ['1048576', '65536'])
   })
 
+  it("runs without V8's memory reducer", async function () {
+    if (process.platform !== 'linux') this.skip()
+    const { child } = await startLarge(linked(), { node: 'env' })
+    const args = readFileSync(`/proc/${child.pid}/cmdline`, 'utf8').split('\0')
+    assert.equal(args[1], '--no-memory-reducer')
+  })
+
   it('has eight threads in its pool, even when Node.js is given the file directly', async function () {
     if (process.platform !== 'linux') this.skip()
     const threads = async (environment: Record<string, string>): Promise<number> => {
