@@ -26,11 +26,10 @@ if ! option=$(
 fi
 # An administrator's own limit takes precedence.
 case ${NODE_OPTIONS:-} in *max?old?space?size*) option= ;; esac
-# Makes glibc reuse the buffers of values, but return those of 1 MiB or more to the system when they
-# are freed. RocksDB's write buffers consist of such blocks.
-export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-1048576}"
-# Keeps up to 8 MiB at the free end of a heap, which the next values would otherwise map again.
-export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-8388608}"
+# Large buffers do not grow glibc's heap, where they would stay resident after a burst.
+export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-131072}"
+# Keeps 16 MiB at the end of the heap, which large buffers reuse instead of mapping new memory.
+export MALLOC_TOP_PAD_="${MALLOC_TOP_PAD_:-16777216}"
 # Lets the threads reuse what the others have freed.
 export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 # After a few idle seconds, V8's memory reducer would discard most of the optimized code.

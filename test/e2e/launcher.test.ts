@@ -66,7 +66,7 @@ describe('kvd', () => {
       return /MALLOC_MMAP_THRESHOLD_=(\d+)/.exec(variables)?.[1]
     }
     const found = await Promise.all([threshold({}), threshold({ MALLOC_MMAP_THRESHOLD_: '65536' })])
-    assert.deepEqual(found, ['1048576', '65536'])
+    assert.deepEqual(found, ['131072', '65536'])
   })
 
   it("runs without V8's memory reducer", async function () {

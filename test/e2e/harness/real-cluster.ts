@@ -110,8 +110,8 @@ export class ClusterNode {
       node: this.runtime,
       // As deploy/host/run.sh does.
       environment: {
-        MALLOC_MMAP_THRESHOLD_: '1048576',
-        MALLOC_TRIM_THRESHOLD_: '8388608',
+        MALLOC_MMAP_THRESHOLD_: '131072',
+        MALLOC_TOP_PAD_: '16777216',
         MALLOC_ARENA_MAX: '2',
       },
     })
