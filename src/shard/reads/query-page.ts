@@ -170,10 +170,13 @@ export class QueryPlan {
 
   /** The memory that the plan needs beyond that of a scan, in bytes. */
   get extraBytes(): number {
-    const readsMore =
-      this.index?.mayOverflow !== false || this.changes.length > 0 || this.read.mayWalk === true
+    const { keyspace, mayWalk } = this.read
     const held = this.dirty.size * DIRTY_HEAD_BYTES + (this.remembered?.bytes ?? 0)
-    return held + (readsMore ? PLACE_READ.maxBytes : 0)
+    if (this.index?.mayOverflow !== false || mayWalk === true) return held + PLACE_READ.maxBytes
+    // Charged the maximum, a few late queries would fill the pool and make the next ones later.
+    const means = this.changes.map(({ state }) => state.meanRowBytes(keyspace))
+    const placed = Math.ceil(PLACE_READ.limit * Math.max(0, ...means))
+    return held + Math.min(placed, PLACE_READ.maxBytes)
   }
 
   /** Whether it is a query of one partition, which needs no index. */

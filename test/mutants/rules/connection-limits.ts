@@ -98,6 +98,14 @@ export const CONNECTION_LIMITS: MutantGroup = {
       caughtBy: { tests: ['test/server/gateway/read/query-run.test.ts'] },
     },
     {
+      name: 'changed-documents-not-charged',
+      rule: 'a query is charged for the changed documents that it reads',
+      where: 'src/shard/reads/query-page.ts',
+      find: 'Math.min(placed, PLACE_READ.maxBytes)',
+      put: 'Math.min(placed, 0)',
+      caughtBy: { tests: ['test/server/gateway/read/query-run.test.ts'] },
+    },
+    {
       name: 'scan-outlives-its-caller',
       rule: 'a read stops when its caller is gone',
       where: 'src/server/services/intake/ticket.ts',

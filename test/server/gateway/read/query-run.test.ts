@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { SeededRandom } from '../../../../src/base/random.ts'
+import { QueryTimestamps } from '../../../../src/server/gateway/read/query-timestamps.ts'
 import { keysFrom, OrderedData } from '../../../cluster/rig/ordered-data.ts'
 
 const KEYS = keysFrom('{docs}:', 600)
@@ -108,6 +109,34 @@ describe('queries that must wait', () => {
     assert.equal(routed.callCount, 20)
     for (const { query } of await data.run(pages)) assert(query)
   })
+
+  for (const [size, padding, hasRoom] of [
+    ['small', 0, true],
+    ['large', 300_000, false],
+  ] as const) {
+    it(`fill the leader's read memory only with large changed documents: ${size}`, async () => {
+      const { cluster } = data
+      const { node } = cluster.leader(cluster.shards[0]!)
+      const pool = node.node.pools.reads
+      for (const key of KEYS.slice(0, 40))
+        await data.run(data.kv.put(key, { n: 0, text: 'x'.repeat(padding) }))
+      // As under steady writes, each query reads at the current time.
+      sinon.stub(QueryTimestamps.prototype, 'earlier').returns(undefined)
+      pool.hold(pool, pool.bytesMax)
+      const pages = Array.from({ length: 16 }, () => ask())
+      await cluster.time.pass(50)
+      const written = write(KEYS.slice(100, 200))
+      await cluster.time.pass(3_000)
+      node.engineLatencyMs = () => 20
+      pool.release(pool)
+      await cluster.time.pass(10)
+      assert.equal(pool.hasRoom, hasRoom, `${pool.holders} pages hold ${pool.usedBytes} bytes`)
+      assert.equal(pool.holders === pages.length, hasRoom)
+      node.engineLatencyMs = () => 0
+      await data.run(written)
+      for (const { query } of await data.run(Promise.all(pages))) assert(query)
+    })
+  }
 
   it('are not limited to a few per round trip on a slow link', async () => {
     const { cluster } = data
