@@ -9,14 +9,15 @@
  * is tried again in the next round.
  *
  * Each call first flushes the memtable. Under writes, that file overlaps all keys, so the call also
- * rewrites the whole level below it. Neighboring segments therefore share their calls.
+ * rewrites the whole level below it. Neighboring segments therefore share their calls, and
+ * all segments of a node need only one.
  *
  * The count of collected bytes is not persisted. Rows that a restart leaves to be swept are counted
  * as they are deleted; the rest is below the threshold, and the next compaction reclaims it.
  */
 import { hasCode } from '../../../base/errors.ts'
 import type { KeyspaceId, Segment, Timestamp } from '../../../base/ids.ts'
-import { segmentBounds } from '../../../shard/rows/keys.ts'
+import { segmentBounds, type KeyBounds } from '../../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../../shard/machine.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
 
@@ -116,11 +117,16 @@ export class Compactions {
     this.running = true
     try {
       let postponed = 0
-      for (const segments of neighbors(this.segments(new Set(machines)))) {
-        if (segments.length > 1 && (await this.compactSpan(segments.reduce(joined)))) continue
-        // A segment alone needs less free space.
+      const ofNode = this.segments(new Set(machines))
+      for (const segments of neighbors(ofNode)) {
+        const span = segments.reduce(joined)
+        const isWhole = segments.length === ofNode.length && span.all <= SPAN_BYTES_MAX
+        const ranges = isWhole ? [allTablesOf(span)] : tablesOf(span)
+        if ((isWhole || segments.length > 1) && (await this.compactSpan(span, ranges))) continue
+        // One table of one segment needs less free space.
         for (const one of segments)
-          if (one.due.length > 0 && !(await this.compactSpan(one))) postponed += one.due.length
+          if (one.due.length > 0 && !(await this.compactSpan(one, tablesOf(one))))
+            postponed += one.due.length
       }
       if (postponed > 0 && !this.wasShortOfSpace && !this.closed) {
         this.options.log('warn', SHORT_OF_SPACE, { shards: postponed })
@@ -135,13 +141,14 @@ export class Compactions {
   }
 
   /** Resolves to false if a part of the span is left for a later round. */
-  private async compactSpan({ first, last, live, all, due }: Span): Promise<boolean> {
-    const ends = segmentBounds(last)
+  private async compactSpan(
+    { live, all, due }: Span,
+    ranges: readonly KeyBounds[],
+  ): Promise<boolean> {
     let isComplete = true
-    for (const [table, { gte }] of segmentBounds(first).entries()) {
+    for (const { gte, lt } of ranges) {
       if (this.closed) return false
-      if (!(await this.options.engine.compact(gte, ends[table]!.lt, live / Math.max(1, all))))
-        isComplete = false
+      if (!(await this.options.engine.compact(gte, lt, live / Math.max(1, all)))) isComplete = false
     }
     if (!isComplete) return false
     for (const machine of due) {
@@ -176,6 +183,17 @@ export class Compactions {
 function joined(a: Span, b: Span): Span {
   const due = [...a.due, ...b.due]
   return { first: a.first, last: b.last, live: a.live + b.live, all: a.all + b.all, due }
+}
+
+/** The keys of the span in each table of versions. */
+function tablesOf({ first, last }: Span): KeyBounds[] {
+  const ends = segmentBounds(last)
+  return segmentBounds(first).map(({ gte }, table) => ({ gte, lt: ends[table]!.lt }))
+}
+
+/** Those tables are adjacent, so only the rows of other segments lie between the span's ranges. */
+function allTablesOf({ first, last }: Span): KeyBounds {
+  return { gte: segmentBounds(first)[0]!.gte, lt: segmentBounds(last).at(-1)!.lt }
 }
 
 /** Groups consecutive segments up to `SPAN_BYTES_MAX`. A group begins and ends with a due one. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { KEYSPACE } from '../../../shard/replica.ts'
 import { segment } from '../../../../src/base/ids.ts'
 import { Compactions } from '../../../../src/server/store/maintenance/compactions.ts'
-import { SEGMENT_OFFSET } from '../../../../src/shard/rows/keys.ts'
+import { SEGMENT_OFFSET, TABLE } from '../../../../src/shard/rows/keys.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
 
 const MIB = 2 ** 20
@@ -32,11 +32,13 @@ function shard(number: number, collectedBytes: number, left: number) {
 describe('compactions', () => {
   let time: FakeTime
   let compactions: Compactions
-  /** The segment of each call, or its first and last. */
+  /** The segment of each call, or its first and last, or `all` for one across the tables. */
   let compacted: (number | string)[]
   let logged: string[]
   /** The largest live share for which the disk has space. */
   let fittingShare: number
+  /** Whether it has space for all tables at once. */
+  let fitsAll: boolean
   let shards: ReturnType<typeof shard>[]
 
   beforeEach(() => {
@@ -45,16 +47,24 @@ describe('compactions', () => {
     shards = []
     logged = []
     fittingShare = 1
+    fitsAll = true
     compactions = new Compactions({
       clock: time,
       replicas: () => shards.map((machine) => ({ machine })),
       engine: {
         compact: (gte, lt, liveShare) => {
-          const fits = liveShare! <= fittingShare
+          const isAcross = gte[0] !== lt[0]
+          const fits = liveShare! <= fittingShare && (fitsAll || !isAcross)
           const first = gte.readUInt32BE(SEGMENT_OFFSET)
           const last = lt.readUInt32BE(SEGMENT_OFFSET) - 1
-          assert.equal(gte[0], lt[0], 'a call stays within a table')
-          if (fits) compacted.push(first === last ? first : `${first}-${last}`)
+          if (isAcross) {
+            const numbers = shards.map((each) => each.segment)
+            assert.deepEqual(
+              [gte[0], first, lt[0], last],
+              [TABLE.heads, Math.min(...numbers), TABLE.large, Math.max(...numbers)],
+            )
+          }
+          if (fits) compacted.push(isAcross ? 'all' : first === last ? first : `${first}-${last}`)
           return Promise.resolve(fits)
         },
       },
@@ -77,11 +87,19 @@ describe('compactions', () => {
     await minutes(1)
     assert.deepEqual(compacted, [])
     await minutes(5)
-    // Two ranges of a segment: heads and history.
-    assert.deepEqual(compacted, [7, 7, 7])
+    assert.deepEqual(compacted, ['all'])
     shards[0]!.collectedBytes += 20 * MIB
     await minutes(5)
-    assert.deepEqual(compacted, [7, 7, 7, 7, 7, 7])
+    assert.deepEqual(compacted, ['all', 'all'])
+  })
+
+  it('compact the tables one by one, if together they are large or do not fit', async () => {
+    shards = [shard(7, 600 * MIB, 600 * MIB)]
+    await minutes(5)
+    fitsAll = false
+    shards = [shard(8, 20 * MIB, 30 * MIB)]
+    await minutes(5)
+    assert.deepEqual([compacted, logged], [[7, 7, 7, 8, 8, 8], []])
   })
 
   it('retry a shard that did not fit on the disk, and warn once', async () => {
@@ -102,7 +120,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     shards[0]!.garbage.due = 101
     await minutes(1)
-    assert.deepEqual(compacted, [7, 7, 7])
+    assert.deepEqual(compacted, ['all'])
   })
 
   it('do not wait for a trickle of later garbage, which is due at every check', async () => {
@@ -111,7 +129,7 @@ describe('compactions', () => {
       shards[0]!.garbage.due = shards[0]!.point += 60
       await minutes(1)
     }
-    assert.deepEqual(compacted, [7, 7, 7])
+    assert.deepEqual(compacted, ['all'])
   })
 
   it('skip a shard whose remaining data is much larger than what was collected', async () => {
@@ -126,7 +144,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     for (const machine of shards) machine.collectedBytes += MIB
     await minutes(5)
-    assert.deepEqual(compacted, ['1-3', '1-3', '1-3'])
+    assert.deepEqual(compacted, ['all'])
   })
 
   it('share their calls among neighbors, also across a small shard that is not due', async () => {
