@@ -46,7 +46,11 @@ const CONTROL: ScanRange = { gte: FIRST_KEY, lt: LAST_KEY, limit: 1 }
 export interface DeletedRunsOptions extends Pick<Engine, 'iterate' | 'approximateSize'> {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly sleep: (delayMs: number) => Promise<void>
-  readonly compact: (gte: Buffer, lt: Buffer) => Promise<unknown>
+  /**
+   * @param rewritesLastLevel otherwise a table that overlaps no other reaches the last level with
+   *   its deleted rows. It rewrites the tables that the call has just written too.
+   */
+  readonly compact: (gte: Buffer, lt: Buffer, rewritesLastLevel: boolean) => Promise<unknown>
 }
 
 interface SlowRead {
@@ -92,7 +96,9 @@ export class DeletedRuns {
         const span = await this.deadSpanOf(range)
         if (span === undefined || !(await this.isSlow(range))) continue
         const startMs = clock.monotonicMs()
-        await compact(span.gte, span.lt)
+        await compact(span.gte, span.lt, false)
+        const left = await this.deadSpanOf(range)
+        if (left !== undefined) await compact(left.gte, left.lt, true)
         await sleep((clock.monotonicMs() - startMs) * REST_FACTOR)
       }
     } finally {

@@ -50,7 +50,6 @@ const OPEN_FILES_MAX = 512
 const YIELD_AFTER_ROWS = 256
 /** A larger buffer for the large values of a batch is not reused. */
 const SPACE_KEPT_BYTES = 8 * MIB
-/** Otherwise a table that overlaps no other is moved to the last level with its deleted rows. */
 const REWRITE_LAST_LEVEL: CompactOptions = {
   bottommostLevelCompaction: RocksDB.constants.bottommostLevelCompaction.FORCE,
 }
@@ -222,7 +221,8 @@ class RocksEngine extends RocksReader implements Engine {
       sleep: (delayMs) => sleep(delayMs, undefined, { ref: false }),
       iterate: (range) => this.iterate(range),
       approximateSize: (gte, lt) => this.approximateSize(gte, lt),
-      compact: (gte, lt) => this.compactWith({ gte, lt, liveShare: 1 }, REWRITE_LAST_LEVEL),
+      compact: (gte, lt, rewritesLastLevel) =>
+        this.compactWith({ gte, lt, liveShare: 1 }, rewritesLastLevel ? REWRITE_LAST_LEVEL : {}),
     })
   }
 

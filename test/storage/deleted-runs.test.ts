@@ -22,6 +22,8 @@ class Model {
   /** Added to every read, as on a busy machine. */
   lagMs = 0
   stepMs = STEP_MS
+  /** Only a rewrite of the last level drops the deleted rows. */
+  isInLastLevel = false
   private rows = Array.from({ length: 20_000 }, (_, at) => {
     return { key: keyOf(at), isLive: at < 100 || at >= 10_000 }
   })
@@ -30,8 +32,8 @@ class Model {
     sleep: (delayMs) => Promise.resolve(void (this.nowMs += delayMs)),
     iterate: (range) => Promise.resolve(this.iterate(range)),
     approximateSize: (gte, lt) => Promise.resolve(this.within(gte, lt).length * ROW_BYTES),
-    compact: (gte, lt) => {
-      const inside = new Set(this.within(gte, lt))
+    compact: (gte, lt, rewritesLastLevel) => {
+      const inside = new Set(rewritesLastLevel === this.isInLastLevel ? this.within(gte, lt) : [])
       this.compacted.push([gte.readUIntBE(1, 3), lt.readUIntBE(1, 3)])
       return Promise.resolve((this.rows = this.rows.filter((r) => r.isLive || !inside.has(r))))
     },
@@ -89,6 +91,14 @@ describe('a run of deleted rows', () => {
       assert(from > 80 && to < 10_020 && others.length === 0, `${from} to ${to}`)
     })
   }
+
+  it('is dropped from the last level, if a compaction has only moved it there', async () => {
+    const model = new Model()
+    model.isInLastLevel = true
+    await model.read(between(90, 100))
+    assert((await model.read(between(90, 100))) < 20 * STEP_MS, 'the second read is slow')
+    assert.equal(model.compacted.length, 2)
+  })
 
   it('is not suspected where a slow read has left out the values', async () => {
     const model = new Model()
