@@ -10,6 +10,7 @@ import { TemporaryDirectory } from '../storage/temporary-directory.ts'
 import { Child, killAll, type ChildOptions } from './harness/child.ts'
 import { freePorts } from './harness/ports.ts'
 import { kvdProgram } from './harness/program.ts'
+import { ALLOCATOR } from './harness/real-cluster.ts'
 
 const GIB = 2 ** 30
 
@@ -58,15 +59,16 @@ describe('kvd', () => {
     assert.match(child.stderr, /caches are reduced .*--max-old-space-size=32768/)
   })
 
-  it("fixes glibc's mmap threshold, unless an administrator has set it", async function () {
+  it("configures glibc's allocator, unless an administrator has", async function () {
     if (process.platform !== 'linux') this.skip()
-    const threshold = async (environment: Record<string, string>) => {
+    const allocator = async (environment: Record<string, string>) => {
       const { child } = await startLarge(linked(), { node: 'env', environment })
       const variables = readFileSync(`/proc/${child.pid}/environ`, 'utf8')
-      return /MALLOC_MMAP_THRESHOLD_=(\d+)/.exec(variables)?.[1]
+      const own = variables.split('\0').filter((variable) => variable.startsWith('MALLOC_'))
+      return Object.fromEntries(own.map((variable) => variable.split('=') as [string, string]))
     }
-    const found = await Promise.all([threshold({}), threshold({ MALLOC_MMAP_THRESHOLD_: '65536' })])
-    assert.deepEqual(found, ['131072', '65536'])
+    const chosen = Object.fromEntries(Object.keys(ALLOCATOR).map((name) => [name, '65536']))
+    assert.deepEqual(await Promise.all([allocator({}), allocator(chosen)]), [ALLOCATOR, chosen])
   })
 
   it("runs without V8's memory reducer", async function () {

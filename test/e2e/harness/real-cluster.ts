@@ -16,6 +16,13 @@ import { Namespaces } from './namespaces.ts'
 import { freePorts } from './ports.ts'
 import { kvctlProgram, kvdProgram } from './program.ts'
 
+/** What deploy/host/run.sh sets. test/e2e/launcher.test.ts checks that they agree. */
+export const ALLOCATOR = {
+  MALLOC_MMAP_THRESHOLD_: '131072',
+  MALLOC_TOP_PAD_: '16777216',
+  MALLOC_ARENA_MAX: '2',
+}
+
 export interface ClusterOptions {
   readonly nodes?: number
   /** `default` leaves the count to the nodes. Default: 8. */
@@ -108,12 +115,7 @@ export class ClusterNode {
     return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], {
       wrapper: through,
       node: this.runtime,
-      // As deploy/host/run.sh does.
-      environment: {
-        MALLOC_MMAP_THRESHOLD_: '131072',
-        MALLOC_TOP_PAD_: '16777216',
-        MALLOC_ARENA_MAX: '2',
-      },
+      environment: ALLOCATOR,
     })
   }
 
