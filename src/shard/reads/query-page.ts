@@ -65,8 +65,8 @@ const WALK = { limit: 2000, maxBytes: 8 << 20 }
 const LIST_READ = { limit: 512, maxBytes: 1 << 18 }
 /** Keys without a known position are read this many at a time, and up to this many bytes. */
 const PLACE_READ = { limit: 64, maxBytes: 1 << 20 }
-/** Estimated memory of a frozen dirty head, excluding its version. */
-const DIRTY_HEAD_BYTES = 128
+/** Estimated memory of a candidate, or of a frozen dirty head without its version. */
+const CANDIDATE_BYTES = 128
 /** Sorts after whatever can follow the bytes of a truncated row in a position. */
 const ABOVE_REST = '\xff'.repeat(16)
 /** A page reports expired rows with up to this many bytes of fields and keys. */
@@ -116,6 +116,10 @@ export class QueryPlan {
   /** The first matches among the keys whose positions the index does not give. */
   private readonly placed: FirstMatches
   private placedBytes = 0
+  /** The memory of the candidates that lists have named. */
+  private listedBytes = 0
+  /** The greatest mean size of a row in the shards that have changes. */
+  private changedMeanBytes = 0
   /** A shard cannot name its keys that have changed since T. */
   private lacksChanges = false
   /** For a count: the keys that its rounds have placed. */
@@ -160,22 +164,24 @@ export class QueryPlan {
       const { ranges } = shard
       const since = timestamp(Math.max(at, this.remembered?.completeUpTo(ranges) ?? 0))
       const lists = { gte: above(since), lt: above(state.storedUpTo) }
-      if (since < state.storedUpTo)
+      if (since < state.storedUpTo) {
         this.changes.push({ lists, state, ranges, resolved: resolvedOf(state) })
+        this.changedMeanBytes = Math.max(this.changedMeanBytes, state.meanRowBytes(keyspace))
+      }
     }
     this.lacksChanges ||= read.mayWalk === true && lacksChanges(state, read)
     this.shards.push(shard)
     return shard
   }
 
-  /** The memory that the plan needs beyond that of a scan, in bytes. */
+  /** The memory that the plan needs beyond that of a scan, in bytes. It grows as the plan reads. */
   get extraBytes(): number {
-    const { keyspace, mayWalk } = this.read
-    const held = this.dirty.size * DIRTY_HEAD_BYTES + (this.remembered?.bytes ?? 0)
-    if (this.index?.mayOverflow !== false || mayWalk === true) return held + PLACE_READ.maxBytes
+    const held = this.dirty.size * CANDIDATE_BYTES + (this.remembered?.bytes ?? 0)
+    if (this.index?.mayOverflow !== false || this.read.mayWalk === true)
+      return held + PLACE_READ.maxBytes
     // Charged the maximum, a few late queries would fill the pool and make the next ones later.
-    const means = this.changes.map(({ state }) => state.meanRowBytes(keyspace))
-    const placed = Math.ceil(PLACE_READ.limit * Math.max(0, ...means))
+    const expected = Math.ceil(PLACE_READ.limit * this.changedMeanBytes)
+    const placed = Math.max(expected, this.placedBytes) + this.listedBytes
     return held + Math.min(placed, PLACE_READ.maxBytes)
   }
 
@@ -367,7 +373,9 @@ export class QueryPlan {
   ): EngineReads<void> {
     for (let range: ScanRange = { ...bounds, ...LIST_READ }; ;) {
       const rows = (yield [range])[0]!
-      yield* this.place(candidatesOf(rows), found)
+      const candidates = candidatesOf(rows)
+      this.listedBytes += candidates.length * CANDIDATE_BYTES
+      yield* this.place(candidates, found)
       if (reachedEnd(range, rows)) return
       range = rangeAfter(range, rows.at(-1)!)
     }

@@ -127,9 +127,9 @@ export function serveOrdered(
       return
     }
     call.marks?.push({ stage: 'engine_read', atMs: environment.monotonic.monotonicMs() })
-    const extraBytes = plan?.extraBytes ?? (keyIndex.serves(keyspace) ? 0 : KEY_WALK_BYTES)
-    const bytes = readBytes(read, routed.machine.meanRowBytes(keyspace)) + extraBytes
-    readInSnapshot(reads, call, bytes, environment).then(
+    const walkBytes = keyIndex.serves(keyspace) ? 0 : KEY_WALK_BYTES
+    const bytes = readBytes(read, routed.machine.meanRowBytes(keyspace))
+    readInSnapshot(reads, call, bytes, environment, () => plan?.extraBytes ?? walkBytes).then(
       (page) =>
         isolated(() => {
           if (known && page?.completeTo !== undefined) environment.openCounts.keep(read, known)

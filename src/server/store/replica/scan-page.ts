@@ -38,17 +38,20 @@ export function admitRead(
 /**
  * Takes the snapshot synchronously, and holds `bytes` of the `reads` pool, which must have admitted
  * the call. Resolves with undefined if the call is abandoned before the page is complete.
+ * @param extraBytes further bytes to hold, which may change with each step
  */
 export async function readInSnapshot<Page>(
   reads: EngineReads<Page>,
   call: ReadCall,
   bytes: number,
   { engine, meters, pools }: Pick<ReplicaEnvironment, 'engine' | 'meters' | 'pools'>,
+  extraBytes = (): number => 0,
 ): Promise<Page | undefined> {
   // A failed engine throws here too. Inside this async function, that fails the scan rather than
   // its caller.
   const snapshot = engine.snapshot()
-  pools.reads.hold(snapshot, bytes)
+  const charge = (): void => pools.reads.hold(snapshot, bytes + extraBytes())
+  charge()
   try {
     let step = reads.next()
     while (step.done !== true) {
@@ -56,6 +59,7 @@ export async function readInSnapshot<Page>(
       for (const rows of found) meters.scanRowsRead += rows.length
       if (call.isAbandoned === true) return undefined
       step = reads.next(found)
+      charge()
     }
     return step.value
   } finally {

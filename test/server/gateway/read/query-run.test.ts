@@ -114,7 +114,7 @@ describe('queries that must wait', () => {
     ['small', 0, true],
     ['large', 300_000, false],
   ] as const) {
-    it(`fill the leader's read memory only with large changed documents: ${size}`, async () => {
+    it(`fill the leader's read memory only if the keyspace has large documents: ${size}`, async () => {
       const { cluster } = data
       const { node } = cluster.leader(cluster.shards[0]!)
       const pool = node.node.pools.reads
@@ -137,6 +137,25 @@ describe('queries that must wait', () => {
       for (const { query } of await data.run(Promise.all(pages))) assert(query)
     })
   }
+
+  it('are charged more once their changed documents turn out to be large', async () => {
+    const { cluster } = data
+    const { node } = cluster.leader(cluster.shards[0]!)
+    const pool = node.node.pools.reads
+    const changed = KEYS.slice(0, 8)
+    for (const key of changed) await data.run(data.kv.put(key, { n: 0, text: 'x'.repeat(300_000) }))
+    sinon.stub(QueryTimestamps.prototype, 'earlier').returns(undefined)
+    pool.hold(pool, pool.bytesMax)
+    const page = ask()
+    await cluster.time.pass(50)
+    await data.run(write(changed))
+    await cluster.time.pass(3_000)
+    const hold = sinon.spy(pool, 'hold')
+    pool.release(pool)
+    assert((await data.run(page)).query)
+    const charges = hold.args.map(([, bytes]) => bytes).filter((bytes) => bytes > 0)
+    assert(charges[0]! < 256 << 10 && Math.max(...charges) > 1 << 20, charges.join())
+  })
 
   it('are not limited to a few per round trip on a slow link', async () => {
     const { cluster } = data
