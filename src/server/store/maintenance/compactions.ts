@@ -10,7 +10,7 @@
  *
  * Each call first flushes the memtable. Under writes, that file overlaps all keys, so the call also
  * rewrites the whole level below it. Neighboring segments therefore share their calls, and
- * all segments of a node need only one.
+ * so do their tables if the node stores little else.
  *
  * The count of collected bytes is not persisted. Rows that a restart leaves to be swept are counted
  * as they are deleted; the rest is below the threshold, and the next compaction reclaims it.
@@ -117,13 +117,13 @@ export class Compactions {
     this.running = true
     try {
       let postponed = 0
-      const ofNode = this.segments(new Set(machines))
-      for (const segments of neighbors(ofNode)) {
+      for (const segments of neighbors(this.segments(new Set(machines)))) {
         const span = segments.reduce(joined)
-        const isWhole = segments.length === ofNode.length && span.all <= SPAN_BYTES_MAX
-        const ranges = isWhole ? [allTablesOf(span)] : tablesOf(span)
-        if ((isWhole || segments.length > 1) && (await this.compactSpan(span, ranges))) continue
-        // One table of one segment needs less free space.
+        const tables = tablesOf(span)
+        const whole = span.all <= SPAN_BYTES_MAX && (await this.joinedTables(tables))
+        if (whole && (await this.compactSpan(span, [whole]))) continue
+        if (segments.length > 1 && (await this.compactSpan(span, tables))) continue
+        // A segment alone needs less free space.
         for (const one of segments)
           if (one.due.length > 0 && !(await this.compactSpan(one, tablesOf(one))))
             postponed += one.due.length
@@ -138,6 +138,14 @@ export class Compactions {
     } finally {
       this.running = false
     }
+  }
+
+  /** One range over all of these, unless much lies between them, as other segments would. */
+  private async joinedTables(tables: readonly KeyBounds[]): Promise<KeyBounds | undefined> {
+    let bytes = 0
+    for (const [at, { gte }] of tables.slice(1).entries())
+      bytes += await this.options.engine.approximateSize(tables[at]!.lt, gte)
+    return bytes < RECLAIM_BYTES_MIN ? { gte: tables[0]!.gte, lt: tables.at(-1)!.lt } : undefined
   }
 
   /** Resolves to false if a part of the span is left for a later round. */
@@ -189,11 +197,6 @@ function joined(a: Span, b: Span): Span {
 function tablesOf({ first, last }: Span): KeyBounds[] {
   const ends = segmentBounds(last)
   return segmentBounds(first).map(({ gte }, table) => ({ gte, lt: ends[table]!.lt }))
-}
-
-/** Those tables are adjacent, so only the rows of other segments lie between the span's ranges. */
-function allTablesOf({ first, last }: Span): KeyBounds {
-  return { gte: segmentBounds(first)[0]!.gte, lt: segmentBounds(last).at(-1)!.lt }
 }
 
 /** Groups consecutive segments up to `SPAN_BYTES_MAX`. A group begins and ends with a due one. */

@@ -32,13 +32,15 @@ function shard(number: number, collectedBytes: number, left: number) {
 describe('compactions', () => {
   let time: FakeTime
   let compactions: Compactions
-  /** The segment of each call, or its first and last, or `all` for one across the tables. */
+  /** The segment of each call, or its first and last, and whether it covers all tables. */
   let compacted: (number | string)[]
   let logged: string[]
   /** The largest live share for which the disk has space. */
   let fittingShare: number
   /** Whether it has space for all tables at once. */
   let fitsAll: boolean
+  /** The rows of a snapshot that has no replica yet. */
+  let arrivingBytes: number
   let shards: ReturnType<typeof shard>[]
 
   beforeEach(() => {
@@ -48,23 +50,26 @@ describe('compactions', () => {
     logged = []
     fittingShare = 1
     fitsAll = true
+    arrivingBytes = 0
     compactions = new Compactions({
       clock: time,
       replicas: () => shards.map((machine) => ({ machine })),
       engine: {
+        // Between two tables lie the segments outside the span.
+        approximateSize: (gte, lt) => {
+          const [above, below] = [gte, lt].map((key) => key.readUInt32BE(SEGMENT_OFFSET))
+          const others = shards.filter((each) => each.segment >= above! || each.segment < below!)
+          const sizes = others.map((each) => each.collectedBytes + [...each.usage()][0]!.bytes)
+          return Promise.resolve(sizes.reduce((sum, bytes) => sum + bytes, arrivingBytes))
+        },
         compact: (gte, lt, liveShare) => {
           const isAcross = gte[0] !== lt[0]
           const fits = liveShare! <= fittingShare && (fitsAll || !isAcross)
           const first = gte.readUInt32BE(SEGMENT_OFFSET)
           const last = lt.readUInt32BE(SEGMENT_OFFSET) - 1
-          if (isAcross) {
-            const numbers = shards.map((each) => each.segment)
-            assert.deepEqual(
-              [gte[0], first, lt[0], last],
-              [TABLE.heads, Math.min(...numbers), TABLE.large, Math.max(...numbers)],
-            )
-          }
-          if (fits) compacted.push(isAcross ? 'all' : first === last ? first : `${first}-${last}`)
+          if (isAcross) assert.deepEqual([gte[0], lt[0]], [TABLE.heads, TABLE.large])
+          const span = first === last ? first : `${first}-${last}`
+          if (fits) compacted.push(isAcross ? `all of ${span}` : span)
           return Promise.resolve(fits)
         },
       },
@@ -87,19 +92,26 @@ describe('compactions', () => {
     await minutes(1)
     assert.deepEqual(compacted, [])
     await minutes(5)
-    assert.deepEqual(compacted, ['all'])
+    assert.deepEqual(compacted, ['all of 7'])
     shards[0]!.collectedBytes += 20 * MIB
     await minutes(5)
-    assert.deepEqual(compacted, ['all', 'all'])
+    assert.deepEqual(compacted, ['all of 7', 'all of 7'])
   })
 
   it('compact the tables one by one, if together they are large or do not fit', async () => {
     shards = [shard(7, 600 * MIB, 600 * MIB)]
     await minutes(5)
     fitsAll = false
-    shards = [shard(8, 20 * MIB, 30 * MIB)]
+    shards = [shard(8, 20 * MIB, 30 * MIB), shard(9, 20 * MIB, 30 * MIB)]
     await minutes(5)
-    assert.deepEqual([compacted, logged], [[7, 7, 7, 8, 8, 8], []])
+    assert.deepEqual([compacted, logged], [[7, 7, 7, '8-9', '8-9', '8-9'], []])
+  })
+
+  it('leave out the rows of a snapshot that is arriving', async () => {
+    arrivingBytes = 100 * MIB
+    shards = [shard(7, 20 * MIB, 30 * MIB)]
+    await minutes(5)
+    assert.deepEqual(compacted, [7, 7, 7])
   })
 
   it('retry a shard that did not fit on the disk, and warn once', async () => {
@@ -120,7 +132,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     shards[0]!.garbage.due = 101
     await minutes(1)
-    assert.deepEqual(compacted, ['all'])
+    assert.deepEqual(compacted, ['all of 7'])
   })
 
   it('do not wait for a trickle of later garbage, which is due at every check', async () => {
@@ -129,7 +141,7 @@ describe('compactions', () => {
       shards[0]!.garbage.due = shards[0]!.point += 60
       await minutes(1)
     }
-    assert.deepEqual(compacted, ['all'])
+    assert.deepEqual(compacted, ['all of 7'])
   })
 
   it('skip a shard whose remaining data is much larger than what was collected', async () => {
@@ -144,7 +156,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     for (const machine of shards) machine.collectedBytes += MIB
     await minutes(5)
-    assert.deepEqual(compacted, ['all'])
+    assert.deepEqual(compacted, ['all of 1-3'])
   })
 
   it('share their calls among neighbors, also across a small shard that is not due', async () => {
