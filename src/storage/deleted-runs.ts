@@ -47,10 +47,15 @@ export interface DeletedRunsOptions extends Pick<Engine, 'iterate' | 'approximat
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly sleep: (delayMs: number) => Promise<void>
   /**
+   * Resolves to false if the disk has too little free space.
    * @param rewritesLastLevel otherwise a table that overlaps no other reaches the last level with
    *   its deleted rows. It rewrites the tables that the call has just written too.
    */
-  readonly compact: (gte: Buffer, lt: Buffer, rewritesLastLevel: boolean) => Promise<unknown>
+  readonly compact: (gte: Buffer, lt: Buffer, rewritesLastLevel: boolean) => Promise<boolean>
+}
+
+interface Span extends ScanRange {
+  readonly bytes: number
 }
 
 interface SlowRead {
@@ -86,7 +91,7 @@ export class DeletedRuns {
   }
 
   private async work(): Promise<void> {
-    const { clock, sleep, compact } = this.options
+    const { clock, sleep } = this.options
     this.isWorking = true
     try {
       while (this.slowest !== undefined) {
@@ -96,9 +101,7 @@ export class DeletedRuns {
         const span = await this.deadSpanOf(range)
         if (span === undefined || !(await this.isSlow(range))) continue
         const startMs = clock.monotonicMs()
-        await compact(span.gte, span.lt, false)
-        const left = await this.deadSpanOf(range)
-        if (left !== undefined) await compact(left.gte, left.lt, true)
+        await this.drop(span, range)
         await sleep((clock.monotonicMs() - startMs) * REST_FACTOR)
       }
     } finally {
@@ -106,8 +109,16 @@ export class DeletedRuns {
     }
   }
 
+  private async drop(span: Span, range: ScanRange): Promise<void> {
+    const { compact } = this.options
+    if (!(await compact(span.gte, span.lt, false))) return
+    const left = await this.deadSpanOf(range)
+    // A much smaller run consists of rows that were deleted meanwhile.
+    if (left !== undefined && 2 * left.bytes > span.bytes) await compact(left.gte, left.lt, true)
+  }
+
   /** The keys that an iterator passes for this read, if most of their bytes are not live rows. */
-  private async deadSpanOf(range: ScanRange): Promise<ScanRange | undefined> {
+  private async deadSpanOf(range: ScanRange): Promise<Span | undefined> {
     const { iterate, approximateSize } = this.options
     const { reverse } = range
     const rows = await iterate(range)
@@ -123,7 +134,7 @@ export class DeletedRuns {
       : { gte: range.gte, lt: stop ?? LAST_KEY }
     const liveBytes = tableBytes(rows) + tableBytes(ahead)
     const bytes = await approximateSize(span.gte, span.lt)
-    return bytes >= DEAD_BYTES_MIN + LIVE_FACTOR * liveBytes ? span : undefined
+    return bytes >= DEAD_BYTES_MIN + LIVE_FACTOR * liveBytes ? { ...span, bytes } : undefined
   }
 
   private async isSlow(range: ScanRange): Promise<boolean> {

@@ -24,6 +24,9 @@ class Model {
   stepMs = STEP_MS
   /** Only a rewrite of the last level drops the deleted rows. */
   isInLastLevel = false
+  hasSpace = true
+  /** The rows from this number on are deleted during a compaction, which does not drop them. */
+  keptFrom = 20_000
   private rows = Array.from({ length: 20_000 }, (_, at) => {
     return { key: keyOf(at), isLive: at < 100 || at >= 10_000 }
   })
@@ -33,9 +36,12 @@ class Model {
     iterate: (range) => Promise.resolve(this.iterate(range)),
     approximateSize: (gte, lt) => Promise.resolve(this.within(gte, lt).length * ROW_BYTES),
     compact: (gte, lt, rewritesLastLevel) => {
-      const inside = new Set(rewritesLastLevel === this.isInLastLevel ? this.within(gte, lt) : [])
+      const drops = this.hasSpace && (rewritesLastLevel || !this.isInLastLevel)
+      const inside = new Set(drops ? this.within(gte, lt) : [])
+      for (const row of this.within(keyOf(this.keptFrom), lt)) inside.delete(row)
       this.compacted.push([gte.readUIntBE(1, 3), lt.readUIntBE(1, 3)])
-      return Promise.resolve((this.rows = this.rows.filter((r) => r.isLive || !inside.has(r))))
+      this.rows = this.rows.filter((row) => row.isLive || !inside.has(row))
+      return Promise.resolve(this.hasSpace)
     },
   })
 
@@ -98,6 +104,14 @@ describe('a run of deleted rows', () => {
     await model.read(between(90, 100))
     assert((await model.read(between(90, 100))) < 20 * STEP_MS, 'the second read is slow')
     assert.equal(model.compacted.length, 2)
+  })
+
+  it('is compacted once, if the disk is too full or a short new run is left', async () => {
+    for (const condition of [{ hasSpace: false }, { keptFrom: 8000 }]) {
+      const model = Object.assign(new Model(), condition)
+      await model.read(between(90, 100))
+      assert.equal(model.compacted.length, 1)
+    }
   })
 
   it('is not suspected where a slow read has left out the values', async () => {
