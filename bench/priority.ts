@@ -24,7 +24,7 @@ import { conditions, loadedKeys } from './publish/settings.ts'
 
 const flags = parseFlags('priority', {
   keys: [1_000_000, 'keys in each store'],
-  rounds: [3, 'runs per store and load'],
+  rounds: [7, 'runs per store and load'],
   seconds: [4, 'measured duration of each run'],
   only: [[''], `some of ${SCENARIOS.map(({ name }) => name).join(', ')}`],
   against: ['', 'a built checkout of release 0.12.0'],
