@@ -28,8 +28,6 @@ fi
 case ${NODE_OPTIONS:-} in *max?old?space?size*) option= ;; esac
 # Large buffers do not grow glibc's heap, where they would stay resident after a burst.
 export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-131072}"
-# Keeps 16 MiB at the end of the heap, which large buffers reuse instead of mapping new memory.
-export MALLOC_TOP_PAD_="${MALLOC_TOP_PAD_:-16777216}"
 # Lets the threads reuse what the others have freed.
 export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 # After a few idle seconds, V8's memory reducer would discard most of the optimized code.

@@ -19,7 +19,6 @@ import { kvctlProgram, kvdProgram } from './program.ts'
 /** What deploy/host/run.sh sets. test/e2e/launcher.test.ts checks that they agree. */
 export const ALLOCATOR = {
   MALLOC_MMAP_THRESHOLD_: '131072',
-  MALLOC_TOP_PAD_: '16777216',
   MALLOC_ARENA_MAX: '2',
 }
 
