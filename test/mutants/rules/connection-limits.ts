@@ -117,8 +117,8 @@ export const CONNECTION_LIMITS: MutantGroup = {
       name: 'engine-reads-unbounded',
       rule: 'a replica reads only as many pages at once as its memory allows',
       where: 'src/server/store/replica/scan-page.ts',
-      find: 'pools.reads.hold(snapshot, bytes)',
-      put: '',
+      find: 'pools.reads.hold(snapshot, bytes + extraBytes())',
+      put: 'undefined',
       caughtBy: SCANS,
     },
     {
