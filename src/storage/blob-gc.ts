@@ -38,8 +38,10 @@ export interface BlobDatabase {
   /**
    * Compacts [gte, lt), and relocates its values out of the oldest `share` (0 to 1) of the blob
    * files.
+   * @param rewritesLastLevel otherwise the values of a last-level SSTable stay in place unless a
+   *   newer one overlaps it. If one does, this option rewrites it and relocates its values twice.
    */
-  moveValues(gte: Buffer, lt: Buffer, share: number): Promise<void>
+  moveValues(gte: Buffer, lt: Buffer, share: number, rewritesLastLevel: boolean): Promise<void>
 }
 
 const MIB = 2 ** 20
@@ -81,7 +83,10 @@ export async function freeBlobSpace(database: BlobDatabase): Promise<void> {
       (await database.freeBytes()) * FREE_SPACE_SHARE - Math.min(STEP_BYTES, sizes.tables)
     const last = lastToMove(files, Math.min(usableBytes, Math.max(STEP_BYTES, sizes.tables)))
     if (last === undefined || last <= done) return
-    await pass(database, last)
+    // Under writes, newer SSTables overlap all of a small last level, which leaves the second pass
+    // no work. A large one has parts that nothing overlaps.
+    if (sizes.tables < STEP_BYTES) await pass(database, last, false)
+    await pass(database, last, true)
     done = last
   }
 }
@@ -102,14 +107,19 @@ function lastToMove(files: readonly BlobFile[], bytes: number): number | undefin
   return files[count - 1]?.number
 }
 
-async function pass(database: BlobDatabase, last: number): Promise<void> {
+async function pass(
+  database: BlobDatabase,
+  last: number,
+  rewritesLastLevel: boolean,
+): Promise<void> {
   for (let start = 0n; start < KEYS_END;) {
     const end = await sliceEnd(database, start)
     const files = await database.files()
     const left = files.filter(({ number }) => number <= last).length
     if (left === 0) return
     // RocksDB rounds down.
-    await database.moveValues(keyAt(start), keyAt(end), Math.min(1, (left + 0.5) / files.length))
+    const share = Math.min(1, (left + 0.5) / files.length)
+    await database.moveValues(keyAt(start), keyAt(end), share, rewritesLastLevel)
     start = end
   }
 }

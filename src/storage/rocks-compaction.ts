@@ -19,6 +19,10 @@ const STEP_BYTES_MAX = 1600 * MIB
 /** Rows outside the range that are rewritten with it: up to one SSTable at each end. */
 const NEIGHBOR_BYTES_MAX = 128 * MIB
 
+export const REWRITE_LAST_LEVEL: CompactOptions = {
+  bottommostLevelCompaction: RocksDB.constants.bottommostLevelCompaction.FORCE,
+}
+
 export interface CompactionRange {
   readonly gte: Buffer
   readonly lt: Buffer
@@ -83,7 +87,7 @@ export function spaceToCompact({ all, inRange, liveShare, hasFailed }: Compactio
 }
 
 export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
-  const { garbageCollectionPolicy, bottommostLevelCompaction } = RocksDB.constants
+  const { garbageCollectionPolicy } = RocksDB.constants
   const numericProperty = async (name: string): Promise<number> =>
     Number(await gate.run('property', () => database.getProperty(`rocksdb.${name}`)))
   return {
@@ -96,7 +100,7 @@ export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
     files: () => blobFilesIn(database.path),
     freeBytes: () => nodeFileSystem.freeBytes(database.path),
     tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
-    moveValues: async (gte, lt, share) => {
+    moveValues: async (gte, lt, share, rewritesLastLevel) => {
       await gate.run('compact', () =>
         compactRange(
           database,
@@ -104,7 +108,7 @@ export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
           {
             blobGarbageCollectionPolicy: garbageCollectionPolicy.FORCE,
             blobGarbageCollectionAgeCutoff: share,
-            bottommostLevelCompaction: bottommostLevelCompaction.FORCE,
+            ...(rewritesLastLevel ? REWRITE_LAST_LEVEL : {}),
           },
         ),
       )

@@ -31,7 +31,12 @@ import {
 } from './engine.ts'
 import { isDiskFull } from './file-system.ts'
 import { CallGate, messageOf } from './rocks-call-gate.ts'
-import { blobsOf, compactRange, type CompactionRange } from './rocks-compaction.ts'
+import {
+  blobsOf,
+  compactRange,
+  REWRITE_LAST_LEVEL,
+  type CompactionRange,
+} from './rocks-compaction.ts'
 import { InfoLog } from './rocks-info-log.ts'
 import { collectRows } from './rocks-iterator.ts'
 import { repairWriteAheadFiles, syncWriteAheadFiles } from './rocks-wal.ts'
@@ -50,9 +55,6 @@ const OPEN_FILES_MAX = 512
 const YIELD_AFTER_ROWS = 256
 /** A larger buffer for the large values of a batch is not reused. */
 const SPACE_KEPT_BYTES = 8 * MIB
-const REWRITE_LAST_LEVEL: CompactOptions = {
-  bottommostLevelCompaction: RocksDB.constants.bottommostLevelCompaction.FORCE,
-}
 
 interface RocksEngineOptions {
   /** Directory of the database. */

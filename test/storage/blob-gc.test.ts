@@ -19,7 +19,7 @@ const sum = (files: readonly File[], of: keyof File): number =>
  */
 async function movesIn(
   given: readonly File[],
-  { tables = 1, free = 1e6, isStuck = false } = {},
+  { tables = 1, free = 1e6, isStuck = false, isOverlapped = true } = {},
 ): Promise<string[]> {
   let numbers = 0
   const numbered = (file: File) => ({ ...file, number: ++numbers, bytes: file.mib * MIB })
@@ -37,9 +37,12 @@ async function movesIn(
     files: () => Promise.resolve(files),
     freeBytes: () => Promise.resolve(free * MIB),
     tableBytes: (gte, lt) => Promise.resolve((placeOf(lt, 256) - placeOf(gte, 0)) * tables * MIB),
-    moveValues: (gte, lt, share) => {
+    moveValues: (gte, lt, share, rewritesLastLevel) => {
+      if (!isOverlapped && !rewritesLastLevel) return Promise.resolve()
       const oldest = files.slice(0, Math.floor(share * files.length))
-      moves.push(`${placeOf(gte, 0)} to ${placeOf(lt, 256)}: ${oldest.length} files`)
+      moves.push(
+        `${placeOf(gte, 0)} to ${placeOf(lt, 256)}: ${oldest.length} files${rewritesLastLevel ? ', forced' : ''}`,
+      )
       const moved = numbered({ mib: sum(oldest, 'mib') - sum(oldest, 'dead'), dead: 0 })
       if (lt.length === 0 && !isStuck) files = [...files.slice(oldest.length), moved]
       return Promise.resolve()
@@ -75,13 +78,23 @@ describe('blob garbage collection', () => {
   })
 
   it('stops when a pass frees nothing', async () => {
-    assert.equal((await movesIn(HALF_DEAD, { isStuck: true })).length, 1)
+    assert.deepEqual(await movesIn(HALF_DEAD, { isStuck: true }), [
+      '0 to 1: 8 files',
+      '0 to 1: 8 files, forced',
+    ])
+  })
+
+  it('also frees the values of tables that no newer one overlaps', async () => {
+    assert.deepEqual(await movesIn(HALF_DEAD, { isOverlapped: false }), [
+      '0 to 1: 8 files, forced',
+      '0 to 1: 8 files, forced',
+    ])
   })
 
   it('compacts in slices that cover every key', async () => {
     assert.deepEqual(await movesIn(some(32, 16, 12), { tables: 512 }), [
-      '0 to 0.5: 32 files',
-      '0.5 to 1: 32 files',
+      '0 to 0.5: 32 files, forced',
+      '0.5 to 1: 32 files, forced',
     ])
   })
 
