@@ -97,9 +97,12 @@ export class ComposedNode implements Subsystems {
     })
     const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
+    const compact: Engine['compact'] = (...range) =>
+      pacer.paceCompaction(() => environment.engine.compact(...range))
     const engine: Engine = {
       ...joinedEngine(environment.engine),
       write: (batch) => keyIndex.write(batch),
+      compact,
     }
     const threads = new EngineThreads(this.work, environment.threads ?? THREADS)
     const context: NodeContext = {
@@ -114,7 +117,7 @@ export class ComposedNode implements Subsystems {
       pacer,
       keyIndex,
       rawEngine: environment.engine,
-      rawBackgroundEngine: threads.scheduled(environment.engine).background,
+      rawBackgroundEngine: { ...threads.scheduled(environment.engine).background, compact },
       engine,
       engines: threads.scheduled(engine),
       work: this.work,

@@ -29,16 +29,21 @@ const RATES = {
   replicaCheck: 4 << 20,
   /** Bytes of the deleted keys. */
   garbageCollection: 8 << 20,
+  /** Milliseconds spent in manual compactions, so the full rate leaves no pause. */
+  compaction: 1000,
 }
 
 export type Job = keyof typeof RATES | 'snapshot'
 
 export class Pacer {
+  private readonly clock: Clock
   private readonly load: Pick<NodeLoad, 'level'>
   private readonly limits: Record<Job, RateLimit>
   private share = 1
   /** The geometric moving average of `share`. */
   private recentShare = 1
+  /** Resolves to the duration of the latest compaction when it ends, in milliseconds. */
+  private lastCompaction = Promise.resolve(0)
 
   constructor(
     { clock, scheduler }: { readonly clock: Clock; readonly scheduler: Scheduler },
@@ -48,6 +53,7 @@ export class Pacer {
     const limits = Object.entries({ ...RATES, snapshot: snapshotRate }).map(([job, rate]) => {
       return [job, new RateLimit(clock, (ms) => sleep(scheduler, ms), rate)]
     })
+    this.clock = clock
     this.load = load
     this.limits = Object.fromEntries(limits) as Pacer['limits']
   }
@@ -87,6 +93,22 @@ export class Pacer {
   async pace(job: Job, amount: number, shareMin = URGENT_SHARE): Promise<void> {
     if (this.isUnlimited(job)) return
     await this.limits[job].take(amount / Math.max(shareMin, this.share))
+  }
+
+  /**
+   * Runs manual compactions one at a time. A running compaction cannot be slowed down, so the next
+   * one waits instead. Replicas collect the same garbage, so their compactions tend to coincide.
+   */
+  paceCompaction<Result>(compact: () => Promise<Result>): Promise<Result> {
+    let startMs = 0
+    const result = this.lastCompaction.then(async (lastMs) => {
+      await this.pace('compaction', lastMs)
+      startMs = this.clock.monotonicMs()
+      return compact()
+    })
+    const duration = (): number => this.clock.monotonicMs() - startMs
+    this.lastCompaction = result.then(duration, duration)
+    return result
   }
 
   private isUnlimited(job: Job): boolean {

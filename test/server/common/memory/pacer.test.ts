@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { sleep } from '../../../../src/base/sleep.ts'
 import type { LoadLevel } from '../../../../src/server/common/memory/node-load.ts'
 import { Pacer, type Job } from '../../../../src/server/common/memory/pacer.ts'
 import { FakeTime } from '../../../client/fake-time.ts'
@@ -59,6 +60,41 @@ describe('the pacer', () => {
       assert.ok(usualMs > 0, job)
       assert.equal(Math.round(strainedMs / usualMs), 2, job)
     }
+  })
+
+  describe('compactions', () => {
+    /** When each of three compactions of a second starts, if all are requested at once. */
+    async function startsOf(level: LoadLevel, { idleMs = 0, fails = false } = {}) {
+      const time = new FakeTime()
+      const pacer = new Pacer({ clock: time, scheduler: time }, { level }, RATE)
+      for (let second = 0; second < 10; second++) pacer.everySecond()
+      await time.pass(idleMs)
+      const [fromMs, starts] = [time.monotonicMs(), [] as number[]]
+      const compact = async () => {
+        starts.push(time.monotonicMs() - fromMs)
+        await sleep(time, 1000)
+        if (fails) throw new Error('failed')
+        return true
+      }
+      const results = Promise.allSettled([1, 2, 3].map(() => pacer.paceCompaction(compact)))
+      await time.pass(20_000)
+      for (const { status } of await results) assert.equal(status, fails ? 'rejected' : 'fulfilled')
+      return starts
+    }
+
+    it('follow each other without a pause unless the node is strained', async () => {
+      assert.deepEqual(await startsOf('idle'), [0, 1000, 2000])
+      assert.deepEqual(await startsOf('serving'), [0, 1000, 2000])
+    })
+
+    it('take a quarter of the time of a strained node, even after a long time without any', async () => {
+      assert.deepEqual(await startsOf('strained'), [0, 4000, 8000])
+      assert.deepEqual(await startsOf('overloaded', { idleMs: 60_000 }), [0, 4000, 8000])
+    })
+
+    it('go on after one has failed', async () => {
+      assert.deepEqual(await startsOf('serving', { fails: true }), [0, 1000, 2000])
+    })
   })
 
   it('does not limit an export on an idle node', async () => {
