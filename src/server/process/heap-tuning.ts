@@ -5,6 +5,7 @@
  *
  * V8 reads these flags on each use, so they can be set at run time.
  */
+import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { Config } from '../../config/config.ts'
@@ -43,6 +44,19 @@ export function startHeapTuning(memoryBytes: number): void {
   new HeapTuner(memoryBytes).update(Infinity)
 }
 
+/** Returns a function that tells whether V8 is marking the heap for a full collection. */
+export function observeMarking(): () => boolean {
+  let isMarking = false
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { kind } = (entry as typeof entry & { detail: NodeGCPerformanceDetail }).detail
+      if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true
+      else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) isMarking = false
+    }
+  }).observe({ entryTypes: ['gc'] })
+  return () => isMarking
+}
+
 type Collect = (options: { readonly type: 'minor' }) => void
 
 /** Decides when V8 collects garbage. Its settings belong to the whole process. */
@@ -60,15 +74,16 @@ export class HeapTuner {
   /**
    * V8 takes the growth as a percentage of the heap, so it must follow the heap closely.
    * @param garbageBytesMax lowers the usual allowance
+   * @param bufferBytesMin raises the allowance for new buffers
    */
-  update(garbageBytesMax: number): void {
+  update(garbageBytesMax: number, bufferBytesMin = 0): void {
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
     const garbageBytes = Math.min(GARBAGE_SHARE * this.memoryBytes, garbageBytesMax)
     const percent = growthPercent(heapBytes, garbageBytes)
     if (percent !== this.percent) setFlagsFromString(`--heap-growing-percent=${percent}`)
     this.percent = percent
     this.leastBufferBytes = Math.min(this.leastBufferBytes, bufferBytes)
-    if (bufferBytes - this.leastBufferBytes < NEW_BUFFER_BYTES_MAX) return
+    if (bufferBytes - this.leastBufferBytes < Math.max(NEW_BUFFER_BYTES_MAX, bufferBytesMin)) return
     this.collectYoung()
     this.leastBufferBytes = getHeapStatistics().external_memory
   }

@@ -4,13 +4,13 @@ import type { NodeLog } from '../../base/node-log.ts'
 import { bytesInTransit, limitPools } from '../common/memory/pools.ts'
 import type { Node } from '../node/node.ts'
 import type { Connections } from '../services/intake/connections.ts'
-import { HeapTuner } from './heap-tuning.ts'
+import { HeapTuner, observeMarking } from './heap-tuning.ts'
 import { MemoryLimiter } from '../common/memory/memory-limiter.ts'
 import { residentBytes } from './resource-monitor.ts'
 
 /** While the pools are lowered, a write buffer is flushed at this share of its size. */
 const WRITE_BUFFER_SHARE = 1 / 4
-/** While memory is short, new garbage may take this share of what is free. */
+/** While memory is short, or V8 is marking, new garbage may take this share of what is free. */
 const GARBAGE_SHARE_OF_FREE = 1 / 3
 
 /** Checks at every tick, because large messages can add 100 MiB in a second. */
@@ -18,6 +18,7 @@ export function limitMemory(node: Node, connections: Connections, log: NodeLog):
   const { pools, config, load } = node
   const { engine } = node.environment
   const heap = new HeapTuner(config.memory)
+  const isMarking = observeMarking()
   let poolShare = 1
   let flushing: Promise<unknown> | undefined
   const limiter = new MemoryLimiter(
@@ -42,8 +43,10 @@ export function limitMemory(node: Node, connections: Connections, log: NodeLog):
     if (bytes !== undefined) limiter.update(bytes, inTransit, systemClock.monotonicMs())
     // All waiting reads start when the pools recover, so the limit lasts as long as the overload.
     const isShort = poolShare < 1 || (limiter.isUnderPressure && load.isOverloaded)
-    const freeBytes = bytes === undefined ? 0 : config.memory - bytes
-    heap.update(isShort ? freeBytes * GARBAGE_SHARE_OF_FREE : Infinity)
+    const spareBytes = bytes === undefined ? 0 : (config.memory - bytes) * GARBAGE_SHARE_OF_FREE
+    // During marking, a young-generation collection makes V8 finish the full collection in one
+    // pause. On a busy machine, that pause can outlast an election timeout.
+    heap.update(isShort ? spareBytes : Infinity, isMarking() ? spareBytes : 0)
     // The node learns of an engine failure from its own calls.
     if (poolShare < 1) flushing ??= flushEarly().then(flushed, flushed)
     if (limiter.isUnderPressure === wasUnderPressure) return
