@@ -38,8 +38,8 @@ export interface BlobDatabase {
   /**
    * Compacts [gte, lt), and relocates its values out of the oldest `share` (0 to 1) of the blob
    * files.
-   * @param rewritesLastLevel otherwise the values of a last-level SSTable stay in place unless a
-   *   newer one overlaps it. If one does, this option rewrites it and relocates its values twice.
+   * @param rewritesLastLevel also rewrites the last-level SSTables that no newer one overlaps. The
+   *   others are then rewritten twice, and their values are relocated twice.
    */
   moveValues(gte: Buffer, lt: Buffer, share: number, rewritesLastLevel: boolean): Promise<void>
 }
@@ -86,7 +86,8 @@ export async function freeBlobSpace(database: BlobDatabase): Promise<void> {
     // Under writes, newer SSTables overlap all of a small last level, which leaves the second pass
     // no work. A large one has parts that nothing overlaps.
     if (sizes.tables < STEP_BYTES) await pass(database, last, false)
-    await pass(database, last, true)
+    // An iterator may keep freed files on the disk, so their presence alone is no reason.
+    if (isWasteful(await database.sizes())) await pass(database, last, true)
     done = last
   }
 }
