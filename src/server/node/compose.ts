@@ -97,14 +97,6 @@ export class ComposedNode implements Subsystems {
     })
     const { self, cluster, transport, ticker, load, pacer } = this
     const keyIndex = new KeyIndex(environment.engine, (id) => cluster.rules(id)?.partition)
-    const compact: Engine['compact'] = (...range) =>
-      pacer.paceCompaction(() => environment.engine.compact(...range))
-    const engine: Engine = {
-      ...joinedEngine(environment.engine),
-      write: (batch) => keyIndex.write(batch),
-      compact,
-    }
-    const threads = new EngineThreads(this.work, environment.threads ?? THREADS)
     const context: NodeContext = {
       ...environment,
       self,
@@ -116,10 +108,7 @@ export class ComposedNode implements Subsystems {
       load,
       pacer,
       keyIndex,
-      rawEngine: environment.engine,
-      rawBackgroundEngine: { ...threads.scheduled(environment.engine).background, compact },
-      engine,
-      engines: threads.scheduled(engine),
+      ...enginesOf(environment, keyIndex, this.work, pacer),
       work: this.work,
       meters,
       pools: this.pools,
@@ -255,6 +244,25 @@ export class ComposedNode implements Subsystems {
     this.peers.announcements.setLeading(shard, isServing ? leader.term : 0)
     if (isServing) this.membership.statusReporter.expedite()
   }
+}
+
+/** The node's views of its engine, which share one thread pool and one pacer. */
+function enginesOf(
+  { engine: rawEngine, threads: poolSize = THREADS }: NodeEnvironment,
+  keyIndex: KeyIndex,
+  work: WorkScheduler,
+  pacer: Pacer,
+): Pick<NodeContext, 'rawEngine' | 'rawBackgroundEngine' | 'engine' | 'engines'> {
+  const compact: Engine['compact'] = (...range) =>
+    pacer.paceCompaction(() => rawEngine.compact(...range))
+  const engine: Engine = {
+    ...joinedEngine(rawEngine),
+    write: (batch) => keyIndex.write(batch),
+    compact,
+  }
+  const threads = new EngineThreads(work, poolSize)
+  const rawBackgroundEngine = { ...threads.scheduled(rawEngine).background, compact }
+  return { rawEngine, rawBackgroundEngine, engine, engines: threads.scheduled(engine) }
 }
 
 function inBackground(context: NodeContext): NodeContext {

@@ -16,6 +16,8 @@ const SHARE_MIN = 1 / 16
 const RECENT_WEIGHT = 1 / 3
 /** The least share of work that must keep up with the writes, or on which safety depends. */
 export const URGENT_SHARE = 1 / 4
+/** A longer compaction counts as this long, so that freeing disk space never waits for minutes. */
+const COMPACTION_MS_MAX = 4000
 
 /** The full rates, per second. The setting `snapshotRate` gives that of snapshots. */
 const RATES = {
@@ -29,21 +31,20 @@ const RATES = {
   replicaCheck: 4 << 20,
   /** Bytes of the deleted keys. */
   garbageCollection: 8 << 20,
-  /** Milliseconds spent in manual compactions, so the full rate leaves no pause. */
-  compaction: 1000,
 }
 
 export type Job = keyof typeof RATES | 'snapshot'
 
 export class Pacer {
   private readonly clock: Clock
+  private readonly scheduler: Scheduler
   private readonly load: Pick<NodeLoad, 'level'>
   private readonly limits: Record<Job, RateLimit>
   private share = 1
   /** The geometric moving average of `share`. */
   private recentShare = 1
-  /** Resolves to the duration of the latest compaction when it ends, in milliseconds. */
-  private lastCompaction = Promise.resolve(0)
+  /** The duration is infinite while it runs. */
+  private lastCompaction = { startMs: -Infinity, durationMs: 0 }
 
   constructor(
     { clock, scheduler }: { readonly clock: Clock; readonly scheduler: Scheduler },
@@ -54,6 +55,7 @@ export class Pacer {
       return [job, new RateLimit(clock, (ms) => sleep(scheduler, ms), rate)]
     })
     this.clock = clock
+    this.scheduler = scheduler
     this.load = load
     this.limits = Object.fromEntries(limits) as Pacer['limits']
   }
@@ -96,19 +98,23 @@ export class Pacer {
   }
 
   /**
-   * Runs manual compactions one at a time. A running compaction cannot be slowed down, so the next
-   * one waits instead. Replicas collect the same garbage, so their compactions tend to coincide.
+   * Spaces manual compactions out while the share is lowered. A running compaction cannot be slowed
+   * down, so the next one waits until the node has had time for its backlog.
    */
-  paceCompaction<Result>(compact: () => Promise<Result>): Promise<Result> {
-    let startMs = 0
-    const result = this.lastCompaction.then(async (lastMs) => {
-      await this.pace('compaction', lastMs)
-      startMs = this.clock.monotonicMs()
-      return compact()
-    })
-    const duration = (): number => this.clock.monotonicMs() - startMs
-    this.lastCompaction = result.then(duration, duration)
-    return result
+  async paceCompaction<Result>(compact: () => Promise<Result>): Promise<Result> {
+    // The share changes once a second.
+    for (let ms; (ms = this.compactionDelayMs()) > 0;)
+      await sleep(this.scheduler, Math.min(ms, 1000))
+    const own = { startMs: this.clock.monotonicMs(), durationMs: Infinity }
+    this.lastCompaction = own
+    return compact().finally(() => (own.durationMs = this.clock.monotonicMs() - own.startMs))
+  }
+
+  private compactionDelayMs(): number {
+    if (this.share === 1) return 0
+    const { startMs, durationMs } = this.lastCompaction
+    const periodMs = Math.min(durationMs, COMPACTION_MS_MAX) / Math.max(URGENT_SHARE, this.share)
+    return Math.ceil(startMs + periodMs - this.clock.monotonicMs())
   }
 
   private isUnlimited(job: Job): boolean {

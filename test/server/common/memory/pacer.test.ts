@@ -63,37 +63,48 @@ describe('the pacer', () => {
   })
 
   describe('compactions', () => {
-    /** When each of three compactions of a second starts, if all are requested at once. */
-    async function startsOf(level: LoadLevel, { idleMs = 0, fails = false } = {}) {
+    /** When each of three compactions starts, if all are requested at once. */
+    async function startsOf(
+      level: LoadLevel,
+      { durationMs = 1000, idleAtMs = 0, fails = false } = {},
+    ) {
       const time = new FakeTime()
-      const pacer = new Pacer({ clock: time, scheduler: time }, { level }, RATE)
+      const load = { level }
+      const pacer = new Pacer({ clock: time, scheduler: time }, load, RATE)
       for (let second = 0; second < 10; second++) pacer.everySecond()
-      await time.pass(idleMs)
       const [fromMs, starts] = [time.monotonicMs(), [] as number[]]
       const compact = async () => {
         starts.push(time.monotonicMs() - fromMs)
-        await sleep(time, 1000)
+        await sleep(time, durationMs)
         if (fails) throw new Error('failed')
-        return true
       }
       const results = Promise.allSettled([1, 2, 3].map(() => pacer.paceCompaction(compact)))
-      await time.pass(20_000)
+      if (idleAtMs > 0) {
+        await time.pass(idleAtMs)
+        load.level = 'idle'
+        pacer.everySecond()
+      }
+      await time.pass(60_000 + durationMs)
       for (const { status } of await results) assert.equal(status, fails ? 'rejected' : 'fulfilled')
       return starts
     }
 
-    it('follow each other without a pause unless the node is strained', async () => {
-      assert.deepEqual(await startsOf('idle'), [0, 1000, 2000])
-      assert.deepEqual(await startsOf('serving'), [0, 1000, 2000])
+    it('do not wait unless the node is strained', async () => {
+      assert.deepEqual(await startsOf('idle'), [0, 0, 0])
+      assert.deepEqual(await startsOf('serving'), [0, 0, 0])
     })
 
-    it('take a quarter of the time of a strained node, even after a long time without any', async () => {
+    it('take a quarter of the time of a strained node, also if they fail', async () => {
       assert.deepEqual(await startsOf('strained'), [0, 4000, 8000])
-      assert.deepEqual(await startsOf('overloaded', { idleMs: 60_000 }), [0, 4000, 8000])
+      assert.deepEqual(await startsOf('overloaded', { fails: true }), [0, 4000, 8000])
     })
 
-    it('go on after one has failed', async () => {
-      assert.deepEqual(await startsOf('serving', { fails: true }), [0, 1000, 2000])
+    it('wait for at most 16 s after the start of a long one', async () => {
+      assert.deepEqual(await startsOf('strained', { durationMs: 300_000 }), [0, 16_000, 32_000])
+    })
+
+    it('stop waiting when the node becomes idle', async () => {
+      assert.deepEqual(await startsOf('strained', { idleAtMs: 1500 }), [0, 2000, 2000])
     })
   })
 
