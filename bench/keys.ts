@@ -14,7 +14,7 @@ import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { keyOfText, segment } from '../src/base/ids.ts'
-import { tokenOf } from '../src/base/token.ts'
+import { tokenOf } from '../src/model/token.ts'
 import { partsOf } from '../src/config/memory.ts'
 import {
   decodeHeadKey,

@@ -6,7 +6,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { Client, credentials } from '@grpc/grpc-js'
 import { keyOfText, keyspaceId, TOKEN_END } from '../src/base/ids.ts'
-import { tokenOf } from '../src/base/token.ts'
+import { tokenOf } from '../src/model/token.ts'
 import { KV_SERVICE } from '../src/net/grpc/services.ts'
 import { wire } from '../src/net/wire/protobuf.ts'
 import { eventually } from '../test/e2e/harness/eventually.ts'

@@ -1,7 +1,7 @@
 /** The tables that are generated into pages which are otherwise written by hand. */
 import { format, resolveConfig } from 'prettier'
 import { FEATURES } from '../../src/base/features.ts'
-import { LIMITS } from '../../src/base/limits.ts'
+import { LIMITS } from '../../src/flow/limits.ts'
 import { RELEASE } from '../../src/base/release.ts'
 
 type Rows = readonly (readonly string[])[]

@@ -70,8 +70,8 @@ export type {
   TypedField,
 } from './api/admin/collections.ts'
 export type { WatchQueryOptions, WatchQueryResult } from './api/live/watch-query.ts'
-export type { FieldType } from '../base/collections.ts'
-export type { PartitionRule } from '../base/token.ts'
+export type { FieldType } from '../model/collections.ts'
+export type { PartitionRule } from '../model/token.ts'
 export type {
   Transaction,
   TransactionRead,

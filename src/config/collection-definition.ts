@@ -3,7 +3,7 @@
  * in which RingKV prints a definition. The cluster validates the contents.
  */
 import { z } from 'zod'
-import { FIELD_TYPES, indexSpec, type IndexSpec } from '../base/collections.ts'
+import { FIELD_TYPES, indexSpec, type IndexSpec } from '../model/collections.ts'
 
 const type = z.enum(FIELD_TYPES).nullable()
 export const fieldTypes = z

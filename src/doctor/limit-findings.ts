@@ -1,5 +1,5 @@
 /** The `kvctl doctor` rule that names the limit which refuses the most requests. */
-import { LIMITS, type LimitRow } from '../base/limits.ts'
+import { LIMITS, type LimitRow } from '../flow/limits.ts'
 import { printable } from '../base/printable.ts'
 import { counted } from '../syntax/counted.ts'
 import { enumerated, finding, symptomsOf, type Cluster, type Finding } from './finding.ts'

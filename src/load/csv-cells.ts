@@ -1,5 +1,5 @@
 /** Turns the cells of a CSV file into JSON: by their declared types, and in the file's dialect. */
-import type { FieldType } from '../base/collections.ts'
+import type { FieldType } from '../model/collections.ts'
 import { describeTyped } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
 import { messageOf } from '../base/message-of.ts'

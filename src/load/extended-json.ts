@@ -1,7 +1,7 @@
 /** Turns the ids, dates and numbers of MongoDB's Extended JSON into plain JSON. */
 import { describeValue } from '../base/describe-value.ts'
 import { usageError } from '../base/exit.ts'
-import { numberText } from '../base/filter-reader.ts'
+import { numberText } from '../model/filter-reader.ts'
 import { parseInstant } from '../base/instant.ts'
 import { isRecord } from '../base/is-record.ts'
 import { quoted } from '../base/printable.ts'

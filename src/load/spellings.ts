@@ -1,5 +1,5 @@
 /** The ways in which programs and locales write numbers and times, and what each may mean. */
-import { numberText } from '../base/filter-reader.ts'
+import { numberText } from '../model/filter-reader.ts'
 import { parseInstant } from '../base/instant.ts'
 
 export const DECIMAL_MARKS = ['point', 'comma'] as const

@@ -1,7 +1,7 @@
 /** Fits the records of a file to a collection: its prefix, and the types of its fields. */
-import type { CollectionSpec, FieldType } from '../base/collections.ts'
+import type { CollectionSpec, FieldType } from '../model/collections.ts'
 import { usageError } from '../base/exit.ts'
-import { numberText } from '../base/filter-reader.ts'
+import { numberText } from '../model/filter-reader.ts'
 import { keyBytes } from '../base/ids.ts'
 import { parseInstant } from '../base/instant.ts'
 import { addTo } from '../base/maps.ts'

@@ -3,7 +3,7 @@
  * generates the reference page. No label holds a shard, peer, key or client, and every label has a
  * bounded number of values, so the number of series does not grow with the cluster.
  */
-import type { LimitRow } from '../base/limits.ts'
+import type { LimitRow } from '../flow/limits.ts'
 import {
   by,
   counter,

@@ -5,11 +5,11 @@
  */
 import { ApplyMeters } from './apply-meters.ts'
 import { ELECTION_CAUSES } from '../base/election-cause.ts'
-import { createLimits } from '../base/limits.ts'
+import { createLimits } from '../flow/limits.ts'
 import { WRITE_STAGES } from '../base/request-timing.ts'
 import { COUNT_SCALE, Histogram } from './histogram.ts'
 import { RequestMeters } from './request-meters.ts'
-import { WORK_CLASSES } from '../base/work-class.ts'
+import { WORK_CLASSES } from '../flow/work-class.ts'
 
 const RESOLUTIONS = ['MERGED', 'WON', 'LOST'] as const
 const REJECTION_REASONS = [

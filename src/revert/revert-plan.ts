@@ -14,7 +14,7 @@ import {
   type KeyspaceId,
   type Position,
 } from '../base/ids.ts'
-import { tokenOf, type PartitionRule } from '../base/token.ts'
+import { tokenOf, type PartitionRule } from '../model/token.ts'
 import type { AdminClient } from '../client/api/admin/admin-client.ts'
 import type { KeyedEntry, RingKvClient } from '../client/index.ts'
 import type { wire } from '../net/wire/protobuf.ts'

@@ -1,5 +1,5 @@
 /** The values of indexed fields, as a person types them for a query and sees them in its rows. */
-import type { FilterReader } from '../base/filter-reader.ts'
+import type { FilterReader } from '../model/filter-reader.ts'
 import { truncated } from '../base/text.ts'
 import type { QueryFilter } from '../client/index.ts'
 import {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { keyOfText } from '../../src/base/ids.ts'
-import { determinesPartition, partitionOf } from '../../src/base/token.ts'
+import { determinesPartition, partitionOf } from '../../src/model/token.ts'
 import { decodeOrderedKey, orderedKey } from '../../src/client/index.ts'
 
 const aText = fc.oneof(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { PartitionRule } from '../../src/base/token.ts'
+import type { PartitionRule } from '../../src/model/token.ts'
 import { partitionProblem } from '../../src/client/api/reads/partition-bounds.ts'
 
 const KEY: PartitionRule = { kind: 'key' }

@@ -1,8 +1,8 @@
 /** A measurement in which every labeled metric has a series, and every gauge its own value. */
 import type { Measurement } from '../../src/metrics/measures.ts'
 import { Meters } from '../../src/metrics/meters.ts'
-import { createPools } from '../../src/server/common/memory/pools.ts'
-import { poolOptions } from '../base/waiting.ts'
+import { createPools } from '../../src/server/flow/memory/pools.ts'
+import { poolOptions } from '../flow/waiting.ts'
 
 const POOLS = Object.keys(createPools({ memory: 2 ** 29, requestsMax: 2 ** 20 }, poolOptions()))
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import type { Command, WriteOperation } from '../../src/shard/messages/command.ts'
 import { encodeCommandReply } from '../../src/shard/messages/reply-codec.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
 import { stateDigest } from './digest.ts'
 import {

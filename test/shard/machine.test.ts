@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, nodeId, replicaId, segment, timestamp, type Key } from '../../src/base/ids.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import { decodeConflict } from '../../src/shard/rows/conflict-codec.ts'
 import { keyspaceBounds, metaKey, shardTableBounds } from '../../src/shard/rows/keys.ts'

@@ -1,7 +1,7 @@
 /** Which large values an entry keeps in memory, and the limits on those that it rewrites. */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key } from '../../src/base/ids.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 import { APPLY_LIMITS } from '../../src/shard/evaluation/apply-limits.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import type {

@@ -12,7 +12,7 @@ import {
   TOKEN_END,
   type Key,
 } from '../../src/base/ids.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 import { decodeConflictKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
 import type { Command } from '../../src/shard/messages/command.ts'
 import { stateDigest } from './digest.ts'

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyspaceId } from '../../src/base/ids.ts'
 import type { Key } from '../../src/base/ids.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 import type { Command, CommandOf, WriteOperation } from '../../src/shard/messages/command.ts'
 import { clientMessageOf } from '../../src/txn/stored-messages.ts'
 import { INT_MAX } from '../../src/versions/value.ts'

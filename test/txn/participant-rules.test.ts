@@ -29,7 +29,7 @@ import {
   write,
   type PrepareParts,
 } from '../shard/replica.ts'
-import { tokenOf } from '../../src/base/token.ts'
+import { tokenOf } from '../../src/model/token.ts'
 
 const OTHER_LIST = [...PARTICIPANTS, { shard: shardId(9), token: token(3) }]
 const EXPIRY = T0 + 60 * SECOND

@@ -3,7 +3,7 @@
  * the data files. See docs/internals/repository.md "Manifests".
  */
 import { z } from 'zod'
-import { FIELD_TYPES, type CollectionSpec } from '../../base/collections.ts'
+import { FIELD_TYPES, type CollectionSpec } from '../../model/collections.ts'
 import type { Key } from '../../base/ids.ts'
 import { RowTally, type RowTotals } from '../../versions/row-block.ts'
 import { DATA_FILE, type Span } from './paths.ts'

@@ -1,5 +1,5 @@
 /** The cluster and the keyspaces that a repository backs up. */
-import type { BackupKeyspace } from '../../base/backup-metadata.ts'
+import type { BackupKeyspace } from '../../model/backup-metadata.ts'
 import { BackupError } from '../errors.ts'
 import type { Repository } from './repository.ts'
 

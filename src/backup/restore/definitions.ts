@@ -4,7 +4,7 @@ import {
   rulesNotIn,
   type CollectionSpec,
   type IndexSpec,
-} from '../../base/collections.ts'
+} from '../../model/collections.ts'
 import { hasCode } from '../../base/errors.ts'
 import { FEATURES } from '../../base/features.ts'
 import { printable } from '../../base/printable.ts'

@@ -1,5 +1,5 @@
 /** The request, the target and the plan of a restore. */
-import type { CollectionSpec } from '../../base/collections.ts'
+import type { CollectionSpec } from '../../model/collections.ts'
 import type { BackupClient } from '../../client/api/admin/backup-client.ts'
 import type { KeyspaceSource, Moment } from './moment.ts'
 

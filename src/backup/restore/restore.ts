@@ -1,5 +1,5 @@
 /** Executes a restore plan. Nothing becomes visible until every keyspace is loaded and verified. */
-import type { BackupAccess } from '../../base/backup-metadata.ts'
+import type { BackupAccess } from '../../model/backup-metadata.ts'
 import type { ImportInfo } from '../../client/api/admin/backup-client.ts'
 import type { RowTotals } from '../../versions/row-block.ts'
 import { BackupError, isBackupError } from '../errors.ts'

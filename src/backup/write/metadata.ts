@@ -1,6 +1,6 @@
 /** Converts the cluster's metadata into the parts of a manifest. */
-import type { BackupMetadata } from '../../base/backup-metadata.ts'
-import type { CollectionSpec } from '../../base/collections.ts'
+import type { BackupMetadata } from '../../model/backup-metadata.ts'
+import type { CollectionSpec } from '../../model/collections.ts'
 import { ROW_FORMAT } from '../../versions/row-block.ts'
 import type { Keyspace, Manifest } from '../repository/manifest.ts'
 import type { Repository } from '../repository/repository.ts'

@@ -4,7 +4,7 @@ import {
   type BackupKeyspace,
   type BackupMetadata,
   type KeyspaceEvent,
-} from '../../base/backup-metadata.ts'
+} from '../../model/backup-metadata.ts'
 import {
   rowSetOf,
   withoutRepeats,

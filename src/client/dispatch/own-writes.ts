@@ -7,7 +7,7 @@
  * timestamp, which is always safe.
  */
 import { keyOfBytes, type Key } from '../../base/ids.ts'
-import { hashOf } from '../../base/token.ts'
+import { hashOf } from '../../model/token.ts'
 import type { Call } from './call.ts'
 
 /** A power of two. */

@@ -5,7 +5,7 @@
  * with the greater term wins.
  */
 import { keyspaceId, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
-import { tokenOf, type PartitionRule } from '../../base/token.ts'
+import { tokenOf, type PartitionRule } from '../../model/token.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { CollectionPrefixes } from './collection-prefixes.ts'
 import type { WireRoutes } from './session.ts'

@@ -2,7 +2,7 @@
 import { types } from 'node:util'
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError } from '../../base/errors.ts'
-import { DIGITS_MAX, orderedInteger, orderedText } from '../../base/ordered-parts.ts'
+import { DIGITS_MAX, orderedInteger, orderedText } from '../../model/ordered-parts.ts'
 import { checkText } from './texts.ts'
 
 /**

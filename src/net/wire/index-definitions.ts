@@ -4,7 +4,7 @@ import {
   type CollectionSpec,
   type FieldType,
   type IndexSpec,
-} from '../../base/collections.ts'
+} from '../../model/collections.ts'
 import { hasCode, invalid, RingKvError } from '../../base/errors.ts'
 import { FEATURES } from '../../base/features.ts'
 import { keyOfBytes } from '../../base/ids.ts'

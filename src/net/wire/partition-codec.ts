@@ -1,5 +1,5 @@
 /** Wire encoding of keyspace partition rules. */
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import { wire } from './protobuf.ts'
 
 export function encodePartition(rule: PartitionRule): wire.PartitionRule.$Properties {

@@ -4,10 +4,10 @@
  * it costs a shard anything. Shards check again at apply time, with the limits recorded in the log
  * entry.
  */
-import type { Collection } from '../../base/collections.ts'
+import type { Collection } from '../../model/collections.ts'
 import { invalid, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import { textPrefix } from '../../base/text.ts'
 import type { Limits } from '../../shard/messages/command.ts'
 import { actorProblem } from '../../versions/actor.ts'

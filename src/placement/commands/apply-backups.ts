@@ -1,5 +1,5 @@
 /** Applies the commands that protect history for a backup repository and that export metadata. */
-import type { BackupMetadata } from '../../base/backup-metadata.ts'
+import type { BackupMetadata } from '../../model/backup-metadata.ts'
 import { hasFeature } from '../../base/features.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { ClusterView } from '../map/cluster-view.ts'

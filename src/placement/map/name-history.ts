@@ -2,7 +2,7 @@
 import { hasFeature } from '../../base/features.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { addTo } from '../../base/maps.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import type { DroppedKeyspace, Keyspace } from '../state/keyspaces.ts'
 import type { ClusterView } from './cluster-view.ts'
 

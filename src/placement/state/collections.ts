@@ -11,7 +11,7 @@ import {
   type CollectionSpec,
   type IndexSpec,
   type StoredRule,
-} from '../../base/collections.ts'
+} from '../../model/collections.ts'
 import { describeTyped } from '../../base/describe-value.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'

@@ -10,8 +10,8 @@ import {
   collectionsBefore,
   type BackupKeyspace,
   type KeyspaceEvent,
-} from '../../base/backup-metadata.ts'
-import { indexSpec, type CollectionSpec } from '../../base/collections.ts'
+} from '../../model/backup-metadata.ts'
+import { indexSpec, type CollectionSpec } from '../../model/collections.ts'
 import type { ClusterView, MapDelta } from '../map/cluster-view.ts'
 import type { Keyspace } from './keyspaces.ts'
 

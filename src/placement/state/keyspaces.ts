@@ -7,10 +7,10 @@
  * lets shards distinguish rows of a dropped keyspace from rows of one that they do not know yet. A
  * name can be reused immediately.
  */
-import type { Collection } from '../../base/collections.ts'
+import type { Collection } from '../../model/collections.ts'
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { isInteger } from '../../base/is-integer.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import { describeValue } from '../../base/describe-value.ts'
 
 type KeyspacePolicy = 'auto' | 'lww' | 'abort' | 'text'

@@ -4,8 +4,8 @@
  * rules again, but cannot remove or change one. Adding must work, because the newer release may
  * have been the first to start.
  */
-import { rulesNotIn, type CollectionSpec, type StoredRule } from '../../base/collections.ts'
-import { specificFirst } from '../../base/rule-order.ts'
+import { rulesNotIn, type CollectionSpec, type StoredRule } from '../../model/collections.ts'
+import { specificFirst } from '../../model/rule-order.ts'
 import { setHash } from './set-hash.ts'
 
 type Rules = Pick<CollectionSpec, 'merge' | 'superseded'>

@@ -6,7 +6,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import { bindToScope, currentScope, runInScope } from '../../base/request-scope.ts'
+import { bindToScope, currentScope, runInScope } from '../../flow/request-scope.ts'
 import { asRingKvError } from '../../net/wire/error-codec.ts'
 import { DocumentQueue } from './codec/document-queue.ts'
 import { decodeBounds, LENGTH_ONLY } from './codec/list-codec.ts'

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import type { OperationId } from '../../base/ids.ts'
-import { currentScope, type RequestScope } from '../../base/request-scope.ts'
+import { currentScope, type RequestScope } from '../../flow/request-scope.ts'
 import type { RequestTiming } from '../../base/request-timing.ts'
 import type { Meters } from '../../metrics/meters.ts'
 import type { KindMeters } from '../../metrics/request-meters.ts'

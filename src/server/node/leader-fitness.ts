@@ -14,7 +14,7 @@ import { LeaderEviction } from '../store/multiraft/leader-eviction.ts'
 import type { RaftDriver } from '../store/multiraft/raft-driver.ts'
 import { isHealthy, type Tolerated } from '../common/peers/peer-health.ts'
 import type { Peers } from '../common/peers/peers.ts'
-import { DiskSpace } from '../store/replica/disk-space.ts'
+import { DiskSpace } from '../store/replica/limits/disk-space.ts'
 import type { LatencyMonitor } from './latency-monitor.ts'
 
 /** A distant node keeps a new leadership this long, so that an administrator's pin can arrive. */

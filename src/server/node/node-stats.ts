@@ -15,7 +15,7 @@ import {
   type Leadership,
   type LeadershipOptions,
 } from '../common/routing/leadership.ts'
-import { Lag } from '../common/signals/event-loop.ts'
+import { Lag } from '../flow/signals/event-loop.ts'
 import { measureNode, type MeasuredNode } from './node-measures.ts'
 import { OverloadLog } from './overload-log.ts'
 import { sumKeyspaces } from './shard-census.ts'

@@ -7,7 +7,7 @@ import type { NodeContext } from '../common/context/node-context.ts'
 import type { Tolerated } from '../common/peers/peer-health.ts'
 import type { Peers } from '../common/peers/peers.ts'
 import type { NodeConditions } from '../store/replica/node-conditions.ts'
-import { OutcomeBudget, type OutcomeBudgetOptions } from '../store/replica/outcome-budget.ts'
+import { OutcomeBudget, type OutcomeBudgetOptions } from '../store/replica/limits/outcome-budget.ts'
 import type { Pipelining } from '../store/replica/pipelining.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
 

@@ -1,11 +1,11 @@
 /** Connects the memory limiter to a node's caches, pools, write buffers and heap. */
 import { systemClock } from '../../base/clock.ts'
 import type { NodeLog } from '../../base/node-log.ts'
-import { bytesInTransit, limitPools } from '../common/memory/pools.ts'
+import { bytesInTransit, limitPools } from '../flow/memory/pools.ts'
 import type { Node } from '../node/node.ts'
 import type { Connections } from '../services/intake/connections.ts'
 import { HeapTuner, observeMarking } from './heap-tuning.ts'
-import { MemoryLimiter } from '../common/memory/memory-limiter.ts'
+import { MemoryLimiter } from '../flow/memory/memory-limiter.ts'
 import { residentBytes } from './resource-monitor.ts'
 
 /** While the pools are lowered, a write buffer is flushed at this share of its size. */

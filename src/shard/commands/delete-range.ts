@@ -8,7 +8,7 @@
  * are left unchanged.
  */
 import { NEVER, token, type Key } from '../../base/ids.ts'
-import { partitionOf } from '../../base/token.ts'
+import { partitionOf } from '../../model/token.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { blindVersion } from '../../versions/evaluate.ts'
 import { knownReply, lockedReply, record, reject } from '../evaluation/replies.ts'

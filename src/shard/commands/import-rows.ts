@@ -9,7 +9,7 @@
 import { MalformedBytes } from '../../base/bytes.ts'
 import { FEATURES } from '../../base/features.ts'
 import { NEVER } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import { hasDocument, RowCursor } from '../../versions/row-block.ts'
 import { rangeContains } from '../descriptor.ts'
 import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'

@@ -4,7 +4,7 @@
  * useless proposals: apply repeats it exactly.
  */
 import { type KeyRef } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import { LockTable, type LockBlock, type LockRange } from '../../txn/locks.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'

@@ -9,7 +9,7 @@
  * entry supersedes it, or to an older version, which is requested here.
  */
 import type { Key, KeyRef, KeyspaceId, OperationId } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import { decodeContext } from '../../versions/context.ts'
 import { pagesSince } from '../../versions/pruned-dots.ts'

@@ -11,7 +11,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
 import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'

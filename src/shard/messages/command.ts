@@ -5,7 +5,7 @@
  * read-timestamp bound, range epoch, limits, keyspace rules and evaluation version.
  */
 import type { Key, KeyspaceId, OperationId, ShardId, Timestamp, Token } from '../../base/ids.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { AbortCode } from '../../txn/abort-codes.ts'
 import type { Participant, Plan, RangeCheck, ReadCheck } from '../../txn/types.ts'

@@ -4,7 +4,7 @@
  * values. Each is then at least as new as the check of the locks that preceded the fetch.
  */
 import type { Key, Timestamp } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import type { LockTable } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import { rangeContains } from '../descriptor.ts'

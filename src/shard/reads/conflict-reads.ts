@@ -3,7 +3,7 @@
  * of the newest version, so a client that has received a conflict finds it here.
  */
 import { timestamp, type Timestamp } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import type { Row } from '../../storage/engine.ts'
 import { truncateExplanation, sideBoundsOf } from '../../versions/truncate-explanation.ts'
 import type { KeyspaceRules } from '../messages/command.ts'

@@ -1,6 +1,6 @@
 /** Also counts the matches that do not fit the page, so that a count walks a partition once. */
 import type { Key } from '../../base/ids.ts'
-import { partitionOf, type PartitionRule } from '../../base/token.ts'
+import { partitionOf, type PartitionRule } from '../../model/token.ts'
 import type { OrderedRead } from '../messages/request.ts'
 import { FirstMatches } from './first-matches.ts'
 import type { Candidate } from './page-rows.ts'

@@ -20,7 +20,7 @@ import {
   type Timestamp,
 } from '../../base/ids.ts'
 import { slicesOf } from '../../base/iterators.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import { rangeAfter, reachedEnd, type Row, type ScanRange } from '../../storage/engine.ts'
 import { timestampOf } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'

@@ -4,7 +4,7 @@
  * checking the lease, the read-timestamp bound and in-flight proposals below the read timestamp.
  */
 import { timestamp, type Key, type KeyRef, type Timestamp } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import type { LockHolder } from '../../txn/locks.ts'
 import { committedVersion } from '../state/committed-version.ts'
 import type { Version } from '../../versions/version.ts'

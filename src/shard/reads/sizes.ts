@@ -1,6 +1,6 @@
 /** Serves a get with `sizesOnly`, which needs no value in memory. */
 import type { Timestamp } from '../../base/ids.ts'
-import { tokenOf } from '../../base/token.ts'
+import { tokenOf } from '../../model/token.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
 import type { ReadRow } from '../messages/request.ts'

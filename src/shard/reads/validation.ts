@@ -10,7 +10,7 @@
  *   been written since, which rules out phantoms. A row that is listed with timestamp 0 may expire.
  */
 import { NEVER, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
-import { partitionOf, type PartitionRule } from '../../base/token.ts'
+import { partitionOf, type PartitionRule } from '../../model/token.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import { NEWEST_RULES, type EvaluationRules } from '../../versions/evaluation-rules.ts'

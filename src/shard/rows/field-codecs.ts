@@ -15,7 +15,7 @@ import {
   type Timestamp,
 } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
-import type { PartitionRule } from '../../base/token.ts'
+import type { PartitionRule } from '../../model/token.ts'
 import {
   NO_PLAN,
   type Participant,

@@ -6,7 +6,7 @@
  * The order is null, false, true, numbers, strings by code point, arrays by their elements, objects
  * by their canonical text, and then the instants of a `time` field.
  */
-import type { FieldType } from '../../base/collections.ts'
+import type { FieldType } from '../../model/collections.ts'
 import { parseInstant } from '../../base/instant.ts'
 import { fromUtf8, integerOf, stringOf } from '../json/text.ts'
 import { escapeBytes, escapeKey } from '../../base/escape-key.ts'

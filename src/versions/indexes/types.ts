@@ -1,5 +1,5 @@
 /** The shape of an index, and what a query selects from it. */
-import type { IndexSpec } from '../../base/collections.ts'
+import type { IndexSpec } from '../../model/collections.ts'
 import type { Key } from '../../base/ids.ts'
 
 export interface ValueBound {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, keyspaceId } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import { Routes } from '../../../src/client/dispatch/routes.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import type { WireRoutes } from '../../../src/client/dispatch/session.ts'

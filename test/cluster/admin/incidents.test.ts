@@ -3,7 +3,7 @@
  * certificate needs real TLS, and is in test/e2e/diagnostics.test.ts.
  */
 import assert from 'node:assert/strict'
-import { LIMITS } from '../../../src/base/limits.ts'
+import { LIMITS } from '../../../src/flow/limits.ts'
 import type { Finding } from '../../../src/doctor/finding.ts'
 import type { Client } from '../../../src/client/api/client.ts'
 import { replaceSmallFile } from '../../../src/storage/file-system.ts'

@@ -15,7 +15,7 @@ import type { KvReplica } from '../../../src/server/store/replica/kv-replica.ts'
 import type { ReadReply } from '../../../src/shard/messages/request.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { RigCluster } from '../rig/rig-cluster.ts'
-import { FixedPool } from '../../../src/server/common/memory/pool.ts'
+import { FixedPool } from '../../../src/server/flow/memory/pool.ts'
 
 type Changes = Extract<ReadReply, { kind: 'changes' }>
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type ShardId } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import type { Settings } from '../../../src/config/load.ts'
 import { TABLE } from '../../../src/shard/rows/keys.ts'

@@ -1,7 +1,7 @@
 /** Nodes that have missed a change of a keyspace's name, after the change has returned. */
 import assert from 'node:assert/strict'
 import { nodeId, type Key } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import { BackupClient } from '../../../src/client/api/admin/backup-client.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'

@@ -1,7 +1,7 @@
 /** Shard splits under load: what clients see, and what is on disk after a crash at any point. */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type ShardId } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import { encodeCommand } from '../../../src/shard/entries/command-codec.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
 import type { CommandReply } from '../../../src/shard/messages/request.ts'

@@ -4,7 +4,7 @@ import { DEFAULT_KEYSPACE, keyOfText, TOKEN_END, type Timestamp } from '../../..
 import { json } from '../../../src/client/index.ts'
 import type { ReadOutcome } from '../../../src/server/common/calls/calls.ts'
 import type { FieldIndex } from '../../../src/server/common/indexes/field-index.ts'
-import { serveOrdered } from '../../../src/server/store/replica/ordered-read.ts'
+import { serveOrdered } from '../../../src/server/store/replica/read/ordered-read.ts'
 import type { OrderedRead } from '../../../src/shard/messages/request.ts'
 import type { IndexQuery } from '../../../src/versions/indexes/types.ts'
 import { decodeIndexRow } from '../../../src/shard/rows/index-rows.ts'

@@ -1,5 +1,5 @@
 /** What a query must return: documents, filtered and sorted without any code of the indexes. */
-import { indexSpec, type FieldType } from '../../../src/base/collections.ts'
+import { indexSpec, type FieldType } from '../../../src/model/collections.ts'
 import { timestamp, type Key } from '../../../src/base/ids.ts'
 import type { JsonData, QueryFilter } from '../../../src/client/index.ts'
 import { isDocument, rootOf } from '../../../src/client/wire/documents.ts'

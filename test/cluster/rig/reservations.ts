@@ -1,5 +1,5 @@
 /** Inspects and drops the reservations of a rig cluster's leaders, behind their holders' backs. */
-import type { ShardReservations } from '../../../src/server/store/replica/shard-reservations.ts'
+import type { ShardReservations } from '../../../src/server/store/replica/txn/shard-reservations.ts'
 import type { RigCluster } from './rig-cluster.ts'
 import type { RigNode } from './rig-node.ts'
 

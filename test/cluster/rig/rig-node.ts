@@ -13,7 +13,7 @@ import {
 } from '../../../src/base/ids.ts'
 import { RELEASE } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import type { Config } from '../../../src/config/config.ts'
 import type { CpuLoad } from '../../../src/placement/scheduler/cpu-load.ts'
 import { joinCluster } from '../../../src/server/control/membership/join.ts'

@@ -1,6 +1,6 @@
 /** Finds keys of the default keyspace that belong to a given shard. */
 import { keyOfBytes, keyspaceId } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import type { Cluster } from './real-cluster.ts'
 
 const DEFAULT_KEYSPACE = keyspaceId(1)

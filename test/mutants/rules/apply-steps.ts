@@ -53,7 +53,11 @@ export const APPLY_STEPS: MutantGroup = {
       'part-of-an-entry-read',
       'a read waits for the end of an entry that has paused',
       CLUSTER,
-      ['server/store/replica/shard-read.ts', '    else if (!this.canRead) this.awaitApply()\n', ''],
+      [
+        'server/store/replica/read/shard-read.ts',
+        '    else if (!this.canRead) this.awaitApply()\n',
+        '',
+      ],
     ),
     mutant(
       'paused-entry-loses-heads',

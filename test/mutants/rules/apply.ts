@@ -114,7 +114,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'full-disk-rejects-prepared-deletes',
       rule: 'a full disk admits a transaction that only removes data',
-      where: 'src/server/store/replica/disk-space.ts',
+      where: 'src/server/store/replica/limits/disk-space.ts',
       find: 'return command.writes.every(addsNothing)',
       put: 'return command.writes.length === 0',
       caughtBy: { tests: ['test/cluster/recovery/full-disks.test.ts'] },
@@ -122,7 +122,7 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'full-disk-admits-other-branch',
       rule: 'a full disk rejects a transaction that adds data in either branch',
-      where: 'src/server/store/replica/disk-space.ts',
+      where: 'src/server/store/replica/limits/disk-space.ts',
       find: ' && command.otherwise.every(addsNothing)',
       put: '',
       caughtBy: { tests: ['test/cluster/recovery/full-disks.test.ts'] },
@@ -138,10 +138,10 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'timed-out-retry-reported-as-not-applied',
       rule: 'a lock wait that times out is reported as not applied only if no copy is in the log',
-      where: 'src/server/store/replica/lock-waiters.ts',
+      where: 'src/server/store/replica/txn/lock-waiters.ts',
       find: 'const maybeLogged = this.hasCopyOf(call.command)',
       put: 'const maybeLogged = false',
-      caughtBy: { tests: ['test/server/store/replica/lock-waiters.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/txn/lock-waiters.test.ts'] },
     },
     {
       name: 'one-series-of-ids',
@@ -194,10 +194,10 @@ export const DEDUPLICATION: MutantGroup = {
     {
       name: 'outcomes-borrow-across-sets',
       rule: 'an outcome table borrows only from shards that all its followers have',
-      where: 'src/server/store/replica/outcome-budget.ts',
+      where: 'src/server/store/replica/limits/outcome-budget.ts',
       find: 'map(({ node }) => node))',
       put: 'map(({ node }) => node)) * 0',
-      caughtBy: { tests: ['test/server/store/replica/outcome-budget.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/limits/outcome-budget.test.ts'] },
     },
     {
       name: 'full-table-rejects-marks',
@@ -312,10 +312,10 @@ export const LOCKS: MutantGroup = {
     {
       name: 'lock-waiter-queued-twice',
       rule: 'a command that is retried while it waits for a lock is queued only once',
-      where: 'src/server/store/replica/lock-waiters.ts',
+      where: 'src/server/store/replica/txn/lock-waiters.ts',
       find: '    this.queues.cancel(waiter)\n',
       put: '',
-      caughtBy: { tests: ['test/server/store/replica/lock-waiters.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/txn/lock-waiters.test.ts'] },
     },
     {
       name: 'wait-die-ignores-the-holder',
@@ -469,10 +469,10 @@ export const TIMESTAMPS: MutantGroup = {
     {
       name: 'oldest-intents-wait',
       rule: 'the oldest transaction that holds memory never waits for more',
-      where: 'src/server/store/replica/intent-memory.ts',
+      where: 'src/server/store/replica/limits/intent-memory.ts',
       find: 'own === oldest ||',
       put: '(own === oldest && false) ||',
-      caughtBy: { tests: ['test/server/store/replica/intent-memory.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/limits/intent-memory.test.ts'] },
     },
     {
       name: 'entry-before-child-rows',

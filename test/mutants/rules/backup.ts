@@ -10,7 +10,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'export-ignores-locks',
       rule: 'an export waits for transactions that may commit at or below its timestamp',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'if (isExportLocked(machine, read)) {',
       put: 'if (false) {',
       caughtBy: CLUSTER,
@@ -18,7 +18,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'export-below-the-gc-point',
       rule: 'a snapshot is not exported below the GC point',
-      where: 'src/server/store/replica/export-page.ts',
+      where: 'src/server/store/replica/read/export-page.ts',
       find: '(after || liveAt) < gcPoint ?',
       put: 'false ?',
       caughtBy: CLUSTER,
@@ -26,7 +26,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'export-across-a-shard-recovery',
       rule: 'a recovered shard exports nothing from before its recovery',
-      where: 'src/server/store/replica/export-page.ts',
+      where: 'src/server/store/replica/read/export-page.ts',
       find: 'if ((after || at) < machine.replacedAt) {',
       put: 'if (false) {',
       caughtBy: CLUSTER,
@@ -90,7 +90,7 @@ export const BACKUP_NODES: MutantGroup = {
     {
       name: 'read-before-publication',
       rule: 'a restored keyspace is not read at a timestamp before its publication',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'if (at === 0 || at >= readableFrom) return undefined',
       put: 'if (at >= 0) return undefined',
       caughtBy: CLUSTER,

@@ -99,10 +99,10 @@ export const CHANGE_FEED: MutantGroup = {
     {
       name: 'restarted-search-keeps-keys',
       rule: 'a search that restarts lists its keys again',
-      where: 'src/server/store/replica/search-memory.ts',
+      where: 'src/server/store/replica/watch/search-memory.ts',
       find: 'kept?.generation === watcher.searchGeneration',
       put: 'kept !== undefined',
-      caughtBy: { tests: ['test/server/store/replica/search-memory.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/watch/search-memory.test.ts'] },
     },
     {
       name: 'partition-watch-by-token-only',

@@ -28,10 +28,10 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'future-read-advances-clock',
       rule: 'a read never advances the clock by more than clockMaxAheadMs',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'mergeNear(currentAt, limits.clockMaxAheadMicros)',
       put: 'mergeNear(currentAt, Infinity)',
-      caughtBy: { tests: ['test/server/store/replica/leader-reads.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/read/leader-reads.test.ts'] },
     },
     {
       name: 'write-dated-before-its-keyspace',

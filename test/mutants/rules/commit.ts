@@ -268,10 +268,10 @@ export const COMMIT: MutantGroup = {
     {
       name: 'earlier-commit-shows-an-intent',
       rule: 'a reservation reads an intent only with the commit of its own transaction',
-      where: 'src/server/store/replica/reservation-grants.ts',
+      where: 'src/server/store/replica/txn/reservation-grants.ts',
       find: 'release.at < prepareTimestamp',
       put: 'false',
-      caughtBy: { tests: ['test/server/store/replica/reservations.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/txn/reservations.test.ts'] },
     },
     {
       name: 'commit-record-ignored',
@@ -461,7 +461,7 @@ export const COMMIT: MutantGroup = {
     {
       name: 'read-timestamp-above-unapplied-write',
       rule: 'the timestamp of a strict read is below every write that is in flight',
-      where: 'src/server/store/replica/leader-reads.ts',
+      where: 'src/server/store/replica/read/leader-reads.ts',
       find: '      if (batch !== undefined) return batch.writeTimestamp\n',
       put: '      if (batch !== undefined) break\n',
       caughtBy: { tests: [READ_TIMESTAMPS] },

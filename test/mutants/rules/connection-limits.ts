@@ -1,8 +1,8 @@
 /** Limits on the resources that clients can use, and the required audit log. */
 import type { MutantGroup } from '../mutant.ts'
 
-const POOLS = { tests: ['test/server/common/memory/pool.test.ts'] }
-const WAIT_QUEUE = { tests: ['test/base/wait-queue.test.ts'] }
+const POOLS = { tests: ['test/server/flow/memory/pool.test.ts'] }
+const WAIT_QUEUE = { tests: ['test/flow/wait-queue.test.ts'] }
 const EXPORTS = { tests: ['test/server/services/backup/export-rows.test.ts'] }
 const SCANS = { tests: ['test/cluster/requests/scan-memory.test.ts'] }
 
@@ -44,7 +44,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'pools-borrow-twice',
       rule: 'the pools together hold no more than their total',
-      where: 'src/server/common/memory/pool.ts',
+      where: 'src/server/flow/memory/pool.ts',
       find: 'if (pool !== this) free -=',
       put: 'if (pool === this) free -=',
       caughtBy: POOLS,
@@ -52,7 +52,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'active-transfer-evicted',
       rule: 'a client that stalls does not displace one that makes progress',
-      where: 'src/server/common/memory/pool.ts',
+      where: 'src/server/flow/memory/pool.ts',
       find: 'held * (this.flow - since + this.bytesMax / 2)',
       put: 'held',
       caughtBy: POOLS,
@@ -76,7 +76,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'abandoned-page-read-to-its-end',
       rule: 'a replica stops reading a page for which nobody waits',
-      where: 'src/server/store/replica/scan-page.ts',
+      where: 'src/server/store/replica/read/scan-page.ts',
       find: 'if (call.isAbandoned === true) return undefined',
       put: '',
       caughtBy: SCANS,
@@ -116,7 +116,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'engine-reads-unbounded',
       rule: 'a replica reads only as many pages at once as its memory allows',
-      where: 'src/server/store/replica/scan-page.ts',
+      where: 'src/server/store/replica/read/scan-page.ts',
       find: 'pools.reads.hold(snapshot, bytes + extraBytes())',
       put: 'undefined',
       caughtBy: SCANS,
@@ -140,7 +140,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'read-waits-until-its-deadline',
       rule: 'a read waits for memory for at most half of its time',
-      where: 'src/base/wait-queue.ts',
+      where: 'src/flow/wait-queue.ts',
       find: '(call.deadlineMs - startMs) * waitShare',
       put: 'call.deadlineMs - startMs',
       caughtBy: WAIT_QUEUE,
@@ -148,7 +148,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'refused-read-starts',
       rule: 'a read that was refused does not start',
-      where: 'src/base/wait-queue.ts',
+      where: 'src/flow/wait-queue.ts',
       find: 'this.end(waiter, limit.refuse())',
       put: 'waiter.done(limit.refuse())',
       caughtBy: WAIT_QUEUE,
@@ -156,7 +156,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'newcomer-takes-claimed-room',
       rule: 'room that has become free goes to the requests that have waited for it',
-      where: 'src/base/wait-queue.ts',
+      where: 'src/flow/wait-queue.ts',
       find: '!this.order.some(this.hasRoom)',
       put: 'true',
       caughtBy: WAIT_QUEUE,
@@ -180,7 +180,7 @@ export const CONNECTION_LIMITS: MutantGroup = {
     {
       name: 'clients-lower-export-pool',
       rule: 'clients cannot take the memory of backups',
-      where: 'src/server/common/memory/pools.ts',
+      where: 'src/server/flow/memory/pools.ts',
       find: 'if (pool !== pools.exports) ',
       put: '',
       caughtBy: EXPORTS,

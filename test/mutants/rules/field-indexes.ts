@@ -5,9 +5,9 @@ const VALUES = { tests: ['test/versions/indexes/index-query.test.ts'] }
 const ROWS = { tests: ['test/server/common/indexes/field-rows.test.ts'] }
 const BUILD = { tests: ['test/server/common/indexes/field-build.test.ts'] }
 const UPKEEP = { tests: ['test/server/common/indexes/field-upkeep.test.ts'] }
-const QUERIES = { tests: ['test/server/store/replica/queries.test.ts'] }
+const QUERIES = { tests: ['test/server/store/replica/read/queries.test.ts'] }
 const TYPED = { tests: ['test/server/gateway/read/typed-queries.test.ts'] }
-const COST = { tests: ['test/server/store/replica/query-cost.test.ts'] }
+const COST = { tests: ['test/server/store/replica/read/query-cost.test.ts'] }
 const LEGACY = { tests: ['test/server/common/indexes/legacy-format.test.ts'] }
 const RUNS = { tests: ['test/storage/deleted-runs.test.ts'] }
 

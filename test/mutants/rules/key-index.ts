@@ -117,7 +117,7 @@ export const KEY_INDEX: MutantGroup = {
       where: 'src/shard/reads/page-rows.ts',
       find: 'head === undefined || timestampOf(head) > at) return candidate',
       put: 'head === undefined) return candidate',
-      caughtBy: { tests: ['test/server/store/replica/page-cost.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/read/page-cost.test.ts'] },
     },
     {
       name: 'dirty-tombstones-fill-page',

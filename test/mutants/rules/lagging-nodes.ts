@@ -13,7 +13,7 @@ export const LAGGING_NODES: MutantGroup = {
     {
       name: 'ordered-read-unfenced',
       rule: 'scans in key order, queries and counts are checked against the name fences',
-      where: 'src/server/store/replica/ordered-read.ts',
+      where: 'src/server/store/replica/read/ordered-read.ts',
       find: 'mapVersion: call.mapVersion,',
       put: 'mapVersion: undefined,',
       caughtBy: { sim: { ...LINK_DOWN, seconds: 10 }, tests: FENCES },

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const ITERATION = { tests: ['test/client/api/reads/query-iteration.test.ts'] }
-const ROUNDS = { tests: ['test/server/store/replica/count-rounds.test.ts'] }
+const ROUNDS = { tests: ['test/server/store/replica/read/count-rounds.test.ts'] }
 
 export const LONG_QUERIES: MutantGroup = {
   title: 'Long queries',

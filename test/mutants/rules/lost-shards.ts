@@ -88,7 +88,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'watch-resumes-across-data-loss',
       rule: 'a watch that may have seen lost writes is rejected',
-      where: 'src/server/store/replica/shard-watches.ts',
+      where: 'src/server/store/replica/watch/shard-watches.ts',
       find: 'if (read.at !== 0 && read.at < machine.replacedAt) {',
       put: 'if (read.at < 0) {',
       caughtBy: { tests: [CLUSTER] },

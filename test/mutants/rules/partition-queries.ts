@@ -22,7 +22,7 @@ const MUTANTS: readonly Omit<Mutant, 'caughtBy'>[] = [
   {
     name: 'partition-query-from-deposed-leader',
     rule: 'a leader that chooses the timestamp of a query confirms that it still leads',
-    where: 'src/server/store/replica/shard-read.ts',
+    where: 'src/server/store/replica/read/shard-read.ts',
     find: 'read.at === 0 || (read.currentAt',
     put: '(read.currentAt',
   },

@@ -3,9 +3,9 @@ import type { MutantGroup } from '../mutant.ts'
 
 const SNAPSHOT = 'src/client/api/transactions/snapshot.ts'
 const POINTS = 'src/client/api/transactions/interval-snapshot.ts'
-const INTERVAL = 'src/server/store/replica/valid-interval.ts'
+const INTERVAL = 'src/server/store/replica/read/valid-interval.ts'
 const MODEL = 'test/client/api/transactions/snapshot.test.ts'
-const ROWS = 'test/server/store/replica/valid-interval.test.ts'
+const ROWS = 'test/server/store/replica/read/valid-interval.test.ts'
 const CLUSTER = 'test/server/gateway/read/transaction-read.test.ts'
 const DEPOSED = {
   workloads: ['intervals'],

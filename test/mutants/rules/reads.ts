@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
-const READS = 'test/server/store/replica/leader-reads.test.ts'
+const READS = 'test/server/store/replica/read/leader-reads.test.ts'
 const IN_FLIGHT = 'test/server/store/replica/entry-writes.test.ts'
 const QUERIES = 'test/server/gateway/read/query-timestamps.test.ts'
 const FOLLOWERS = 'test/cluster/replication/follower-reads.test.ts'
@@ -15,10 +15,10 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'watch-searches-purged-keyspace',
       rule: 'a watch that catches up fails once the rows of its keyspace are purged',
-      where: 'src/server/store/replica/shard-watches.ts',
+      where: 'src/server/store/replica/watch/shard-watches.ts',
       find: 'machine.wasDropped(watcher.filter.keyspace)',
       put: 'machine.wasDropped(watcher.filter.keyspace) && watcher.live',
-      caughtBy: { tests: ['test/server/store/replica/shard-watches.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/watch/shard-watches.test.ts'] },
     },
     {
       name: 'reads-served-during-install',
@@ -33,7 +33,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'lease-checked-before-the-read',
       rule: 'the lease is checked after the value has been read',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: '    this.isStable = !host.isLeader\n',
       put: `    this.isStable = !host.isLeader
     this.isConfirmed = host.replica.raft.hasLease(call.deadlineMs, -Infinity)
@@ -43,7 +43,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'lease-not-checked',
       rule: 'a strict read needs a lease or a confirmed round',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: "return readMode === 'lease' && raft.hasLease(",
       put: "return readMode === 'lease' || raft.hasLease(",
       caughtBy: { sim: { faults: ['depose'], workloads: ['fresh'], seconds: 20 }, tests: [READS] },
@@ -94,7 +94,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'read-before-its-index-is-applied',
       rule: 'a confirmed read waits until its read index is applied',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'this.stepWhenApplied(index)',
       put: 'this.stepWhenApplied(0 * index)',
       caughtBy: { tests: [READS] },
@@ -144,7 +144,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'snapshot-read-above-read-bound',
       rule: 'a snapshot read needs a read-timestamp bound at or above its timestamp',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'if (machine.readBound < this.neededBound) {',
       put: 'if (machine.readBound < 0) {',
       caughtBy: { tests: [READS] },
@@ -152,7 +152,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'read-bound-not-awaited',
       rule: 'the read-timestamp bound is applied before a read is served under it',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: `      this.wait('readBound')
       return
 `,
@@ -162,7 +162,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'open-proposals-not-awaited',
       rule: 'a snapshot read waits for proposals at or below its timestamp',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'this.host.lastIndexAffecting(read, upTo)',
       put: '0 * this.host.lastIndexAffecting(read, upTo)',
       caughtBy: { tests: [READS] },
@@ -242,7 +242,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'earlier-query-without-lease',
       rule: 'only a confirmed leader knows that a shard is unchanged above the bound',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: '(read.currentAt ?? 0) > machine.readBound',
       put: 'machine.readBound < 0',
       caughtBy: {
@@ -253,7 +253,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'earlier-query-ignores-proposals',
       rule: 'a query at an earlier timestamp waits for proposed writes up to the current time',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: "(read.kind === 'ordered' && read.currentAt) || this.at",
       put: 'this.at',
       caughtBy: { tests: [IN_FLIGHT] },
@@ -285,7 +285,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'later-write-below-read',
       rule: "writes after a snapshot read get timestamps above the read's timestamp",
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'if (!environment.clock.mergeNear(',
       put: 'if (!environment.clock.isNear(',
       caughtBy: { tests: [READS] },
@@ -293,7 +293,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'expired-beyond-read-bound',
       rule: 'the read-timestamp bound is raised before a version is treated as expired beyond it',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'else if (expiredBeyond(',
       put: 'else if (machine.readBound < 0 && expiredBeyond(',
       caughtBy: { tests: [READS] },
@@ -301,11 +301,11 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'scan-keeps-timestamp-after-lock-wait',
       rule: 'after a lock wait, everything is read again, and a scan of the newest data picks a new timestamp',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: `    this.chooseScanTimestamp()
     this.isStable`,
       put: '    this.isStable',
-      caughtBy: { tests: ['test/server/store/replica/newest-scans.test.ts'] },
+      caughtBy: { tests: ['test/server/store/replica/read/newest-scans.test.ts'] },
     },
     {
       name: 'confirmation-ignores-locks',
@@ -334,7 +334,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-does-not-wait',
       rule: 'a confirmation waits for the read-timestamp bound and for in-flight proposals, and later writes are above it',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'else if (!this.isStable) this.awaitStable()',
       put: "else if (!this.isStable && read.kind !== 'confirm') this.awaitStable()",
       caughtBy: { tests: [READS] },
@@ -342,7 +342,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-checks-expiry-in-the-past',
       rule: "a confirmation checks expiry again, against the leader's clock",
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'machine.confirm(read.reads, read.ranges, keyspaces, now, this.fetched)',
       put: 'machine.confirm(read.reads, read.ranges, keyspaces, (read.at - 10 ** 9) as typeof read.at, this.fetched)',
       caughtBy: { tests: [READS, READ_ONLY] },
@@ -350,7 +350,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'confirmation-without-lease',
       rule: 'a confirmation checks the lease or a heartbeat round as its last step',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: "this.respondIfLeader({ kind: 'confirmed', changed, readAt: read.at })",
       put: `this.respond({
       kind: 'read',
@@ -417,7 +417,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'follower-read-not-read-again',
       rule: 'a follower also repeats its read after a lock wait',
-      where: 'src/server/store/replica/follower-reads.ts',
+      where: 'src/server/store/replica/read/follower-reads.ts',
       find: 'read.unlocked()',
       put: 'read.redirect()',
       caughtBy: { tests: [FOLLOWERS] },

@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const TABLE = 'test/txn/reservations.test.ts'
-const LEADER = 'test/server/store/replica/reservations.test.ts'
+const LEADER = 'test/server/store/replica/txn/reservations.test.ts'
 const CLUSTER = 'test/server/gateway/txn/reservations.test.ts'
 
 export const RESERVATIONS_GROUP: MutantGroup = {
@@ -99,7 +99,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'grant-before-pending-write',
       rule: 'a grant waits for the proposed writes of its keys',
-      where: 'src/server/store/replica/reservation-grants.ts',
+      where: 'src/server/store/replica/txn/reservation-grants.ts',
       find: '.some((name) => names.has(name))',
       put: '.some(() => false)',
       caughtBy: { tests: [LEADER] },
@@ -107,7 +107,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'grant-before-prepared-commit',
       rule: 'a grant waits for a prepared transaction that writes its keys',
-      where: 'src/server/store/replica/reservation-grants.ts',
+      where: 'src/server/store/replica/txn/reservation-grants.ts',
       find: '    if (keys.some((key) => this.isLocked(key, read.at))) return true\n',
       put: '',
       caughtBy: { tests: [LEADER] },
@@ -123,7 +123,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'point-read-skips-earlier-proposals',
       rule: 'a point read skips the wait for writes of its keys only if all of them are above its timestamp',
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: '? Infinity : currentAt',
       put: '? Infinity : 0',
       caughtBy: { tests: ['test/server/store/replica/entry-writes.test.ts'] },
@@ -147,7 +147,7 @@ export const RESERVATIONS_GROUP: MutantGroup = {
     {
       name: 'logged-commit-turned-away',
       rule: 'a reservation does not reject a commit that may already be in the log',
-      where: 'src/server/store/replica/shard-reservations.ts',
+      where: 'src/server/store/replica/txn/shard-reservations.ts',
       find: '    if (call.mustLog || this.proposals.hasCopyOf(command)) return false\n',
       put: '',
       caughtBy: { tests: [LEADER] },

@@ -1,6 +1,6 @@
 import type { MutantGroup } from '../mutant.ts'
 
-const SCHEDULER = { tests: ['test/server/common/scheduling/work-scheduler.test.ts'] }
+const SCHEDULER = { tests: ['test/server/flow/scheduling/work-scheduler.test.ts'] }
 const LARGE = { tests: ['test/cluster/requests/large-commands.test.ts'] }
 const DEFERRED = { tests: ['test/cluster/requests/deferred-edits.test.ts'] }
 
@@ -10,7 +10,7 @@ export const SCHEDULING: MutantGroup = {
     {
       name: 'raft-starves-waiting-work',
       rule: 'every class of work keeps a share while Raft runs in every turn',
-      where: 'src/server/common/scheduling/work-scheduler.ts',
+      where: 'src/server/flow/scheduling/work-scheduler.ts',
       find: 'this.skippedTurns++',
       put: 'this.skippedTurns = 0',
       caughtBy: SCHEDULER,
@@ -18,7 +18,7 @@ export const SCHEDULING: MutantGroup = {
     {
       name: 'connections-starve-callers',
       rule: 'a connection with many callers is not starved by many connections',
-      where: 'src/base/fair-queue.ts',
+      where: 'src/flow/fair-queue.ts',
       find: 'this.long.add(backlog)',
       put: 'this.long.clear()',
       caughtBy: SCHEDULER,
@@ -26,15 +26,15 @@ export const SCHEDULING: MutantGroup = {
     {
       name: 'snapshot-closed-before-reads',
       rule: 'an engine snapshot stays open for the reads that wait for a thread',
-      where: 'src/server/common/scheduling/engine-threads.ts',
+      where: 'src/server/flow/scheduling/engine-threads.ts',
       find: 'reader.idle().then(() => frozen.close())',
       put: 'frozen.close()',
-      caughtBy: { tests: ['test/server/common/scheduling/engine-threads.test.ts'] },
+      caughtBy: { tests: ['test/server/flow/scheduling/engine-threads.test.ts'] },
     },
     {
       name: 'small-write-overtakes-its-key',
       rule: 'a small write overtakes no large one of its connection or its key',
-      where: 'src/server/store/replica/large-commands.ts',
+      where: 'src/server/store/replica/limits/large-commands.ts',
       find: 'this.names.has(name)',
       put: "name === ''",
       caughtBy: LARGE,
@@ -42,7 +42,7 @@ export const SCHEDULING: MutantGroup = {
     {
       name: 'resolve-overtakes-large-command',
       rule: 'a command overtakes no large one of its operation',
-      where: 'src/server/store/replica/large-commands.ts',
+      where: 'src/server/store/replica/limits/large-commands.ts',
       find: ' && !waiting.operations.has(name)',
       put: '',
       caughtBy: LARGE,
@@ -50,7 +50,7 @@ export const SCHEDULING: MutantGroup = {
     {
       name: 'queued-prepare-expires',
       rule: 'a large prepare stays in the queue while its coordinator asks for the vote',
-      where: 'src/server/store/replica/large-commands.ts',
+      where: 'src/server/store/replica/limits/large-commands.ts',
       find: "if (call.command.kind !== 'prepare') return",
       put: 'return',
       caughtBy: LARGE,

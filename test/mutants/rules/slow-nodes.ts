@@ -59,7 +59,7 @@ export const SLOW_NODES: MutantGroup = {
     {
       name: 'large-writes-count-as-slow',
       rule: 'large log writes do not make a disk slow',
-      where: 'src/server/common/signals/disk-latency.ts',
+      where: 'src/server/flow/signals/disk-latency.ts',
       find: 'if (bytes > SMALL_WRITE_BYTES) return',
       put: '',
       caughtBy: CLUSTER,
@@ -67,7 +67,7 @@ export const SLOW_NODES: MutantGroup = {
     {
       name: 'idle-disk-not-probed',
       rule: 'an idle node measures its disk',
-      where: 'src/server/common/signals/disk-latency.ts',
+      where: 'src/server/flow/signals/disk-latency.ts',
       find: 'this.log.probe()',
       put: 'return',
       caughtBy: CLUSTER,

@@ -3,7 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const SPLIT = 'test/shard/split.test.ts'
 const CLUSTER = 'test/cluster/placement/split.test.ts'
-const READS = 'test/server/store/replica/leader-reads.test.ts'
+const READS = 'test/server/store/replica/read/leader-reads.test.ts'
 const HOST = 'test/cluster/placement/split-crashes.test.ts'
 const PLACEMENT = 'test/placement/commands/apply-shards.test.ts'
 
@@ -133,7 +133,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'parent-serves-during-split',
       rule: "the parent's leader serves no reads between proposing and applying the split",
-      where: 'src/server/store/replica/shard-read.ts',
+      where: 'src/server/store/replica/read/shard-read.ts',
       find: 'if (host.isSplitInFlight) this.wait',
       put: 'if (host.isSplitInFlight && false) this.wait',
       caughtBy: { tests: [READS] },

@@ -6,7 +6,7 @@ const CHANGES = 'test/cluster/changes/changes.test.ts'
 const DUPLICATES = 'test/server/gateway/watch/watch-duplicates.test.ts'
 const MANY = 'test/server/gateway/watch/watch-many.test.ts'
 const SYNCED = 'test/net/wire/synced-watch.test.ts'
-const WATCHER = 'test/server/store/replica/shard-watcher.test.ts'
+const WATCHER = 'test/server/store/replica/watch/shard-watcher.test.ts'
 
 export const WATCHES_GROUP: MutantGroup = {
   title: 'Watches',
@@ -94,7 +94,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'resolved-above-unsent-events',
       rule: 'a watcher receives a resolved timestamp only with all events at or below it',
-      where: 'src/server/store/replica/shard-watcher.ts',
+      where: 'src/server/store/replica/watch/shard-watcher.ts',
       find: 'limit = Math.min(limit, version.timestamp - 1)',
       put: 'limit = Math.max(limit, version.timestamp)',
       caughtBy: { tests: [WATCHER] },
@@ -102,7 +102,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'buffer-overflow-forgets',
       rule: 'a watcher whose buffer overflows catches up from history',
-      where: 'src/server/store/replica/shard-watcher.ts',
+      where: 'src/server/store/replica/watch/shard-watcher.ts',
       find: `    this.live = false
     this.position = undefined
     this.searchGeneration++`,
@@ -112,7 +112,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'seam-between-history-and-live',
       rule: 'changes that are applied while a page of history is being read are buffered',
-      where: 'src/server/store/replica/shard-watcher.ts',
+      where: 'src/server/store/replica/watch/shard-watcher.ts',
       find: 'if (!live && !reading && !passed) return false',
       put: 'if (!live && !passed) return false',
       caughtBy: { tests: [WATCHER] },
@@ -120,7 +120,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'changes-found-twice-out-of-order',
       rule: 'changes ahead of the catch-up scan are left to the scan, not buffered',
-      where: 'src/server/store/replica/shard-watcher.ts',
+      where: 'src/server/store/replica/watch/shard-watcher.ts',
       find: 'const kept = this.buffer.filter(({ token, key }) => isBefore(token, key, next))',
       put: 'const kept = this.buffer.filter(() => next.key.length >= 0)',
       caughtBy: { tests: [WATCHER, CHANGES] },
@@ -160,7 +160,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'lost-response-not-repeated',
       rule: 'a response that a watcher did not receive is sent again',
-      where: 'src/server/store/replica/shard-watches.ts',
+      where: 'src/server/store/replica/watch/shard-watches.ts',
       find: 'if (watcher.lastResponseNumber === received && watcher.resolved === at) return watcher',
       put: 'if (watcher.resolved === at || watcher.lastResponseNumber > received) return watcher',
       caughtBy: { tests: [CHANGES] },
@@ -168,7 +168,7 @@ export const WATCHES_GROUP: MutantGroup = {
     {
       name: 'response-numbers-reused',
       rule: 'a leader never gives two responses the same number, even after a watcher restarts',
-      where: 'src/server/store/replica/shard-watches.ts',
+      where: 'src/server/store/replica/watch/shard-watches.ts',
       find: 'watcher.lastResponseNumber = ++this.sent',
       put: 'watcher.lastResponseNumber = (watcher.lastResponseNumber || this.lastResponseNumber) + 1',
       caughtBy: { tests: [DUPLICATES] },

@@ -13,7 +13,7 @@ import {
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { systemClock, systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
 import type { Contacts } from '../../../src/base/contacts.ts'
-import { currentScope } from '../../../src/base/request-scope.ts'
+import { currentScope } from '../../../src/flow/request-scope.ts'
 import { ERROR_TABLE, RingKvError } from '../../../src/base/errors.ts'
 import {
   keyOfBytes,
@@ -66,7 +66,7 @@ import type {
 import type { DigestRequest } from '../../../src/shard/range-digest.ts'
 import type { Survivor } from '../../../src/net/peer/survivor-codec.ts'
 import { message } from '../../../src/raft/messages.ts'
-import { waitOptions } from '../../base/waiting.ts'
+import { waitOptions } from '../../flow/waiting.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 
 type Respond = (response: ForwardResponse) => void

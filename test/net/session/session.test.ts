@@ -10,7 +10,7 @@ import {
 import { systemScheduler } from '../../../src/base/clock.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { RequestPool } from '../../../src/server/common/memory/request-pool.ts'
+import { RequestPool } from '../../../src/server/flow/memory/request-pool.ts'
 import type { SessionHandler, SessionRequester } from '../../../src/net/session/request-handler.ts'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import {

@@ -1,6 +1,6 @@
 /** The placement commands that define and drop collections. */
 import assert from 'node:assert/strict'
-import { collectionOfKey, type Collection } from '../../../src/base/collections.ts'
+import { collectionOfKey, type Collection } from '../../../src/model/collections.ts'
 import { nodeId, timestamp, type Key } from '../../../src/base/ids.ts'
 import type { PlacementCommand } from '../../../src/placement/commands/command.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { ErrorCode } from '../../../src/base/errors.ts'
 import { keyspaceId, timestamp } from '../../../src/base/ids.ts'
-import type { PartitionRule } from '../../../src/base/token.ts'
+import type { PartitionRule } from '../../../src/model/token.ts'
 import type { PlacementReply } from '../../../src/placement/commands/command.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'
 import { ClusterView } from '../../../src/placement/map/cluster-view.ts'

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { BackupMetadata } from '../../../src/base/backup-metadata.ts'
+import type { BackupMetadata } from '../../../src/model/backup-metadata.ts'
 import { keyspaceId, timestamp, type KeyspaceId } from '../../../src/base/ids.ts'
 import type { PlacementCommand, PlacementReply } from '../../../src/placement/commands/command.ts'
 import { PlacementMachine } from '../../../src/placement/machine.ts'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { timestamp, TOKEN_END, type Key } from '../../../src/base/ids.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { readChangePage } from '../../../src/server/store/replica/changes-page.ts'
-import { ExportSearches } from '../../../src/server/store/replica/export-searches.ts'
+import { readChangePage } from '../../../src/server/store/replica/read/changes-page.ts'
+import { ExportSearches } from '../../../src/server/store/replica/read/export-searches.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
 import type { ChangesFilter, ChangesPosition } from '../../../src/shard/reads/changes.ts'
 import { isHeadKey, TABLE } from '../../../src/shard/rows/keys.ts'
@@ -27,7 +27,7 @@ import {
   TestShard,
   write,
 } from '../replica.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 
 const ALL: ChangesFilter = {
   keyspace: KEYSPACE,

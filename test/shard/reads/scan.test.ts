@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import sinon from 'sinon'
 import { keyOfText, timestamp, type Key } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import type { ScanRead } from '../../../src/shard/reads/scan.ts'
 import {
   commit,

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, timestamp, type Key } from '../../../src/base/ids.ts'
-import { tokenOf } from '../../../src/base/token.ts'
+import { tokenOf } from '../../../src/model/token.ts'
 import { DEFAULT_KEYSPACE_SPEC } from '../../../src/placement/state/keyspaces.ts'
 import type { KvReplica } from '../../../src/server/store/replica/kv-replica.ts'
 import { rangeContains } from '../../../src/shard/descriptor.ts'

@@ -1,7 +1,7 @@
 /** `kvctl collection`: list, show, define, drop and drop-index. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KvctlCommand } from '../common/command.ts'
-import { indexSpec, type FieldType } from '../../../base/collections.ts'
+import { indexSpec, type FieldType } from '../../../model/collections.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from '../../../base/exit.ts'
 import { quoted } from '../../../base/printable.ts'

@@ -1,7 +1,7 @@
 /** `kvctl query` and `kvctl count`: select the documents of a collection by an index. */
 import type { KvctlCommand } from '../common/command.ts'
 import { usageError } from '../../../base/exit.ts'
-import { FilterReader } from '../../../base/filter-reader.ts'
+import { FilterReader } from '../../../model/filter-reader.ts'
 import type { CountOptions, QueryFilter } from '../../../client/index.ts'
 import { filterOf, type FilterTexts } from '../../../syntax/field-values.ts'
 import { keyOfArgument } from '../../../syntax/key-names.ts'

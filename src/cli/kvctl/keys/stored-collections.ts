@@ -1,9 +1,9 @@
 /** Looks up definitions for the commands that read and write keys. */
-import { collectionOfKey, type CollectionSpec } from '../../../base/collections.ts'
+import { collectionOfKey, type CollectionSpec } from '../../../model/collections.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { usageError } from '../../../base/exit.ts'
 import { keyBytes } from '../../../base/ids.ts'
-import { looksLikeObject, objectTextWarning } from '../../../base/object-text.ts'
+import { looksLikeObject, objectTextWarning } from '../../../model/object-text.ts'
 import { toKeyBound, type KeyInput } from '../../../client/wire/keys.ts'
 import { decodeCollection } from '../../../net/wire/index-definitions.ts'
 import type { CliSession } from '../common/session.ts'

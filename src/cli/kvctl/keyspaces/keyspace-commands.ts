@@ -1,7 +1,7 @@
 /** `kvctl keyspace`: list, show, create, alter, rename and drop. */
 import { Option } from 'commander'
 import type { KvctlCommand } from '../common/command.ts'
-import type { PartitionRule } from '../../../base/token.ts'
+import type { PartitionRule } from '../../../model/token.ts'
 import { encodePolicy } from '../../../client/api/options/options.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'

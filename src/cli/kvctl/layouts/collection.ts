@@ -1,5 +1,5 @@
 /** Output layouts for collections and their indexes. */
-import { fieldLabels } from '../../../base/collections.ts'
+import { fieldLabels } from '../../../model/collections.ts'
 import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { jsonOfKey } from '../../../syntax/exact-json.ts'

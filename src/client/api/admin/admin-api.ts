@@ -1,6 +1,6 @@
 /** The SDK's admin client: keyspaces, protected timestamps and cluster status, in plain types. */
 import { invalid } from '../../../base/errors.ts'
-import type { PartitionRule } from '../../../base/token.ts'
+import type { PartitionRule } from '../../../model/token.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { POLICIES, type Policy } from '../../../versions/version.ts'

@@ -6,8 +6,8 @@ import type {
   BackupAccess,
   BackupMetadata,
   KeyspaceOptions,
-} from '../../../base/backup-metadata.ts'
-import type { CollectionSpec } from '../../../base/collections.ts'
+} from '../../../model/backup-metadata.ts'
+import type { CollectionSpec } from '../../../model/collections.ts'
 import { keyBytes, TOKEN_END } from '../../../base/ids.ts'
 import type { AdminFields, AdminMethod, AdminResponse } from '../../../net/wire/admin-calls.ts'
 import { encodePartition } from '../../../net/wire/partition-codec.ts'

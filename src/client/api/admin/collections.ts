@@ -5,7 +5,7 @@ import {
   isFieldType,
   type FieldType,
   type IndexSpec,
-} from '../../../base/collections.ts'
+} from '../../../model/collections.ts'
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString } from '../../../base/ids.ts'

@@ -1,5 +1,5 @@
 /** Types that the compiler derives from the type of a document. They have no effect at run time. */
-import type { FieldType } from '../../../base/collections.ts'
+import type { FieldType } from '../../../model/collections.ts'
 import type { TypedField } from '../admin/collections.ts'
 import type { MergeRule } from '../options/options.ts'
 import type { IndexValue, QueryFilter } from '../reads/query.ts'

@@ -14,7 +14,7 @@ import {
   timestamp,
   type Key,
 } from '../../../base/ids.ts'
-import { determinesPartition } from '../../../base/token.ts'
+import { determinesPartition } from '../../../model/token.ts'
 import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'
 import {
   decodeKeyCursor,

@@ -11,7 +11,7 @@
  * with the current order makes the others run too.
  */
 import { backoffMs } from '../../../base/backoff.ts'
-import type { Index } from '../../../base/collections.ts'
+import type { Index } from '../../../model/collections.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
 import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'

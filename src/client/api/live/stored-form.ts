@@ -1,5 +1,5 @@
 /** Gives documents and filters the form in which a node compares them. */
-import type { IndexSpec } from '../../../base/collections.ts'
+import type { IndexSpec } from '../../../model/collections.ts'
 import type { Key } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { IndexQuery, ValueBound } from '../../../versions/indexes/types.ts'

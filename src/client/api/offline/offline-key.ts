@@ -9,7 +9,7 @@
  * until the key is read again, so that the store can verify that the chain has no gap.
  */
 import { keyText, type Key } from '../../../base/ids.ts'
-import { coversPointer } from '../../../base/rule-order.ts'
+import { coversPointer } from '../../../model/rule-order.ts'
 import { EMPTY_CLOCK, greatestCounter } from '../../../versions/vector-clock.ts'
 import { markedAbsent, peekContext } from '../../../versions/context.ts'
 import type { Edit } from '../../../versions/edit.ts'

@@ -1,7 +1,7 @@
 /** Patches and merge rules of documents, with their validation and wire encoding. */
 import { invalid } from '../../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'
-import { coversPointer } from '../../../base/rule-order.ts'
+import { coversPointer } from '../../../model/rule-order.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { DocumentEdit } from '../../../versions/edit.ts'

@@ -1,8 +1,8 @@
 /** The option `partition` of queries, counts, lists and watches. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, type Key } from '../../../base/ids.ts'
-import type { NamedPartition } from '../../../base/misnamed-partition.ts'
-import { keyOfPartition } from '../../../base/partition-name.ts'
+import type { NamedPartition } from '../../../model/misnamed-partition.ts'
+import { keyOfPartition } from '../../../model/partition-name.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { orderedKey } from '../../wire/ordered-key.ts'
 import type { ClientCore } from '../client-core.ts'

@@ -6,7 +6,7 @@ import {
   otherPartitions,
   PARTITION_CHECK_MS,
   type NamedPartition,
-} from '../../../base/misnamed-partition.ts'
+} from '../../../model/misnamed-partition.ts'
 import { toKeyBound, type KeyInput } from '../../wire/keys.ts'
 import { getCollection } from '../admin/collections.ts'
 import type { ClientCore } from '../client-core.ts'

@@ -1,7 +1,7 @@
 /** How the bounds of a range relate to the partition that `partitionOf` names. */
 import { endOfPrefix, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
-import { determinesPartition, partitionOf, type PartitionRule } from '../../../base/token.ts'
+import { determinesPartition, partitionOf, type PartitionRule } from '../../../model/token.ts'
 import type { ScanRequest } from './scan-request.ts'
 
 /** The bounds of a scan, watch or deletion, as in its request. */

@@ -2,7 +2,7 @@
 import { describeValue } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
-import { determinesPartition } from '../../../base/token.ts'
+import { determinesPartition } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { toKey, toKeyBound, type KeyInput } from '../../wire/keys.ts'
 import type { ClientCore, Invocation } from '../client-core.ts'

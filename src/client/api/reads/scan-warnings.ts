@@ -2,7 +2,7 @@
  * Warnings for scans that work as specified, but almost certainly not as their caller intends. Each
  * is emitted once per process.
  */
-import type { PartitionRule } from '../../../base/token.ts'
+import type { PartitionRule } from '../../../model/token.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import { warnOnce } from '../warn-once.ts'
 import { partitionProblem, type Bounds } from './partition-bounds.ts'

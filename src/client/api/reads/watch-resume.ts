@@ -13,7 +13,7 @@
 import { hasCode } from '../../../base/errors.ts'
 import { keyOfBytes, keyspaceId, timestamp } from '../../../base/ids.ts'
 import { inTime } from '../../../base/sleep.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { Polled } from '../../../net/wire/synced-watch.ts'
 import { laterOf, rangeAt } from '../../../net/wire/watch-positions.ts'
 import {

@@ -9,9 +9,9 @@ import {
   otherPartitions,
   spellingsOf,
   type NamedPartition,
-} from '../../../base/misnamed-partition.ts'
+} from '../../../model/misnamed-partition.ts'
 import { quoted } from '../../../base/printable.ts'
-import { determinesPartition, partitionOf } from '../../../base/token.ts'
+import { determinesPartition, partitionOf } from '../../../model/token.ts'
 import { warnOfMisnaming } from '../reads/empty-partition.ts'
 import { NO_READ_SET, type ReadSet } from './read-set.ts'
 import type { WrittenKeys } from './written-keys.ts'

@@ -6,7 +6,7 @@
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString, keyText, type Key } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
-import { determinesPartition, partitionOf } from '../../../base/token.ts'
+import { determinesPartition, partitionOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodePartitionRule } from '../../dispatch/routes.ts'
 import { decodeKeyedRow, type Entry, type KeyedEntry } from '../../wire/entries.ts'

@@ -1,7 +1,7 @@
 /** The Collections page: the definitions that the user may see, and a page of a query. */
 import { systemClock } from '../../../base/clock.ts'
-import { fieldLabels } from '../../../base/collections.ts'
-import { FilterReader } from '../../../base/filter-reader.ts'
+import { fieldLabels } from '../../../model/collections.ts'
+import { FilterReader } from '../../../model/filter-reader.ts'
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import { printable } from '../../../base/printable.ts'
 import { decodeIndexInfo } from '../../../net/wire/index-definitions.ts'

@@ -6,7 +6,7 @@
 import type { ErrorCode } from '../../../base/errors.ts'
 import type { Encoded } from '../../../base/gather-list.ts'
 import type { NodeId, Timestamp } from '../../../base/ids.ts'
-import type { Limit } from '../../../base/limits.ts'
+import type { Limit } from '../../../flow/limits.ts'
 import type { StageMark } from '../../../base/request-timing.ts'
 import { encodeCommand } from '../../../shard/entries/command-codec.ts'
 import type { Command } from '../../../shard/messages/command.ts'

@@ -8,7 +8,7 @@
  * ones, so one stuck shard does not delay it for long while other shards make progress.
  */
 import { assert } from '../../../base/assert.ts'
-import { LARGE_BYTES } from '../../../base/work-class.ts'
+import { LARGE_BYTES } from '../../../flow/work-class.ts'
 import type { CommandCall } from './calls.ts'
 import type { ShardId } from '../../../base/ids.ts'
 

@@ -5,7 +5,7 @@
  * A change of the rules is fenced like a rename, so a shard refuses a gateway that has missed it.
  * That gateway attaches the rules again once its map is current.
  */
-import { collectionOfKey, type Collection } from '../../../base/collections.ts'
+import { collectionOfKey, type Collection } from '../../../model/collections.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { isBlind } from '../../../shard/evaluation/operations.ts'
 import type { Command, TransactOperation } from '../../../shard/messages/command.ts'

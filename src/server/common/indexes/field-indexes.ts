@@ -8,7 +8,7 @@
  *
  * During an upgrade from release 0.10.0, a definition has a second index in the legacy format.
  */
-import { collectionOfKey } from '../../../base/collections.ts'
+import { collectionOfKey } from '../../../model/collections.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
 import { overflowBounds } from '../../../shard/reads/query-page.ts'
 import {

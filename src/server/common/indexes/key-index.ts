@@ -12,7 +12,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts'
 import type { Key, KeyspaceId } from '../../../base/ids.ts'
-import { tokenOf, type PartitionRule } from '../../../base/token.ts'
+import { tokenOf, type PartitionRule } from '../../../model/token.ts'
 import type { HeadFields, IndexWriter } from '../../../shard/rows/index-writer.ts'
 import { DenseRanges } from '../../../shard/reads/dense-ranges.ts'
 import type { Listing } from '../../../shard/reads/query-page.ts'

@@ -15,7 +15,7 @@
 import type { NodeId } from '../../../base/ids.ts'
 import type { PeerHeartbeat, HealthFlags } from '../../../net/peer/transport.ts'
 import type { NodeContext } from '../context/node-context.ts'
-import type { RoundTrips } from '../signals/round-trips.ts'
+import type { RoundTrips } from '../../flow/signals/round-trips.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import { HeartbeatOutbox, type HeartbeatOutboxOptions } from './heartbeat-outbox.ts'
 import type { LeaderAnnouncer } from './leader-announcer.ts'

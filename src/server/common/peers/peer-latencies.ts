@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../base/ids.ts'
 import type { Latencies } from '../../../net/peer/transport.ts'
-import { lowerMedian, type RoundTrips } from '../signals/round-trips.ts'
+import { lowerMedian, type RoundTrips } from '../../flow/signals/round-trips.ts'
 import type { FailureDetector } from './failure-detector.ts'
 
 export class PeerLatencies {

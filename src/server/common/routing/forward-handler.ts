@@ -4,7 +4,7 @@ import { responseMarginMs } from '../../../base/response-margin.ts'
 import { ERROR_TABLE } from '../../../base/errors.ts'
 import { unknownRequest } from '../../../base/version.ts'
 import { nodeId, type ShardId } from '../../../base/ids.ts'
-import { bindToScope, currentScope, runInScope } from '../../../base/request-scope.ts'
+import { bindToScope, currentScope, runInScope } from '../../../flow/request-scope.ts'
 import { replicaTimes, type StageMark } from '../../../base/request-timing.ts'
 import { RESPONSE_BYTES_MAX } from '../../../net/wire/response-size.ts'
 import type { ForwardRequest, ForwardResponse } from '../../../net/peer/transport.ts'
@@ -23,14 +23,14 @@ import {
   type CallRejection,
 } from '../calls/calls.ts'
 import { Deadlines, type Expiring } from '../../../base/deadlines.ts'
-import type { Refusal } from '../../../base/limits.ts'
+import type { Refusal } from '../../../flow/limits.ts'
 import { mayDropReply, replyBytes } from '../calls/read-replies.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import { resultsBytes } from '../calls/row-bytes.ts'
 import type { LocalShards } from './local-shards.ts'
 import { type RoutingOptions } from './retry-loop.ts'
-import { ELEMENT_COST, REQUEST_COST } from '../scheduling/work-costs.ts'
-import type { WorkScheduler } from '../scheduling/work-scheduler.ts'
+import { ELEMENT_COST, REQUEST_COST } from '../../flow/scheduling/work-costs.ts'
+import type { WorkScheduler } from '../../flow/scheduling/work-scheduler.ts'
 
 /** The gateway has done the other half of the request's work. */
 const READ_COST = REQUEST_COST / 2

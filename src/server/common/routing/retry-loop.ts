@@ -24,9 +24,9 @@ import {
   type ErrorCode,
 } from '../../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../../base/ids.ts'
-import type { Refusal } from '../../../base/limits.ts'
+import type { Refusal } from '../../../flow/limits.ts'
 import type { Random } from '../../../base/random.ts'
-import { currentScope, runInScope, type ReadAccount } from '../../../base/request-scope.ts'
+import { currentScope, runInScope, type ReadAccount } from '../../../flow/request-scope.ts'
 import {
   RECORDED_MAX,
   type Attempt,

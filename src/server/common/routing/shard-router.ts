@@ -11,7 +11,7 @@
  * waiting-requests.ts.
  */
 import type { NodeId, ShardId } from '../../../base/ids.ts'
-import { runInScope, scopedScheduler } from '../../../base/request-scope.ts'
+import { runInScope, scopedScheduler } from '../../../flow/request-scope.ts'
 import type { Command } from '../../../shard/messages/command.ts'
 import type { CommandReply, Read } from '../../../shard/messages/request.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'

@@ -5,7 +5,7 @@
  */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
-import type { Limit } from '../../../base/limits.ts'
+import type { Limit } from '../../../flow/limits.ts'
 import type { Identify, Identity, CallerCredentials } from '../../../net/grpc/caller.ts'
 import { REVOKED } from '../../../net/grpc/revocations.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'

@@ -3,7 +3,7 @@
  * permission. Authorization precedes any lookup, so the error reveals neither stored data nor
  * whether the keyspace exists.
  */
-import type { Collection } from '../../../base/collections.ts'
+import type { Collection } from '../../../model/collections.ts'
 import { rejectionError, type RingKvError } from '../../../base/errors.ts'
 import { endOfPrefix, keyBytes, keyOfBytes, keyText, type Key } from '../../../base/ids.ts'
 import { truncated } from '../../../base/text.ts'

@@ -6,7 +6,7 @@
  * that the limit does not reveal which names exist.
  */
 import { isIPv6 } from 'node:net'
-import type { Limit } from '../../../base/limits.ts'
+import type { Limit } from '../../../flow/limits.ts'
 import { userNameProblem } from '../../../base/user-name.ts'
 
 interface Rate {

@@ -1,7 +1,7 @@
 /** Decodes and validates range deletes. */
 import { invalid } from '../../../base/errors.ts'
 import { endOfPrefix, type Key, type KeyspaceId, type Token } from '../../../base/ids.ts'
-import { partitionOf, tokenOf } from '../../../base/token.ts'
+import { partitionOf, tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   boundOf,

@@ -1,5 +1,5 @@
 /** Decodes JSON documents, merge rules, edit times and patches. */
-import { collectionOfKey } from '../../../base/collections.ts'
+import { collectionOfKey } from '../../../model/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyBytes, keyText, type Key } from '../../../base/ids.ts'

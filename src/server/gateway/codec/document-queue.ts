@@ -4,8 +4,8 @@
  * A very large one waits here even without JSON, since decoding its lists may have taken a turn.
  */
 import type { Scheduler } from '../../../base/clock.ts'
-import { bindToScope } from '../../../base/request-scope.ts'
-import { WaitQueue, type WaitQueueOptions } from '../../../base/wait-queue.ts'
+import { bindToScope } from '../../../flow/request-scope.ts'
+import { WaitQueue, type WaitQueueOptions } from '../../../flow/wait-queue.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { parseAhead, textLengthOf, type DocumentSource } from './document-codec.ts'
 import type { VersionedContext } from './list-codec.ts'

@@ -2,10 +2,10 @@
  * Validates queries and counts against the definitions of the collections, and turns them into
  * pages like those of a scan in key order.
  */
-import type { Collection, FieldType, Index } from '../../../base/collections.ts'
+import type { Collection, FieldType, Index } from '../../../model/collections.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { endOfPrefix, timestamp, type Timestamp } from '../../../base/ids.ts'
-import { refuseIgnoredTag } from '../../../base/partition-name.ts'
+import { refuseIgnoredTag } from '../../../model/partition-name.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {
   bytesOf,

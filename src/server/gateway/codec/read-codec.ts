@@ -17,7 +17,7 @@ import {
   partitionOf,
   tokenOf,
   type PartitionRule,
-} from '../../../base/token.ts'
+} from '../../../model/token.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import type { Read, ReadRow } from '../../../shard/messages/request.ts'
 import type { IndexQuery } from '../../../versions/indexes/types.ts'

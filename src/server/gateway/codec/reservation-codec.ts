@@ -1,7 +1,7 @@
 /** Decodes the keys of the requests that reserve, renew and release. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { RESERVED_KEYS_MAX } from '../../../base/reservation-limits.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { ReservedKey } from '../../../shard/messages/request.ts'
 import type { ReservationMode } from '../../../txn/reservations.ts'
 import { wire } from '../../../net/wire/protobuf.ts'

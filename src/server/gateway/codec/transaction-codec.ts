@@ -6,7 +6,7 @@
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { hasFeature, requireFeature } from '../../../base/features.ts'
 import { timestamp, type KeyRef, type OperationId, type Timestamp } from '../../../base/ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { Compare, TransactOperation, WriteOperation } from '../../../shard/messages/command.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import type { RangeCheck, ReadCheck, WriteResult } from '../../../txn/types.ts'

@@ -1,6 +1,6 @@
 /** Decodes watch requests. */
 import { endOfPrefix, timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
-import { partitionOf, tokenOf } from '../../../base/token.ts'
+import { partitionOf, tokenOf } from '../../../model/token.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { PROGRESS_INTERVAL_MS_MAX } from '../../common/calls/watch-protocol.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'

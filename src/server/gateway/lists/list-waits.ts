@@ -2,7 +2,7 @@
 import type { Timer } from '../../../base/clock.ts'
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
-import { REQUEST_BYTES } from '../../common/memory/pools.ts'
+import { REQUEST_BYTES } from '../../flow/memory/pools.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import {

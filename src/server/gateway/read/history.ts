@@ -3,7 +3,7 @@
  * the version that it superseded. Ordinary historical reads therefore find the versions one by one,
  * until there is no earlier version or it has been garbage collected.
  */
-import { collectionOfKey } from '../../../base/collections.ts'
+import { collectionOfKey } from '../../../model/collections.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'

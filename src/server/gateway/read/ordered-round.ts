@@ -17,7 +17,7 @@
 import { invalid, rejectionError, RingKvError } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import type { Key, NodeId, ShardId, Token } from '../../../base/ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import { SCAN_ROWS_MAX, type ScanPosition } from '../codec/read-codec.ts'
 import type { KeyRange } from '../access/scan-bounds.ts'
 import type { TokenRange } from '../../../shard/descriptor.ts'

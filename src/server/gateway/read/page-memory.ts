@@ -4,8 +4,8 @@
  * its time.
  */
 import type { Timer } from '../../../base/clock.ts'
-import type { Refusal } from '../../../base/limits.ts'
-import { currentScope } from '../../../base/request-scope.ts'
+import type { Refusal } from '../../../flow/limits.ts'
+import { currentScope } from '../../../flow/request-scope.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
 import { rowsMemory } from '../../common/calls/read-replies.ts'
 import { ROW_OBJECT_BYTES } from '../../common/calls/row-bytes.ts'

@@ -8,7 +8,7 @@
  */
 import type { ScanPage } from '../codec/read-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
-import { Turns, type Turn } from '../shared/turns.ts'
+import { Turns, type Turn } from '../../flow/scheduling/turns.ts'
 import type { PageReads } from './page-reads.ts'
 import { QueryTimestamps } from './query-timestamps.ts'
 

@@ -16,7 +16,7 @@ import {
   type Token,
 } from '../../../base/ids.ts'
 import { EXPIRY_MICROS_MAX, OperationIds } from '../../../base/operation-ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import { withDocumentsApart } from '../../../net/wire/conflict-codec.ts'
 import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
 import { decodeHeader, type WriteHeader } from '../../../net/wire/operation-id-codec.ts'
@@ -33,11 +33,11 @@ import { boundId } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { requestHashOf, type RequestContent } from './request-hash.ts'
-import { Turns } from './turns.ts'
+import { Turns } from '../../flow/scheduling/turns.ts'
 import { UnaryWriter } from './unary-writer.ts'
 import { maxSkewMicros } from '../../../base/clock-skew.ts'
-import type { LimitName } from '../../../base/limits.ts'
-import type { WaitQueueOptions } from '../../../base/wait-queue.ts'
+import type { LimitName } from '../../../flow/limits.ts'
+import type { WaitQueueOptions } from '../../../flow/wait-queue.ts'
 import { FormerKeyspaces, locationsIn, type KeyLocation } from './former-keyspaces.ts'
 
 /** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */

@@ -5,7 +5,7 @@
  */
 import type { Key, KeyspaceId, OperationId, Token } from '../../../base/ids.ts'
 import { EXPIRY_MICROS_MAX } from '../../../base/operation-ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { KeyspaceRef } from '../../../net/wire/request-context.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import { formerHolders, type FormerHolder } from '../../../placement/map/name-history.ts'

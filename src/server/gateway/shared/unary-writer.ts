@@ -5,7 +5,7 @@
  * batches would fill their deduplication tables.
  */
 import type { OperationIds, SentId } from '../../../base/operation-ids.ts'
-import { currentScope } from '../../../base/request-scope.ts'
+import { currentScope } from '../../../flow/request-scope.ts'
 import type { Identity } from '../../../net/grpc/caller.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'

@@ -9,7 +9,7 @@
 import type { Timer } from '../../../base/clock.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp, type Token } from '../../../base/ids.ts'
-import { currentScope } from '../../../base/request-scope.ts'
+import { currentScope } from '../../../flow/request-scope.ts'
 import {
   RESERVATION_LEASE_MS,
   RESERVATION_MARGIN_MS,

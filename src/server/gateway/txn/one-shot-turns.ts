@@ -5,7 +5,7 @@
  */
 import type { GatewayContext } from '../shared/context.ts'
 import { isSingleShard } from '../shared/shard-fragments.ts'
-import { Turns } from '../shared/turns.ts'
+import { Turns } from '../../flow/scheduling/turns.ts'
 import type { TransactionCall } from './transaction-call.ts'
 
 const RUNNING_MAX = 128

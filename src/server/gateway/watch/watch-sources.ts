@@ -15,7 +15,7 @@
  */
 import type { RingKvError } from '../../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../../base/ids.ts'
-import type { Limit } from '../../../base/limits.ts'
+import type { Limit } from '../../../flow/limits.ts'
 import type { ResolvedRange, Watch } from '../codec/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
 import { NOTHING_WRITTEN, ShardPollerSet, type PollerPool } from './shard-poller-set.ts'

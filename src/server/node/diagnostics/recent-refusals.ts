@@ -1,5 +1,5 @@
 /** Finds the limit that has refused the most requests in the last minute. */
-import type { Limits } from '../../../base/limits.ts'
+import type { Limits } from '../../../flow/limits.ts'
 
 const PERIOD_SECONDS = 60
 

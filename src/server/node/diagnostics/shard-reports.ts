@@ -1,7 +1,7 @@
 /** Describes a node's replicas for the diagnostics calls: progress, locks and recent conflicts. */
 import { operationKey, type NodeId } from '../../../base/ids.ts'
 import { SHARDS_PER_SLICE, type Sliced } from '../../../base/sliced.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { rangeContains, replicaOn } from '../../../shard/descriptor.ts'
 import type { ClusterState } from '../../common/cluster/cluster-state.ts'

@@ -2,10 +2,10 @@
  * Finds the parts of a valid definition that will hardly do what their author means. They are not
  * refused, because any text can be the name of a member or the start of a key.
  */
-import { rulesNotIn, type CollectionSpec, type StoredRule } from '../../../base/collections.ts'
+import { rulesNotIn, type CollectionSpec, type StoredRule } from '../../../model/collections.ts'
 import { keyText } from '../../../base/ids.ts'
 import { quoted } from '../../../base/printable.ts'
-import { coversPointer } from '../../../base/rule-order.ts'
+import { coversPointer } from '../../../model/rule-order.ts'
 import { truncated } from '../../../base/text.ts'
 import type { Definition } from '../../../placement/state/collections.ts'
 import { describePointer } from '../../../versions/json/text.ts'

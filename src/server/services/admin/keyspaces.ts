@@ -6,7 +6,7 @@
 import { invalid } from '../../../base/errors.ts'
 import { hasFeature } from '../../../base/features.ts'
 import { keyspaceId, type KeyspaceId } from '../../../base/ids.ts'
-import type { PartitionRule } from '../../../base/token.ts'
+import type { PartitionRule } from '../../../model/token.ts'
 import { decodePolicy, encodePolicy } from '../../../net/wire/policy-codec.ts'
 import { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../../net/peer/transport.ts'

@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../../base/errors.ts'
 import { keyOfBytes, shardId } from '../../../base/ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { unknownKeyspace } from '../../../net/wire/request-context.ts'
 import { operatorSteps, requestProblem, type Operator } from '../../../placement/state/operator.ts'

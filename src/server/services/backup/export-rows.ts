@@ -7,7 +7,7 @@ import type { TokenRange } from '../../../shard/descriptor.ts'
 import type { ExportPosition } from '../../../shard/messages/request.ts'
 import { ROW_FORMAT, RowTally } from '../../../versions/row-block.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
-import { EXPORT_PAGE_BYTES_MAX as PAGE_BYTES_MAX } from '../../common/memory/pools.ts'
+import { EXPORT_PAGE_BYTES_MAX as PAGE_BYTES_MAX } from '../../flow/memory/pools.ts'
 import { decodeExportCursor, encodeExportCursor } from './cursors.ts'
 import type { ShardCalls } from './shard-calls.ts'
 

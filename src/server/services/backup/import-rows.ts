@@ -4,7 +4,7 @@
 import { RingKvError } from '../../../base/errors.ts'
 import { requireFeature } from '../../../base/features.ts'
 import { keyspaceId, token, type Token } from '../../../base/ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { ClusterView } from '../../../placement/map/cluster-view.ts'
 import type { Keyspace } from '../../../placement/state/keyspaces.ts'

@@ -1,10 +1,10 @@
 /** Sends the reads and commands of exports and imports to shards, as promises. */
 import { RingKvError } from '../../../base/errors.ts'
-import type { Refusal } from '../../../base/limits.ts'
+import type { Refusal } from '../../../flow/limits.ts'
 import type { CommandOf } from '../../../shard/messages/command.ts'
 import type { CommandReply, ExportRead, Read, ReadReply } from '../../../shard/messages/request.ts'
 import type { ScanPage, ScanRead } from '../../../shard/reads/scan.ts'
-import type { WaitingPool } from '../../common/memory/pool.ts'
+import type { WaitingPool } from '../../flow/memory/pool.ts'
 import type { ShardRouter } from '../../common/routing/shard-router.ts'
 import type { ResultOf, RoutingError } from '../../common/routing/replies.ts'
 

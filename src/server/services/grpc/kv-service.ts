@@ -16,10 +16,10 @@ import { encodeMessage, wire, type MessageType } from '../../../net/wire/protobu
 import { sizeOfRequest, UndecodableRequest } from '../../../net/wire/request-check.ts'
 import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../../net/wire/response-size.ts'
 import type { Intake } from '../intake/intake.ts'
-import type { Evictable } from '../../common/memory/pool.ts'
+import type { Evictable } from '../../flow/memory/pool.ts'
 import { serveSession, type KvServiceOptions } from './session-server.ts'
 import type { Ticket, TicketOwner } from '../intake/ticket.ts'
-import { BYTE_COST } from '../../common/scheduling/work-costs.ts'
+import { BYTE_COST } from '../../flow/scheduling/work-costs.ts'
 
 export type RequestBody = NonNullable<wire.Request['body']>
 type ResponseBody = Exclude<NonNullable<wire.Response['body']>, 'error'>

@@ -1,8 +1,8 @@
 /** Lets a route take the name of a collection in place of a prefix, and that of a partition. */
 import { invalid, RingKvError } from '../../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../../base/ids.ts'
-import { findMisnaming, PARTITION_CHECK_MS } from '../../../base/misnamed-partition.ts'
-import { keyOfPartition } from '../../../base/partition-name.ts'
+import { findMisnaming, PARTITION_CHECK_MS } from '../../../model/misnamed-partition.ts'
+import { keyOfPartition } from '../../../model/partition-name.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'
 import type { ApiRequest } from './route.ts'
 import { bytesOfParameter } from './target.ts'

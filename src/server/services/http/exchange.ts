@@ -12,7 +12,7 @@ import { NotationReader } from '../../../versions/json/notation.ts'
 import { SLICE_LENGTH } from '../../../versions/json/reader.ts'
 import type { ApiOptions } from './options.ts'
 import { errorOfResponse } from './replies.ts'
-import { JSON_BYTE_COST } from '../../common/scheduling/work-costs.ts'
+import { JSON_BYTE_COST } from '../../flow/scheduling/work-costs.ts'
 
 type Response = wire.Response.$Properties
 type Message<Body extends RequestBody> = NonNullable<wire.Request.$Properties[Body]>

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import { describeTyped } from '../../../base/describe-value.ts'
 import { invalid, RingKvError } from '../../../base/errors.ts'
-import { specificFirst } from '../../../base/rule-order.ts'
+import { specificFirst } from '../../../model/rule-order.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import { OPERATIONS, RELATIONS } from '../../../net/wire/operation-table.ts'
 import { patchField } from '../../../net/wire/patch-codec.ts'

@@ -1,5 +1,5 @@
 /** A page of a scan or query over HTTP. */
-import type { FilterReader } from '../../../base/filter-reader.ts'
+import type { FilterReader } from '../../../model/filter-reader.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { bytesOfBase64 } from '../../../versions/json/notation.ts'
 import { partitionWarning } from './collection-prefix.ts'

@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { RingKvError } from '../../../base/errors.ts'
-import type { Limit } from '../../../base/limits.ts'
+import type { Limit } from '../../../flow/limits.ts'
 import type { Connection } from '../intake/connections.ts'
 import type { ApiOptions } from './options.ts'
 import { badRequest, COMMON_HEADERS, httpError, problemOf, problemReply } from './replies.ts'

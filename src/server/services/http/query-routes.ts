@@ -1,7 +1,7 @@
 /** The routes that read by the index of a collection, and that count. */
 import type { z } from 'zod'
 import { invalid } from '../../../base/errors.ts'
-import { FilterReader } from '../../../base/filter-reader.ts'
+import { FilterReader } from '../../../model/filter-reader.ts'
 import type { Sliced } from '../../../base/sliced.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { collectionNamed } from '../../../placement/state/collections.ts'

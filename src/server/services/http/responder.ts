@@ -4,7 +4,7 @@
  */
 import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
-import type { Evictable } from '../../common/memory/pool.ts'
+import type { Evictable } from '../../flow/memory/pool.ts'
 import { hasBody } from './body.ts'
 import { JSON_PATCH_TYPE, MERGE_PATCH_TYPE } from './media-types.ts'
 import type { ApiOptions } from './options.ts'

@@ -1,7 +1,7 @@
 /** The routes that write one key. */
 import type { z } from 'zod'
-import { collectionOfKey } from '../../../base/collections.ts'
-import { looksLikeObject, objectTextWarning } from '../../../base/object-text.ts'
+import { collectionOfKey } from '../../../model/collections.ts'
+import { looksLikeObject, objectTextWarning } from '../../../model/object-text.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { keyOfBytes } from '../../../base/ids.ts'
 import type { Sliced } from '../../../base/sliced.ts'

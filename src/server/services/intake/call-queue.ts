@@ -8,10 +8,10 @@
  * which is refused before any work is done for it. The faster calls arrive, the shorter the wait.
  */
 import type { Clock, Scheduler, Timer } from '../../../base/clock.ts'
-import { LIMITS, type Limit } from '../../../base/limits.ts'
-import type { Pool } from '../../common/memory/pool.ts'
-import { REQUEST_COST } from '../../common/scheduling/work-costs.ts'
-import type { WorkScheduler } from '../../common/scheduling/work-scheduler.ts'
+import { LIMITS, type Limit } from '../../../flow/limits.ts'
+import type { Pool } from '../../flow/memory/pool.ts'
+import { REQUEST_COST } from '../../flow/scheduling/work-costs.ts'
+import type { WorkScheduler } from '../../flow/scheduling/work-scheduler.ts'
 import type { AdmissionClass } from './admission-class.ts'
 
 export interface WaitingCall {

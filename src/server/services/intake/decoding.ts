@@ -5,7 +5,7 @@
  */
 import type { RingKvError } from '../../../base/errors.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
-import { ELEMENT_BYTES } from '../../common/memory/pools.ts'
+import { ELEMENT_BYTES } from '../../flow/memory/pools.ts'
 
 /** A request with up to this many elements is not charged for them, and never waits. */
 const FREE_ELEMENTS = 32

@@ -3,14 +3,14 @@
  * call or over HTTP, and holds a ticket until its response.
  */
 import type { RingKvError } from '../../../base/errors.ts'
-import type { Limits } from '../../../base/limits.ts'
+import type { Limits } from '../../../flow/limits.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { type NodeContext } from '../../common/context/node-context.ts'
 import { REQUESTS } from '../../gateway/access/request-table.ts'
 import { CallQueue, type Load } from './call-queue.ts'
 import { Decoding } from './decoding.ts'
-import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
+import { REQUEST_BYTES, type Pools } from '../../flow/memory/pools.ts'
 import { Ticket, type TicketOwner } from './ticket.ts'
 
 export interface IntakeOptions extends Pick<

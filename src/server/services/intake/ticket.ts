@@ -5,18 +5,18 @@
  */
 import { rejectionError, RingKvError } from '../../../base/errors.ts'
 import type { OperationId } from '../../../base/ids.ts'
-import type { Limits } from '../../../base/limits.ts'
-import { runInScope, type ReadAccount, type RequestScope } from '../../../base/request-scope.ts'
-import type { Waiter } from '../../../base/waiter.ts'
+import type { Limits } from '../../../flow/limits.ts'
+import { runInScope, type ReadAccount, type RequestScope } from '../../../flow/request-scope.ts'
+import type { Waiter } from '../../../flow/waiter.ts'
 import type { NetLog } from '../../../net/grpc/net-log.ts'
 import type { Requester, RequestHandler } from '../../../net/session/request-handler.ts'
 import { asRingKvError, encodeError } from '../../../net/wire/error-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
-import { REQUEST_BYTES, type Pools } from '../../common/memory/pools.ts'
-import { SMALL_BYTES } from '../../common/memory/response-pool.ts'
+import { REQUEST_BYTES, type Pools } from '../../flow/memory/pools.ts'
+import { SMALL_BYTES } from '../../flow/memory/response-pool.ts'
 import type { Decoding } from './decoding.ts'
-import { LARGE_BYTES } from '../../../base/work-class.ts'
-import type { WorkScheduler } from '../../common/scheduling/work-scheduler.ts'
+import { LARGE_BYTES } from '../../../flow/work-class.ts'
+import type { WorkScheduler } from '../../flow/scheduling/work-scheduler.ts'
 
 /** The session or call on which a request arrived. */
 export interface TicketOwner extends Requester {

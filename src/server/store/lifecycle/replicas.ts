@@ -14,7 +14,7 @@ import type { ShardMachine } from '../../../shard/machine.ts'
 import type { PlacementReplica } from '../placement/placement-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { NOT_LEADER_RESPONSE, type KvReplica } from '../replica/kv-replica.ts'
-import { serveOrdered } from '../replica/ordered-read.ts'
+import { serveOrdered } from '../replica/read/ordered-read.ts'
 import type { LocalShards } from '../../common/routing/local-shards.ts'
 import { survivorOf } from './lost-shards.ts'
 

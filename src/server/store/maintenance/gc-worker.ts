@@ -27,7 +27,7 @@ import { shardTableBounds, underShard, type KeyBounds } from '../../../shard/row
 import { rangeAfter, rowBytes, type Row } from '../../../storage/engine.ts'
 import { WriteBatch } from '../../../storage/write-batch.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
-import { KEYS_PER_READ } from '../replica/engine-rows.ts'
+import { KEYS_PER_READ } from '../replica/read/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 

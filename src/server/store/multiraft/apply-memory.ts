@@ -4,7 +4,7 @@
  * which only its own end may free.
  */
 import type { ApplyLimits } from '../../../shard/evaluation/apply-limits.ts'
-import type { Pool } from '../../common/memory/pool.ts'
+import type { Pool } from '../../flow/memory/pool.ts'
 
 /** What each entry may keep while the pool is full, in bytes. */
 const KEPT_BYTES_MIN = 256 << 10

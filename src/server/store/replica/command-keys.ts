@@ -4,7 +4,7 @@ import type { CommandVisitor } from '../../../shard/commands/definition.ts'
 import { definitionOf } from '../../../shard/commands/index.ts'
 import type { Command, TransactOperation } from '../../../shard/messages/command.ts'
 import type { LockRange } from '../../../txn/locks.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { RulesLookup } from '../../../shard/reads/reads.ts'
 
 class WrittenKeys implements CommandVisitor {

@@ -10,14 +10,14 @@ import type { OpenCounts } from '../../../shard/reads/known-positions.ts'
 import type { CommitBacklog } from '../../common/calls/commit-backlog.ts'
 import { type NodeContext } from '../../common/context/node-context.ts'
 import type { LogTruncator } from '../multiraft/log-truncator.ts'
-import type { HeadLoads } from './head-loads.ts'
+import type { HeadLoads } from './read/head-loads.ts'
 import type { HotKeys } from './hot-keys.ts'
-import type { IntentMemory } from './intent-memory.ts'
+import type { IntentMemory } from './limits/intent-memory.ts'
 import type { NodeConditions } from './node-conditions.ts'
-import type { ExportSearches } from './export-searches.ts'
+import type { ExportSearches } from './read/export-searches.ts'
 import type { ReceivedHeadsBudget } from './received-heads.ts'
 import type { ReplicaEvent } from './replica-event.ts'
-import type { WatchedShards } from './watched-shards.ts'
+import type { WatchedShards } from './watch/watched-shards.ts'
 
 /** The progress of a follower that is catching up by snapshot. */
 export interface SnapshotProgress {

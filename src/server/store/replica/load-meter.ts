@@ -3,7 +3,7 @@
  * finding hot keys. Every request costs one increment; only sampled requests are examined.
  */
 import type { KeyRef, ShardId } from '../../../base/ids.ts'
-import { tokenOf } from '../../../base/token.ts'
+import { tokenOf } from '../../../model/token.ts'
 import type { LoadSample } from '../../../placement/scheduler/load-middle.ts'
 import type { CommandVisitor } from '../../../shard/commands/definition.ts'
 import { definitionOf } from '../../../shard/commands/index.ts'

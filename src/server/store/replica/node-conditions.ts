@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../base/ids.ts'
 import type { ShardSettings } from '../../common/cluster/shard-settings.ts'
 import type { Tolerated } from '../../common/peers/peer-health.ts'
-import type { OutcomeBudget } from './outcome-budget.ts'
+import type { OutcomeBudget } from './limits/outcome-budget.ts'
 import type { Pipelining } from './pipelining.ts'
 
 export interface NodeConditions {

@@ -34,8 +34,8 @@ import {
 import { unknownKeyspaceRejection } from '../../common/cluster/shard-settings.ts'
 import { EntryStages } from './entry-stages.ts'
 import { EntryWrites } from './entry-writes.ts'
-import { diskRejection, onlyRemoves } from './disk-space.ts'
-import { ProjectedLocks } from './projected-locks.ts'
+import { diskRejection, onlyRemoves } from './limits/disk-space.ts'
+import { ProjectedLocks } from './txn/projected-locks.ts'
 import { leadershipLost, type ReplicaContext } from './replica-context.ts'
 import { mayBeDeferred } from '../../../shard/evaluation/rewrites.ts'
 

@@ -21,7 +21,7 @@ import type { SnapshotRequest, SnapshotSource } from '../../../net/peer/transpor
 import type { Snapshot } from '../../../raft/index.ts'
 import { isVoting } from '../../../shard/descriptor.ts'
 import type { NodeContext } from '../../common/context/node-context.ts'
-import { URGENT_SHARE } from '../../common/memory/pacer.ts'
+import { URGENT_SHARE } from '../../flow/scheduling/pacer.ts'
 import { followerKey, type CatchUp, type CatchUps } from './catch-ups.ts'
 import { noRoomText } from './disk-room.ts'
 import { Refusals } from './refusals.ts'

@@ -8,7 +8,7 @@ import {
   type Segment,
 } from '../../../../src/base/ids.ts'
 import { RELEASE } from '../../../../src/base/release.ts'
-import { tokenOf } from '../../../../src/base/token.ts'
+import { tokenOf } from '../../../../src/model/token.ts'
 import { decodeReport } from '../../../../src/net/peer/check-codec.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../../../src/server/services/admin/keyspaces.ts'

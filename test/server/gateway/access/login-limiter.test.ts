@@ -1,7 +1,7 @@
 /** The rate limit on failed password checks. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../../src/base/errors.ts'
-import { createLimits } from '../../../../src/base/limits.ts'
+import { createLimits } from '../../../../src/flow/limits.ts'
 import { retryAfterMsOf } from '../../../../src/net/wire/error-codec.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import { LoginLimiter, TRACKED_MAX } from '../../../../src/server/gateway/access/login-limiter.ts'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { LoginLimiter } from '../../../../src/server/gateway/access/login-limiter.ts'
 import { Passwords } from '../../../../src/server/gateway/access/passwords.ts'
 import type { RingKvError } from '../../../../src/base/errors.ts'
-import { createLimits } from '../../../../src/base/limits.ts'
+import { createLimits } from '../../../../src/flow/limits.ts'
 import type { Secrets } from '../../../../src/security/secrets.ts'
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))

@@ -3,7 +3,7 @@ import { FEATURES } from '../../../../src/base/features.ts'
 import { encodeMessage, wire } from '../../../../src/net/wire/protobuf.ts'
 import { DocumentQueue } from '../../../../src/server/gateway/codec/document-queue.ts'
 import { decodeTransact } from '../../../../src/server/gateway/codec/transaction-codec.ts'
-import { waitOptions } from '../../../base/waiting.ts'
+import { waitOptions } from '../../../flow/waiting.ts'
 import { TEST_CONTEXT } from '../../../net/support.ts'
 
 const key = Buffer.from('k')

@@ -8,7 +8,7 @@ import {
   timestamp,
   type Key,
 } from '../../../../src/base/ids.ts'
-import { tokenOf } from '../../../../src/base/token.ts'
+import { tokenOf } from '../../../../src/model/token.ts'
 import {
   decodeHeader,
   decodeOperationId,

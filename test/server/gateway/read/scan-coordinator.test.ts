@@ -15,7 +15,7 @@ import {
   type Key,
 } from '../../../../src/base/ids.ts'
 import { SeededRandom } from '../../../../src/base/random.ts'
-import { tokenOf } from '../../../../src/base/token.ts'
+import { tokenOf } from '../../../../src/model/token.ts'
 import { decodeScan } from '../../../../src/server/gateway/codec/read-codec.ts'
 import { wire } from '../../../../src/net/wire/protobuf.ts'
 import type { Requester } from '../../../../src/net/session/request-handler.ts'

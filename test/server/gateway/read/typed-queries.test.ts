@@ -1,6 +1,6 @@
 /** Queries of fields with a type. */
 import assert from 'node:assert/strict'
-import type { FieldType } from '../../../../src/base/collections.ts'
+import type { FieldType } from '../../../../src/model/collections.ts'
 import { SeededRandom } from '../../../../src/base/random.ts'
 import type { JsonData, QueryOptions } from '../../../../src/client/index.ts'
 import { OrderedData } from '../../../cluster/rig/ordered-data.ts'

@@ -1,9 +1,9 @@
 /** Watches whose requests or responses are duplicated, delayed or lost. */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type NodeId } from '../../../../src/base/ids.ts'
-import { tokenOf } from '../../../../src/base/token.ts'
-import { ShardWatches } from '../../../../src/server/store/replica/shard-watches.ts'
-import type { ShardWatcher } from '../../../../src/server/store/replica/shard-watcher.ts'
+import { tokenOf } from '../../../../src/model/token.ts'
+import { ShardWatches } from '../../../../src/server/store/replica/watch/shard-watches.ts'
+import type { ShardWatcher } from '../../../../src/server/store/replica/watch/shard-watcher.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'
 import { Watching } from '../../../cluster/rig/watching.ts'
 

@@ -1,7 +1,7 @@
 /** Watches of one partition, and watches with a progress interval. */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText } from '../../../../src/base/ids.ts'
-import { tokenOf } from '../../../../src/base/token.ts'
+import { tokenOf } from '../../../../src/model/token.ts'
 import { SOURCE_LIMITS } from '../../../../src/server/gateway/watch/watch-sources.ts'
 import { SECOND } from '../../../shard/replica.ts'
 import { RigCluster } from '../../../cluster/rig/rig-cluster.ts'

@@ -13,7 +13,7 @@ import { FakeTime } from '../../../client/fake-time.ts'
 import { listen, until } from '../../../net/support.ts'
 import { INTERNAL_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { GrpcStreams } from '../../../../src/server/services/grpc/grpc-streams.ts'
-import { EvictingPool } from '../../../../src/server/common/memory/pool.ts'
+import { EvictingPool } from '../../../../src/server/flow/memory/pool.ts'
 import { testConnections, testIntake, testPools } from '../intake/support.ts'
 
 const KIB = 2 ** 10

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { RequestPool } from '../../../../src/server/common/memory/request-pool.ts'
+import { RequestPool } from '../../../../src/server/flow/memory/request-pool.ts'
 import { ROUTES } from '../../../../src/server/services/http/routes.ts'
 import { runs } from '../../../properties.ts'
 import { assertProblem, BASE, useApi, type ApiRig } from './api-rig.ts'

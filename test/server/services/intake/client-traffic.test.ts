@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { RequestPool } from '../../../../src/server/common/memory/request-pool.ts'
+import { RequestPool } from '../../../../src/server/flow/memory/request-pool.ts'
 import { KV_SERVICE } from '../../../../src/net/grpc/services.ts'
 import { kvService } from '../../../../src/server/services/grpc/kv-service.ts'
 import type { SessionHandler } from '../../../../src/net/session/request-handler.ts'

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { limitPools } from '../../../../src/server/common/memory/pools.ts'
+import { limitPools } from '../../../../src/server/flow/memory/pools.ts'
 import type { Intake } from '../../../../src/server/services/intake/intake.ts'
 import { Ticket, type TicketOwner } from '../../../../src/server/services/intake/ticket.ts'
 import { testIntake } from './support.ts'

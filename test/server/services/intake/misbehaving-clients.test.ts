@@ -9,9 +9,9 @@ import {
 } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { Client, credentials, Metadata, Server, type ServiceError } from '@grpc/grpc-js'
-import { EvictingPool } from '../../../../src/server/common/memory/pool.ts'
-import { RequestPool } from '../../../../src/server/common/memory/request-pool.ts'
-import { ResponsePool } from '../../../../src/server/common/memory/response-pool.ts'
+import { EvictingPool } from '../../../../src/server/flow/memory/pool.ts'
+import { RequestPool } from '../../../../src/server/flow/memory/request-pool.ts'
+import { ResponsePool } from '../../../../src/server/flow/memory/response-pool.ts'
 import { systemScheduler, type Scheduler } from '../../../../src/base/clock.ts'
 import { dial, SERVER_OPTIONS } from '../../../../src/net/grpc/channel.ts'
 import type { Connections } from '../../../../src/server/services/intake/connections.ts'
@@ -25,7 +25,7 @@ import { CertificateSandbox, DAY_MS } from '../../../security/support.ts'
 import { listen, RecordingLog, until } from '../../../net/support.ts'
 import { GrpcStreams } from '../../../../src/server/services/grpc/grpc-streams.ts'
 import type { Intake } from '../../../../src/server/services/intake/intake.ts'
-import { waitOptions } from '../../../base/waiting.ts'
+import { waitOptions } from '../../../flow/waiting.ts'
 import {
   serviceOptions,
   SESSION_LIMITS,

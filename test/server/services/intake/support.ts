@@ -13,13 +13,13 @@ import {
   type ConnectionOptions,
 } from '../../../../src/server/services/intake/connections.ts'
 import { Intake, type IntakeOptions } from '../../../../src/server/services/intake/intake.ts'
-import { createPools, type Pools } from '../../../../src/server/common/memory/pools.ts'
+import { createPools, type Pools } from '../../../../src/server/flow/memory/pools.ts'
 import type {
   KvServiceOptions,
   SessionLimits,
 } from '../../../../src/server/services/grpc/session-server.ts'
-import { poolOptions } from '../../../base/waiting.ts'
-import { testWork } from '../../common/scheduling/support.ts'
+import { poolOptions } from '../../../flow/waiting.ts'
+import { testWork } from '../../flow/scheduling/support.ts'
 
 const MEMORY = 512 << 20
 const ignore = (): void => undefined

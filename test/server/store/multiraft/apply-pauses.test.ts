@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { Pool } from '../../../../src/server/common/memory/pool.ts'
+import { Pool } from '../../../../src/server/flow/memory/pool.ts'
 import { PAUSED } from '../../../../src/shard/evaluation/apply-limits.ts'
 import { entries, PumpRig, type Target } from './pump-rig.ts'
 

@@ -25,7 +25,7 @@ import {
 } from '../../../../src/raft/messages.ts'
 import { LeaderAnnouncer } from '../../../../src/server/common/peers/leader-announcer.ts'
 import { PeerHeartbeats } from '../../../../src/server/common/peers/peer-heartbeats.ts'
-import { RoundTrips } from '../../../../src/server/common/signals/round-trips.ts'
+import { RoundTrips } from '../../../../src/server/flow/signals/round-trips.ts'
 import { RaftDriver } from '../../../../src/server/store/multiraft/raft-driver.ts'
 import type { Replica } from '../../../../src/server/store/multiraft/replica.ts'
 import type { ReplicatedState } from '../../../../src/server/store/multiraft/replicated-state.ts'

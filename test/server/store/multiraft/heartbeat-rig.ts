@@ -22,7 +22,7 @@ import {
 } from '../../../../src/server/store/multiraft/hibernation.ts'
 import { RaftHeartbeats } from '../../../../src/server/store/multiraft/raft-heartbeats.ts'
 import { PeerHeartbeats } from '../../../../src/server/common/peers/peer-heartbeats.ts'
-import { RoundTrips } from '../../../../src/server/common/signals/round-trips.ts'
+import { RoundTrips } from '../../../../src/server/flow/signals/round-trips.ts'
 import { conf, ELECTION_TICKS, TestReplica, TICK_MS } from '../../../raft/test-replica.ts'
 
 export const HEARTBEAT_TICKS = 2

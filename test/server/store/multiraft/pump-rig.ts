@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { ApplyMeters } from '../../../../src/metrics/apply-meters.ts'
-import { Pool } from '../../../../src/server/common/memory/pool.ts'
+import { Pool } from '../../../../src/server/flow/memory/pool.ts'
 import { APPLY_LIMITS, type ApplyWait } from '../../../../src/shard/evaluation/apply-limits.ts'
 import type { Entry } from '../../../../src/raft/messages.ts'
 import {

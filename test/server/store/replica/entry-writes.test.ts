@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, type Key, type Timestamp } from '../../../../src/base/ids.ts'
-import { tokenOf } from '../../../../src/base/token.ts'
+import { tokenOf } from '../../../../src/model/token.ts'
 import type { Command } from '../../../../src/shard/messages/command.ts'
 import type { Read } from '../../../../src/shard/messages/request.ts'
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { maxSkewMicros } from '../../../../src/base/clock-skew.ts'
 import { nodeId } from '../../../../src/base/ids.ts'
-import { RoundTrips } from '../../../../src/server/common/signals/round-trips.ts'
+import { RoundTrips } from '../../../../src/server/flow/signals/round-trips.ts'
 import { Pipelining } from '../../../../src/server/store/replica/pipelining.ts'
 import { operationId, put, write } from '../../../shard/replica.ts'
 import { TestLeader } from './test-leader.ts'

@@ -14,7 +14,7 @@ import {
   type ShardId,
   replicaId,
 } from '../../../../src/base/ids.ts'
-import { createLimits } from '../../../../src/base/limits.ts'
+import { createLimits } from '../../../../src/flow/limits.ts'
 import { Meters } from '../../../../src/metrics/meters.ts'
 import { NONE, type ConfChange, type ProgressView } from '../../../../src/raft/index.ts'
 import type {
@@ -27,8 +27,8 @@ import { CommitBacklog } from '../../../../src/server/common/calls/commit-backlo
 import type { NodeConditions } from '../../../../src/server/store/replica/node-conditions.ts'
 import { KeyIndex } from '../../../../src/server/common/indexes/key-index.ts'
 import type { ReplicaEnvironment } from '../../../../src/server/store/replica/environment.ts'
-import { HeadLoads } from '../../../../src/server/store/replica/head-loads.ts'
-import { IntentMemory } from '../../../../src/server/store/replica/intent-memory.ts'
+import { HeadLoads } from '../../../../src/server/store/replica/read/head-loads.ts'
+import { IntentMemory } from '../../../../src/server/store/replica/limits/intent-memory.ts'
 import { HotKeys } from '../../../../src/server/store/replica/hot-keys.ts'
 import { ShardLeader } from '../../../../src/server/store/replica/shard-leader.ts'
 import type {
@@ -37,9 +37,9 @@ import type {
 } from '../../../../src/server/store/replica/replica-context.ts'
 import type { ReplicaEvent } from '../../../../src/server/store/replica/replica-event.ts'
 import { OpenCounts } from '../../../../src/shard/reads/known-positions.ts'
-import { ExportSearches } from '../../../../src/server/store/replica/export-searches.ts'
+import { ExportSearches } from '../../../../src/server/store/replica/read/export-searches.ts'
 import { ReceivedHeadsBudget } from '../../../../src/server/store/replica/received-heads.ts'
-import { WatchedShards } from '../../../../src/server/store/replica/watched-shards.ts'
+import { WatchedShards } from '../../../../src/server/store/replica/watch/watched-shards.ts'
 import type { ShardMachine } from '../../../../src/shard/machine.ts'
 import { APPLY_LIMITS } from '../../../../src/shard/evaluation/apply-limits.ts'
 import { decodeBatch, encodeCommand } from '../../../../src/shard/entries/command-codec.ts'

@@ -1,0 +1,149 @@
+/**
+ * The leader's state for one watcher of a shard: its resolved timestamp and its buffer of unsent
+ * changes.
+ *
+ * A _live_ watcher buffers every new version of its keys. A watcher that is _catching up_ searches
+ * MVCC history in key order, and buffers only versions of keys that the search has passed, since
+ * the search will find the others. While a page is being read, all versions are buffered until it
+ * is known where the page ended.
+ *
+ * The buffer is bounded. On overflow it is dropped, and the watcher catches up from its resolved
+ * timestamp: everything up to that timestamp was sent, and the rest is in history.
+ */
+import { type HeadPosition } from '../../../../shard/rows/keys.ts'
+import type { Pool } from '../../../flow/memory/pool.ts'
+import { timestamp, type Timestamp } from '../../../../base/ids.ts'
+import {
+  bytesOfChange,
+  isBefore,
+  isWatched,
+  type Change,
+  type ChangesFilter,
+  type ChangesPosition,
+} from '../../../../shard/reads/changes.ts'
+import { ownVersion } from '../../../../versions/packed-version.ts'
+import type { Version } from '../../../../versions/version.ts'
+import type { ReadCall } from '../../../common/calls/calls.ts'
+
+export class ShardWatcher {
+  readonly id: string
+  readonly filter: ChangesFilter
+  /** Every change at or below this timestamp has been sent. */
+  resolved: Timestamp
+  /** Number of the last response; 0 = none yet. See calls/watch-protocol.ts. */
+  lastResponseNumber = 0
+  /** The long poll that is waiting for a response. */
+  call: ReadCall | undefined
+  /** Monotonic time of the last request, in milliseconds. */
+  requestedMs = 0
+  /** Monotonic time at which the watcher is removed if no request is waiting, in milliseconds. */
+  expiresMs = 0
+  /** The progress interval of the last request, in milliseconds; undefined = the default. */
+  progressMs: number | undefined
+  /** A page of the catch-up search is being read. */
+  reading = false
+  /** Incremented whenever the search restarts. */
+  searchGeneration = 0
+  live: boolean
+  /** The search has passed all keys before this position; undefined = none. */
+  position: ChangesPosition | undefined
+  private readonly bytesMax: number
+  private readonly budget: Pool
+  private buffer: Change[] = []
+  private bytes = 0
+
+  constructor(
+    id: string,
+    filter: ChangesFilter,
+    resolved: Timestamp,
+    live: boolean,
+    bytesMax: number,
+    budget: Pool,
+  ) {
+    this.id = id
+    this.filter = filter
+    this.resolved = resolved
+    this.live = live
+    this.bytesMax = bytesMax
+    this.budget = budget
+  }
+
+  get hasChanges(): boolean {
+    return this.buffer.length > 0
+  }
+
+  /** Handles a new version. Returns false if this watcher ignores it. */
+  changed({ keyspace, token, key }: HeadPosition, version: Version): boolean {
+    if (keyspace !== this.filter.keyspace || !isWatched(this.filter, token, key)) return false
+    // This happens only if the client started the watch at a timestamp ahead of shard time.
+    if (version.timestamp <= this.resolved) return false
+    const { live, reading, position } = this
+    const passed = position !== undefined && isBefore(token, key, position)
+    if (!live && !reading && !passed) return false
+    const change = { token, key, version: ownVersion(version) }
+    const bytes = bytesOfChange(change)
+    if (this.bytes + bytes > this.bytesMax || !this.budget.take(bytes)) this.restartSearch()
+    else {
+      this.buffer.push(change)
+      this.bytes += bytes
+    }
+    return true
+  }
+
+  /**
+   * Records that the search has passed all keys before `next`, or is complete if `next` is
+   * undefined.
+   */
+  searched(next: ChangesPosition | undefined): void {
+    this.position = next
+    this.live = next === undefined
+    if (next === undefined) return
+    const kept = this.buffer.filter(({ token, key }) => isBefore(token, key, next))
+    this.clear()
+    for (const change of kept) this.bytes += bytesOfChange(change)
+    this.buffer = kept
+    this.budget.force(this.bytes)
+  }
+
+  /**
+   * Removes up to `bytes` of changes from the buffer. With `atLeastOne`, the first is taken
+   * regardless of its size.
+   */
+  take(bytes: number, atLeastOne: boolean): readonly Change[] {
+    let count = 0
+    let taken = 0
+    for (const change of this.buffer) {
+      const size = bytesOfChange(change)
+      if (taken + size > bytes && !(atLeastOne && count === 0)) break
+      taken += size
+      count++
+    }
+    this.bytes -= taken
+    this.budget.release(taken)
+    return this.buffer.splice(0, count)
+  }
+
+  /**
+   * The timestamp up to which this watcher has been sent everything. It stays below the buffered
+   * versions, even if the shard's resolved timestamp is higher.
+   */
+  resolvable(resolved: Timestamp): Timestamp {
+    let limit: number = resolved
+    for (const { version } of this.buffer) limit = Math.min(limit, version.timestamp - 1)
+    return timestamp(Math.max(limit, this.resolved))
+  }
+
+  /** Empties the buffer and returns its memory to the budget. */
+  clear(): void {
+    this.budget.release(this.bytes)
+    this.buffer = []
+    this.bytes = 0
+  }
+
+  private restartSearch(): void {
+    this.clear()
+    this.live = false
+    this.position = undefined
+    this.searchGeneration++
+  }
+}

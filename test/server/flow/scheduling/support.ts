@@ -1,0 +1,46 @@
+/** A node's scheduler on an event loop whose turns the test runs. */
+import { EndOfTurnQueue, systemScheduler } from '../../../../src/base/clock.ts'
+import { Meters } from '../../../../src/metrics/meters.ts'
+import {
+  WorkScheduler,
+  type WorkSchedulerOptions,
+} from '../../../../src/server/flow/scheduling/work-scheduler.ts'
+import { promisesSettle } from '../../deferred.ts'
+
+/** On the real event loop, with a clock that stands still. */
+export function testWork(overrides: Partial<WorkSchedulerOptions> = {}): WorkScheduler {
+  return new WorkScheduler({
+    clock: { monotonicMs: () => 0 },
+    scheduler: systemScheduler,
+    meters: new Meters(),
+    ...overrides,
+  })
+}
+
+export class ManualLoop {
+  /** Each turn takes a millisecond. */
+  turns = 0
+  readonly meters = new Meters()
+  private due: (() => void) | undefined
+  private readonly queue = new EndOfTurnQueue((run) => (this.due = run))
+  readonly work = testWork({
+    clock: { monotonicMs: () => this.turns },
+    scheduler: { afterTurn: (run) => this.queue.addFlush(run) },
+    meters: this.meters,
+  })
+
+  get isIdle(): boolean {
+    return this.due === undefined
+  }
+
+  async turn(count = 1): Promise<void> {
+    for (let i = 0; i < count; i++) {
+      await promisesSettle()
+      const { due } = this
+      this.due = undefined
+      this.turns++
+      due?.()
+      await promisesSettle()
+    }
+  }
+}
