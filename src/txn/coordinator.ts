@@ -37,7 +37,7 @@ import type {
   RejectedWrite,
   WriteResult,
 } from './types.ts'
-import { isRefusal, sameParticipants, Votes } from './votes.ts'
+import { isFinalRejection, sameParticipants, Votes } from './votes.ts'
 
 export interface CoordinatorActions extends RecoveryActions {
   /**
@@ -66,8 +66,8 @@ export interface CoordinatorOptions extends Omit<RecoveryOptions, 'lookupBy'> {
 }
 
 /**
- * How long, in milliseconds, to wait for the remaining votes after the first refusal. They may
- * report more conflicts, which the client should receive at once, and show that its reads held.
+ * How long, in milliseconds, to wait for the remaining votes after the first final rejection. They
+ * may report more conflicts, which the client should receive at once, and show that its reads held.
  */
 const EXPLAIN_MS = 200
 
@@ -114,9 +114,9 @@ export class Coordinator {
     return this.votes.readsHeldUntil
   }
 
-  /** See `Votes.validatedRefusers`. */
-  get validatedRefusers(): readonly number[] {
-    return this.votes.validatedRefusers
+  /** See `Votes.validatedRejecters`. */
+  get validatedRejecters(): readonly number[] {
+    return this.votes.validatedRejecters
   }
 
   /** When `tick` must be called next; `Infinity` once finished. */
@@ -149,7 +149,7 @@ export class Coordinator {
         }
         break
       case 'rejected':
-        if (isRefusal(response.rejection)) this.recordRefusal(nowMs, ticket, response)
+        if (isFinalRejection(response.rejection)) this.recordFinalRejection(nowMs, ticket, response)
         else this.recoverWith(nowMs, ticket, response)
         break
       case 'locked':
@@ -241,19 +241,19 @@ export class Coordinator {
   ): void {
     this.round.close(ticket)
     this.votes.record(ticket, vote)
-    // After a refusal, wait for the other votes too, up to `votesByMs`.
+    // After a final rejection, wait for the other votes too, up to `votesByMs`.
     const { verdict, rejection } = this.votes
-    const decided = verdict !== 'open' && (rejection === undefined || !isRefusal(rejection))
+    const decided = verdict !== 'open' && (rejection === undefined || !isFinalRejection(rejection))
     if (decided || this.votes.complete) this.recover(nowMs)
   }
 
-  private recordRefusal(
+  private recordFinalRejection(
     nowMs: number,
     ticket: number,
     vote: Extract<ParticipantResponse, { kind: 'rejected' }>,
   ): void {
     if (this.votes.isKnown(ticket)) return
-    // With conditions, a refusal is reported only together with all other votes.
+    // With conditions, a final rejection is reported only together with all other votes.
     if (this.options.anchor === 'any') this.votesByMs = Math.min(this.votesByMs, nowMs + EXPLAIN_MS)
     this.conflicts.push(...vote.rejection.conflicts)
     this.recordVote(nowMs, ticket, vote)

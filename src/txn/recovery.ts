@@ -53,7 +53,13 @@ import {
   type Rejection,
   type RequestFacts,
 } from './types.ts'
-import { isRefusal, sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
+import {
+  isFinalRejection,
+  sameParticipants,
+  Votes,
+  type LookupBy,
+  type DurableResponse,
+} from './votes.ts'
 
 export interface RecoveryOptions {
   readonly id: OperationId
@@ -67,7 +73,7 @@ export interface RecoveryOptions {
   readonly anchor: AnchorParticipant
   /** The request that is being decided, if the caller knows it. */
   readonly requestHash?: number | undefined
-  /** The plan whose reads the caller validates after a refusal, if it is a coordinator. */
+  /** The plan whose reads the caller validates after a final rejection, if it is a coordinator. */
   readonly plan?: Plan
   /** An upper bound on the timestamps that any shard has issued so far. */
   readonly latestTimestamp: () => number
@@ -106,7 +112,7 @@ const ABANDONED: Rejection = {
   conflicts: [],
 }
 
-const UNCONFIRMED_REFUSAL: Rejection = {
+const UNCONFIRMED_REJECTION: Rejection = {
   code: 'RETRY',
   message: 'a write was refused, but what the transaction had read may have changed before that',
   conflicts: [],
@@ -466,32 +472,32 @@ export class Recovery {
   }
 
   private rejectionToReport(found: Rejection): Rejection {
-    const isUnconfirmed = isRefusal(found) && !this.mayReportRefusal
-    const rejection = isUnconfirmed ? UNCONFIRMED_REFUSAL : found
+    const isUnconfirmed = isFinalRejection(found) && !this.mayReportFinal
+    const rejection = isUnconfirmed ? UNCONFIRMED_REJECTION : found
     return rejection.code === 'RETRY' ? (this.hint ?? rejection) : rejection
   }
 
   /**
    * A request with one branch carries its reads, so its gateway can validate them afterwards. With
-   * conditions, the refusal may be that of another copy, whose reads only the records can vouch
-   * for. A coordinator can also validate the reads of its own plan afterwards.
+   * conditions, the final rejection may be that of another copy, whose reads only the records can
+   * vouch for. A coordinator can also validate the reads of its own plan afterwards.
    */
-  private get mayReportRefusal(): boolean {
+  private get mayReportFinal(): boolean {
     const { anchor, votes } = this
-    if (this.mayCopyRefusal) return true
-    return anchor !== 'all' && votes.isOnlyRefused && votes.areFor(this.options.plan)
+    if (this.mayCopyFinal) return true
+    return anchor !== 'all' && votes.hasOnlyFinalRejections && votes.areFor(this.options.plan)
   }
 
   /** Whether another copy of the request, which may have read other values, can rely on it. */
-  private get mayCopyRefusal(): boolean {
+  private get mayCopyFinal(): boolean {
     if (this.anchor === 'any') return true
     return (this.votes.readsHeldUntil ?? 0) > this.options.latestTimestamp()
   }
 
   private get abortRecord(): AbortRecord {
     const { rejection, hint } = this
-    const isUnconfirmed = isRefusal(rejection) && rejection !== hint && !this.mayCopyRefusal
-    return abortRecordOf(isUnconfirmed ? UNCONFIRMED_REFUSAL : rejection)
+    const isUnconfirmed = isFinalRejection(rejection) && rejection !== hint && !this.mayCopyFinal
+    return abortRecordOf(isUnconfirmed ? UNCONFIRMED_REJECTION : rejection)
   }
 
   private get hasAnchorRecord(): boolean {

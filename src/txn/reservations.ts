@@ -82,7 +82,7 @@ interface Owner<Request> {
   readonly id: string
   readonly age: number
   readonly held: KeyState<Request>[]
-  readonly waiters: Set<Waiter<Request>>
+  readonly waiters: Set<ReservationWaiter<Request>>
   /** It has no ordered request left, so a wait-die request may wait for it. */
   isComplete: boolean
   /** When its first set of keys was complete or, until then, when it acquired its first key. */
@@ -91,7 +91,7 @@ interface Owner<Request> {
   leaseEndMs: number
 }
 
-interface Waiter<Request> {
+interface ReservationWaiter<Request> {
   readonly request: Request
   readonly owner: Owner<Request>
   /** Index of the claim that it acquires next. */
@@ -107,7 +107,7 @@ interface KeyState<Request> {
   /** The mode of all holders. */
   mode: ReservationMode
   /** Oldest first. Only the head can be a wait-die request. */
-  readonly queue: Waiter<Request>[]
+  readonly queue: ReservationWaiter<Request>[]
   /** When the queue last advanced, and the average time between that and the time before. */
   advancedMs: number | undefined
   handoverMs: number
@@ -175,7 +175,13 @@ export class ReservationTable<Request extends ReservationRequest> {
     const { waitersMax, bytesMax } = this.options
     if (this.waiterCount >= waitersMax || this.bytes + request.bytes > bytesMax) return 'full'
     const owner = this.ownerOf(request)
-    const waiter: Waiter<Request> = { request, owner, next: 0, key: undefined, isParked: false }
+    const waiter: ReservationWaiter<Request> = {
+      request,
+      owner,
+      next: 0,
+      key: undefined,
+      isParked: false,
+    }
     owner.waiters.add(waiter)
     this.waiterCount++
     this.bytes += request.bytes
@@ -274,7 +280,7 @@ export class ReservationTable<Request extends ReservationRequest> {
   }
 
   /** Acquires keys until the request is granted or has joined a queue. */
-  private acquire(waiter: Waiter<Request>): void {
+  private acquire(waiter: ReservationWaiter<Request>): void {
     const { request, owner } = waiter
     for (; waiter.next < request.claims.length; waiter.next++) {
       const { name, mode } = request.claims[waiter.next]!
@@ -325,7 +331,7 @@ export class ReservationTable<Request extends ReservationRequest> {
     this.bytes += HOLD_BYTES + key.name.length
   }
 
-  private enqueue(key: KeyState<Request>, waiter: Waiter<Request>): void {
+  private enqueue(key: KeyState<Request>, waiter: ReservationWaiter<Request>): void {
     const { queue } = key
     const position = partitionPoint(queue.length, (i) => !isOlder(waiter.owner, queue[i]!.owner))
     if (position > 0 && !waiter.request.isOrdered) {
@@ -343,7 +349,10 @@ export class ReservationTable<Request extends ReservationRequest> {
     this.changed.add(key)
   }
 
-  private finish(waiter: Waiter<Request>, verdict: ReservationResult<Request>['verdict']): void {
+  private finish(
+    waiter: ReservationWaiter<Request>,
+    verdict: ReservationResult<Request>['verdict'],
+  ): void {
     const { key, owner, request } = waiter
     if (key !== undefined) {
       key.queue.splice(key.queue.indexOf(waiter), 1)
@@ -395,20 +404,20 @@ export class ReservationTable<Request extends ReservationRequest> {
    * Chooses the next holder of a free key: the oldest, unless the queue is too long for all to have
    * their turn. The oldest are then always about to time out, and would hold the key in vain.
    */
-  private handOver(key: KeyState<Request>): Waiter<Request> {
+  private handOver(key: KeyState<Request>): ReservationWaiter<Request> {
     const { queue, advancedMs } = key
     const nowMs = this.options.nowMs()
     if (advancedMs !== undefined)
       key.handoverMs += (nowMs - advancedMs - key.handoverMs) * HANDOVER_WEIGHT
     key.advancedMs = nowMs
-    const hasTime = ({ request }: Waiter<Request>, handovers: number): boolean =>
+    const hasTime = ({ request }: ReservationWaiter<Request>, handovers: number): boolean =>
       (request.deadlineMs ?? Infinity) >= nowMs + handovers * key.handoverMs
     const [head, last] = [queue[0]!, queue.at(-1)!]
     if (!head.request.isOrdered || hasTime(last, queue.length)) return head
     return queue.find((waiter) => hasTime(waiter, HANDOVERS_NEEDED)) ?? head
   }
 
-  private admit(key: KeyState<Request>, waiter: Waiter<Request>): void {
+  private admit(key: KeyState<Request>, waiter: ReservationWaiter<Request>): void {
     key.queue.splice(key.queue.indexOf(waiter), 1)
     waiter.key = undefined
     this.hold(key, waiter.owner, modeOf(waiter))
@@ -428,7 +437,9 @@ function park<Request extends ReservationRequest>(
   }
 }
 
-function modeOf<Request extends ReservationRequest>(waiter: Waiter<Request>): ReservationMode {
+function modeOf<Request extends ReservationRequest>(
+  waiter: ReservationWaiter<Request>,
+): ReservationMode {
   return waiter.request.claims[waiter.next]!.mode
 }
 

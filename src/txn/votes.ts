@@ -78,8 +78,8 @@ const REQUEST_MISMATCH_REJECTION: Rejection = {
   conflicts: [],
 }
 
-/** The refusals that a prepare can give only after it has validated its reads. */
-const REFUSALS_AFTER_READS: readonly ErrorCode[] = [
+/** The final rejections that a prepare can give only after it has validated its reads. */
+const FINAL_AFTER_READS: readonly ErrorCode[] = [
   'CONFLICT',
   'NOT_FOUND',
   'TYPE_MISMATCH',
@@ -91,7 +91,7 @@ const REFUSALS_AFTER_READS: readonly ErrorCode[] = [
 ]
 
 /** Whether a rejection would be the transaction's result, instead of a reason to run it again. */
-export function isRefusal({ code }: Pick<Rejection, 'code'>): boolean {
+export function isFinalRejection({ code }: Pick<Rejection, 'code'>): boolean {
   return ERROR_TABLE[code].retry === 'no'
 }
 
@@ -109,9 +109,9 @@ export class Votes {
   private firstRejection: Rejection | undefined
   /** By participant index. */
   private readonly rejections = new LazyMap<number, Rejection>()
-  /** The code of all refusals so far, unless they differ. */
-  private refusalCode: ErrorCode | 'several' | undefined
-  /** A response was neither a refusal nor a yes vote for the same plan as the others. */
+  /** The code of all final rejections so far, unless they differ. */
+  private finalCode: ErrorCode | 'several' | undefined
+  /** A response was neither a final rejection nor a yes vote for the same plan as the others. */
   private hasLost = false
   private current: Verdict = 'open'
 
@@ -153,38 +153,39 @@ export class Votes {
     return this.unknown === 0
   }
 
-  /** Whether every participant has voted yes or refused, so that none found a changed read. */
-  get isOnlyRefused(): boolean {
-    return this.complete && !this.hasLost && this.refusalCode !== undefined
+  /** Whether every vote is yes or a final rejection, so that no shard found a changed read. */
+  get hasOnlyFinalRejections(): boolean {
+    return this.complete && !this.hasLost && this.finalCode !== undefined
   }
 
   /**
-   * If all no votes are refusals with one code, only such a refusal can have caused an `Abort`. The
-   * locks of the yes votes have then protected their reads up to it, except against expiry. The
-   * result is the earliest such expiry or `Infinity`, and undefined for any other votes.
+   * If all no votes are final rejections with one code, only such a rejection can have caused an
+   * `Abort`. The locks of the yes votes have then protected their reads up to it, except against
+   * expiry. The result is the earliest such expiry or `Infinity`, and undefined for any other
+   * votes.
    */
   get readsHeldUntil(): number | undefined {
-    return this.isOnlyRefused && this.refusalCode !== 'several' ? this.leastExpiry : undefined
+    return this.hasOnlyFinalRejections && this.finalCode !== 'several'
+      ? this.leastExpiry
+      : undefined
   }
 
   /**
-   * The participants that validated their reads in the entry that gave the first refusal's code. An
-   * `Abort` copies a refusal to shards that have validated nothing. A copy has no conflicts and
-   * repeats the original's message, so it stands out once all have voted.
+   * The participants that validated their reads in the entry that gave the first rejection's code.
+   * An `Abort` copies a final rejection to shards that have validated nothing. A copy has no
+   * conflicts and repeats the original's message, so it stands out once all have voted.
    */
-  get validatedRefusers(): number[] {
+  get validatedRejecters(): number[] {
     const code = this.firstRejection?.code
-    if (code === undefined || !REFUSALS_AFTER_READS.includes(code)) return []
-    const refusals = [...this.rejections].filter(([, each]) => each.code === code)
+    if (code === undefined || !FINAL_AFTER_READS.includes(code)) return []
+    const finals = [...this.rejections].filter(([, each]) => each.code === code)
     // A reply has a replacement character where its record has a question mark.
-    const messages = refusals.map(([, { message }]) =>
-      recordable(message).replaceAll('\uFFFD', '?'),
-    )
+    const messages = finals.map(([, { message }]) => recordable(message).replaceAll('\uFFFD', '?'))
     const isUnique = (text: string) => messages.indexOf(text) === messages.lastIndexOf(text)
-    return refusals
+    return finals
       .filter(
         ([, { conflicts }], i) =>
-          conflicts.length > 0 || (this.isOnlyRefused && isUnique(messages[i]!)),
+          conflicts.length > 0 || (this.hasOnlyFinalRejections && isUnique(messages[i]!)),
       )
       .map(([index]) => index)
   }
@@ -265,8 +266,8 @@ export class Votes {
   private reject(rejection: Rejection): void {
     const { code } = rejection
     this.firstRejection ??= rejection
-    if (!isRefusal(rejection)) this.hasLost = true
-    else this.refusalCode = (this.refusalCode ?? code) === code ? code : 'several'
+    if (!isFinalRejection(rejection)) this.hasLost = true
+    else this.finalCode = (this.finalCode ?? code) === code ? code : 'several'
   }
 
   private conclude(): Verdict {

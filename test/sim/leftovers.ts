@@ -30,7 +30,7 @@ import { ShardWatches } from '../../src/server/store/replica/watch/shard-watches
 import { LockTable } from '../../src/txn/locks.ts'
 import { PreparedTransactions } from '../../src/txn/participant.ts'
 import { ReservationTable } from '../../src/txn/reservations.ts'
-import { WaitQueues } from '../../src/txn/wait-queues.ts'
+import { LockQueues } from '../../src/txn/lock-queues.ts'
 import { KvReplica } from '../../src/server/store/replica/kv-replica.ts'
 import { rangeContains } from '../../src/shard/descriptor.ts'
 import { decodeIndexRow } from '../../src/shard/rows/index-rows.ts'
@@ -67,7 +67,7 @@ const WAIT_LISTS = [
   ShardWatches,
   TransactionRunner,
   WaitQueue,
-  WaitQueues,
+  LockQueues,
   WaitingRequests,
   WatchSources,
 ]

@@ -164,9 +164,9 @@ describe('coordinator', () => {
       ] as const) {
         const script = new CoordinatorScript(2)
         script.respond(0, first)
-        assert.deepEqual(script.machine.validatedRefusers, [])
+        assert.deepEqual(script.machine.validatedRejecters, [])
         script.respond(1, second)
-        assert.deepEqual(script.machine.validatedRefusers, refusers)
+        assert.deepEqual(script.machine.validatedRejecters, refusers)
       }
     })
 

@@ -202,8 +202,8 @@ export const CONFLICTS: MutantGroup = {
       name: 'conflicts-of-one-shard-only',
       rule: 'the conflicts of all participants are reported',
       where: 'src/txn/coordinator.ts',
-      find: 'if (isRefusal(response.rejection)) this.recordRefusal(nowMs, ticket, response)',
-      put: 'if (false) this.recordRefusal(nowMs, ticket, response)',
+      find: 'if (isFinalRejection(response.rejection)) this.recordFinalRejection(nowMs, ticket, response)',
+      put: 'if (false) this.recordFinalRejection(nowMs, ticket, response)',
       caughtBy: { tests: ['test/cluster/conflicts/conflicts.test.ts'] },
     },
     {

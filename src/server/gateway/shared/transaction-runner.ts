@@ -74,8 +74,8 @@ export interface TransactionResult {
   readonly conflicts: readonly RejectedWrite[]
   /** See `Votes.readsHeldUntil`. */
   readonly readsHeldUntil: number | undefined
-  /** See `Votes.validatedRefusers`. */
-  readonly validatedRefusers: readonly number[]
+  /** See `Votes.validatedRejecters`. */
+  readonly validatedRejecters: readonly number[]
 }
 
 /** A transaction that is ready to be prepared. */
@@ -172,8 +172,8 @@ export class TransactionRunner {
     )
     execution.onDecided = (outcome) => {
       this.deadlines.remove(execution)
-      const { results, conflicts, readsHeldUntil, validatedRefusers } = coordinator
-      done({ outcome, results, conflicts, readsHeldUntil, validatedRefusers })
+      const { results, conflicts, readsHeldUntil, validatedRejecters } = coordinator
+      done({ outcome, results, conflicts, readsHeldUntil, validatedRejecters })
     }
     execution.deadlineMs = deadlineMs
     this.deadlines.add(execution)

@@ -17,7 +17,7 @@ import {
   type TransactOutcome,
 } from '../codec/transaction-codec.ts'
 import type { Participant, RequestFacts } from '../../../txn/types.ts'
-import { isRefusal } from '../../../txn/votes.ts'
+import { isFinalRejection } from '../../../txn/votes.ts'
 import type { WriteOutcome } from '../../../versions/version.ts'
 import { resultsBytes } from '../../common/calls/row-bytes.ts'
 import type { GatewayContext, WriteIdentity } from '../shared/context.ts'
@@ -140,15 +140,15 @@ export class TransactionCall {
   }
 
   /**
-   * Responds for an aborted transaction. A shard refuses a write without knowing whether the reads
-   * on other shards hold, so the refusal stands only if those are still valid afterwards.
-   * @param unconfirmed the reads that are not known to have been valid at the refusal
+   * Responds for an aborted transaction. A shard rejects a write without knowing whether the reads
+   * on other shards hold, so the final rejection stands only if those are still valid afterwards.
+   * @param unconfirmed the reads that are not known to have been valid at the final rejection
    */
   respondAborted(error: RingKvError, unconfirmed: readonly ReadSet[]): void {
     const reads = unconfirmed.flatMap((each) => each.reads)
     const ranges = unconfirmed.flatMap((each) => each.ranges)
-    if (!isRefusal(error) || reads.length + ranges.length === 0) {
-      this.respondRejected(error, isRefusal(error))
+    if (!isFinalRejection(error) || reads.length + ranges.length === 0) {
+      this.respondRejected(error, isFinalRejection(error))
       return
     }
     this.resume(() => {

@@ -88,17 +88,18 @@ function planOf(
 }
 
 /**
- * The fragments whose reads were neither validated with a refusal nor locked up to it. Validating
- * the others would starve the transaction on a hot key, which has gone to its next writer by now.
+ * The fragments whose reads were neither validated with a final rejection nor locked up to it.
+ * Validating the others would starve the transaction on a hot key, which has gone to its next
+ * writer by now.
  */
 function unprotected(
   { context }: TransactionCall,
   { fragments }: MultiShardPlan,
-  { results, readsHeldUntil = 0, validatedRefusers }: TransactionResult,
+  { results, readsHeldUntil = 0, validatedRejecters }: TransactionResult,
 ): readonly ShardFragment[] {
   const latest = context.options.transactions.options.latestTimestamp()
   const wasUnlocked = (i: number) => readsHeldUntil <= latest || results[i] === undefined
-  return fragments.filter((_, i) => wasUnlocked(i) && !validatedRefusers.includes(i))
+  return fragments.filter((_, i) => wasUnlocked(i) && !validatedRejecters.includes(i))
 }
 
 function respond(call: TransactionCall, plan: MultiShardPlan, result: TransactionResult): void {

@@ -1,7 +1,7 @@
 /**
  * The leader's lock wait queues. A command that is blocked by a lock waits here until the holder
  * commits or aborts, instead of being retried by its client. The wait-die rules are in
- * txn/wait-queues.ts; this module connects them to calls.
+ * txn/lock-queues.ts; this module connects them to calls.
  */
 import {
   operationKey,
@@ -12,7 +12,7 @@ import {
   type Timestamp,
 } from '../../../../base/ids.ts'
 import type { Limit } from '../../../../flow/limits.ts'
-import { Waiter, WaitQueues, type WaitHolder } from '../../../../txn/wait-queues.ts'
+import { LockWaiter, LockQueues, type WaitHolder } from '../../../../txn/lock-queues.ts'
 import type { Command, WriteOperation } from '../../../../shard/messages/command.ts'
 import {
   refusedBy,
@@ -30,9 +30,9 @@ export interface BlockingLock extends KeyRef {
 }
 
 export class LockWaiters {
-  private readonly queues = new WaitQueues<CommandCall>(LIMITS)
+  private readonly queues = new LockQueues<CommandCall>(LIMITS)
   /** A call keeps its waiter, and thus its queue position, across all of its waits. */
-  private readonly waiters = new WeakMap<CommandCall, Waiter<CommandCall>>()
+  private readonly waiters = new WeakMap<CommandCall, LockWaiter<CommandCall>>()
   private readonly limit: Limit
   private readonly retry: (call: CommandCall) => void
   private readonly hasCopyOf: (command: Command) => boolean
@@ -135,13 +135,13 @@ export class LockWaiters {
     call.onOutcome(rejected('RETRY', 'an older transaction holds or awaits a key; try again'))
   }
 
-  private waiterOf(call: CommandCall): Waiter<CommandCall> {
+  private waiterOf(call: CommandCall): LockWaiter<CommandCall> {
     let waiter = this.waiters.get(call)
     if (waiter === undefined) {
       const { command } = call
       const id = 'id' in command ? operationKey(command.id) : ''
       const age = command.kind === 'prepare' ? command.age : undefined
-      waiter = new Waiter(call, id, age, call.bytes.length, call.deadlineMs)
+      waiter = new LockWaiter(call, id, age, call.bytes.length, call.deadlineMs)
       this.waiters.set(call, waiter)
     }
     return waiter

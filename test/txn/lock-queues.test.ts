@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, timestamp } from '../../src/base/ids.ts'
-import { Waiter, WaitQueues, type WaitHolder } from '../../src/txn/wait-queues.ts'
+import { LockWaiter, LockQueues, type WaitHolder } from '../../src/txn/lock-queues.ts'
 
 const LIMITS = { waitersMax: 100, bytesMax: 10_000 }
 
 /** `name` is the id. `age` is a prepare's age; undefined means a single-entry command. */
-function waiter(name: string, age?: number, bytes = 1, deadlineMs = 1_000): Waiter<string> {
-  return new Waiter(name, name, age === undefined ? undefined : timestamp(age), bytes, deadlineMs)
+function waiter(name: string, age?: number, bytes = 1, deadlineMs = 1_000): LockWaiter<string> {
+  return new LockWaiter(
+    name,
+    name,
+    age === undefined ? undefined : timestamp(age),
+    bytes,
+    deadlineMs,
+  )
 }
 
 function holder(id: string, age: number): WaitHolder {
@@ -14,9 +20,9 @@ function holder(id: string, age: number): WaitHolder {
 }
 
 class Queues {
-  readonly queues = new WaitQueues<string>(LIMITS)
+  readonly queues = new LockQueues<string>(LIMITS)
 
-  wait(who: Waiter<string>, key: string, behind: WaitHolder): string {
+  wait(who: LockWaiter<string>, key: string, behind: WaitHolder): string {
     return this.queues.wait(who, DEFAULT_KEYSPACE, keyOfText(key), behind)
   }
 
@@ -64,7 +70,7 @@ describe('lock wait queues', () => {
 
   it('releases a duplicate prepare with the first copy, so that it does not wait for itself', () => {
     const queues = new Queues()
-    const again = new Waiter('p again', 'p', timestamp(50), 1, 1_000)
+    const again = new LockWaiter('p again', 'p', timestamp(50), 1, 1_000)
     queues.wait(waiter('p', 50), 'k', H)
     queues.wait(again, 'k', H)
     queues.wait(waiter('b'), 'k', H)

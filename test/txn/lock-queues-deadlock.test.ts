@@ -12,8 +12,8 @@ import {
 } from '../../src/base/ids.ts'
 import { operationKey, token } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
-import { LockTable, type LockHolder } from '../../src/txn/locks.ts'
-import { Waiter, WaitQueues } from '../../src/txn/wait-queues.ts'
+import { LockTable, type WaitHolder } from '../../src/txn/locks.ts'
+import { LockWaiter, LockQueues } from '../../src/txn/lock-queues.ts'
 
 const TOKEN = token(0)
 const RUNS = 4_000
@@ -37,7 +37,7 @@ interface Transaction {
 
 class Shard {
   readonly locks = new LockTable()
-  readonly queues = new WaitQueues<Part>({ waitersMax: 1_000, bytesMax: 1_000_000 })
+  readonly queues = new LockQueues<Part>({ waitersMax: 1_000, bytesMax: 1_000_000 })
 }
 
 class LockWorld {
@@ -103,16 +103,22 @@ class LockWorld {
     return events
   }
 
-  private waiterOf(part: Part): Waiter<Part> {
+  private waiterOf(part: Part): LockWaiter<Part> {
     const { id, age, oneEntry } = part.transaction
-    return new Waiter(part, operationKey(id), oneEntry ? undefined : timestamp(age), 10, Infinity)
+    return new LockWaiter(
+      part,
+      operationKey(id),
+      oneEntry ? undefined : timestamp(age),
+      10,
+      Infinity,
+    )
   }
 
   /**
    * A leader processes a command: it queues, takes its locks (a prepare), or completes immediately
    * (a single entry).
    */
-  private attempt(part: Part, waiter: Waiter<Part>): void {
+  private attempt(part: Part, waiter: LockWaiter<Part>): void {
     const shard = this.shards[part.shard]!
     const { transaction } = part
     if (transaction.state !== 'running') {
@@ -131,7 +137,7 @@ class LockWorld {
       part.state = 'held'
     } else {
       part.state = 'held'
-      const holder: LockHolder = {
+      const holder: WaitHolder = {
         id: transaction.id,
         age: timestamp(transaction.age),
         prepareTimestamp: timestamp(1),
@@ -144,7 +150,7 @@ class LockWorld {
     }
   }
 
-  private blockOf(shard: Shard, part: Part, waiter: Waiter<Part>) {
+  private blockOf(shard: Shard, part: Part, waiter: LockWaiter<Part>) {
     const lockBlock =
       part.writes
         .map((key) => shard.locks.writeBlocker(DEFAULT_KEYSPACE, key, TOKEN))

@@ -48,8 +48,8 @@ export type WaitVerdict = 'waiting' | 'dies' | 'overloaded'
 
 const NO_KEYSPACE = keyspaceId(-1)
 
-/** A command and its position in a queue. A command that waits again reuses its `Waiter`. */
-export class Waiter<Command> {
+/** A command and its position in a queue. A command that waits again reuses its `LockWaiter`. */
+export class LockWaiter<Command> {
   readonly command: Command
   /** `operationKey` of the command. */
   readonly id: string
@@ -69,9 +69,9 @@ export class Waiter<Command> {
   /** @internal Whether it is currently queued. */
   isQueued = false
   /** @internal */
-  ahead: Waiter<Command> | undefined = undefined
+  ahead: LockWaiter<Command> | undefined = undefined
   /** @internal */
-  behind: Waiter<Command> | undefined = undefined
+  behind: LockWaiter<Command> | undefined = undefined
 
   constructor(
     command: Command,
@@ -92,18 +92,18 @@ interface KeyQueue<Command> {
   readonly keyspace: KeyspaceId
   readonly key: Key
   holder: WaitHolder
-  head: Waiter<Command> | undefined
-  tail: Waiter<Command> | undefined
+  head: LockWaiter<Command> | undefined
+  tail: LockWaiter<Command> | undefined
   /** The last prepare in the queue, which is also the oldest. */
-  lastPrepare: Waiter<Command> | undefined
+  lastPrepare: LockWaiter<Command> | undefined
 }
 
-export class WaitQueues<Command> {
+export class LockQueues<Command> {
   private readonly limits: WaitLimits
   private readonly queues = new LazyMap<KeyspaceId, Map<Key, KeyQueue<Command>>>()
   private readonly queuesByHolder = new LazyMap<string, Set<KeyQueue<Command>>>()
-  private ready: Waiter<Command>[] = []
-  private dead: Waiter<Command>[] = []
+  private ready: LockWaiter<Command>[] = []
+  private dead: LockWaiter<Command>[] = []
   private arrivals = 0
   private count = 0
   private byteCount = 0
@@ -141,7 +141,12 @@ export class WaitQueues<Command> {
    * position if it was last in this queue. If the queue was waiting for a different holder, all its
    * prepares are checked again.
    */
-  wait(waiter: Waiter<Command>, keyspace: KeyspaceId, key: Key, holder: WaitHolder): WaitVerdict {
+  wait(
+    waiter: LockWaiter<Command>,
+    keyspace: KeyspaceId,
+    key: Key,
+    holder: WaitHolder,
+  ): WaitVerdict {
     assert(!waiter.isQueued, () => `command ${waiter.id} is already queued`)
     // The command took no locks, so other queues must stop waiting for it.
     this.release(waiter.id, this.queues.get(keyspace)?.get(key))
@@ -184,7 +189,7 @@ export class WaitQueues<Command> {
    * Returns the commands that may proceed, in order. Each must be checked against the locks like a
    * new command.
    */
-  takeReady(): readonly Waiter<Command>[] {
+  takeReady(): readonly LockWaiter<Command>[] {
     if (this.ready.length === 0) return NO_WAITERS
     const { ready } = this
     this.ready = []
@@ -195,7 +200,7 @@ export class WaitQueues<Command> {
    * Returns the queued prepares that wait-die has killed. They get `RETRY`, which is only a hint
    * because nothing was logged.
    */
-  takeDead(): readonly Waiter<Command>[] {
+  takeDead(): readonly LockWaiter<Command>[] {
     if (this.dead.length === 0) return NO_WAITERS
     const { dead } = this
     this.dead = []
@@ -203,9 +208,9 @@ export class WaitQueues<Command> {
   }
 
   /** Removes and returns the commands whose deadline has passed, in arrival order. */
-  expire(nowMs: number): readonly Waiter<Command>[] {
+  expire(nowMs: number): readonly LockWaiter<Command>[] {
     if (nowMs < this.deadlineMs) return NO_WAITERS
-    const late: Waiter<Command>[] = []
+    const late: LockWaiter<Command>[] = []
     this.deadlineMs = Infinity
     for (const waiter of this.allWaiters()) {
       if (waiter.deadlineMs <= nowMs) late.push(waiter)
@@ -224,7 +229,7 @@ export class WaitQueues<Command> {
    * Removes a command from its queue, if it is in one, for example because its client has
    * disconnected.
    */
-  cancel(waiter: Waiter<Command>): void {
+  cancel(waiter: LockWaiter<Command>): void {
     if (waiter.isQueued) this.leave(waiter)
   }
 
@@ -232,7 +237,7 @@ export class WaitQueues<Command> {
    * Empties all queues and returns their commands. Used when the replica loses leadership or the
    * shard is being split.
    */
-  drain(): readonly Waiter<Command>[] {
+  drain(): readonly LockWaiter<Command>[] {
     const all = [...this.allWaiters(), ...this.ready, ...this.dead]
     for (const waiter of all) if (waiter.isQueued) this.leave(waiter)
     this.ready = []
@@ -241,7 +246,7 @@ export class WaitQueues<Command> {
     return all.sort((a, b) => a.arrival - b.arrival)
   }
 
-  private *allWaiters(): IterableIterator<Waiter<Command>> {
+  private *allWaiters(): IterableIterator<LockWaiter<Command>> {
     for (const queues of this.queues.values()) {
       for (const queue of queues.values()) {
         for (let waiter = queue.head; waiter !== undefined; waiter = waiter.behind) yield waiter
@@ -249,7 +254,7 @@ export class WaitQueues<Command> {
     }
   }
 
-  private isFull(waiter: Waiter<Command>): boolean {
+  private isFull(waiter: LockWaiter<Command>): boolean {
     const { waitersMax, bytesMax } = this.limits
     return this.count >= waitersMax || this.byteCount + waiter.bytes > bytesMax
   }
@@ -278,8 +283,8 @@ export class WaitQueues<Command> {
 
   private insert(
     queue: KeyQueue<Command>,
-    waiter: Waiter<Command>,
-    before: Waiter<Command> | undefined,
+    waiter: LockWaiter<Command>,
+    before: LockWaiter<Command> | undefined,
   ): void {
     const after = before === undefined ? queue.head : before.behind
     waiter.ahead = before
@@ -301,7 +306,7 @@ export class WaitQueues<Command> {
     if (waiter.deadlineMs < this.deadlineMs) this.deadlineMs = waiter.deadlineMs
   }
 
-  private unlink(queue: KeyQueue<Command>, waiter: Waiter<Command>): void {
+  private unlink(queue: KeyQueue<Command>, waiter: LockWaiter<Command>): void {
     const { ahead, behind } = waiter
     if (ahead === undefined) queue.head = behind
     else ahead.behind = behind
@@ -315,7 +320,7 @@ export class WaitQueues<Command> {
     this.byteCount -= waiter.bytes
   }
 
-  private leave(waiter: Waiter<Command>): void {
+  private leave(waiter: LockWaiter<Command>): void {
     const queue = this.queues.get(waiter.keyspace)?.get(waiter.key)
     assert(queue !== undefined, () => `command ${waiter.id} is not queued`)
     this.unlink(queue, waiter)
@@ -339,7 +344,7 @@ export class WaitQueues<Command> {
    * to its old position.
    */
   private recheckWaitDie(queue: KeyQueue<Command>): void {
-    let oldest: Waiter<Command> | undefined
+    let oldest: LockWaiter<Command> | undefined
     for (let waiter = queue.head; waiter !== undefined;) {
       const { behind } = waiter
       if (waiter.age !== undefined) {
@@ -397,9 +402,9 @@ const NO_WAITERS: readonly never[] = []
 /** The command that a returning command belongs behind; undefined = at the front. */
 function predecessorOf<Command>(
   queue: KeyQueue<Command>,
-  waiter: Waiter<Command>,
-): Waiter<Command> | undefined {
-  let before: Waiter<Command> | undefined
+  waiter: LockWaiter<Command>,
+): LockWaiter<Command> | undefined {
+  let before: LockWaiter<Command> | undefined
   let next = queue.head
   while (next !== undefined && next.arrival < waiter.arrival) {
     before = next
@@ -409,7 +414,9 @@ function predecessorOf<Command>(
 }
 
 /** The last prepare at or before `from` in its queue, which is the oldest of those. */
-function lastPrepareFrom<Command>(from: Waiter<Command> | undefined): Waiter<Command> | undefined {
+function lastPrepareFrom<Command>(
+  from: LockWaiter<Command> | undefined,
+): LockWaiter<Command> | undefined {
   let waiter = from
   while (waiter !== undefined && waiter.age === undefined) waiter = waiter.ahead
   return waiter
@@ -420,9 +427,9 @@ function lastPrepareFrom<Command>(from: Waiter<Command> | undefined): Waiter<Com
  * in the queue.
  */
 function mustDie<Command>(
-  waiter: Waiter<Command>,
+  waiter: LockWaiter<Command>,
   holder: WaitHolder,
-  ahead: Waiter<Command> | undefined,
+  ahead: LockWaiter<Command> | undefined,
 ): boolean {
   const { age, id } = waiter
   if (age === undefined) return false
