@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RELEASE } from '../../src/base/release.ts'
+import { AdminClient } from '../../src/client/api/admin/admin-client.ts'
 import {
   OfflineSession,
   RingKv,
@@ -41,6 +42,7 @@ import { kvctlProgram, kvdProgram } from './harness/program.ts'
 
 const SHIFTED_CLOCK = new URL('../formats/shifted-clock.mjs', import.meta.url).href
 const MINUTE_MS = 60_000
+const POLL_MS = 100
 
 describe('stored data of earlier releases', () => {
   let directory: string
@@ -82,9 +84,22 @@ describe('stored data of earlier releases', () => {
     return child.stdout
   }
 
+  async function awaitLeaders(): Promise<void> {
+    const admin = new AdminClient(addresses, { timeoutMs: 2000 })
+    const isReady = async () => {
+      const { shards, shardsWithLeader, nodesUp } = await admin.call('Status')
+      return shards > 0 && shardsWithLeader === shards && nodesUp === nodes.length
+    }
+    await eventually('every shard has a leader', isReady, undefined, POLL_MS).finally(() =>
+      admin.close(),
+    )
+  }
+
   async function connect(): Promise<RingKvClient> {
     await kv?.close()
     for (const node of nodes) await node.waitForOutput('node started')
+    // Each poll of kvctl starts a process, so it is asked only once it is likely to agree.
+    await awaitLeaders()
     await eventually('the cluster is healthy', async () =>
       /\bhealthy\b/.test(await kvctl('status')),
     )

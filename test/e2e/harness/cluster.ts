@@ -1,4 +1,4 @@
-/** Mocha hooks that share clusters of real processes between test files. */
+/** Mocha hooks that give a suite a cluster of real processes. */
 import { Cluster, type ClusterOptions } from './real-cluster.ts'
 
 export { Cluster } from './real-cluster.ts'
@@ -14,10 +14,10 @@ after(async () => {
 })
 
 /**
- * Provides a cluster for the enclosing `describe`. Suites without options share one cluster, so
- * each should use its own keys. Any other cluster ends with its suite, because idle nodes use CPU
- * time too. All nodes are restarted or resumed before each test, and their logs are printed when a
- * test fails.
+ * Provides a cluster for the enclosing `describe`. The suites of one process that give no options
+ * share a cluster, so each should use its own keys; `npm test` gives each file its own process. Any
+ * other cluster ends with its suite, because idle nodes use CPU time too. All nodes are restarted
+ * or resumed before each test, and their logs are printed when a test fails.
  */
 export function useCluster(options?: ClusterOptions): { readonly current: Cluster } {
   let cluster: Cluster | undefined
