@@ -10,9 +10,9 @@ import { LARGE_YOUNG_HEAP, UNIT_TEST_OPTIONS } from './v8-options.ts'
 const EXIT_LIMIT_MS = 60_000
 const LOADER = ['--import', new URL('typescript.mjs', import.meta.url).href]
 /** Unlike `os.setPriority` on Linux, this applies to every thread of the process. */
-const atLowPriority = (execArgv: string[]) => ({
+const atLowPriority = (execPath: string, execArgv: string[]) => ({
   execPath: 'nice',
-  execArgv: ['-n', '19', process.execPath, ...execArgv],
+  execArgv: ['-n', '19', execPath, ...execArgv],
 })
 /** A worker at low priority may be starved for minutes, so its limits are multiplied. */
 const LOW_PRIORITY_PATIENCE = 10
@@ -31,10 +31,12 @@ class Worker {
   /** What the current file has printed. */
   output = ''
 
-  constructor({ isolated }: Job, hasLowPriority: boolean) {
-    const execArgv = [...LOADER, ...(isolated ? [LARGE_YOUNG_HEAP] : UNIT_TEST_OPTIONS)]
+  constructor({ isolated, shippedNode }: Job, hasLowPriority: boolean) {
+    const execPath = shippedNode ?? process.execPath
+    const isTuned = !isolated && shippedNode === undefined
+    const execArgv = [...LOADER, ...(isTuned ? UNIT_TEST_OPTIONS : [LARGE_YOUNG_HEAP])]
     this.child = fork(join(import.meta.dirname, 'worker.ts'), {
-      ...(hasLowPriority ? atLowPriority(execArgv) : { execArgv }),
+      ...(hasLowPriority ? atLowPriority(execPath, execArgv) : { execPath, execArgv }),
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     })
     this.exited = once(this.child, 'exit').then(([code, signal]) => `${code ?? signal}`)
@@ -92,7 +94,8 @@ export async function runJobs(
       const next = take()
       // A failed test may leave state behind that would fail later files.
       const failed = result.failures.length > 0
-      if (failed || job.isolated || next?.isolated !== false) {
+      const suitsNext = next?.isolated === false && next.shippedNode === job.shippedNode
+      if (failed || job.isolated || !suitsNext) {
         worker = undefined
         if (!(await current.stop(failed ? 0 : patience * EXIT_LIMIT_MS)) && !failed) {
           result.failures.push('this or an earlier file kept the worker from exiting cleanly')

@@ -1,6 +1,5 @@
 /**
- * Provides the Node.js version that the release package bundles. The tests themselves run on an
- * older one.
+ * Provides the Node.js version that the release package bundles, whichever runs the tests.
  */
 import { join } from 'node:path'
 import { canAddNode } from '../../../scripts/package/node-runtime.ts'
