@@ -125,6 +125,7 @@ export type {
   WatchProgress,
   WatchSynced,
 } from './api/reads/watch.ts'
+export { clockOf, compareClocks, type ClockOrder, type VectorClock } from './wire/clocks.ts'
 export { contextFromText, contextToText } from './wire/context-text.ts'
 export type { KeyInput } from './wire/keys.ts'
 export type {

@@ -248,7 +248,15 @@ export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<
   )
   const contents = {
     rows,
-    history: history.map(({ versions }) => versions),
+    // The releases that wrote the fixtures did not report the clocks of a history.
+    history: history.map(({ versions }) =>
+      versions.map(({ timestamp, value, author, expiry }) => ({
+        timestamp,
+        value,
+        author,
+        expiry,
+      })),
+    ),
     conflicts: conflicts.map((log) => log.conflicts),
     keyspaces,
     shards: await listed(kvctl, 'shard', SHARD_FIELDS),

@@ -124,7 +124,11 @@ function encodeSide(side: ConflictSide): wire.ConflictSide.$Properties {
   }
 }
 
-function encodeClock({ actors, counters, dropped }: VectorClock): wire.VectorClock.$Properties {
+export function encodeClock({
+  actors,
+  counters,
+  dropped,
+}: VectorClock): wire.VectorClock.$Properties {
   // No prototype, so that every actor name is a safe key.
   const byActor = Object.create(null) as Record<string, number>
   actors.forEach((actor, at) => (byActor[actor] = counters[at]!))

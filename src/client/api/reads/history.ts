@@ -3,6 +3,7 @@ import { hasCode, invalid } from '../../../base/errors.ts'
 import { keyBytes } from '../../../base/ids.ts'
 import type { ClientCore } from '../client-core.ts'
 import type { WireResponse } from '../../dispatch/session.ts'
+import { decodeClock, type VectorClock } from '../../wire/clocks.ts'
 import { toKey, type KeyInput } from '../../wire/keys.ts'
 import { readTime, type KeyspaceOptions } from '../options/options.ts'
 import { decodeValue, type Value } from '../../wire/values.ts'
@@ -32,6 +33,8 @@ export interface KeyVersion<V = Value> {
   readonly author: string
   /** Expiry time, in microseconds since 1970; 0 means never. */
   readonly expiry: number
+  /** The version's vector clock; absent if the node is older than release 0.15.0. */
+  readonly clock?: VectorClock
 }
 
 /** The result of `history`. */
@@ -86,6 +89,7 @@ function decode({ history }: WireResponse): KeyHistory {
       value: decodeValue(row.value),
       author: row.author ?? '',
       expiry: row.expiry ?? 0,
+      ...(row.clock ? { clock: decodeClock(row.clock) } : undefined),
     })),
     complete: history?.complete ?? false,
   }

@@ -6,11 +6,13 @@
 import { collectionOfKey } from '../../../model/collections.ts'
 import { RingKvError } from '../../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../../base/ids.ts'
+import { encodeClock } from '../../../net/wire/conflict-codec.ts'
 import { encodePolicy } from '../../../net/wire/policy-codec.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { decodeGet, encodeRow } from '../codec/read-codec.ts'
 import type { Requester } from '../../../net/session/request-handler.ts'
 import type { ReadRow } from '../../../shard/messages/request.ts'
+import { peekContext } from '../../../versions/context.ts'
 import { valueBytes } from '../../../versions/value-codec.ts'
 import type { GatewayContext } from '../shared/context.ts'
 import type { ResultOf } from '../../common/routing/replies.ts'
@@ -47,7 +49,9 @@ export function readHistory(
       respond(true)
       return
     }
-    rows.push(encodeRow(withContext(context.cluster.view, read.keyspace, row, false)))
+    const encoded = encodeRow(withContext(context.cluster.view, read.keyspace, row, false))
+    const clock = peekContext(row.context)?.clock
+    rows.push({ ...encoded, clock: clock === undefined ? null : encodeClock(clock) })
     if (row.value !== undefined) bytes += valueBytes(row.value)
     if (rows.length >= limit || bytes >= VALUE_BYTES_MAX) respond(false)
     else readAt(timestamp(row.timestamp - 1))

@@ -26,7 +26,7 @@ import {
   value,
 } from './request-schemas.ts'
 import * as responses from './response-schemas.ts'
-import { conflictLogOf, rowOf } from './results.ts'
+import { conflictLogOf, historyOf } from './results.ts'
 import { KEY_PATH, KEYSPACE_PATH, type ApiRequest, type Content, type Route } from './route.ts'
 import { bytesOfParameter } from './target.ts'
 
@@ -90,7 +90,7 @@ export const historyRoute: Route<z.infer<typeof historyQuery>> = {
   response: { [JSON_TYPE]: responses.history },
   handle: ({ exchange, keyspace, key, query: { limit = 0, at = 0 } }) =>
     exchange.ask('history', { keyspace, key, limit, at }, ({ history }) =>
-      jsonReply({ rows: (history!.rows ?? []).map(rowOf), complete: history!.complete === true }),
+      jsonReply(historyOf(history!)),
     ),
 }
 

@@ -6,6 +6,14 @@ import { context, key, operationId, policy, rawJson, timestamp, value } from './
 const outcome = z.enum(['APPLIED', 'MERGED', 'WON', 'LOST'])
 const count = z.int().min(0)
 
+const clock = z
+  .record(z.string(), count)
+  .describe("The vector clock: the time of each actor's newest write. The store's starts with @.")
+
+const clockDropped = count
+  .describe('Clock entries up to this counter have been pruned. Absent if the clock is complete.')
+  .optional()
+
 export const row = z
   .object({
     key,
@@ -14,6 +22,8 @@ export const row = z
     expiry: timestamp.optional(),
     author: z.string().optional(),
     context: context.optional(),
+    clock: clock.describe('Only in a history: the vector clock, as in a conflict.').optional(),
+    clockDropped,
   })
   .describe('A version of a key. It has no value if the key is deleted, expired or unknown.')
 
@@ -90,7 +100,8 @@ export const side = z.object({
   timestamp,
   value: value.optional(),
   author: z.string().optional(),
-  clock: z.record(z.string(), count),
+  clock,
+  clockDropped,
   truncated: z.boolean(),
 })
 

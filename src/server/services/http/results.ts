@@ -9,6 +9,7 @@ import type * as schemas from './response-schemas.ts'
 export type Row = z.infer<typeof schemas.row>
 export type Written = z.infer<typeof schemas.written>
 export type Conflict = z.infer<typeof schemas.conflict>
+type Side = z.infer<typeof schemas.side>
 
 /** Index = number of the enum on the wire, less one. */
 const OUTCOMES = ['APPLIED', 'MERGED', 'WON', 'LOST'] as const
@@ -21,6 +22,16 @@ export function rowOf(row: wire.Row.$Properties): Row {
     expiry: row.expiry || undefined,
     author: row.author || undefined,
     context: opaqueText(row.context),
+  }
+}
+
+export function historyOf({
+  rows,
+  complete,
+}: wire.HistoryResponse.$Properties): z.infer<typeof schemas.history> {
+  return {
+    rows: (rows ?? []).map((row) => ({ ...rowOf(row), ...(row.clock && clockOf(row.clock)) })),
+    complete: complete === true,
   }
 }
 
@@ -100,7 +111,11 @@ function sideOf(side: wire.ConflictSide.$Properties | null | undefined): Conflic
     timestamp: side.timestamp ?? 0,
     value: jsonOfValue(side.value),
     author: side.author || undefined,
-    clock: side.clock?.counters ?? {},
+    ...clockOf(side.clock ?? {}),
     truncated: side.truncated === true,
   }
+}
+
+function clockOf(clock: wire.VectorClock.$Properties): Pick<Side, 'clock' | 'clockDropped'> {
+  return { clock: clock.counters ?? {}, clockDropped: clock.dropped || undefined }
 }

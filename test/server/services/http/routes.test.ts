@@ -222,6 +222,10 @@ describe('the routes of the HTTP API', () => {
       (await api.ok('GET /history/cart?limit=2')).json,
     )
     assert.deepEqual([rows.length, complete], [2, false])
+    assert.deepEqual(
+      rows.map(({ clock }) => clock),
+      [conflicts[0]!.merged!.clock, conflicts[0]!.theirs!.clock],
+    )
     assert.equal(
       (await api.ok(`GET /keys/cart?at=${rows[1]!.timestamp}`)).text,
       '{"jam":1,"tea":2}',
