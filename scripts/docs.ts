@@ -14,7 +14,7 @@ import { errorsPage } from './docs/errors.ts'
 import { PageBuilder } from './docs/markdown.ts'
 import { metricsPage } from './docs/metrics.ts'
 import { sdkPage } from './docs/sdk.ts'
-import { TABLES, withTable } from './docs/tables.ts'
+import { TABLES, withTables } from './docs/tables.ts'
 
 const isCheck = process.argv.includes('--check')
 const declarations = new Declarations()
@@ -37,7 +37,7 @@ for (const [name, build] of Object.entries(PAGES)) {
 }
 write('docs/reference/openapi.json', `${JSON.stringify(openApiDocument(ROUTES), null, 2)}\n`)
 for (const path of Object.keys(TABLES))
-  write(path, await withTable(path, readFileSync(path, 'utf8')))
+  write(path, await withTables(path, readFileSync(path, 'utf8')))
 
 function write(path: string, text: string): void {
   if (!isCheck) writeFileSync(path, text)

@@ -5,7 +5,8 @@
  * decision by its number. If quoted headings do follow the path, the page must have them; quotes
  * after a colon must occur in its text. Headings are compared case-insensitively.
  *
- * A file may be named by a suffix of its path.
+ * A file may be named by a suffix of its path. If a document links a name in backticks to a source
+ * file, that file must declare it.
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -110,6 +111,20 @@ function problemsOfDocument(path: string, { markdown }: Page): string[] {
   return problems
 }
 
+/** The links of a document whose text is the name of a constant or of another declaration. */
+function namedLinksOf(path: string, { markdown }: Page): { name: string; file: string }[] {
+  return [...markdown.matchAll(/\[`(\w+)`\]\(([\w./-]+\.ts)\)/g)].map(([, name, target]) => ({
+    name: name!,
+    file: normalize(join(dirname(path), target!)),
+  }))
+}
+
+/** Whether the source declares the name at its top level, or as a member. An import does not. */
+function declares(source: string, name: string): boolean {
+  const topLevel = `^(export )?(async )?(const|function\\*?|class|interface|type) ${name}\\b`
+  return new RegExp(`${topLevel}|^ +(readonly )?${name}[:(]`, 'm').test(source)
+}
+
 function trimmed(path: string): string {
   return path.replace(/\/$/, '')
 }
@@ -133,6 +148,17 @@ describe('references', () => {
     const problems = [...PAGES].flatMap(([path, page]) =>
       problemsOfDocument(path, page).map((problem) => `${path}: ${problem}`),
     )
+    assert.deepEqual(problems, [])
+  })
+
+  it('to a constant or another name point to the file that declares it', () => {
+    const links = [...PAGES].flatMap(([path, page]) =>
+      namedLinksOf(path, page).map((link) => ({ path, ...link })),
+    )
+    assert.ok(links.some(({ path }) => path === 'docs/internals/overload.md'))
+    const problems = links
+      .filter(({ name, file }) => !FILES.includes(file) || !declares(read(file), name))
+      .map(({ path, name, file }) => `${path}: ${file} does not declare ${name}`)
     assert.deepEqual(problems, [])
   })
 
