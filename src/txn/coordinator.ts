@@ -1,11 +1,31 @@
 /**
  * The gateway's coordinator for a cross-shard transaction: two-phase commit with parallel commits.
- * It sends all prepares at once. When every participant has durably voted yes, the transaction *is*
- * committed, so the client gets its response after one round of consensus and the commit is
- * delivered afterward.
+ * A transfer between shards A and B runs like this:
  *
- * The coordinator has no durable state and never guesses. Unless all participants voted yes or one
- * logged a no, recovery (recovery.ts) decides from the participants' records. That covers:
+ * 1. The coordinator sends A and B their `prepare`, both at once.
+ * 2. Each shard commits a prepare record through Raft (participant.ts), which locks its keys, and
+ *    responds `prepared` with a timestamp. That is its yes vote.
+ * 3. The two records are the decision (votes.ts): the transaction *is* committed, at the higher
+ *    timestamp. The client gets its response now, after one round of consensus.
+ * 4. Each shard gets a `commit`, writes its versions, unlocks and acknowledges.
+ * 5. Each shard gets a `forget`, which lets it drop its record of the outcome.
+ *
+ * A shard that votes no logs an abort record in step 2, and the others get an `abort` in step 4.
+ * This class collects the votes. It then hands them to a `Recovery` (recovery.ts), which reports
+ * and delivers the decision, also when nothing has failed.
+ *
+ * The coordinator has no durable state. If it dies, any node reads the records and decides the
+ * same:
+ *
+ * | it dies        | that leaves                      | and recovery                           |
+ * | -------------- | -------------------------------- | -------------------------------------- |
+ * | in step 1      | a prepare record on A, none on B | fences B's prepare, and aborts on A    |
+ * | in step 2 or 3 | prepare records on both          | commits on both                        |
+ * | in step 4      | A committed, B prepared          | commits on B, at A's timestamp         |
+ * | in step 5      | an outcome that a shard retains  | lets the shard drop it                 |
+ *
+ * A live coordinator never guesses either. Unless all participants voted yes or one logged a no,
+ * recovery decides from the participants' records. That covers:
  *
  * - a late vote;
  * - a rejection that was not logged (full queue, wait-die, stale route);

@@ -1,13 +1,22 @@
 /**
  * Transaction recovery for parallel commits: determines the outcome of a transaction and completes
- * it. There is no coordinator log; the participants' records are the decision. A blocked reader or
- * writer, the periodic sweep, a client that lost its response and the coordinator itself all run
- * this state machine. They may race, because each decides from durable records only.
+ * it. There is no coordinator log; the participants' records are the decision. Suppose that a
+ * coordinator died after shards A and B had prepared, and a reader is blocked by a lock on A:
  *
- * Recovery sends `resolve` to every participant. A participant without a record writes an abort
- * record, so the query also fences a delayed prepare. votes.ts derives the decision from the
- * responses. Recovery then delivers it to every participant that may still hold a prepare record,
- * until each has acknowledged it.
+ * 1. Recovery takes the participant list from A's prepare record, and sends A and B a `resolve`.
+ * 2. Each responds with its record, through its Raft log. Here both are `prepared`.
+ * 3. votes.ts derives the decision, a commit at the higher timestamp, and recovery reports it.
+ * 4. Recovery sends `commit` to every participant, until each has acknowledged it.
+ *
+ * A crash at another step of the commit (coordinator.ts) leaves other responses in step 2:
+ *
+ * - B has no record, because its prepare never arrived. B writes an abort record, so the query also
+ *   fences a delayed prepare. The decision is an abort, and A gets an `abort` in step 4.
+ * - B has already committed. The decision is that commit, at its timestamp.
+ *
+ * A coordinator that has all votes starts at step 3. A blocked reader or writer, the periodic
+ * sweep, a client that lost its response and the coordinator itself all run this state machine.
+ * They may race or die at any step, because each decides from durable records only.
  *
  * Safety rules:
  *
