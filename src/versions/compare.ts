@@ -1,23 +1,25 @@
 /**
- * Conflict detection with version vectors. It compares the events that the writer has seen (its
- * causal context, plus the dots of its own offline edits) with the clock of the key's newest
- * version, the head.
+ * Conflict detection with version vectors: has the writer seen every event of the key's newest
+ * version, the head? It has seen the clock of the context that its read returned, and the dots of
+ * its own offline edits since then.
+ *
+ * A phone and a laptop read a key whose clock is {store: 10}, and edit it offline. A write with
+ * that context then compares like this:
+ *
+ * | the head's clock        | own dots      | result                                        |
+ * | ----------------------- | ------------- | --------------------------------------------- |
+ * | {store: 10}             | phone: 20     | follows: the context is that of the head      |
+ * | {store: 10, phone: 20}  | phone: 20, 30 | follows: the phone missed only its own edit   |
+ * | {store: 10, phone: 20}  | laptop: 25    | `CONCURRENT`: each has an event of its own    |
+ * | {store: 10, phone: 20}  | none          | `STALE`: an online write after an older read  |
  *
  * The timestamps of a key's versions increase, and each version's clock dominates all earlier ones.
  * A context with the head's timestamp has therefore seen everything. A context with a lower
  * timestamp has missed a write, unless the only writes it missed are the writer's own offline
- * edits, which its own dots then cover.
+ * edits, which its own dots then cover. A context that cannot come from the key's history yields
+ * `unknown`.
  *
- * Clock pruning leaves three questions open:
- *
- * - Did the key ever have an event that is in the context but not in the head's clock? The event
- *   may belong to a time before the key was deleted and garbage-collected. The caller decides by
- *   looking up the context's version in history (`needsAncestor`).
- * - Has an own dot been applied before?
- * - Has the actor made another event since the context was read?
- *
- * The record of pruned entries answers the last two (pruned-dots.ts). Without it they yield
- * `unknown`, which may reject a harmless write but never accepts a harmful one.
+ * Clocks are bounded, so old entries are pruned. The last section says what that leaves open.
  */
 import type { Timestamp } from '../base/ids.ts'
 import type { Context, Dot, UnknownCause, Version } from './version.ts'
@@ -52,36 +54,6 @@ export interface Seen {
 export const FOLLOWS: Comparison = { kind: 'follows' }
 
 /**
- * Whether the write was already applied: its last own dot is the actor's newest event on the key.
- * This is checked before any comparison.
- */
-export function isDuplicate(head: Version | undefined, writer: Omit<Seen, 'context'>): boolean {
-  return head !== undefined && newestOwnCounter(head, writer) === writer.ownDots.at(-1)
-}
-
-/** The counter of the writer's newest event on the key; 0 if none is known. */
-export function newestOwnCounter(
-  head: Version,
-  { actor, prunedDots }: Omit<Seen, 'context'>,
-): number {
-  const inClock = counterOf(head.clock, actor)
-  return inClock > 0 ? inClock : (prunedDots?.find((dot) => dot.actor === actor)?.counter ?? 0)
-}
-
-/**
- * Compares a write with a key that has no version. If the writer has seen a version, it was either
- * garbage-collected or never existed on this key. An edit made at or before the GC point is not
- * accepted either, because it may have been applied, deleted and collected since.
- */
-export function compareWithNothing(seen: Seen, gcPoint: Timestamp): Comparison {
-  const { context, ownDots } = seen
-  const madeAt = ownDots[0] ?? context.timestamp
-  if (gcPoint > 0 && madeAt <= gcPoint) return unknown('COLLECTED')
-  if (context.timestamp === 0 && greatestCounter(context.clock) === 0) return FOLLOWS
-  return unknown(context.timestamp <= gcPoint ? 'COLLECTED' : 'AHEAD')
-}
-
-/**
  * Compares a write with the key's newest version. The caller has already excluded duplicates and
  * contexts of other incarnations.
  */
@@ -102,6 +74,71 @@ export function compareWithHead(seen: Seen, head: Version): Comparison {
     ? FOLLOWS
     : { kind: 'missed', relation: 'CONCURRENT', needsAncestor: excess === 'possible' }
 }
+
+/**
+ * The comparison of version vectors: whether the context and the own dots together cover every
+ * event of the head, including those that were pruned from its clock.
+ */
+function coversHead(seen: Seen, head: Version): boolean {
+  const { actors, counters, dropped } = head.clock
+  const { context, prunedDots } = seen
+  if (prunedDots === undefined && dropped > context.clock.dropped) return false
+  const covers = (actor: string, counter: number): boolean => {
+    const own = actor === seen.actor ? seen.ownDots.at(-1)! : 0
+    return counter <= Math.max(own, counterOf(context.clock, actor))
+  }
+  return (
+    actors.every((actor, at) => covers(actor, counters[at]!)) &&
+    (prunedDots ?? []).every(({ actor, counter }) => covers(actor, counter))
+  )
+}
+
+/**
+ * Compares a write with a key that has no version. If the writer has seen a version, it was either
+ * garbage-collected or never existed on this key. An edit made at or before the GC point is not
+ * accepted either, because it may have been applied, deleted and collected since.
+ */
+export function compareWithNothing(seen: Seen, gcPoint: Timestamp): Comparison {
+  const { context, ownDots } = seen
+  const madeAt = ownDots[0] ?? context.timestamp
+  if (gcPoint > 0 && madeAt <= gcPoint) return unknown('COLLECTED')
+  if (context.timestamp === 0 && greatestCounter(context.clock) === 0) return FOLLOWS
+  return unknown(context.timestamp <= gcPoint ? 'COLLECTED' : 'AHEAD')
+}
+
+/**
+ * Whether the write was already applied: its last own dot is the actor's newest event on the key.
+ * This is checked before any comparison.
+ */
+export function isDuplicate(head: Version | undefined, writer: Omit<Seen, 'context'>): boolean {
+  return head !== undefined && newestOwnCounter(head, writer) === writer.ownDots.at(-1)
+}
+
+/** The counter of the writer's newest event on the key; 0 if none is known. */
+export function newestOwnCounter(
+  head: Version,
+  { actor, prunedDots }: Omit<Seen, 'context'>,
+): number {
+  const inClock = counterOf(head.clock, actor)
+  return inClock > 0 ? inClock : (prunedDots?.find((dot) => dot.actor === actor)?.counter ?? 0)
+}
+
+function unknown(cause: UnknownCause): Comparison {
+  return { kind: 'unknown', cause }
+}
+
+// ---- contexts and dots that may not fit the key's history ---------------------------------------
+//
+// Clock pruning leaves three questions open:
+//
+// - Did the key ever have an event that is in the context but not in the head's clock? The event
+//   may belong to a time before the key was deleted and garbage-collected. The caller decides by
+//   looking up the context's version in history (`needsAncestor`).
+// - Has an own dot been applied before?
+// - Has the actor made another event since the context was read?
+//
+// The record of pruned entries answers the last two (pruned-dots.ts). Without it they yield
+// `unknown`, which may reject a harmless write but never accepts a harmful one.
 
 /** Why the own dots cannot be their actor's next events on this key, or undefined if they can. */
 function ownDotProblem(seen: Seen, head: Version): UnknownCause | undefined {
@@ -132,23 +169,4 @@ function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certa
     excess = 'possible'
   }
   return excess
-}
-
-/** Whether the context and the own dots together cover every event of the head. */
-function coversHead(seen: Seen, head: Version): boolean {
-  const { actors, counters, dropped } = head.clock
-  const { context, prunedDots } = seen
-  if (prunedDots === undefined && dropped > context.clock.dropped) return false
-  const covers = (actor: string, counter: number): boolean => {
-    const own = actor === seen.actor ? seen.ownDots.at(-1)! : 0
-    return counter <= Math.max(own, counterOf(context.clock, actor))
-  }
-  return (
-    actors.every((actor, at) => covers(actor, counters[at]!)) &&
-    (prunedDots ?? []).every(({ actor, counter }) => covers(actor, counter))
-  )
-}
-
-function unknown(cause: UnknownCause): Comparison {
-  return { kind: 'unknown', cause }
 }
