@@ -2,7 +2,7 @@
  * Consistent hashing of keys onto the ring. A key's token is the 32-bit xxHash of its partition
  * part, seeded with its keyspace id. The client, the gateway and every replica compute it for each
  * request and must always agree. The function can never change: every stored key would become
- * unreachable.
+ * unreachable. placement/map/ring.ts follows a token on to its shard and nodes.
  *
  * All keys of a partition have the same token, and therefore the same shard. The partition part is
  * the key's hash tag, as in Redis Cluster: the non-empty text between the first `{` and the next

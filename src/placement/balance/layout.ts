@@ -40,9 +40,6 @@ export class Layout {
   private readonly fill: Int32Array
   private readonly high: Int32Array
   private readonly low: Int32Array
-  /** For each node, the number of the last ring walk that visited it. */
-  private readonly visited: Uint32Array
-  private walk = 0
   private replaced = 0
 
   /**
@@ -77,7 +74,6 @@ export class Layout {
     this.low = Int32Array.from(this.targets, (target) =>
       Math.min(Math.floor(target + ROUNDING), Math.ceil(target * (1 - tolerance))),
     )
-    this.visited = new Uint32Array(ring.nodes.length)
     const open = ring.nodes.map(({ id }) => acceptsReplicas(id))
     this.acceptsReplicas = (node) => open[node]!
   }
@@ -148,24 +144,13 @@ export class Layout {
     position: number,
     levels = this.domains.limits.length,
   ): number | undefined {
-    const { ring, visited, loads, fill } = this
-    const { pointNodes } = ring
-    const walk = ++this.walk
+    const { loads, fill } = this
     const members = this.members[shard]!
-    let unvisited = ring.nodes.length
-    let point = ring.firstPoint(this.starts[shard]!)
-    for (; unvisited > 0; point = point + 1 === pointNodes.length ? 0 : point + 1) {
-      const node = pointNodes[point]!
-      this.effort.add(1)
-      if (visited[node] === walk) continue
-      visited[node] = walk
-      unvisited--
-      if (loads[node]! >= fill[node]! || !this.canReceive(shard, node)) continue
-      if (this.domains.allows(members, position, node, levels)) {
-        return node
-      }
-    }
-    return undefined
+    const accepts = (node: number): boolean =>
+      loads[node]! < fill[node]! &&
+      this.canReceive(shard, node) &&
+      this.domains.allows(members, position, node, levels)
+    return this.ring.firstNode(this.starts[shard]!, accepts, this.effort)
   }
 
   add(shard: number, node: number): void {
